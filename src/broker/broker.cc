@@ -9,16 +9,17 @@
 #include "broker/doubt.h"
 #include "broker/lifecycle.h"
 #include "broker/metrics.h"
+#include "broker/own_request.h"
 #include "broker/producer_ids.h"
 #include "broker/topic_creation.h"
 #include "coordinator/groups.h"
+#include "coordinator/peers.h"
 #include "partition/fetch_session.h"
 #include "replication/replication.h"
 #include "store/compaction.h"
 #include "store/directory_moves.h"
 #include "store/maintenance.h"
 #include "store/partitions.h"
-#include "store/topic_names.h"
 #include "store/verification.h"
 
 namespace castellan::broker {
@@ -41,6 +42,9 @@ Broker::Broker(Surroundings surroundings, Options options)
                .metrics = store::Metrics(options_.metrics ? *options_.metrics : *own_registry_)},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       partitions_(std::make_unique<store::Partitions>(context_)),
+      peers_(std::make_unique<coordinator::Peers>(context_, surroundings.brokers, [this](int16_t key, int16_t version, Bytes body, auto done) {
+        handle(own_request(static_server().inter_broker_listener_name, key, version, std::move(body), std::move(done)));
+      })),
       groups_(std::make_unique<coordinator::Groups>(context_, *partitions_)),
       replication_(std::make_unique<replication::Replication>(context_, *partitions_, surroundings.brokers,
                                                              options_.metrics ? *options_.metrics : *own_registry_)),
@@ -54,12 +58,13 @@ Broker::Broker(Surroundings surroundings, Options options)
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
       verification_(std::make_unique<store::Verification>(context_, *partitions_)) {
+  coordinators_.push_back(groups_.get());
   context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
   partitions_->on_leadership = [this](Partition& partition, bool leads) {
-    if (partition.topic() == store::offsets_topic) groups_->on_leadership(partition, leads);
+    for (auto* coordinator : coordinators_) coordinator->on_leadership(partition, leads);
   };
   partitions_->on_committed = [this](Partition& partition) {
-    if (partition.topic() == store::offsets_topic) groups_->on_committed(partition);
+    for (auto* coordinator : coordinators_) coordinator->on_committed(partition);
   };
   partitions_->on_directory_failed = [this] { lifecycle_->hurry(); };
   partitions_->on_removed = [this, others = partitions_->on_removed](const PartitionId& id) {
@@ -76,7 +81,7 @@ Result<void> Broker::open_directories() { return partitions_->open_directories()
 
 void Broker::start(std::function<void()> ready, std::function<void(std::string)> failed) {
   partitions_->on_all_directories_failed = failed;
-  groups_->configure();
+  for (auto* coordinator : coordinators_) coordinator->configure();
   lifecycle_->start(std::move(ready), std::move(failed));
 }
 
@@ -97,6 +102,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
   const auto* self = now->cluster.broker(node_id());
   if (!following_ && (!self || self->incarnation_id != options_.incarnation)) return on_applied(applied);
   const bool first = !std::exchange(following_, true);
+  for (auto* coordinator : coordinators_) coordinator->configure();
   groups_->on_image(first ? nullptr : before.get(), *now);
   partitions_->on_image(first ? nullptr : before, now, [this, first, settings_changed, applied = std::move(applied)] {
     if (settings_changed) partitions_->on_settings_changed();
@@ -138,7 +144,7 @@ bool Broker::apply_dynamic_settings(const image::Image& before) {
     context_.metrics.metadata_errors.add();
     spdlog::warn("{}", server().warnings[i]);
   }
-  groups_->configure();
+  for (auto* coordinator : coordinators_) coordinator->configure();
   if (partitions_->directories().cordoned_ids() != cordoned) lifecycle_->hurry();
   if (options_.settings_changed) options_.settings_changed(server());
   return true;
@@ -171,6 +177,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
   lifecycle_->leave(
       [this, done = std::move(done)] {
         stopped_ = true;
+        peers_->stop();
         replication_->stop();
         moves_->stop();
         compaction_->stop();

@@ -24,6 +24,8 @@
 
 namespace castellan::coordinator {
 class Groups;
+class Peers;
+class Runtime;
 }
 namespace castellan::partition {
 class FetchSessions;
@@ -60,7 +62,7 @@ struct Surroundings {
   io::Loop& loop;
   io::Workers& workers;
   io::ControllerChannel& controller;
-  io::Channel& brokers;            // to other brokers, for what this one replicates
+  io::Channel& brokers;            // to other brokers, for what this one replicates and what its coordinators ask
   io::Workers* readers = nullptr;   // for cold reads; none: workers
   io::Workers* cleaners = nullptr;  // for compaction, behind which nothing else should wait; none: workers
 };
@@ -123,6 +125,7 @@ class Broker {
 
   store::Partitions& partitions() { return *partitions_; }
   store::DirectoryMoves& moves() { return *moves_; }
+  coordinator::Peers& peers() { return *peers_; }
   coordinator::Groups& groups() { return *groups_; }
   replication::Replication& replication() { return *replication_; }
   partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
@@ -151,7 +154,9 @@ class Broker {
   std::unique_ptr<Metrics> metrics_;
 
   std::unique_ptr<store::Partitions> partitions_;
+  std::unique_ptr<coordinator::Peers> peers_;
   std::unique_ptr<coordinator::Groups> groups_;
+  std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;
   std::unique_ptr<partition::FetchSessions> fetch_sessions_;
   std::unique_ptr<Lifecycle> lifecycle_;

@@ -7,7 +7,7 @@
 #include "broker/handlers.h"
 #include "broker/metadata_view.h"
 #include "broker/topic_creation.h"
-#include "group/partitioner.h"
+#include "runtime/partitioner.h"
 #include "store/topic_names.h"
 #include "wire/messages/find_coordinator_request.h"
 #include "wire/messages/find_coordinator_response.h"
@@ -45,7 +45,7 @@ Coordinator find(Broker& broker, const Request& request, int8_t key_type, std::s
     broker.topic_creation().create_on_demand(request, std::string(store::offsets_topic));
     return refused(std::move(key), ErrorCode::COORDINATOR_NOT_AVAILABLE, "__consumer_offsets is being created.");
   }
-  const auto* partition = topic->partition(group::partition_of(key, static_cast<int32_t>(topic->partitions.size())));
+  const auto* partition = topic->partition(runtime::partition_of(key, static_cast<int32_t>(topic->partitions.size())));
   const auto* endpoint = partition ? view.endpoint(partition->leader()) : nullptr;
   if (!endpoint) return refused(std::move(key), ErrorCode::COORDINATOR_NOT_AVAILABLE, "The coordinator's partition has no leader.");
   Coordinator answer;

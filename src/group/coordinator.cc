@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "group/partitioner.h"
+#include "runtime/partitioner.h"
 
 namespace castellan::group {
 
@@ -28,87 +28,32 @@ void Coordinator::step(Now now, const TopicsView& topics, CoordinatorInput input
   topics_ = nullptr;
 }
 
-MonotonicTime Coordinator::next_deadline() const {
-  MonotonicTime earliest = MonotonicTime::never();
-  for (const auto& [partition, slot] : slots_)
-    if (slot.stage == Slot::Stage::ACTIVE) earliest = std::min(earliest, slot.shard->next_deadline());
-  return earliest;
-}
+MonotonicTime Coordinator::next_deadline() const { return shards_.next_deadline(); }
 
-Shard* Coordinator::loading_shard(int32_t partition) {
-  const auto slot = slots_.find(partition);
-  return slot != slots_.end() && slot->second.stage == Slot::Stage::LOADING ? slot->second.shard.get() : nullptr;
-}
+Shard* Coordinator::loading_shard(int32_t partition) { return shards_.loading(partition); }
 
-int32_t Coordinator::partition_for(std::string_view group) const { return partition_of(group, configuration_.offsets_partitions); }
+int32_t Coordinator::partition_for(std::string_view group) const { return runtime::partition_of(group, configuration_.offsets_partitions); }
 
 void Coordinator::set_configuration(const Configuration& configuration) {
   configuration_ = configuration;
-  for (auto& [partition, slot] : slots_)
-    if (slot.shard) slot.shard->set_configuration(configuration);
+  for (const auto* shards : {&shards_.active(), &shards_.loading()})
+    for (const auto& [partition, shard] : *shards) shard->set_configuration(configuration);
 }
 
 void Coordinator::on(const ApiRequest& request, const TopicsView& topics) {
   std::visit([&](const auto& body) { route(request, body, topics); }, request.body);
 }
 
-void Coordinator::on(const BecameLeader& input, const TopicsView& topics) {
-  on(Resigned{input.partition}, topics);
-  slots_[input.partition].shard = std::make_unique<Shard>(configuration_, prng_.next());
-}
-
-void Coordinator::on(const LoadFinished& input, const TopicsView& topics) {
-  const auto slot = slots_.find(input.partition);
-  if (slot == slots_.end() || slot->second.stage != Slot::Stage::LOADING) return;  // led by another since
-  slot->second.stage = Slot::Stage::ACTIVE;
-  slot->second.shard->finish_loading(now_);
-  collect(input.partition, slot->second, topics);
-}
-
-void Coordinator::on(const LoadFailed& input, const TopicsView&) {
-  const auto slot = slots_.find(input.partition);
-  if (slot == slots_.end() || slot->second.stage != Slot::Stage::LOADING) return;
-  slot->second.stage = Slot::Stage::FAILED;
-  slot->second.shard.reset();
-}
-
-void Coordinator::on(const Resigned& input, const TopicsView& topics) {
-  const auto found = slots_.find(input.partition);
-  if (found == slots_.end()) return;
-  Slot slot = std::move(found->second);
-  slots_.erase(found);
-  if (slot.stage != Slot::Stage::ACTIVE) return;
-  slot.shard->resign();
-  collect(input.partition, slot, topics);
-}
-
-void Coordinator::on(const AppendedTo& input, const TopicsView& topics) {
-  const auto slot = slots_.find(input.partition);
-  if (slot == slots_.end() || slot->second.stage != Slot::Stage::ACTIVE) return;  // of a leadership that is over
-  slot->second.shard->step(now_, input.appended);
-  collect(input.partition, slot->second, topics);
-}
-
-void Coordinator::on(const CommittedIn& input, const TopicsView& topics) {
-  const auto slot = slots_.find(input.partition);
-  if (slot == slots_.end() || slot->second.stage != Slot::Stage::ACTIVE) return;
-  slot->second.shard->step(now_, CommittedUpTo{input.offset});
-  collect(input.partition, slot->second, topics);
+void Coordinator::on(const runtime::Event& event, const TopicsView& topics) {
+  shards_.step(
+      now_, event, [&](const runtime::BecameLeader&) { return std::make_unique<Shard>(configuration_, prng_.next()); },
+      [&](int32_t partition, Shard& shard) { collect(partition, shard, topics); });
 }
 
 void Coordinator::on(const TopicsDeleted& input, const TopicsView& topics) {
-  for (auto& [partition, slot] : slots_) {
-    if (slot.stage != Slot::Stage::ACTIVE) continue;
-    slot.shard->step(now_, input);
-    collect(partition, slot, topics);
-  }
-}
-
-void Coordinator::on(const Tick&, const TopicsView& topics) {
-  for (auto& [partition, slot] : slots_) {
-    if (slot.stage != Slot::Stage::ACTIVE || slot.shard->next_deadline() > now_.monotonic) continue;
-    slot.shard->step(now_, Tick{});
-    collect(partition, slot, topics);
+  for (const auto& [partition, shard] : shards_.active()) {
+    shard->step(now_, input);
+    collect(partition, *shard, topics);
   }
 }
 
@@ -137,19 +82,18 @@ void Coordinator::ask_partition(uint64_t waiting, const ApiRequest& request, int
   ++waiting_.at(waiting).missing;
   const Token part = next_part_++;
   parts_[part] = {waiting, index};
-  const auto slot = slots_.find(partition);
-  if (slot == slots_.end() || slot->second.stage != Slot::Stage::ACTIVE) {
-    const bool is_loading = slot != slots_.end() && slot->second.stage == Slot::Stage::LOADING;
-    ResponseBody error = error_response(body, request.version, is_loading ? ErrorCode::COORDINATOR_LOAD_IN_PROGRESS : ErrorCode::NOT_COORDINATOR);
+  Shard* shard = shards_.active(partition);
+  if (!shard) {
+    ResponseBody error = error_response(body, request.version, shards_.refusal(partition));
     return on_part(*topics_, part, error);
   }
-  slot->second.shard->step(now_, Request{part, request.version, request.client_id, request.client_host, std::move(body)});
-  collect(partition, slot->second, *topics_);
+  shard->step(now_, Request{part, request.version, request.client_id, request.client_host, std::move(body)});
+  collect(partition, *shard, *topics_);
 }
 
-void Coordinator::collect(int32_t partition, Slot& slot, const TopicsView& topics) {
-  for (Action& action : slot.shard->take_actions()) {
-    if (auto* append = std::get_if<Append>(&action)) actions_.push_back(AppendTo{partition, append->id, std::move(append->records)});
+void Coordinator::collect(int32_t partition, Shard& shard, const TopicsView& topics) {
+  for (Action& action : shard.take_actions()) {
+    if (auto* append = std::get_if<Append>(&action)) actions_.push_back(runtime::AppendTo{std::move(*append), partition});
     else on_part(topics, std::get<Reply>(action).token, std::get<Reply>(action).response);
   }
 }

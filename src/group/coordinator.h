@@ -22,6 +22,7 @@
 
 #include "group/shard.h"
 #include "group/topics_view.h"
+#include "runtime/shards.h"
 #include "wire/messages/delete_groups_request.h"
 #include "wire/messages/describe_groups_request.h"
 
@@ -43,40 +44,13 @@ struct ApiRequest {
   ApiRequestBody body;
 };
 
-struct BecameLeader {
-  int32_t partition = 0;
-};
-struct LoadFinished {
-  int32_t partition = 0;
-};
-// The partition's records cannot be read: it answers NOT_COORDINATOR until the node leads it anew.
-struct LoadFailed {
-  int32_t partition = 0;
-};
-struct Resigned {
-  int32_t partition = 0;
-};
-struct AppendedTo {
-  int32_t partition = 0;
-  Appended appended;
-};
-struct CommittedIn {
-  int32_t partition = 0;
-  int64_t offset = 0;  // the high watermark
-};
+using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, runtime::Event>;
 
-using CoordinatorInput = std::variant<ApiRequest, BecameLeader, LoadFinished, LoadFailed, Resigned, AppendedTo, CommittedIn, TopicsDeleted, Tick>;
-
-struct AppendTo {
-  int32_t partition = 0;
-  uint64_t id = 0;
-  std::vector<Record> records;
-};
 struct ApiReply {
   Token token = 0;
   ApiResponseBody response;
 };
-using CoordinatorAction = std::variant<AppendTo, ApiReply>;
+using CoordinatorAction = std::variant<runtime::AppendTo, ApiReply>;
 
 class Coordinator {
  public:
@@ -94,10 +68,6 @@ class Coordinator {
   void set_configuration(const Configuration& configuration);
 
  private:
-  struct Slot {
-    enum class Stage { LOADING, ACTIVE, FAILED } stage = Stage::LOADING;
-    std::unique_ptr<Shard> shard;
-  };
   // A request that waits for its shards.
   struct Waiting {
     Token token = 0;
@@ -112,14 +82,8 @@ class Coordinator {
   };
 
   void on(const ApiRequest& request, const TopicsView& topics);
-  void on(const BecameLeader& input, const TopicsView& topics);
-  void on(const LoadFinished& input, const TopicsView& topics);
-  void on(const LoadFailed& input, const TopicsView& topics);
-  void on(const Resigned& input, const TopicsView& topics);
-  void on(const AppendedTo& input, const TopicsView& topics);
-  void on(const CommittedIn& input, const TopicsView& topics);
   void on(const TopicsDeleted& input, const TopicsView& topics);
-  void on(const Tick& input, const TopicsView& topics);
+  void on(const runtime::Event& event, const TopicsView& topics);
 
   // One for each request, in routing.cc.
   void route(const ApiRequest& request, const wire::JoinGroupRequest& body, const TopicsView& topics);
@@ -140,7 +104,7 @@ class Coordinator {
   void on_part(const TopicsView& topics, Token part, ResponseBody& response);
   void merge(Waiting& waiting, size_t index, ResponseBody& response, const TopicsView& topics);
   void merge_fetched(Waiting& waiting, size_t index, wire::OffsetFetchResponse::OffsetFetchResponseGroup& fetched, const TopicsView& topics);
-  void collect(int32_t partition, Slot& slot, const TopicsView& topics);
+  void collect(int32_t partition, Shard& shard, const TopicsView& topics);
 
   static constexpr int16_t version_with_groups = 8;      // of OffsetFetch
   static constexpr int16_t version_with_topic_ids = 10;  // of OffsetCommit and OffsetFetch
@@ -149,7 +113,7 @@ class Coordinator {
   Prng prng_;
   Now now_;
   const TopicsView* topics_ = nullptr;  // of the step that is running
-  std::map<int32_t, Slot> slots_;
+  runtime::Shards<Shard> shards_;
   std::map<uint64_t, Waiting> waiting_;
   std::map<Token, Part> parts_;
   uint64_t next_waiting_ = 1;

@@ -5,10 +5,12 @@
 
 #include <gtest/gtest.h>
 
-#include "group/partitioner.h"
+#include "runtime/partitioner.h"
 
 namespace castellan::group {
 namespace {
+
+using namespace runtime;
 
 struct Topics : TopicsView {
   std::map<std::string, std::pair<Uuid, int32_t>, std::less<>> topics{{"t", {Uuid{1, 1}, 3}}};

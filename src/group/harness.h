@@ -121,7 +121,7 @@ struct Harness {
   void reload_into(Harness& other) const {
     int64_t offset = 0;
     for (const Record& record : log) {
-      Shard::LoadedRecord loaded;
+      LoadedRecord loaded;
       loaded.offset = offset++;
       loaded.key = record.key;
       if (record.value) loaded.value = *record.value;

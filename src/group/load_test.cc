@@ -39,7 +39,7 @@ int load_segment(Harness& h, BytesView bytes, std::vector<int64_t>* refused = nu
         if (marker) h.shard.load_marker((*batch)->producer_id(), marker->commit);
         continue;
       }
-      Shard::LoadedRecord loaded;
+      LoadedRecord loaded;
       loaded.offset = record.offset;
       loaded.producer_id = (*batch)->is_transactional() ? (*batch)->producer_id() : -1;
       loaded.key = *record.key;
@@ -117,7 +117,7 @@ Record made(RecordType type, const std::vector<std::string>& key, std::optional<
 }
 
 void load(Harness& h, const Record& record) {
-  Shard::LoadedRecord loaded;
+  LoadedRecord loaded;
   loaded.key = record.key;
   if (record.value) loaded.value = *record.value;
   const auto result = h.shard.load(loaded, h.now.wall);
@@ -254,7 +254,7 @@ TEST(OtherGroup, OffsetsPastTheirRetentionGoAndThenTheGroup) {
 TEST(Load, RecordThatCannotBeReadIsAnErrorAndAnUnknownTypeIsNone) {
   Harness h;
   const auto result = [&](const Record& record) {
-    Shard::LoadedRecord loaded;
+    LoadedRecord loaded;
     loaded.key = record.key;
     if (record.value) loaded.value = *record.value;
     return h.shard.load(loaded, h.now.wall).has_value();

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/error_code.h"
+#include "runtime/messages.h"
 #include "wire/messages/delete_groups_response.h"
 #include "wire/messages/describe_groups_response.h"
 #include "wire/messages/heartbeat_request.h"
@@ -34,8 +35,8 @@
 
 namespace castellan::group {
 
-// The caller's name for a request whose answer may come later.
-using Token = uint64_t;
+using runtime::response_error;
+using runtime::Token;
 
 struct DescribeGroups {
   std::vector<std::string> groups;
@@ -77,8 +78,5 @@ ResponseBody error_response(const RequestBody& request, int16_t version, ErrorCo
 
 // Turns an answer that was ready to go into one that says `code`: its append failed.
 void turn_into_error(ResponseBody& response, int16_t version, ErrorCode code);
-
-// What a client is told when the append of its records failed with `append_error`.
-ErrorCode response_error(ErrorCode append_error);
 
 }  // namespace castellan::group

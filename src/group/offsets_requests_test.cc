@@ -354,7 +354,7 @@ TEST(Retention, StableGroupLosesOnlyTopicsThatItNoLongerReads) {
 
 TEST(Retention, OpenTransactionHoldsTheGroup) {
   Harness h;
-  Shard::LoadedRecord loaded;
+  LoadedRecord loaded;
   OffsetAndMetadata value;
   value.offset = 5;
   value.commit_timestamp = 0;

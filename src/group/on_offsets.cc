@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
-#include "group/partitioner.h"
+#include "runtime/partitioner.h"
 #include "group/shard.h"
 
 namespace castellan::group {
@@ -80,7 +80,7 @@ void Shard::on_offset_commit(const Request& request, const wire::OffsetCommitReq
       auto& result = answer.partitions.emplace_back();
       result.partition_index = partition.partition_index;
       const std::string metadata = partition.committed_metadata.value_or("");
-      if (java_string_length(metadata) > static_cast<size_t>(configuration_.metadata_size_max)) {
+      if (runtime::java_string_length(metadata) > static_cast<size_t>(configuration_.metadata_size_max)) {
         result.error_code = static_cast<int16_t>(ErrorCode::OFFSET_METADATA_TOO_LARGE);
         continue;
       }

@@ -64,7 +64,7 @@ struct World {
   void start_shard() {
     shard = std::make_unique<Shard>(configuration, prng.next());
     for (size_t i = 0; i < log.size(); ++i) {
-      Shard::LoadedRecord loaded;
+      LoadedRecord loaded;
       loaded.offset = static_cast<int64_t>(i);
       loaded.key = log[i].key;
       if (log[i].value) loaded.value = *log[i].value;
@@ -282,7 +282,7 @@ struct World {
     if (append || committed != log.size() || shard->waiting_batches() != 0) return;
     Shard fresh(configuration, 1);
     for (size_t i = 0; i < log.size(); ++i) {
-      Shard::LoadedRecord loaded;
+      LoadedRecord loaded;
       loaded.offset = static_cast<int64_t>(i);
       loaded.key = log[i].key;
       if (log[i].value) loaded.value = *log[i].value;

@@ -13,16 +13,11 @@
 #include "base/bytes.h"
 #include "group/classic_group.h"
 #include "group/offsets.h"
+#include "runtime/messages.h"
 
 namespace castellan::group {
 
-struct Record {
-  Bytes key;
-  std::optional<Bytes> value;
-
-  size_t size() const { return key.size() + (value ? value->size() : 0) + 24; }  // about, with the record's own fields
-  friend bool operator==(const Record&, const Record&) = default;
-};
+using runtime::Record;
 
 // The int16 a key begins with. Numbers on disk: never change one.
 enum class RecordType : int16_t {

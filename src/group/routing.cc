@@ -198,7 +198,8 @@ void Coordinator::route(const ApiRequest& request, const wire::DeleteGroupsReque
 void Coordinator::route(const ApiRequest& request, const wire::ListGroupsRequest& body, const TopicsView&) {
   const uint64_t waiting = begin(request, wire::ListGroupsResponse{});
   std::vector<int32_t> partitions;
-  for (const auto& [partition, slot] : slots_) partitions.push_back(partition);
+  for (const auto* shards : {&shards_.active(), &shards_.loading()})
+    for (const auto& [partition, shard] : *shards) partitions.push_back(partition);
   for (const int32_t partition : partitions) ask_partition(waiting, request, partition, 0, body);
   end(waiting);
 }

@@ -12,9 +12,10 @@ namespace castellan::group {
 void Shard::step(Now now, Input input) {
   now_ = now;
   std::visit([this](auto& alternative) { on(alternative); }, input);
+  settle();
   run_timers();
-  expire_outcomes();
-  hand_out();
+  settle();
+  if (auto append = writes_.hand_out()) actions_.push_back(std::move(*append));
 }
 
 void Shard::on(Request& request) {
@@ -35,102 +36,35 @@ void Shard::on(Request& request) {
       request.body);
 }
 
-MonotonicTime Shard::next_deadline() const {
-  MonotonicTime earliest = timers_.next_deadline();
-  for (const Batch& batch : batches_)
-    for (const PendingOutcome& pending : batch.outcomes)
-      if (!pending.done) return std::min(earliest, pending.deadline);  // outcomes come in the order of their deadlines
-  return earliest;
-}
+MonotonicTime Shard::next_deadline() const { return std::min(timers_.next_deadline(), writes_.next_deadline()); }
 
 void Shard::write(Operation operation, std::optional<Outcome> outcome) {
-  if (operation.records.empty()) {
-    // Nothing to store, so nothing that an append could take back.
-    if (!outcome) return;
-    if (batches_.empty()) return finish(*outcome, ErrorCode::NONE);
-    batches_.back().outcomes.push_back({std::move(*outcome), now_.monotonic + configuration_.commit_timeout});
-    return;
-  }
-  size_t size = 0;
-  for (const Record& record : operation.records) size += record.size();
-  const bool has_room = !batches_.empty() && batches_.back().stage == Batch::Stage::GATHERING &&
-                        batches_.back().size + size <= configuration_.batch_size_max;
-  if (!has_room) batches_.emplace_back().id = next_append_id_++;
-  Batch& batch = batches_.back();
-  batch.size += size;
-  batch.record_count += operation.records.size();
-  std::ranges::move(operation.records, std::back_inserter(batch.records));
-  std::ranges::move(operation.journal, std::back_inserter(batch.journal));
-  if (outcome) batch.outcomes.push_back({std::move(*outcome), now_.monotonic + configuration_.commit_timeout});
+  writes_.add(std::move(operation), std::move(outcome), now_.monotonic + configuration_.commit_timeout);
 }
 
 void Shard::answer_in_order(Token token, int16_t version, ResponseBody response) {
   write({}, SendReply{token, version, std::move(response)});
 }
 
-void Shard::hand_out() {
-  for (Batch& batch : batches_) {
-    if (batch.stage == Batch::Stage::HANDED_OUT) return;
-    if (batch.stage != Batch::Stage::GATHERING) continue;
-    batch.stage = Batch::Stage::HANDED_OUT;
-    actions_.push_back(Append{batch.id, std::move(batch.records)});
-    return;
-  }
-}
+void Shard::on(const CommittedUpTo& committed) { writes_.on_committed(committed.offset); }
 
 void Shard::on(Appended& appended) {
-  const auto batch = std::ranges::find_if(batches_, [](const Batch& candidate) { return candidate.stage == Batch::Stage::HANDED_OUT; });
-  CHECK(batch != batches_.end() && batch->id == appended.id, "append {} was not handed out, or is settled already", appended.id);
-  if (!appended.base_offset) return fail_from(static_cast<size_t>(batch - batches_.begin()), response_error(appended.base_offset.error().code));
-  batch->stage = Batch::Stage::WRITTEN;
-  batch->end_offset = *appended.base_offset + static_cast<int64_t>(batch->record_count);
-  settle_committed();
-}
-
-void Shard::on(const CommittedUpTo& committed) {
-  committed_up_to_ = std::max(committed_up_to_, committed.offset);
-  settle_committed();
-}
-
-void Shard::settle_committed() {
-  while (!batches_.empty() && batches_.front().stage == Batch::Stage::WRITTEN && batches_.front().end_offset <= committed_up_to_) {
-    Batch batch = std::move(batches_.front());
-    batches_.pop_front();
-    for (auto& pending : batch.outcomes)
-      if (!pending.done) finish(pending.outcome, ErrorCode::NONE);
-  }
-}
-
-void Shard::fail_from(size_t first_batch, ErrorCode error) {
-  std::vector<Batch> failed(std::make_move_iterator(batches_.begin() + static_cast<ptrdiff_t>(first_batch)), std::make_move_iterator(batches_.end()));
-  batches_.erase(batches_.begin() + static_cast<ptrdiff_t>(first_batch), batches_.end());
   std::vector<GroupPointer> discarded;
-  for (auto batch = failed.rbegin(); batch != failed.rend(); ++batch) state_.roll_back(batch->journal, discarded);
+  state_.roll_back(writes_.on_appended(appended), discarded);
   for (const GroupPointer& group : discarded) {
     ClassicGroup* classic = as_classic(group);
     if (!classic || is_current(group)) continue;
-    fail_waiting(*classic, error);
+    fail_waiting(*classic, response_error(appended.base_offset.error().code));
     for (const auto& [id, member] : classic->members()) cancel(TimerKey::Kind::HEARTBEAT, classic->id(), id);
     for (const auto& id : classic->pending()) cancel(TimerKey::Kind::HEARTBEAT, classic->id(), id);
     cancel(TimerKey::Kind::JOIN, classic->id());
     cancel(TimerKey::Kind::SYNC, classic->id());
     initial_delays_.erase(classic->id());
   }
-  for (Batch& batch : failed)
-    for (auto& pending : batch.outcomes)
-      if (!pending.done) finish(pending.outcome, error);
 }
 
-void Shard::expire_outcomes() {
-  std::vector<Outcome> due;
-  for (Batch& batch : batches_) {
-    for (PendingOutcome& pending : batch.outcomes) {
-      if (pending.done || pending.deadline > now_.monotonic) continue;
-      pending.done = true;
-      due.push_back(std::move(pending.outcome));
-    }
-  }
-  for (Outcome& outcome : due) finish(outcome, response_error(ErrorCode::REQUEST_TIMED_OUT));
+void Shard::settle() {
+  while (auto settled = writes_.take_settled(now_.monotonic)) finish(settled->outcome, settled->error);
 }
 
 bool Shard::is_current(const GroupPointer& group) const {
@@ -149,11 +83,7 @@ void Shard::finish_reply(SendReply& reply, ErrorCode error) {
   answer(reply.token, std::move(reply.response));
 }
 
-CommittedView Shard::committed() const {
-  std::vector<const Journal*> uncommitted;
-  for (const Batch& batch : batches_) uncommitted.push_back(&batch.journal);
-  return CommittedView(state_, uncommitted);
-}
+CommittedView Shard::committed() const { return CommittedView(state_, writes_.uncommitted()); }
 
 void Shard::schedule(TimerKey::Kind kind, const std::string& group, const std::string& member, int64_t timeout_ms) {
   // A member may name any timeout, a negative one too.
@@ -175,12 +105,10 @@ void Shard::run_timers() {
 }
 
 void Shard::resign() {
-  std::deque<Batch> batches = std::exchange(batches_, {});
-  for (Batch& batch : batches) {
-    for (auto& pending : batch.outcomes) {
-      // Join and sync requests wait in their members and are answered there.
-      if (auto* reply = std::get_if<SendReply>(&pending.outcome); reply && !pending.done) finish_reply(*reply, ErrorCode::NOT_COORDINATOR);
-    }
+  writes_.resign();
+  while (auto settled = writes_.take_settled(now_.monotonic)) {
+    // Join and sync requests wait in their members and are answered there.
+    if (auto* reply = std::get_if<SendReply>(&settled->outcome)) finish_reply(*reply, settled->error);
   }
   for (const auto& [id, group] : state_.groups())
     if (ClassicGroup* classic = as_classic(group)) fail_waiting(*classic, ErrorCode::NOT_COORDINATOR);

@@ -10,10 +10,7 @@
 //   for (auto& action : shard.take_actions()) perform(action);      // Append -> step(now, Appended{id, base_offset})
 //   sleep until shard.next_deadline(), then shard.step(now, Tick{})
 //
-// Records are gathered into batches: one is handed out at a time, what comes meanwhile becomes the next (a commit waits
-// for one append, not for a linger timer). An answer that promises something waits until the high watermark has passed
-// its records; a failed append takes the memory back to where it was and answers with the error. An answer
-// without records waits for the records before it, so that nobody is told what could still be taken back.
+// An answer that promises something waits until its records are committed (runtime/writes.h).
 //
 // Single thread; no clock, no log, no randomness but the seed. Errors go to the client in the answer.
 
@@ -32,22 +29,27 @@
 #include "group/messages.h"
 #include "group/record.h"
 #include "group/state.h"
-#include "group/timers.h"
+#include "runtime/timers.h"
+#include "runtime/writes.h"
 
 namespace castellan::group {
 
+using runtime::Append;
+using runtime::Appended;
+using runtime::CommittedUpTo;
+using runtime::LoadedRecord;
+using runtime::Tick;
+
+struct TimerKey {
+  enum class Kind { HEARTBEAT, JOIN, SYNC, RETENTION, OTHER_MEMBERS };
+  Kind kind;
+  std::string group;
+  std::string member;  // of HEARTBEAT only
+
+  friend auto operator<=>(const TimerKey&, const TimerKey&) = default;
+};
+
 // --- inputs
-
-// The append with that id was written at `base_offset`, or it failed and nothing of it is in the log.
-struct Appended {
-  uint64_t id = 0;
-  Result<int64_t> base_offset;
-};
-
-// The high watermark: records below it are committed.
-struct CommittedUpTo {
-  int64_t offset = 0;
-};
 
 struct DeletedTopic {
   std::string name;
@@ -58,17 +60,9 @@ struct TopicsDeleted {
   std::vector<DeletedTopic> topics;
 };
 
-struct Tick {};
-
 using Input = std::variant<Request, Appended, CommittedUpTo, TopicsDeleted, Tick>;
 
 // --- actions
-
-// Append these records as one batch and step with Appended. The next one comes only after that.
-struct Append {
-  uint64_t id = 0;
-  std::vector<Record> records;
-};
 
 struct Reply {
   Token token = 0;
@@ -77,21 +71,12 @@ struct Reply {
 
 using Action = std::variant<Append, Reply>;
 
-class Shard {
+class Shard : public runtime::Loadable {
  public:
   Shard(const Configuration& configuration, uint64_t seed) : configuration_(configuration), prng_(seed) {}
 
-  // Loading, in log order, before the first step. An unknown type of record is skipped, as Apache Kafka does; an error
-  // (a record that cannot be read) says that this partition must not be served.
-  struct LoadedRecord {
-    int64_t offset = 0;
-    int64_t producer_id = -1;  // -1: not transactional
-    BytesView key;
-    std::optional<BytesView> value;
-  };
-  Result<void> load(const LoadedRecord& record, WallTime now);
-  // A control batch of a transaction.
-  void load_marker(int64_t producer_id, bool commit);
+  Result<void> load(const LoadedRecord& record, WallTime now) override;
+  void load_marker(int64_t producer_id, bool commit) override;
   void finish_loading(Now now);
 
   void step(Now now, Input input);
@@ -104,7 +89,7 @@ class Shard {
 
   void set_configuration(const Configuration& configuration) { configuration_ = configuration; }
   const State& state() const { return state_; }
-  size_t waiting_batches() const { return batches_.size(); }
+  size_t waiting_batches() const { return writes_.batches(); }
 
  private:
   // What is done when a batch is committed, or has failed.
@@ -126,28 +111,8 @@ class Shard {
     Waiting waiting;
   };
   using Outcome = std::variant<SendReply, StoreAssignment, ReplaceStaticMember>;
-  struct PendingOutcome {
-    Outcome outcome;
-    MonotonicTime deadline;
-    bool done = false;
-  };
-
-  struct Batch {
-    uint64_t id = 0;
-    enum class Stage { GATHERING, HANDED_OUT, WRITTEN } stage = Stage::GATHERING;
-    std::vector<Record> records;  // of GATHERING; handed out with the Append
-    size_t record_count = 0;
-    size_t size = 0;
-    int64_t end_offset = -1;  // of WRITTEN
-    Journal journal;
-    std::vector<PendingOutcome> outcomes;
-  };
-
-  // The records of one request and the journal of what they change: written as a whole, or not.
-  struct Operation {
-    std::vector<Record> records;
-    Journal journal;
-  };
+  using Writes = runtime::Writes<Change, Outcome>;
+  using Operation = Writes::Operation;
 
   // shard.cc: batches
   void on(Request& request);
@@ -156,10 +121,7 @@ class Shard {
   void on(const TopicsDeleted& deleted);
   void on(const Tick&) {}
   void write(Operation operation, std::optional<Outcome> outcome);
-  void hand_out();
-  void settle_committed();
-  void fail_from(size_t first_batch, ErrorCode error);
-  void expire_outcomes();
+  void settle();
   void finish(Outcome& outcome, ErrorCode error);
   void finish_reply(SendReply& reply, ErrorCode error);
   void finish_assignment(StoreAssignment& store, ErrorCode error);
@@ -231,16 +193,14 @@ class Shard {
   Prng prng_;
   Now now_;
   State state_;
-  Timers timers_;
+  runtime::Timers<TimerKey> timers_;
   // A first rebalance that waits for more members: the delay that is running, and what may still be added to it.
   struct InitialDelay {
     int64_t delay_ms = 0;
     int64_t remaining_ms = 0;
   };
   std::map<std::string, InitialDelay> initial_delays_;
-  std::deque<Batch> batches_;  // oldest first: WRITTEN..., at most one HANDED_OUT, GATHERING...
-  uint64_t next_append_id_ = 1;
-  int64_t committed_up_to_ = 0;
+  Writes writes_{configuration_.batch_size_max};
   std::vector<Action> actions_;
 };
 

@@ -141,7 +141,8 @@ Result<void> Server::open_broker() {
   broker_channel_ = std::make_unique<net::TcpChannel>(
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = [](const std::function<void()>& work) { work(); }});
   replica_channel_ = std::make_unique<net::TcpChannel>(
-      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = [](const std::function<void()>& work) { work(); }});
+      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = [](const std::function<void()>& work) { work(); },
+                                       .connections_max = 32  /* eight for fetches, the others for coordinator::Peers */});
   controller_ = std::make_unique<ActiveController>(*metadata_, reactor_, *broker_channel_, *clock_,
                                                    ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
                                                                             .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});

@@ -70,6 +70,13 @@ class Partitions {
   std::string name_of_deleted(TopicId topic) const;
   const std::map<PartitionId, std::unique_ptr<Partition>>& all() const { return partitions_; }
 
+  // --- what this broker writes itself to a partition that it leads, as with acks=all; after_append is the caller's
+  // The first offset, or NOT_ENOUGH_REPLICAS, or the log's error.
+  Result<int64_t> append_own(Partition& partition, std::span<uint8_t> batches);
+  // The end of a transaction. Also INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
+  Result<int64_t> append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
+                                record::EndTransactionMarker marker, int transaction_version);
+
   // --- what changed a partition's log, or what is known of its replicas
   // A leader's log grew: the high watermark moves as far as the in-sync replicas allow, and who waits gets a look.
   void after_append(Partition& partition);

@@ -19,6 +19,25 @@ bool Partitions::act(Partition& partition, partition::Effects effects) {
   return tell;
 }
 
+Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> batches) {
+  if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
+  const WallTime now = context_.now().wall;
+  const auto offset = [&]() -> Result<int64_t> {
+    TRY_VOID(seal(partition));
+    TRY(const auto appended, partition.log()->append_as_leader(batches, partition.leader_epoch(), now, log::AppendOrigin::coordinator));
+    return appended.first_offset;
+  }();
+  if (!offset && offset.error().code == ErrorCode::KAFKA_STORAGE_ERROR) on_storage_error(partition, offset.error());
+  return offset;
+}
+
+Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
+                                          record::EndTransactionMarker marker, int transaction_version) {
+  TRY_VOID(partition.log()->producers().check_marker(producer_id, producer_epoch, marker, transaction_version));
+  Bytes batch = record::end_transaction_batch(context_.now().wall.milliseconds, producer_id, producer_epoch, marker);
+  return append_own(partition, batch);
+}
+
 void Partitions::after_append(Partition& partition) {
   const bool told =
       act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace castellan::group {
+namespace castellan::runtime {
 
 // The hash Java gives the string, over its UTF-16 code units. `text` is UTF-8; a malformed byte counts as U+FFFD.
 int32_t java_string_hash(std::string_view text);
@@ -20,4 +20,4 @@ int32_t partition_of(std::string_view id, int32_t partition_count);
 // The number of UTF-16 code units, which is what Kafka counts when it limits a string's length.
 size_t java_string_length(std::string_view text);
 
-}  // namespace castellan::group
+}  // namespace castellan::runtime

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "group/partitioner.h"
+#include "runtime/partitioner.h"
 
 #include <gtest/gtest.h>
 
-namespace castellan::group {
+namespace castellan::runtime {
 namespace {
 
 TEST(Partitioner, HashIsJavas) {
@@ -26,10 +26,15 @@ TEST(Partitioner, MalformedBytesCountAsReplacementCharacters) {
   EXPECT_EQ(java_string_length("\xe2\x82"), 2u);
 }
 
+TEST(Partitioner, ANegativeHashIsNegatedAndNotMasked) {
+  EXPECT_EQ(java_string_hash("my-group"), -1906497762);
+  EXPECT_EQ(partition_of("my-group", 50), 12);
+}
+
 TEST(Partitioner, AHashWithoutPositiveCounterpartStillHasAPartition) {
   EXPECT_EQ(partition_of("polygenelubricants", 50), 0);
   EXPECT_EQ(partition_of("a", 50), 47);
 }
 
 }  // namespace
-}  // namespace castellan::group
+}  // namespace castellan::runtime

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The timers of one shard: a deadline for each (kind, group, member). Not a clock: the owner asks for what is due.
+// The timers of one shard: a deadline for each key, which must have an order. Not a clock: the owner asks for what is due.
 
 #pragma once
 
@@ -9,21 +9,12 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
 
 #include "base/time.h"
 
-namespace castellan::group {
+namespace castellan::runtime {
 
-struct TimerKey {
-  enum class Kind { HEARTBEAT, JOIN, SYNC, RETENTION, OTHER_MEMBERS };
-  Kind kind;
-  std::string group;
-  std::string member;  // of HEARTBEAT only
-
-  friend auto operator<=>(const TimerKey&, const TimerKey&) = default;
-};
-
+template <class TimerKey>
 class Timers {
  public:
   // Sets or moves the timer.
@@ -57,4 +48,4 @@ class Timers {
   std::set<std::pair<MonotonicTime, TimerKey>> by_deadline_;
 };
 
-}  // namespace castellan::group
+}  // namespace castellan::runtime

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "group/partitioner.h"
+#include "runtime/partitioner.h"
 
 #include "base/check.h"
 
-namespace castellan::group {
+namespace castellan::runtime {
 
 namespace {
 
@@ -55,7 +55,8 @@ int32_t java_string_hash(std::string_view text) {
 
 int32_t partition_of(std::string_view id, int32_t partition_count) {
   CHECK(partition_count > 0, "{} partitions", partition_count);
-  return (java_string_hash(id) & 0x7fffffff) % partition_count;
+  const int32_t hash = java_string_hash(id);
+  return hash == INT32_MIN ? 0 : std::abs(hash) % partition_count;
 }
 
 size_t java_string_length(std::string_view text) {
@@ -64,4 +65,4 @@ size_t java_string_length(std::string_view text) {
   return length;
 }
 
-}  // namespace castellan::group
+}  // namespace castellan::runtime
