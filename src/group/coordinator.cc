@@ -110,11 +110,19 @@ void Coordinator::on_part(const TopicsView& topics, Token part, ResponseBody& re
 namespace {
 
 // Topics and partitions that were refused here come first, then what the group answered.
-void add_topics(wire::OffsetCommitResponse& all, wire::OffsetCommitResponse&& more) {
-  for (auto& topic : more.topics) {
-    const auto same = std::ranges::find_if(all.topics, [&](const auto& known) { return known.name == topic.name && known.topic_id == topic.topic_id; });
-    if (same == all.topics.end()) all.topics.push_back(std::move(topic));
-    else std::ranges::move(topic.partitions, std::back_inserter(same->partitions));
+template <class Response>
+void add_topics(Response& all, const wire::OffsetCommitResponse& more) {
+  const auto refused = static_cast<ptrdiff_t>(all.topics.size());
+  for (const auto& topic : more.topics) {
+    const auto end = all.topics.begin() + refused;
+    const auto same = std::find_if(all.topics.begin(), end, [&](const auto& known) { return known.name == topic.name && known.topic_id == topic.topic_id; });
+    auto& answer = same == end ? all.topics.emplace_back() : *same;
+    answer.name = topic.name;
+    answer.topic_id = topic.topic_id;
+    for (const auto& partition : topic.partitions) {
+      answer.partitions.emplace_back().partition_index = partition.partition_index;
+      answer.partitions.back().error_code = partition.error_code;
+    }
   }
 }
 
@@ -139,7 +147,10 @@ void Coordinator::merge(Waiting& waiting, size_t index, ResponseBody& response, 
     leave->members.clear();
     waiting.response = std::move(*leave);
   } else if (auto* commit = std::get_if<wire::OffsetCommitResponse>(&response)) {
-    add_topics(std::get<wire::OffsetCommitResponse>(waiting.response), std::move(*commit));
+    if (auto* plain = std::get_if<wire::OffsetCommitResponse>(&waiting.response)) add_topics(*plain, *commit);
+    else add_topics(std::get<wire::TxnOffsetCommitResponse>(waiting.response), *commit);
+  } else if (auto* ended = std::get_if<TransactionEnded>(&response)) {
+    waiting.response = *ended;
   } else if (auto* remove = std::get_if<wire::OffsetDeleteResponse>(&response)) {
     add_topics(std::get<wire::OffsetDeleteResponse>(waiting.response), std::move(*remove));
   } else if (auto* describe = std::get_if<wire::DescribeGroupsResponse>(&response)) {

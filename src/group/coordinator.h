@@ -25,16 +25,20 @@
 #include "runtime/shards.h"
 #include "wire/messages/delete_groups_request.h"
 #include "wire/messages/describe_groups_request.h"
+#include "wire/messages/txn_offset_commit_request.h"
+#include "wire/messages/txn_offset_commit_response.h"
 
 namespace castellan::group {
 
 using ApiRequestBody = std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest, wire::LeaveGroupRequest,
                                     wire::OffsetCommitRequest, wire::OffsetFetchRequest, wire::OffsetDeleteRequest,
-                                    wire::DescribeGroupsRequest, wire::DeleteGroupsRequest, wire::ListGroupsRequest>;
+                                    wire::DescribeGroupsRequest, wire::DeleteGroupsRequest, wire::ListGroupsRequest,
+                                    wire::TxnOffsetCommitRequest, EndTransaction>;
 // In the same order.
 using ApiResponseBody = std::variant<wire::JoinGroupResponse, wire::SyncGroupResponse, wire::HeartbeatResponse, wire::LeaveGroupResponse,
                                      wire::OffsetCommitResponse, wire::OffsetFetchResponse, wire::OffsetDeleteResponse,
-                                     wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse>;
+                                     wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse,
+                                     wire::TxnOffsetCommitResponse, TransactionEnded>;
 
 struct ApiRequest {
   Token token = 0;
@@ -42,6 +46,8 @@ struct ApiRequest {
   std::string client_id;
   std::string client_host;  // as Kafka keeps it: "/10.0.0.7"
   ApiRequestBody body;
+  // Of a TxnOffsetCommit whose transaction was not confirmed: the answer for each partition that exists.
+  ErrorCode refusal = ErrorCode::NONE;
 };
 
 using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, runtime::Event>;
@@ -95,6 +101,8 @@ class Coordinator {
   void route(const ApiRequest& request, const wire::OffsetDeleteRequest& body, const TopicsView& topics);
   void route(const ApiRequest& request, const wire::DescribeGroupsRequest& body, const TopicsView& topics);
   void route(const ApiRequest& request, const wire::DeleteGroupsRequest& body, const TopicsView& topics);
+  void route(const ApiRequest& request, const wire::TxnOffsetCommitRequest& body, const TopicsView& topics);
+  void route(const ApiRequest& request, const EndTransaction& body, const TopicsView& topics);
   void route(const ApiRequest& request, const wire::ListGroupsRequest& body, const TopicsView& topics);
 
   uint64_t begin(const ApiRequest& request, ApiResponseBody response);

@@ -69,6 +69,7 @@ struct Harness {
     appends.pop_front();
     const auto base = static_cast<int64_t>(log.size());
     for (Record& record : append.records) log.push_back(std::move(record));
+    if (append.records.empty()) log.emplace_back();  // a marker takes an offset too
     shard.step(now, Appended{append.id, base});
     if (commits_at_once) shard.step(now, CommittedUpTo{static_cast<int64_t>(log.size())});
   }

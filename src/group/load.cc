@@ -128,8 +128,8 @@ Result<void> Shard::load(const LoadedRecord& record, WallTime now) {
       TRY(auto value, type == RecordType::OFFSET_COMMIT ? offset_of<wire::OffsetCommitValue>(*record.value, record.offset)
                                                         : offset_of<wire::LegacyOffsetCommitValue>(*record.value, record.offset));
       if (!groups.contains(key.group)) groups[key.group] = std::make_shared<Group>(ClassicGroup(key.group, now.milliseconds));
-      if (record.producer_id < 0) offsets.put(offset_key, std::move(value));
-      else offsets.put_pending(record.producer_id, offset_key, std::move(value));
+      Journal unused;
+      state_.commit_offset(record.producer_id, offset_key, std::move(value), unused);
       return {};
     }
     case RecordType::GROUP_METADATA: {
@@ -166,7 +166,10 @@ Result<void> Shard::load_other(RecordType type, const std::string& id, const std
   return {};
 }
 
-void Shard::load_marker(int64_t producer_id, bool commit) { state_.offsets_for_loading().end_transaction(producer_id, commit); }
+void Shard::load_marker(int64_t producer_id, bool commit) {
+  Journal unused;
+  state_.end_transaction(producer_id, commit, unused);
+}
 
 void Shard::finish_loading(Now now) {
   now_ = now;

@@ -101,6 +101,7 @@ struct ErrorFor {
     }
     return response;
   }
+  ResponseBody operator()(const EndTransaction&) const { return TransactionEnded{code}; }
   ResponseBody operator()(const wire::ListGroupsRequest&) const {
     wire::ListGroupsResponse response;
     response.error_code = number(code);
@@ -160,6 +161,7 @@ struct TurnIntoError {
   void operator()(wire::DeleteGroupsResponse& response) const {
     for (auto& group : response.results) group.error_code = number(code);
   }
+  void operator()(TransactionEnded& response) const { response.error = code; }
   void operator()(wire::ListGroupsResponse& response) const {
     response.groups.clear();
     response.error_code = number(code);

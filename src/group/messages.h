@@ -52,15 +52,28 @@ struct OffsetFetch {
   bool require_stable = false;
 };
 
+// A marker for a partition of __consumer_offsets, answered when it is committed.
+struct EndTransaction {
+  int32_t partition = 0;
+  runtime::Transactional transaction;
+};
+struct TransactionEnded {
+  ErrorCode error = ErrorCode::NONE;
+};
+
+// A TxnOffsetCommit in the form of a plain one, and answered like that.
+struct TransactionalCommit : wire::OffsetCommitRequest {
+  runtime::Transactional transaction;
+};
+
 using RequestBody = std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest, wire::LeaveGroupRequest,
                                  wire::OffsetCommitRequest, OffsetFetch, wire::OffsetDeleteRequest, DescribeGroups, DeleteGroups,
-                                 wire::ListGroupsRequest>;
+                                 wire::ListGroupsRequest, EndTransaction, TransactionalCommit>;
 
-// In the same order as RequestBody: alternative i answers request i.
 using ResponseBody =
     std::variant<wire::JoinGroupResponse, wire::SyncGroupResponse, wire::HeartbeatResponse, wire::LeaveGroupResponse,
                  wire::OffsetCommitResponse, wire::OffsetFetchResponse::OffsetFetchResponseGroup, wire::OffsetDeleteResponse,
-                 wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse>;
+                 wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse, TransactionEnded>;
 
 struct Request {
   Token token = 0;

@@ -46,18 +46,22 @@ void Offsets::put_pending(int64_t producer_id, const OffsetKey& key, OffsetAndMe
   pending_producers_[key].insert(producer_id);
 }
 
+std::optional<OffsetAndMetadata> Offsets::remove_pending(int64_t producer_id, const OffsetKey& key) {
+  const auto producers = pending_producers_.find(key);
+  if (producers == pending_producers_.end() || producers->second.erase(producer_id) == 0) return std::nullopt;
+  if (producers->second.empty()) pending_producers_.erase(producers);
+  const auto transaction = pending_.find(producer_id);
+  auto removed = transaction->second.extract(key);
+  if (transaction->second.empty()) pending_.erase(transaction);
+  return std::move(removed.mapped());
+}
+
 std::vector<Offsets::Pending> Offsets::remove_pending(const OffsetKey& key) {
   std::vector<Pending> removed;
-  const auto producers = pending_producers_.find(key);
-  if (producers == pending_producers_.end()) return removed;
-  for (const int64_t producer_id : producers->second) {
-    const auto transaction = pending_.find(producer_id);
-    const auto value = transaction->second.find(key);
-    removed.push_back({producer_id, std::move(value->second)});
-    transaction->second.erase(value);
-    if (transaction->second.empty()) pending_.erase(transaction);
+  while (has_pending(key)) {
+    const int64_t producer_id = *pending_producers_.at(key).begin();
+    removed.push_back({producer_id, *remove_pending(producer_id, key)});
   }
-  pending_producers_.erase(producers);
   return removed;
 }
 
@@ -71,20 +75,6 @@ std::vector<OffsetKey> Offsets::pending_keys(const std::string& group) const {
   for (auto at = pending_producers_.lower_bound({group, "", INT32_MIN}); at != pending_producers_.end() && at->first.group == group; ++at)
     keys.push_back(at->first);
   return keys;
-}
-
-void Offsets::end_transaction(int64_t producer_id, bool commit) {
-  const auto transaction = pending_.find(producer_id);
-  if (transaction == pending_.end()) return;
-  for (auto& [key, value] : transaction->second) {
-    const auto producers = pending_producers_.find(key);
-    producers->second.erase(producer_id);
-    if (producers->second.empty()) pending_producers_.erase(producers);
-    if (!commit) continue;
-    const OffsetAndMetadata* existing = find(key);
-    if (!existing || (existing->record_offset >= 0 && value.record_offset > existing->record_offset)) put(key, std::move(value));
-  }
-  pending_.erase(transaction);
 }
 
 }  // namespace castellan::group

@@ -25,7 +25,7 @@ struct OffsetAndMetadata {
   int64_t commit_timestamp = -1;
   int64_t expire_timestamp = -1;  // -1: by the retention that is configured
   Uuid topic_id;                  // zero: written before v10 of OffsetCommit
-  int64_t record_offset = -1;     // where its record lies; -1 while its append is under way (later than any that is known)
+  int64_t record_offset = -1;     // orders the commits of a partition: where its record was read, or above all before it
 
   friend bool operator==(const OffsetAndMetadata&, const OffsetAndMetadata&) = default;
 };
@@ -61,12 +61,11 @@ class Offsets {
   // Transactions: offsets that become visible when the producer's marker says commit (KIP-98).
   void put_pending(int64_t producer_id, const OffsetKey& key, OffsetAndMetadata value);
   std::vector<Pending> remove_pending(const OffsetKey& key);
+  std::optional<OffsetAndMetadata> remove_pending(int64_t producer_id, const OffsetKey& key);
   bool has_pending(const OffsetKey& key) const { return pending_producers_.contains(key); }
   bool has_pending_in_group(const std::string& group) const;
   std::vector<OffsetKey> pending_keys(const std::string& group) const;
   const std::map<int64_t, std::map<OffsetKey, OffsetAndMetadata>>& pending() const { return pending_; }
-  // The marker: its offsets become the committed ones, unless a later record has overtaken them, or are forgotten.
-  void end_transaction(int64_t producer_id, bool commit);
 
   bool group_is_empty(const std::string& group) const { return !by_group_.contains(group) && !has_pending_in_group(group); }
 

@@ -389,5 +389,54 @@ TEST(TopicsDeleted, TakesTheOffsetsOfThatTopicAlone) {
   EXPECT_TRUE(offsets->contains("b"));
 }
 
+ErrorCode commit_in_transaction(Harness& h, int64_t offset, const std::string& member = "", int32_t generation = -1, int16_t version = 5) {
+  const Token token = h.send(TransactionalCommit{Harness::commit_request("g", member, generation, offset), {7, 0, {}}}, version);
+  return Harness::error(h.reply<wire::OffsetCommitResponse>(token).topics.at(0).partitions.at(0).error_code);
+}
+
+Token end_transaction(Harness& h, bool commit) { return h.send(EndTransaction{0, {7, 0, runtime::Marker{commit, 0, 2}}}, 0); }
+
+TEST(TransactionalOffsets, CountFromTheirCommitUnlessOvertaken) {
+  Harness h;
+  h.commit_offset("g", "", -1, 1);
+  EXPECT_EQ(commit_in_transaction(h, 2), ErrorCode::NONE);
+  EXPECT_EQ(h.fetch_offset("g"), 1);
+  EXPECT_EQ(h.fetch_offset("g", true), -1);
+  EXPECT_EQ(h.reply<TransactionEnded>(end_transaction(h, true)).error, ErrorCode::NONE);
+  EXPECT_EQ(h.fetch_offset("g", true), 2);
+  commit_in_transaction(h, 3);
+  end_transaction(h, false);
+  EXPECT_EQ(h.fetch_offset("g", true), 2);
+  commit_in_transaction(h, 4);
+  h.commit_offset("g", "", -1, 5);
+  end_transaction(h, true);
+  EXPECT_EQ(h.fetch_offset("g", true), 5);
+}
+
+TEST(TransactionalOffsets, StayPendingWhenTheMarkerIsNotWritten) {
+  Harness h;
+  commit_in_transaction(h, 2);
+  h.appends_at_once = false;
+  const Token marker = end_transaction(h, true);
+  EXPECT_EQ(h.fetch_offset("g"), -1);
+  h.fail_next(ErrorCode::TRANSACTION_COORDINATOR_FENCED);
+  EXPECT_EQ(h.reply<TransactionEnded>(marker).error, ErrorCode::TRANSACTION_COORDINATOR_FENCED);
+  EXPECT_EQ(h.fetch_offset("g"), -1);
+  h.appends_at_once = true;
+  end_transaction(h, true);
+  EXPECT_EQ(h.fetch_offset("g", true), 2);
+}
+
+TEST(TransactionalOffsets, AreCheckedAgainstTheMemberThatTheyName) {
+  Harness h(Harness::without_delay());
+  EXPECT_EQ(commit_in_transaction(h, 1, "m", 1), ErrorCode::ILLEGAL_GENERATION);
+  EXPECT_EQ(commit_in_transaction(h, 1, "m", 1, 6), ErrorCode::GROUP_ID_NOT_FOUND);
+  const std::string member = h.stable_group("g");
+  EXPECT_EQ(commit_in_transaction(h, 1), ErrorCode::NONE);
+  EXPECT_EQ(commit_in_transaction(h, 1, member, 1), ErrorCode::NONE);
+  EXPECT_EQ(commit_in_transaction(h, 1, member, 2), ErrorCode::ILLEGAL_GENERATION);
+  EXPECT_EQ(commit_in_transaction(h, 1, "m", 1), ErrorCode::UNKNOWN_MEMBER_ID);
+}
+
 }  // namespace
 }  // namespace castellan::group

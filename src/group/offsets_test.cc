@@ -27,41 +27,6 @@ TEST(Offsets, PutAndRemoveAnswerWhatWasThere) {
   EXPECT_EQ(offsets.find_group("g"), nullptr);
 }
 
-TEST(Offsets, OpenTransactionIsSeenOnlyAfterItsCommit) {
-  Offsets offsets;
-  offsets.put_pending(7, key, at(5, 20));
-  EXPECT_EQ(offsets.find(key), nullptr);
-  EXPECT_TRUE(offsets.has_pending(key));
-  EXPECT_FALSE(offsets.group_is_empty("g"));
-  offsets.end_transaction(7, true);
-  EXPECT_EQ(offsets.find(key)->offset, 5);
-  EXPECT_FALSE(offsets.has_pending(key));
-}
-
-TEST(Offsets, AbortedTransactionLeavesNothing) {
-  Offsets offsets;
-  offsets.put_pending(7, key, at(5, 20));
-  offsets.end_transaction(7, false);
-  EXPECT_TRUE(offsets.group_is_empty("g"));
-}
-
-TEST(Offsets, LaterPlainCommitIsNotOvertakenByAnOlderTransaction) {
-  Offsets offsets;
-  offsets.put_pending(7, key, at(5, 20));
-  offsets.put(key, at(9, 21));
-  offsets.end_transaction(7, true);
-  EXPECT_EQ(offsets.find(key)->offset, 9);
-}
-
-TEST(Offsets, TombstoneTakesOpenTransactionsAwayToo) {
-  Offsets offsets;
-  offsets.put_pending(7, key, at(5, 20));
-  offsets.put_pending(8, key, at(6, 21));
-  EXPECT_EQ(offsets.remove_pending(key).size(), 2u);
-  offsets.end_transaction(7, true);
-  EXPECT_TRUE(offsets.group_is_empty("g"));
-}
-
 TEST(Offsets, PendingKeysAreThoseOfTheGroupAlone) {
   Offsets offsets;
   offsets.put_pending(7, {"g", "t", 0}, at(1, 1));

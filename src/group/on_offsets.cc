@@ -13,6 +13,7 @@ namespace castellan::group {
 namespace {
 
 constexpr int16_t version_knows_member_epochs = 9;
+constexpr int16_t transactional_version_knows_member_epochs = 6;
 
 using FetchedGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
 using FetchedPartition = wire::OffsetFetchResponse::OffsetFetchResponsePartitions;
@@ -34,40 +35,45 @@ bool is_of_topic(const OffsetAndMetadata& value, const Uuid& topic_id) {
 
 }  // namespace
 
-ErrorCode Shard::validate_commit(const Request& request, const wire::OffsetCommitRequest& commit) {
+ErrorCode Shard::validate_commit(const Request& request, const wire::OffsetCommitRequest& commit, bool is_transactional) {
+  const bool knows_epochs = request.version >= (is_transactional ? transactional_version_knows_member_epochs : version_knows_member_epochs);
+  const bool names_nobody = commit.generation_id_or_member_epoch < 0 && commit.member_id.empty() && !commit.group_instance_id;
   const GroupPointer group = state_.find(commit.group_id);
   const int32_t generation = commit.generation_id_or_member_epoch;
   if (!group) {
     if (generation < 0) return ErrorCode::NONE;  // a consumer that assigns its partitions itself
-    return request.version >= version_knows_member_epochs ? ErrorCode::GROUP_ID_NOT_FOUND : ErrorCode::ILLEGAL_GENERATION;
+    return knows_epochs ? ErrorCode::GROUP_ID_NOT_FOUND : ErrorCode::ILLEGAL_GENERATION;
   }
   if (const OtherGroup* other = as_other(group)) {
     if (other->type() == GroupType::SHARE) return ErrorCode::GROUP_ID_NOT_FOUND;
     if (generation < 0 && !other->has_members()) return ErrorCode::NONE;
+    if (is_transactional && names_nobody) return ErrorCode::NONE;
     const ErrorCode error = other->validate_member(commit.member_id, generation);
     if (error == ErrorCode::UNKNOWN_MEMBER_ID) return error;
+    if (is_transactional) return error == ErrorCode::NONE || knows_epochs ? error : ErrorCode::ILLEGAL_GENERATION;
     if (request.version < version_knows_member_epochs && !other->member_uses_classic_protocol(commit.member_id))
       return ErrorCode::UNSUPPORTED_VERSION;
     return error;
   }
   ClassicGroup& classic = *as_classic(group);
   if (generation < 0 && classic.is(ClassicState::EMPTY)) return ErrorCode::NONE;
-  if (generation < 0 && commit.member_id.empty() && !commit.group_instance_id)
-    return classic.is(ClassicState::EMPTY) ? ErrorCode::NONE : ErrorCode::UNKNOWN_MEMBER_ID;
+  // A producer need not know whose offsets it sends (before KIP-447 it could not say).
+  if (names_nobody) return is_transactional ? ErrorCode::NONE : ErrorCode::UNKNOWN_MEMBER_ID;
   if (const ErrorCode error = classic.validate_member(commit.member_id, commit.group_instance_id); error != ErrorCode::NONE) return error;
   if (generation != classic.generation()) return ErrorCode::ILLEGAL_GENERATION;
-  if (classic.is(ClassicState::COMPLETING_REBALANCE)) return ErrorCode::REBALANCE_IN_PROGRESS;
+  if (!is_transactional && classic.is(ClassicState::COMPLETING_REBALANCE)) return ErrorCode::REBALANCE_IN_PROGRESS;
   return ErrorCode::NONE;
 }
 
-void Shard::on_offset_commit(const Request& request, const wire::OffsetCommitRequest& commit) {
-  if (const ErrorCode error = validate_commit(request, commit); error != ErrorCode::NONE)
+void Shard::on_offset_commit(const Request& request, const wire::OffsetCommitRequest& commit, const std::optional<runtime::Transactional>& transaction) {
+  if (const ErrorCode error = validate_commit(request, commit, transaction.has_value()); error != ErrorCode::NONE)
     return answer(request.token, error_response(commit, request.version, error));
 
   GroupPointer group = state_.find(commit.group_id);
   Operation operation;
+  operation.transactional = transaction;
   if (!group) state_.set_group(commit.group_id, std::make_shared<Group>(ClassicGroup(commit.group_id, wall_ms())), operation.journal);
-  if (ClassicGroup* classic = as_classic(group)) {
+  if (ClassicGroup* classic = as_classic(group); classic && !transaction) {
     // A commit is a sign of life.
     if (const ClassicMember* member = classic->member(commit.member_id)) schedule_heartbeat(*classic, *member);
   }
@@ -93,10 +99,18 @@ void Shard::on_offset_commit(const Request& request, const wire::OffsetCommitReq
       value.topic_id = topic.topic_id;
       const OffsetKey key{commit.group_id, topic.name, partition.partition_index};
       operation.records.push_back(offset_commit_record(key, value));
-      state_.commit_offset(key, std::move(value), operation.journal);
+      state_.commit_offset(transaction ? transaction->producer_id : -1, key, std::move(value), operation.journal);
     }
   }
   write(std::move(operation), SendReply{request.token, request.version, std::move(response)});
+}
+
+void Shard::on_end_transaction(const Request& request, const runtime::Transactional& transaction) {
+  CHECK(transaction.marker.has_value());
+  Operation operation;
+  operation.transactional = transaction;
+  state_.end_transaction(transaction.producer_id, transaction.marker->commit, operation.journal);
+  write(std::move(operation), SendReply{request.token, request.version, TransactionEnded{}});
 }
 
 void Shard::on_offset_fetch(const Request& request, const OffsetFetch& fetch) {

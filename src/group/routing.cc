@@ -17,6 +17,55 @@ constexpr int16_t version_with_members = 3;    // of LeaveGroup
 
 int16_t code_of(ErrorCode code) { return static_cast<int16_t>(code); }
 
+// Leaves in `commit` the partitions that exist, under name and id, and answers the others.
+template <class Response>
+Response take_unknown(wire::OffsetCommitRequest& commit, bool by_id, const TopicsView& topics) {
+  Response refused;
+  for (auto& topic : std::exchange(commit.topics, {})) {
+    if (by_id) topic.name = topics.topic_name(topic.topic_id).value_or("");
+    else topic.topic_id = topics.topic_id(topic.name);
+    const bool is_known = by_id ? !topic.name.empty() : !topic.topic_id.is_zero();
+    const auto is_missing = [&](const auto& partition) { return !is_known || !topics.has_partition(topic.name, partition.partition_index); };
+    if (std::ranges::any_of(topic.partitions, is_missing) || !is_known) {
+      auto& answer = refused.topics.emplace_back();
+      answer.name = topic.name;
+      answer.topic_id = topic.topic_id;
+      const ErrorCode error = by_id && !is_known ? ErrorCode::UNKNOWN_TOPIC_ID : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+      for (const auto& partition : topic.partitions) {
+        if (!is_missing(partition)) continue;
+        auto& result = answer.partitions.emplace_back();
+        result.partition_index = partition.partition_index;
+        result.error_code = code_of(error);
+      }
+      std::erase_if(topic.partitions, is_missing);
+    }
+    if (!topic.partitions.empty()) commit.topics.push_back(std::move(topic));
+  }
+  return refused;
+}
+
+TransactionalCommit as_commit(const wire::TxnOffsetCommitRequest& body) {
+  TransactionalCommit commit;
+  commit.transaction = {body.producer_id, body.producer_epoch, std::nullopt};
+  commit.group_id = body.group_id;
+  commit.generation_id_or_member_epoch = body.generation_id_or_member_epoch;
+  commit.member_id = body.member_id;
+  commit.group_instance_id = body.group_instance_id;
+  for (const auto& asked : body.topics) {
+    auto& topic = commit.topics.emplace_back();
+    topic.name = asked.name;
+    topic.topic_id = asked.topic_id;
+    for (const auto& offset : asked.partitions) {
+      auto& partition = topic.partitions.emplace_back();
+      partition.partition_index = offset.partition_index;
+      partition.committed_offset = offset.committed_offset;
+      partition.committed_leader_epoch = offset.committed_leader_epoch;
+      partition.committed_metadata = offset.committed_metadata;
+    }
+  }
+  return commit;
+}
+
 }  // namespace
 
 void Coordinator::route(const ApiRequest& request, const wire::JoinGroupRequest& body, const TopicsView&) {
@@ -72,34 +121,35 @@ void Coordinator::route(const ApiRequest& request, const wire::LeaveGroupRequest
 }
 
 void Coordinator::route(const ApiRequest& request, const wire::OffsetCommitRequest& body, const TopicsView& topics) {
-  const bool by_id = request.version >= version_with_topic_ids;
-  wire::OffsetCommitResponse refused;
   wire::OffsetCommitRequest commit = body;
-  commit.topics.clear();
-  for (const auto& asked : body.topics) {
-    auto topic = asked;
-    if (by_id) topic.name = topics.topic_name(asked.topic_id).value_or("");
-    else topic.topic_id = topics.topic_id(asked.name);
-    const bool is_known = by_id ? !topic.name.empty() : !topic.topic_id.is_zero();
-    const auto is_missing = [&](const auto& partition) { return !is_known || !topics.has_partition(topic.name, partition.partition_index); };
-    if (std::ranges::any_of(topic.partitions, is_missing) || !is_known) {
-      auto& answer = refused.topics.emplace_back();
-      answer.name = topic.name;
-      answer.topic_id = topic.topic_id;
-      const ErrorCode error = by_id && !is_known ? ErrorCode::UNKNOWN_TOPIC_ID : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-      for (const auto& partition : topic.partitions) {
-        if (!is_missing(partition)) continue;
-        auto& result = answer.partitions.emplace_back();
-        result.partition_index = partition.partition_index;
-        result.error_code = code_of(error);
-      }
-      std::erase_if(topic.partitions, is_missing);
-    }
-    if (!topic.partitions.empty()) commit.topics.push_back(std::move(topic));
-  }
+  auto refused = take_unknown<wire::OffsetCommitResponse>(commit, request.version >= version_with_topic_ids, topics);
   const bool is_empty = commit.topics.empty();
   const uint64_t waiting = begin(request, std::move(refused));
   if (!is_empty) ask(waiting, request, body.group_id, 0, std::move(commit));
+  end(waiting);
+}
+
+void Coordinator::route(const ApiRequest& request, const wire::TxnOffsetCommitRequest& body, const TopicsView& topics) {
+  constexpr int16_t version_with_ids = 6;
+  TransactionalCommit commit = as_commit(body);
+  const uint64_t waiting = begin(request, take_unknown<wire::TxnOffsetCommitResponse>(commit, request.version >= version_with_ids, topics));
+  const ErrorCode error = body.group_id.empty()                ? ErrorCode::INVALID_GROUP_ID
+                          : request.refusal != ErrorCode::NONE ? request.refusal
+                          : body.producer_id < 0               ? ErrorCode::INVALID_PRODUCER_ID_MAPPING
+                          : body.producer_epoch < 0            ? ErrorCode::INVALID_PRODUCER_EPOCH
+                                                               : ErrorCode::NONE;
+  if (error != ErrorCode::NONE) {
+    ResponseBody refused = error_response(commit, request.version, error);
+    merge(waiting_.at(waiting), 0, refused, topics);
+  } else if (!commit.topics.empty()) {
+    ask(waiting, request, body.group_id, 0, std::move(commit));
+  }
+  end(waiting);
+}
+
+void Coordinator::route(const ApiRequest& request, const EndTransaction& body, const TopicsView&) {
+  const uint64_t waiting = begin(request, TransactionEnded{});
+  ask_partition(waiting, request, body.partition, 0, body);
   end(waiting);
 }
 

@@ -26,7 +26,9 @@ void Shard::on(Request& request) {
         if constexpr (std::is_same_v<Body, wire::SyncGroupRequest>) on_sync(request, body);
         if constexpr (std::is_same_v<Body, wire::HeartbeatRequest>) on_heartbeat(request, body);
         if constexpr (std::is_same_v<Body, wire::LeaveGroupRequest>) on_leave(request, body);
-        if constexpr (std::is_same_v<Body, wire::OffsetCommitRequest>) on_offset_commit(request, body);
+        if constexpr (std::is_same_v<Body, wire::OffsetCommitRequest>) on_offset_commit(request, body, std::nullopt);
+        if constexpr (std::is_same_v<Body, TransactionalCommit>) on_offset_commit(request, body, body.transaction);
+        if constexpr (std::is_same_v<Body, EndTransaction>) on_end_transaction(request, body.transaction);
         if constexpr (std::is_same_v<Body, OffsetFetch>) on_offset_fetch(request, body);
         if constexpr (std::is_same_v<Body, wire::OffsetDeleteRequest>) on_offset_delete(request, body);
         if constexpr (std::is_same_v<Body, DescribeGroups>) on_describe(request, body);

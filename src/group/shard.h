@@ -169,8 +169,9 @@ class Shard : public runtime::Loadable {
   void on_leave(const Request& request, const wire::LeaveGroupRequest& leave);
 
   // on_offsets.cc
-  void on_offset_commit(const Request& request, const wire::OffsetCommitRequest& commit);
-  ErrorCode validate_commit(const Request& request, const wire::OffsetCommitRequest& commit);
+  void on_offset_commit(const Request& request, const wire::OffsetCommitRequest& commit, const std::optional<runtime::Transactional>& transaction);
+  void on_end_transaction(const Request& request, const runtime::Transactional& transaction);
+  ErrorCode validate_commit(const Request& request, const wire::OffsetCommitRequest& commit, bool is_transactional);
   void on_offset_fetch(const Request& request, const OffsetFetch& fetch);
   void on_offset_delete(const Request& request, const wire::OffsetDeleteRequest& remove);
 

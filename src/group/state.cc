@@ -21,8 +21,22 @@ void State::set_group(const std::string& id, GroupPointer group, Journal& journa
   else groups_.erase(id);
 }
 
-void State::commit_offset(const OffsetKey& key, OffsetAndMetadata value, Journal& journal) {
-  journal.push_back(OffsetChange{key, offsets_.put(key, std::move(value)), {}});
+void State::commit_offset(int64_t producer_id, const OffsetKey& key, OffsetAndMetadata value, Journal& journal) {
+  value.record_offset = last_record_offset_ = std::max(value.record_offset, last_record_offset_ + 1);
+  if (producer_id < 0) return journal.push_back(OffsetChange{key, offsets_.put(key, std::move(value)), {}});
+  journal.push_back(PendingChange{producer_id, key, offsets_.remove_pending(producer_id, key)});
+  offsets_.put_pending(producer_id, key, std::move(value));
+}
+
+void State::end_transaction(int64_t producer_id, bool commit, Journal& journal) {
+  while (offsets_.pending().contains(producer_id)) {
+    const OffsetKey key = offsets_.pending().at(producer_id).begin()->first;
+    OffsetAndMetadata value = *offsets_.remove_pending(producer_id, key);
+    const OffsetAndMetadata* existing = offsets_.find(key);
+    if (commit && (!existing || value.record_offset > existing->record_offset))
+      journal.push_back(OffsetChange{key, offsets_.put(key, value), {}});
+    journal.push_back(PendingChange{producer_id, key, std::move(value)});
+  }
 }
 
 void State::remove_offset(const OffsetKey& key, Journal& journal) {
@@ -36,6 +50,9 @@ void State::roll_back(const Journal& journal, std::vector<GroupPointer>& discard
       if (offset->previous) offsets_.put(offset->key, *offset->previous);
       else offsets_.remove(offset->key);
       for (const auto& pending : offset->removed_pending) offsets_.put_pending(pending.producer_id, offset->key, pending.value);
+    } else if (const auto* pending = std::get_if<PendingChange>(&*change)) {
+      if (pending->previous) offsets_.put_pending(pending->producer_id, pending->key, *pending->previous);
+      else offsets_.remove_pending(pending->producer_id, pending->key);
     } else {
       const auto& group = std::get<GroupChange>(*change);
       if (GroupPointer now = find(group.id)) discarded.push_back(std::move(now));
@@ -50,7 +67,7 @@ CommittedView::CommittedView(const State& state, const std::vector<const Journal
     for (const Change& change : *journal) {
       // The oldest change of a thing says what is committed of it: emplace keeps the first.
       if (const auto* offset = std::get_if<OffsetChange>(&change)) offsets_.emplace(offset->key, offset->previous);
-      else groups_.emplace(std::get<GroupChange>(change).id, std::get<GroupChange>(change).previous);
+      else if (const auto* group = std::get_if<GroupChange>(&change)) groups_.emplace(group->id, group->previous);
     }
   }
 }

@@ -38,12 +38,17 @@ struct OffsetChange {
   std::vector<Offsets::Pending> removed_pending;
 };
 
+struct PendingChange {
+  int64_t producer_id = -1;
+  OffsetKey key;
+  std::optional<OffsetAndMetadata> previous;
+};
 struct GroupChange {
   std::string id;
   GroupPointer previous;  // none: there was no such group
 };
 
-using Change = std::variant<OffsetChange, GroupChange>;
+using Change = std::variant<OffsetChange, PendingChange, GroupChange>;
 using Journal = std::vector<Change>;
 
 class State {
@@ -54,7 +59,10 @@ class State {
   const Offsets& offsets() const { return offsets_; }
 
   void set_group(const std::string& id, GroupPointer group, Journal& journal);  // none: removes it
-  void commit_offset(const OffsetKey& key, OffsetAndMetadata value, Journal& journal);
+  // With a producer it is pending until the end of that producer's transaction; -1: at once.
+  void commit_offset(int64_t producer_id, const OffsetKey& key, OffsetAndMetadata value, Journal& journal);
+  // Its offsets become the committed ones, unless a later record has overtaken them, or are forgotten.
+  void end_transaction(int64_t producer_id, bool commit, Journal& journal);
   void remove_offset(const OffsetKey& key, Journal& journal);
 
   // Plays the journal backward. `discarded` gets each group object that goes away by it.
@@ -67,6 +75,7 @@ class State {
  private:
   std::map<std::string, GroupPointer> groups_;
   Offsets offsets_;
+  int64_t last_record_offset_ = -1;
 };
 
 // The state without the changes of these journals, oldest first; cheap when there are none. Views, valid until the next
