@@ -108,6 +108,7 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {added_replica_in_sync, "added-replica-in-sync", "A replica that a reassignment adds is in the ISR from the start."},
     {fetch_epoch_unchecked, "fetch-epoch-unchecked", "A leader takes fetches of any leader epoch for those of its own, and does not compare the logs then (KIP-320 undone)."},
     {sequences_not_copied, "sequences-not-copied", "A follower does not learn from the records that it copies what their producers wrote last."},
+    {earlier_life_in_sync, "earlier-life-in-sync", "The controller lets a replica into the ISR for what its broker had in an earlier life (KIP-903 undone)."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -119,6 +119,7 @@ enum class Fault : uint8_t {
   added_replica_in_sync,
   fetch_epoch_unchecked,
   sequences_not_copied,
+  earlier_life_in_sync,
   count_,
 };
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/planted_fault.h"
 #include "controller/brokers.h"
 #include "controller/new_partitions.h"
 #include "controller/replicas.h"
@@ -32,7 +33,8 @@ std::vector<wire::AlterPartitionRequest::BrokerState> members_of(const Wanted& w
 
 bool eligible(const Image& image, const wire::AlterPartitionRequest::BrokerState& member) {
   const image::BrokerRegistration* broker = image.cluster.broker(NodeId(member.broker_id));
-  return broker != nullptr && broker->active() && (member.broker_epoch == -1 || broker->epoch.value == member.broker_epoch);
+  const bool of_any_life = member.broker_epoch == -1 || planted(Fault::earlier_life_in_sync);
+  return broker != nullptr && broker->active() && (of_any_life || broker->epoch.value == member.broker_epoch);
 }
 
 // In Kafka's order, since the first one that holds is what the leader acts on.

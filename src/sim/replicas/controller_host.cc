@@ -66,6 +66,10 @@ void ControllerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNo
     return answer_followers();
   }
   const auto* api = wire::find_api(request.api_key);
+  if (holds_isr_changes_ && api->key == wire::ApiKey::ALTER_PARTITION) {
+    held_.emplace_back(std::move(request), std::move(reply));
+    return;
+  }
   auto message = api->request->create();
   wire::Reader reader(request.body);
   const auto decoded = wire::decode_message(*api->request, message.get(), request.api_version, reader);
@@ -75,6 +79,11 @@ void ControllerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNo
   wire::Writer writer;
   CHECK(wire::encode_message(*answer.info, answer.message.get(), request.api_version, writer).has_value());
   schedule_.after(commit, [reply = std::move(reply), body = writer.take_bytes()] { reply(body); });
+}
+
+void ControllerHost::release_isr_changes() {
+  holds_isr_changes_ = false;
+  for (auto& [request, reply] : std::exchange(held_, {})) deliver(std::move(request), std::move(reply));
 }
 
 void ControllerHost::answer_followers() {

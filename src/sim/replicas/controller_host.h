@@ -39,6 +39,9 @@ class ControllerHost final : public Host {
     return reply.template as<Response>();
   }
   const ImagePtr& image() const { return image_; }
+  // AlterPartition requests stay on their way, for longer than their senders wait, and then arrive in their order.
+  void hold_isr_changes() { holds_isr_changes_ = true; }
+  void release_isr_changes();
 
  private:
   struct Follower {
@@ -56,6 +59,8 @@ class ControllerHost final : public Host {
   image::Image tip_;
   ImagePtr image_;
   std::vector<Follower> followers_;
+  bool holds_isr_changes_ = false;
+  std::vector<std::pair<quorum::MetadataRequest, quorum::MetadataNode::Reply>> held_;
 };
 
 }  // namespace castellan::sim

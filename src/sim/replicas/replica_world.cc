@@ -156,16 +156,21 @@ void ReplicaWorld::go() {
   };
   run_until(all_up, seconds(30));
   all_up();
+  if (Prng own(seed_ * 1000); own.chance(0.1)) delay_isr_change(own);
   const int before = applications_->acknowledged_by_the_slowest();
   demand("a producer is not acknowledged", [&] { return applications_->acknowledged_by_the_slowest() > before + 1; });
   applications_->finish();
   demand("a batch on its way is not acknowledged", [&] { return applications_->finished(); });
+  demand_everybody_in_sync();
+  if (report.clean()) compare_replicas();
+}
+
+void ReplicaWorld::demand_everybody_in_sync() {
   // One that was killed a moment ago is in sync until it is missed, and has not opened its logs again.
   demand("a broker is not ready", [&] {
     return std::ranges::all_of(brokers_, [](auto& each) { return each->broker().not_ready_because().empty(); });
   });
   demand("not every replica is in sync", [&] { return everybody_in_sync(); });
-  if (report.clean()) compare_replicas();
 }
 
 bool ReplicaWorld::everybody_in_sync() const {

@@ -38,6 +38,8 @@ class ReplicaWorld {
   void cut(int broker, bool brokers, bool controller, bool both_ways);
   void reassign(Prng& random);
   void elect_preferred();
+  void delay_isr_change(Prng& random);
+  void demand_everybody_in_sync();
   bool needs_nothing_of(int broker) const;
   bool may_lose_power(int broker) const;
   BrokerEpoch epoch_of(int broker) const;
