@@ -14,8 +14,9 @@
 namespace castellan::node {
 namespace {
 
-// How long a stopping node waits for its clients to take their last answers and close.
-constexpr std::chrono::milliseconds drain_patience{1000};
+// How long a stopping node waits for its clients to take their last answers and close. One that is idle may never
+// notice, and a restart is to take less than a second all the same.
+constexpr std::chrono::milliseconds drain_patience{500};
 
 // Starts something on another thread and waits until it has called `done`. The promise is shared: that thread may still be
 // inside set_value when the wait is over.

@@ -179,6 +179,9 @@ void Core::become_leader(std::vector<NodeId> granting_voters) {
                .granting_voters = granting_voters,
                .begin_quorum_epoch_deadline = now_.monotonic},
         true);
+  // Every voter is told at once. The one that has just resigned refused a fetch a moment ago: were it left to rest, it would hear of its
+  // successor, which it waits for before it stops, only with the next round of BeginQuorumEpoch.
+  for (const auto& [id, voter] : voters()) connections_.forget(id);
   // Which of the records before this epoch are committed is known once one of this epoch is.
   high_watermark_.reset();
   const Voter own{self(), config_.listeners, kraft_versions};

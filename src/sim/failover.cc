@@ -14,9 +14,8 @@ constexpr auto patience = seconds(60);
 
 double ms_since(const World& world, MonotonicTime begun) { return static_cast<double>((world.schedule.now() - begun).count()) / 1e6; }
 
-}  // namespace
-
-std::vector<double> times_after_crash_ms(uint64_t seed, int count) {
+// From `end` of the leader until its process is gone and another controller is active.
+std::vector<double> times_after_end_ms(uint64_t seed, int count, void (*end)(Node&)) {
   Plan plan;
   plan.clients = 0;
   World world(seed, plan, nullptr);
@@ -27,13 +26,23 @@ std::vector<double> times_after_crash_ms(uint64_t seed, int count) {
     world.run_for(seconds(2));  // everybody has caught up
     Node* leader = world.active();
     if (!leader) return times;
-    leader->crash(nullptr);
+    end(*leader);
     const MonotonicTime begun = world.schedule.now();
-    if (!world.run_until([&] { return world.active() != nullptr; }, patience)) return times;
+    if (!world.run_until([&] { return !leader->running() && world.active() != nullptr; }, patience)) return times;
     times.push_back(ms_since(world, begun));
     world.start_node(*leader);
   }
   return times;
+}
+
+}  // namespace
+
+std::vector<double> times_after_crash_ms(uint64_t seed, int count) {
+  return times_after_end_ms(seed, count, [](Node& leader) { leader.crash(nullptr); });
+}
+
+std::vector<double> times_of_clean_stop_ms(uint64_t seed, int count) {
+  return times_after_end_ms(seed, count, [](Node& leader) { leader.stop([] {}); });
 }
 
 std::vector<double> times_after_cut_ms(uint64_t seed, int count) {

@@ -17,4 +17,7 @@ std::vector<double> times_after_crash_ms(uint64_t seed, int count);
 // The leader is cut off, both ways, while clients write: some of what it wrote last has reached one voter only. It comes back later.
 std::vector<double> times_after_cut_ms(uint64_t seed, int count);
 
+// The leader is told to end: until it has, and another one is active.
+std::vector<double> times_of_clean_stop_ms(uint64_t seed, int count);
+
 }  // namespace castellan::sim

@@ -27,6 +27,11 @@ TEST(Failover, takes_less_than_50_ms_after_99_in_100_crashes) {
   EXPECT_LT(times[times.size() * 99 / 100], 50) << "median " << times[times.size() / 2] << ", longest " << times.back();
 }
 
+TEST(Failover, a_leader_that_stops_hears_of_its_successor_at_once) {
+  const auto times = sorted_times(times_of_clean_stop_ms, 30);
+  EXPECT_LT(times.back(), 150) << "median " << times[times.size() / 2];
+}
+
 // quorum.fetch.timeout.ms is 2,000: nothing else is waited for, though the two that are left have unequal logs more often than not.
 TEST(Failover, takes_the_fetch_timeout_when_the_leader_is_only_silent) {
   const auto times = sorted_times(times_after_cut_ms, 25);
