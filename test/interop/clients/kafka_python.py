@@ -60,6 +60,9 @@ def group():
                              partition_assignment_strategy=[RangePartitionAssignor if options.assignor == "range"
                                                             else CooperativeStickyAssignor])
     consumer.subscribe([options.topic], listener=Listener())
+    # kafka-python 3.0 may make its first assignment before it knows the topic, and joins again when it does. If a poll ends in
+    # the midst of that join, the next one sees no reason for it and never takes its result: no partitions, no heartbeats.
+    consumer.topics()  # waits for the metadata
     while not stop_requested():
         found = consumer.poll(100)
         for messages in found.values():
