@@ -110,6 +110,28 @@ TEST_F(CopyingTest, a_snapshot_is_the_same_in_one_piece_and_in_many) {
   EXPECT_EQ(piece(many, id, 0, 100).error, ErrorCode::SNAPSHOT_NOT_FOUND);
 }
 
+TEST_F(CopyingTest, who_catches_up_does_not_wait_for_a_snapshot_that_is_being_written) {
+  TestNode many{world, files, {.extra_properties = "metadata.log.max.record.bytes.between.snapshots=1500\n"}};
+  live(many, std::chrono::seconds(30));
+  ASSERT_TRUE(many.stop());  // so that the log is on the disk only
+  ASSERT_TRUE(many.start());
+  many.snapshot_writer().occupy_for(std::chrono::minutes(2));
+  const auto newest = [&] { return log::list_snapshots(files, many.folder)->back(); };
+  const log::SnapshotId id = newest();
+  world.run_for(std::chrono::minutes(1));
+  ASSERT_EQ(newest().end_offset, id.end_offset) << "the next one is due, and takes long";
+
+  const MonotonicTime begun = world.monotonic();
+  EXPECT_EQ(piece(many, id, 0, 100).bytes.size(), 100u);
+  const auto answer = many.fetch_as_observer(id.end_offset, id.epoch, 1 << 20);
+  ASSERT_TRUE(answer);
+  const auto response = wire::decode_exactly<wire::FetchResponse>(TestNode::fetch_version, *answer);
+  EXPECT_FALSE(response->responses.at(0).partitions.at(0).records.view.empty());
+  EXPECT_LT(world.monotonic() - begun, std::chrono::milliseconds(100));
+  world.run_for(std::chrono::minutes(2));
+  EXPECT_GT(newest().end_offset, id.end_offset);
+}
+
 TEST_F(CopyingTest, snapshots_that_are_too_old_go_and_the_log_before_the_next_one_with_them) {
   TestNode many{world, files, {.extra_properties = "metadata.log.max.record.bytes.between.snapshots=1500\nmetadata.max.retention.ms=60000\n"}};
   live(many, std::chrono::minutes(5));

@@ -33,6 +33,8 @@ class World final : public io::Clock {
     void post(std::function<void()> work) override;
     // Woken at its deadlines. The lane's work stops with it: nothing may refer to a loop that is gone.
     void attach(Loop* loop) { loop_ = loop; }
+    // What is posted from now on is not done before that time is over.
+    void occupy_for(Duration time) { last_due_ = world_.now_ + time; }
 
    private:
     friend class World;
@@ -93,6 +95,7 @@ class TestNode {
 
   MetadataNode& node() { return *node_; }
   World& world() { return world_; }
+  World::Lane& snapshot_writer() { return *lanes_.back(); }
   bool running() const { return node_ != nullptr; }
   bool run_until_active() { return world_.run_until([&] { return node_->view().active; }); }
   // Sends a request and runs until its answer is there.
