@@ -67,6 +67,14 @@ void Clients::begin(int requests, Duration time) {
   }
 }
 
+void Clients::register_again() {
+  for (auto& client : clients_) {
+    client->broker_epoch.reset();
+    client->registration_asked_at = 0;
+    client->unfenced = false;
+  }
+}
+
 int Clients::done_by_the_slowest() const {
   int least = INT32_MAX;
   for (const auto& client : clients_) least = std::min(least, client->done);

@@ -20,6 +20,8 @@ class Clients {
 
   // `requests` altogether, evenly over `time`.
   void begin(int requests, Duration time);
+  // The quorum may have forgotten their brokers. No request is on its way.
+  void register_again();
   // How many answers said "done" so far, by the slowest client.
   int done_by_the_slowest() const;
   int answered() const { return answered_; }

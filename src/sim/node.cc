@@ -82,6 +82,11 @@ void Node::move() {
   config_ = parsed(properties(setup_, host));
 }
 
+void Node::drop_static_voters() {
+  setup_.static_voters = false;
+  config_ = parsed(properties(setup_, network_.address_of(setup_.id)));
+}
+
 void Node::format() {
   format_folder();
 }

@@ -52,6 +52,8 @@ class Node final : public Host {
   void replace_disk();
   // Another address from the next start on. The node is down.
   void move();
+  // controller.quorum.bootstrap.servers takes the place of controller.quorum.voters. The node is down.
+  void drop_static_voters();
   // The metadata log's folder is formatted anew under the same directory id. The node is down.
   void wipe_log();
 
@@ -66,6 +68,7 @@ class Node final : public Host {
   int id() const { return setup_.id; }
   const Setup& setup() const { return setup_; }
   raft::ReplicaKey key() const { return {NodeId{setup_.id}, directory_id_}; }
+  raft::Endpoints endpoints_of(const std::string& host) const;
   quorum::MetadataNode& metadata() { return *node_; }
   // Null before the loop's first step.
   const raft::Core* core() const;
@@ -87,13 +90,12 @@ class Node final : public Host {
   void format_folder();
   void drop();
   void new_disk();
-  raft::Endpoints endpoints_of(const std::string& host) const;
 
   Schedule& schedule_;
   Network& network_;
   Prng& random_;
   const Trace& trace_;
-  const Setup setup_;
+  Setup setup_;
   config::ServerConfigPtr config_;
   SkewedClock clock_;
   std::unique_ptr<Disk> disk_;

@@ -8,6 +8,7 @@
 #include "log/metadata_snapshot.h"
 #include "sim/clients.h"
 #include "sim/guarded.h"
+#include "sim/lost_majority.h"
 #include "sim/replicas/replica_run.h"
 #include "sim/storm.h"
 
@@ -53,6 +54,33 @@ struct Run {
     compare_images();
     look_for_leftovers();
     if (world.report.clean()) stay_calm();
+    // The model in spec/ knows no operator who gives records up.
+    if (world.report.clean() && world.plan.loses_majority && !world.model_trace) lose_the_majority();
+  }
+
+  // What doc/quorum-tool.md tells an operator to do leads to a whole quorum again.
+  void lose_the_majority() {
+    const milliseconds timeout(world.plan.fetch_timeout_ms);
+    if (!lose_majority(world, clients)) return;
+    given_up = recover_quorum(world);
+    demand("the recovered controller is not active", [&] { return world.active() != nullptr; });
+    clients.register_again();
+    clients.begin(40 * world.plan.clients, 30 * timeout);
+    demand("a client of the recovered quorum is not answered", [&] { return clients.done_by_the_slowest() >= 3; });
+    all_catch_up();
+    for (const auto& node : world.nodes) {
+      if (!node->setup().controller) continue;
+      const auto votes = [&] { return storm.addresses_known() && world.leader()->core()->voters().contains(node->key()); };
+      for (int i = 0; i < 20 && world.report.clean() && !votes(); ++i) {
+        storm.add_voter(*node, world.network.address_of(node->id()), true);
+        world.run_until(votes, timeout);
+      }
+      demand("a controller cannot join the recovered quorum", votes);
+    }
+    all_catch_up();
+    lose_two_leaders();
+    all_catch_up();
+    compare_images();
   }
 
   void all_catch_up() {
@@ -185,6 +213,7 @@ struct Run {
   World world;
   Storm storm;
   Clients clients;
+  std::optional<int64_t> given_up;  // by a recovery
 };
 
 // Reachable, so that a leak checker does not mistake it for a leak.
@@ -206,7 +235,7 @@ Outcome run_seed(const Options& options) {
   Outcome outcome{.violation = world.report.violation(), .events = world.schedule.events(), .messages = world.network.messages(),
                   .simulated_ms = world.schedule.now().nanoseconds / 1'000'000, .steps = plan.steps, .epochs = world.one_leader.epochs(),
                   .acknowledged = world.replies.acknowledged(), .committed = world.committed.end(), .voter_changes = world.voter_history.changes(),
-                  .snapshots = world.snapshots.count()};
+                  .snapshots = world.snapshots.count(), .recovered = run->given_up.has_value(), .given_up = run->given_up.value_or(0)};
   for (const auto& node : world.nodes) outcome.lives += node->life();
   if (world.trace && outcome.violation) world.trace("violation: {}: {}", outcome.violation->checker, outcome.violation->what);
   if (broken) abandoned().push_back(std::move(run));

@@ -42,6 +42,8 @@ struct Outcome {
   int64_t committed = 0;    // records
   int voter_changes = 0;
   size_t snapshots = 0;
+  bool recovered = false;   // from the loss of a majority
+  int64_t given_up = 0;     // committed records that no survivor of it had
   int lives = 0;            // of all nodes
 };
 

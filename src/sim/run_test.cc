@@ -19,16 +19,20 @@ std::vector<std::string> trace_of(uint64_t seed) {
 }
 
 TEST(Run, some_hundred_worlds_hold_what_they_promise) {
-  size_t acknowledged = 0, epochs = 0;
+  size_t acknowledged = 0, epochs = 0, recoveries = 0, with_losses = 0;
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     const Outcome outcome = run_seed({.seed = seed});
     ASSERT_EQ(text(outcome), "") << replay_command({.seed = seed});
     acknowledged += outcome.acknowledged;
     epochs += outcome.epochs;
+    recoveries += outcome.recovered;
+    with_losses += outcome.given_up > 0;
   }
   // A run in which nothing happens would pass too.
   EXPECT_GT(acknowledged, 2000u);
   EXPECT_GT(epochs, 300u);
+  EXPECT_GT(with_losses, 0u);
+  EXPECT_GT(recoveries, with_losses + 10);
 }
 
 TEST(Run, long_seeds_that_failed_stay_clean) {

@@ -22,7 +22,8 @@ class Storm {
   // Whether the voters are where the latest set of them says, and that is committed.
   bool addresses_known();
   bool change_may_come() const;
-  // Asks the leader, and does not wait for its answer.
+  // Both ask the leader, and do not wait for its answer.
+  void add_voter(const Node& joins, const std::string& host, bool ack_when_committed);
   void remove_voter(raft::ReplicaKey key);
 
   int count(Trouble trouble) const { return counts_[static_cast<size_t>(trouble)]; }

@@ -39,17 +39,9 @@ void Storm::change_voters(Prng& random) {
   if (add && !others.empty()) {
     change_asked_ = world_.schedule.now();
     Node& joins = *others[which % others.size()];
-    wire::AddRaftVoterRequest request;
-    request.cluster_id = Node::cluster_id;
-    request.timeout_ms = static_cast<int32_t>(world_.plan.fetch_timeout_ms);
-    request.voter_id = joins.id();
-    request.voter_directory_id = joins.key().directory.value;
     // Now and then an address where nobody is.
-    request.listeners.push_back({.name = "CONTROLLER", .host = random.chance(0.15) ? "nowhere" : world_.network.address_of(joins.id()), .port = 9093});
-    if (joins.setup().two_listeners) request.listeners.push_back({.name = Network::second_listener, .host = request.listeners[0].host, .port = Network::second_port});
-    request.ack_when_committed = random.chance(0.5);
-    if (world_.trace) world_.trace("the operator adds voter {}", joins.key());
-    return ask_leader(80, 1, *wire::encode_to_bytes(request, 1));
+    const std::string host = random.chance(0.15) ? "nowhere" : world_.network.address_of(joins.id());
+    return add_voter(joins, host, random.chance(0.5));
   }
   // A dead voter and one less would leave no majority.
   if (voters.size() < 2 || !dead_.empty() || !addresses_known()) return;
@@ -62,6 +54,19 @@ void Storm::change_voters(Prng& random) {
   remove_voter(voter->second.key);
   // Some are struck in that very moment: who writes that it goes is the one who has to be replaced.
   if (!ambush_ && random.chance(0.3)) ambush_ = Ambush{1, random.chance(0.5) ? Trouble::kill : Trouble::pause, Prng(random.next())};
+}
+
+void Storm::add_voter(const Node& joins, const std::string& host, bool ack_when_committed) {
+  wire::AddRaftVoterRequest request;
+  request.cluster_id = Node::cluster_id;
+  request.timeout_ms = static_cast<int32_t>(world_.plan.fetch_timeout_ms);
+  request.voter_id = joins.id();
+  request.voter_directory_id = joins.key().directory.value;
+  request.listeners.push_back({.name = "CONTROLLER", .host = host, .port = 9093});
+  if (joins.setup().two_listeners) request.listeners.push_back({.name = Network::second_listener, .host = host, .port = Network::second_port});
+  request.ack_when_committed = ack_when_committed;
+  if (world_.trace) world_.trace("the operator adds voter {}", joins.key());
+  ask_leader(80, 1, *wire::encode_to_bytes(request, 1));
 }
 
 void Storm::remove_voter(raft::ReplicaKey key) {

@@ -47,6 +47,7 @@ Plan make_plan(uint64_t seed, Profile profile, Troubles without) {
     plan.weight[i] = own.chance(share) ? drawn : 0;
   }
   plan.two_listeners = later.chance(0.2) && !plan.static_voters;
+  plan.loses_majority = later.chance(0.2);
   plan.steps = static_cast<int>(profile == Profile::brief ? random.between(4, 14) : random.between(15, 60));
   plan.step_ms = random.between(20, 700);
   plan.requests = static_cast<int>(profile == Profile::brief ? random.between(20, 80) : random.between(100, 500));

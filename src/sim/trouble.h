@@ -69,6 +69,7 @@ struct Plan {
   bool two_listeners = false;                  // of controllers; brokers reach the second one only
   bool short_sessions = false;                 // of brokers
   bool auto_join = false;                      // controllers ask to become voters by themselves
+  bool loses_majority = false;                 // in the end, for ever (lost_majority.h)
 
   bool has(Trouble trouble) const { return weight[static_cast<size_t>(trouble)] > 0; }
   int64_t fetch_timeout_of(int node) const;

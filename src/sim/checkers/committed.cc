@@ -88,6 +88,16 @@ void Committed::elected(const Seen& leader) {
   }
 }
 
+void Committed::keep_only(const LogMirror& log) {
+  const auto lacks = [&](const LogEntry& entry) {
+    const LogEntry* has = log.at(entry.base);
+    return entry.end > log.start() && (!has || has->epoch != entry.epoch || has->crc != entry.crc);
+  };
+  entries_.erase(std::ranges::find_if(entries_, lacks), entries_.end());
+  replay_ = image::Replay();
+  for (const LogEntry& entry : entries_) apply(entry);
+}
+
 void Committed::apply(const LogEntry& entry) {
   if (entry.control) return;
   const record::BatchView batch(*entry.bytes);

@@ -32,6 +32,8 @@ class Committed {
   void cut(const Seen& seen, int64_t end);
   // On the first sight of a leader in its epoch.
   void elected(const Seen& leader);
+  // An operator goes on with this log: what it lacks counts as never committed. All that stays is told to `on_record` again.
+  void keep_only(const LogMirror& log);
 
   int64_t end() const { return entries_.empty() ? 0 : entries_.back().end; }
   const LogEntry* at(int64_t offset) const;

@@ -25,6 +25,14 @@ void Replies::committed(const image::MetadataRecord& record, int64_t offset) {
   }
 }
 
+void Replies::forget_records() {
+  topics_.clear();
+  names_.clear();
+  quotas_.clear();
+  producer_ids_.clear();
+  brokers_.clear();
+}
+
 void Replies::claim(const std::string& what, int64_t offset, int64_t asked_at) {
   if (offset < asked_at) return report_.violate(name, "{} is at offset {}, and was asked for when {} was committed", what, offset, asked_at);
   if (!claimed_.insert(offset).second) report_.violate(name, "{}: two answers for the record at offset {}", what, offset);

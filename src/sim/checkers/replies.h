@@ -29,6 +29,9 @@ class Replies {
 
   // Committed, in order.
   void committed(const image::MetadataRecord& record, int64_t offset);
+  // After a recovery: the records are told again, and offsets that it gave up stand for other answers.
+  void forget_records();
+  void forget_answers_from(int64_t offset) { claimed_.erase(claimed_.lower_bound(offset), claimed_.end()); }
 
   // `asked_at` is the end of what was committed when the client asked, `leads_from` the first offset of the answering leader's epoch.
   void topic_created(const std::string& topic, TopicId id, int64_t asked_at);

@@ -23,7 +23,7 @@ std::optional<std::pair<int64_t, raft::VoterSet>> voters_in(const LogEntry& entr
 void VoterHistory::wrote(const Seen& seen, std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) {
     const auto after = voters_in(entry);
-    if (!after) continue;
+    if (!after || recoveries_.contains(Epoch{entry.epoch})) continue;
     ++changes_;
     for (const LogEntry* earlier = &entry; earlier-- != seen.log.entries().data();) {
       const auto before = voters_in(*earlier);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "sim/checkers/committed.h"
 
@@ -23,6 +24,8 @@ class VoterHistory {
   void look(const Seen& seen);
   // The voters in force at `offset`, where the log still says so.
   static std::optional<raft::VoterSet> voters_at(const LogMirror& log, int64_t offset);
+  // The set of this epoch is an operator's, and descends from none.
+  void recovered_in(Epoch epoch) { recoveries_.insert(epoch); }
   int changes() const { return changes_; }
 
  private:
@@ -31,6 +34,7 @@ class VoterHistory {
   Report& report_;
   const Committed& committed_;
   int changes_ = 0;
+  std::set<Epoch> recoveries_;
 };
 
 }  // namespace castellan::sim
