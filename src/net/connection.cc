@@ -95,6 +95,7 @@ void Connection::linger() {
     return;
   }
   if (state_ == State::greeting) return close({});
+  release_memory();
   state_ = State::lingering;
   mute_timer_.reset();
   transport_->say_goodbye();
@@ -118,6 +119,7 @@ bool Connection::rest_is_there() {
   while (state_ == State::reading && taken < taken_in_a_row) {
     // A frame's first bytes are waited for, unless they have left the socket already.
     if (in_.size() < frame_length_bytes && !transport_->holds_bytes()) return false;
+    if (in_.size() >= frame_length_bytes && !reserve_memory()) return false;
     const size_t before = in_.size();
     if (receive() != Transport::Outcome::moved) return false;  // nothing yet; or the end of the stream, which read() meets again
     taken += in_.size() - before;
@@ -126,7 +128,32 @@ bool Connection::rest_is_there() {
   return false;
 }
 
+bool Connection::reserve_memory() {
+  if (reserved_ > 0) return true;
+  const size_t bytes = load_big_endian<uint32_t>(in_.bytes().data());
+  if (listener_->options.group->reserve(*this, bytes)) reserved_ = bytes;
+  else state_ = State::queued;
+  return state_ != State::queued;
+}
+
+void Connection::on_memory(size_t bytes) {
+  reserved_ = bytes;
+  asio::post(listener_->reactor.core().io, [self = shared_from_this()] {
+    if (self->state_ != State::queued) return;
+    self->state_ = State::reading;
+    self->listener_->touch(*self);
+    self->serve();
+  });
+}
+
+void Connection::release_memory() {
+  if (state_ == State::queued) listener_->options.group->stop_waiting(*this);
+  if (reserved_ > 0) listener_->options.group->release(std::exchange(reserved_, 0));
+}
+
 void Connection::hand_over() {
+  // Not only with the answer: records that wait for their followers would keep the followers' fetches out.
+  release_memory();
   const size_t size = frame_length_bytes + load_big_endian<uint32_t>(in_.bytes().data());
   Buffer frame = in_.take(size);
   wire::Reader reader(BytesView(frame.span()).subspan(frame_length_bytes));
@@ -222,6 +249,7 @@ void Connection::abandoned() {
 
 void Connection::close(const std::string& reason) {
   if (state_ == State::closed) return;
+  release_memory();
   state_ = State::closed;
   mute_timer_.reset();
   if (!reason.empty() && listener_->metrics) listener_->metrics->refused.add();

@@ -5,6 +5,7 @@
 //
 //   greeting --the transport's handshake is over--> idle --bytes--> reading --whole frame--> working --respond--> writing --all written--> idle
 //     writing --all written, and the request muted its connection--> muted --time over--> idle
+//     reading --a frame has begun, and the group has no memory for it--> queued --its turn--> reading
 //     any of them --close, end of stream, bad frame--> closed
 //     any of them --linger--> lingering: what was answered gets through, nothing more is served, until the client closes
 //
@@ -39,6 +40,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void linger();
   // The request in work was dropped without an answer.
   void abandoned();
+  // The memory that it has waited for is its own now.
+  void on_memory(size_t bytes);
 
   const ConnectionInfo& info() const { return info_; }
   bool may_be_idle() const { return state_ == State::reading || state_ == State::greeting; }
@@ -47,7 +50,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   friend struct Listener::Core;
-  enum class State { greeting, reading, working, writing, muted, lingering, closed };
+  enum class State { greeting, reading, queued, working, writing, muted, lingering, closed };
 
   // One step of the handshake. It does not count as activity: who never comes to its end is closed like one who is silent.
   void greet();
@@ -63,6 +66,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool frame_complete();
   // Takes what is there of a frame that has begun: each wait in the loop costs more than it. True when the frame is whole.
   bool rest_is_there();
+  // For the frame that has begun. False: queued.
+  bool reserve_memory();
+  void release_memory();
   void hand_over();
   void write();
   void write_on();
@@ -79,6 +85,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Transport::Outcome read_wants_ = Transport::Outcome::wants_read;
   bool linger_when_written_ = false;
   FrameBuffer in_;
+  size_t reserved_ = 0;  // bytes of the group's memory, until the frame is handed over
   SendQueue out_;
   MonotonicTime last_active_;
   MonotonicTime muted_until_;

@@ -39,6 +39,7 @@ Listener::Core::Core(Reactor& reactor, ListenerOptions options, RequestSink& sin
       acceptor(reactor.core().io),
       idle_timer(reactor.core().io),
       retry_timer(reactor.core().io) {
+  if (!this->options.group) this->options.group = std::make_shared<ListenerGroup>();
   if (this->options.metrics) metrics = std::make_unique<ListenerMetrics>(*this->options.metrics, this->options.name);
 }
 
@@ -51,13 +52,15 @@ void Listener::Core::complain(const std::string& line) {
 }
 
 void Listener::Core::accept() {
-  if (!accepting || accept_pending || !acceptor.is_open() || connections.size() >= options.limits.all || !rate_allows()) return;
-  accept_pending = true;
+  if (!accepting || accept_pending || !acceptor.is_open()) return;
+  if (next && (!options.group->has_room_at(*this) || !rate_allows())) return;
+  accept_pending = true;  // first: to admit one may close another, which leads here
+  if (auto socket = std::exchange(next, std::nullopt)) admit(std::move(*socket));
   acceptor.async_accept([self = shared_from_this()](const error_code& error, tcp::socket socket) {
     self->accept_pending = false;
-    if (error == asio::error::operation_aborted) return;
+    if (error == asio::error::operation_aborted || !self->accepting) return;
     if (!error) {
-      self->admit(std::move(socket));
+      self->next = std::move(socket);
       self->accept();
       return;
     }
@@ -71,22 +74,18 @@ void Listener::Core::accept() {
 }
 
 bool Listener::Core::rate_allows() {
-  const auto rate = static_cast<double>(options.limits.per_second);
-  if (options.limits.per_second >= INT32_MAX) return true;
-  const MonotonicTime time = now();
-  // Credit for a second at most, and for one connection at least.
-  connection_credit = std::min(std::max(rate, 1.0), connection_credit + rate * std::chrono::duration<double>(time - credit_filled).count());
-  credit_filled = time;
-  if (connection_credit >= 1) {
-    connection_credit -= 1;
+  ConnectionCredit& shared = options.group->credit;
+  Duration wait = credit.wait(options.limits.per_second, now());
+  if (!options.privileged) wait = std::max(wait, shared.wait(options.limits.per_second_of_group, now()));
+  if (wait == Duration::zero()) {
+    credit.spend();
+    if (!options.privileged) shared.spend();
     return true;
   }
-  if (rate > 0) {
-    retry_timer.expires_after(std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>((1 - connection_credit) / rate)));
-    retry_timer.async_wait([self = shared_from_this()](const error_code& stopped) {
-      if (!stopped) self->accept();
-    });
-  }
+  retry_timer.expires_after(wait);
+  retry_timer.async_wait([self = shared_from_this()](const error_code& stopped) {
+    if (!stopped) self->accept();
+  });
   return false;
 }
 
@@ -128,6 +127,7 @@ void Listener::Core::admit(tcp::socket socket) {
   const auto own_limit = options.limits.of_address.find(info.remote_host);
   const size_t limit = own_limit == options.limits.of_address.end() ? options.limits.of_one_address
                                                                     : static_cast<size_t>(std::max<int64_t>(own_limit->second, 0));
+  auto& per_address = options.group->per_address;
   if (size_t& count = per_address[info.remote_host]; count >= limit) {
     complain(fmt::format("listener {}: {} has {} connections, the most that max.connections.per.ip allows; closed {}", options.name,
                          info.remote_host, count, info.text));
@@ -151,6 +151,7 @@ void Listener::Core::admit(tcp::socket socket) {
     metrics->connections.set(static_cast<double>(connections.size()));
   }
   arm_idle_timer();
+  if (options.privileged) options.group->make_way_for(*this);
   connection->start();
 }
 
@@ -169,13 +170,14 @@ void Listener::Core::touch(Connection& connection) {
 }
 
 void Listener::Core::remove(Connection& connection) {
+  auto& per_address = options.group->per_address;
   if (auto found = per_address.find(connection.info().remote_host); found != per_address.end() && --found->second == 0) {
     per_address.erase(found);
   }
   connections.erase(connection.place_);
   if (metrics) metrics->connections.set(static_cast<double>(connections.size()));
   check_drained();
-  accept();
+  options.group->accept_waiting();
 }
 
 void Listener::Core::arm_idle_timer() {
@@ -214,6 +216,7 @@ Result<std::unique_ptr<Listener>> Listener::open(Reactor& reactor, ListenerOptio
   }
   TRY_VOID(bind_acceptor(core->acceptor, reactor.core().io,
                          {.name = asked.name, .host = asked.host, .port = asked.port, .backlog = asked.backlog, .receive_buffer_bytes = asked.receive_buffer_bytes}));
+  asked.group->join(*core);
   return std::unique_ptr<Listener>(new Listener(std::move(core)));
 }
 
@@ -229,6 +232,7 @@ void Listener::stop_accepting() {
   core_->draining = true;
   error_code ignored;
   core_->acceptor.close(ignored);
+  core_->next.reset();
   core_->retry_timer.cancel();
 }
 
@@ -262,6 +266,7 @@ void Listener::drain(Duration patience, std::function<void()> done) {
 void Listener::close() {
   stop_accepting();
   core_->idle_timer.cancel();
+  core_->options.group->leave(*core_);
   while (!core_->connections.empty()) {
     auto connection = core_->connections.front();
     connection->close({});

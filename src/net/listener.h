@@ -32,14 +32,17 @@ namespace castellan::net {
 
 // How many connections, and how fast they may come. All may change while the listener runs.
 struct ConnectionLimits {
-  size_t all = INT32_MAX;
-  size_t of_one_address = INT32_MAX;
+  size_t all = INT32_MAX;                     // of this listener
+  size_t of_group = INT32_MAX;                // of all listeners of its group
+  size_t of_one_address = INT32_MAX;          // in the group
   std::map<std::string, int64_t> of_address;  // numeric addresses with a limit of their own
   int64_t per_second = INT32_MAX;             // those that come faster wait unaccepted
+  int64_t per_second_of_group = INT32_MAX;
   int descriptors = INT32_MAX;                // a connection with this descriptor or a higher one is closed: the rest is for files
 };
 
 class AddressRates;
+class ListenerGroup;
 
 struct ListenerOptions {
   std::string name;
@@ -53,6 +56,8 @@ struct ListenerOptions {
   int send_buffer_bytes = 102400;     // -1: the system's
   int receive_buffer_bytes = 102400;  // -1: the system's
   ConnectionLimits limits;
+  std::shared_ptr<ListenerGroup> group;  // none: one of its own
+  bool privileged = false;               // not held to of_group and per_second_of_group: others make way for it
   AddressRates* address_rates = nullptr;  // outlives the listener; none: no limit
   metrics::Registry* metrics = nullptr;  // where it counts; none: nowhere
   // Asked for, once a second at most, when a connection was closed because of limits.descriptors: closes what can be opened again. Must not block.

@@ -9,10 +9,11 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <list>
-#include <map>
+#include <optional>
 
 #include "base/complaints.h"
 #include "net/listener.h"
+#include "net/listener_group.h"
 #include "net/listener_metrics.h"
 
 namespace castellan::net {
@@ -44,12 +45,11 @@ struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   boost::asio::steady_timer idle_timer;
   boost::asio::steady_timer retry_timer;
   std::list<std::shared_ptr<Connection>> connections;  // the longest silent first
-  std::map<std::string, size_t> per_address;
+  std::optional<boost::asio::ip::tcp::socket> next;    // accepted, and waits until the limits let it in; others wait behind it, unaccepted
   size_t held_off = 0;
   Complaints complaints;
   MonotonicTime room_wanted_next;  // options.make_room is not called before
-  double connection_credit = 0;  // how many may come now
-  MonotonicTime credit_filled;
+  ConnectionCredit credit;
   bool accepting = false;   // wanted
   bool accept_pending = false;
   bool idle_timer_armed = false;

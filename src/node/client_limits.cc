@@ -16,16 +16,16 @@ namespace castellan::node {
 net::ConnectionLimits connection_limits(const config::ServerConfig& config, const std::string& listener) {
   std::string prefix = fmt::format("listener.name.{}.", listener);
   for (char& c : prefix) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  // Never more than what holds for all of them.
-  const auto limit = [&](const std::string& key) {
-    const int64_t all = config.values.integer(key);
+  const auto own_limit = [&](const std::string& key) {
     const auto own = parse_number<int64_t>(config.given_text(prefix + key));
-    return own && *own >= 0 ? std::min(*own, all) : all;
+    return own && *own >= 0 ? *own : INT32_MAX;
   };
-  return {.all = static_cast<size_t>(limit("max.connections")),
+  return {.all = static_cast<size_t>(own_limit("max.connections")),
+          .of_group = static_cast<size_t>(config.values.integer("max.connections")),
           .of_one_address = static_cast<size_t>(config.values.integer("max.connections.per.ip")),
           .of_address = config.connections_per_ip_overrides,
-          .per_second = limit("max.connection.creation.rate"),
+          .per_second = own_limit("max.connection.creation.rate"),
+          .per_second_of_group = config.values.integer("max.connection.creation.rate"),
           .descriptors = descriptor_shares().clients};
 }
 

@@ -17,8 +17,8 @@ struct Image;
 
 namespace castellan::node {
 
-// Of one listener: listener.name.NAME.max.connections and listener.name.NAME.max.connection.creation.rate go before what holds for
-// all (KIP-402, KIP-612).
+// Of one listener: listener.name.NAME.max.connections and listener.name.NAME.max.connection.creation.rate hold beside the limits
+// of all together (KIP-402, KIP-612).
 net::ConnectionLimits connection_limits(const config::ServerConfig& config, const std::string& listener);
 
 // The quota connection_creation_rate of addresses (KIP-612).

@@ -59,6 +59,8 @@ class Server : public io::Loop {
  private:
   Result<void> bind_listeners();
   Result<void> open_broker();
+  // By the dynamic settings, whether or not a broker is here. On the metadata thread.
+  void limit_controller_listeners(const image::Image& image);
   std::vector<config::Listener> advertised(const std::vector<config::Listener>& listeners) const;
   void on_news();
   void announce();
@@ -113,6 +115,7 @@ class Server : public io::Loop {
   std::vector<std::unique_ptr<net::Listener>> controller_listeners_;
   std::map<const net::Listener*, std::string> listener_names_;  // a host with two addresses has two of one name
   std::map<std::string, uint16_t> bound_ports_;                 // by that name
+  config::ConfigMap cluster_settings_, own_settings_;           // that the controller's listeners go by
   std::unique_ptr<Observability> observability_;
 
   std::mutex mutex_;

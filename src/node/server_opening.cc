@@ -7,6 +7,7 @@
 
 #include "image/image.h"
 #include "io/posix/posix_file_system.h"
+#include "net/listener_group.h"
 #include "node/broker_listener.h"
 #include "node/client_limits.h"
 #include "node/controller_listener.h"
@@ -26,6 +27,9 @@ Server::Server(const config::ServerConfig& config)
 
 Result<void> Server::bind_listeners() {
   const auto& values = config_->values;
+  // Apart, as in Apache Kafka: clients cannot take what the quorum needs.
+  const auto of_broker = std::make_shared<net::ListenerGroup>(values.integer("queued.max.request.bytes"));
+  const auto of_controller = std::make_shared<net::ListenerGroup>(values.integer("queued.max.request.bytes"));
   const auto open = [&](const config::Listener& listener, const std::string& address, uint16_t port,
                         net::Reactor& reactor, net::RequestSink& sink) {
     net::ListenerOptions options;
@@ -45,8 +49,14 @@ Result<void> Server::bind_listeners() {
         if (broker_) broker_->partitions().release_files();
       });
     };
-    if (&reactor == &reactor_) options.address_rates = &address_rates_;
-    else options.limits.descriptors = descriptor_shares().controllers;
+    if (&reactor == &reactor_) {
+      options.group = of_broker;
+      options.privileged = listener.name == config_->inter_broker_listener_name && config_->broker_listeners.size() > 1;
+      options.address_rates = &address_rates_;
+    } else {
+      options.group = of_controller;
+      options.limits.descriptors = descriptor_shares().controllers;
+    }
     return net::Listener::open(reactor, std::move(options), sink);
   };
   // Every address that the host has, on one port. The first has to be there; of the others it is enough to say so.
@@ -78,6 +88,21 @@ Result<void> Server::bind_listeners() {
   }
   TRY(observability_, Observability::open(config_, quorum_reactor_));
   return {};
+}
+
+void Server::limit_controller_listeners(const image::Image& image) {
+  const auto& cluster = image.configs.of_cluster();
+  const auto& own = image.configs.of_broker(config_->node_id);
+  if (cluster == cluster_settings_ && own == own_settings_) return;
+  cluster_settings_ = cluster;
+  own_settings_ = own;
+  quorum_reactor_.post([this, config = config_->with_dynamic(cluster, own)] {
+    for (auto& listener : controller_listeners_) {
+      auto limits = connection_limits(config, listener_names_.at(listener.get()));
+      limits.descriptors = descriptor_shares().controllers;
+      listener->set_limits(std::move(limits));
+    }
+  });
 }
 
 // What others are told: an empty host is this machine, a port of 0 the one that was bound.
@@ -114,6 +139,7 @@ Result<void> Server::open() {
     spdlog::log(level <= 0 ? spdlog::level::debug : level == 1 ? spdlog::level::info : level == 2 ? spdlog::level::warn : spdlog::level::err, "{}", line);
   };
   options.fatal = [this](const std::string& reason) { fail_with(reason); };
+  if (config_->is_controller) options.published = [this](const image::Image& image) { limit_controller_listeners(image); };
   quorum_channel_ = std::make_unique<net::TcpChannel>(
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("raft-client-{}", config_->node_id),
                                               .post = [this](std::function<void()> work) { raft_.post(std::move(work)); }});
@@ -158,13 +184,6 @@ Result<void> Server::open_broker() {
   options.metrics = &metrics_;
   options.settings_changed = [this](const config::ServerConfig& config) {
     for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener_names_.at(listener.get())));
-    quorum_reactor_.post([this, config] {
-      for (auto& listener : controller_listeners_) {
-        auto limits = connection_limits(config, listener_names_.at(listener.get()));
-        limits.descriptors = descriptor_shares().controllers;
-        listener->set_limits(std::move(limits));
-      }
-    });
   };
   options.quotas_changed = [this](const image::Image& image, const config::ServerConfig& config) {
     for (const auto& name : address_rates_.set(address_limits(image, config))) {

@@ -16,6 +16,7 @@ MetadataLoop::MetadataLoop(Surroundings surroundings, const Options& options, Ra
     : surroundings_(surroundings),
       print_(options.print),
       fatal_(options.fatal),
+      on_published_(options.published),
       config_(options.config),
       controller_listeners_(options.controller_listeners),
       raft_(raft),
@@ -173,6 +174,7 @@ void MetadataLoop::on_snapshot_needed(raft::SnapshotId id) {
 // `replay` is the committed state, and nobody changes it any more.
 void MetadataLoop::publish(std::shared_ptr<const image::Replay> replay) {
   publisher_.publish(ImagePtr(replay, &replay->stable()));
+  if (on_published_) on_published_(replay->stable());
   published_ = next_ - 1;
   note_progress();
   maybe_register();

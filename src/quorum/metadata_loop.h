@@ -141,6 +141,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   Surroundings surroundings_;
   std::function<void(int, const std::string&)> print_;
   std::function<void(const std::string&)> fatal_;
+  std::function<void(const image::Image&)> on_published_;
   config::ServerConfigPtr config_;
   raft::Endpoints controller_listeners_;
   RaftLoop& raft_;

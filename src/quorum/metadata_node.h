@@ -74,6 +74,8 @@ struct Options {
   std::function<void(int level, const std::string& line)> print;
   // The node cannot go on (a disk error on the metadata directory, a quorum that contradicts itself). Called once.
   std::function<void(const std::string& reason)> fatal;
+  // Each image, on the metadata loop. No reply waits for what follows from it, as it would for an ImageReader. Must be quick.
+  std::function<void(const image::Image&)> published;
 };
 
 struct MetadataRequest {

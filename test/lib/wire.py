@@ -233,6 +233,13 @@ class Connection:
         reader.int32()
         return reader.array(lambda: (reader.string(), reader.int16()))[0][1]
 
+    def set_configs(self, resource_type, name, configs):
+        """The error code of IncrementalAlterConfigs; a value of None deletes its key."""
+        changes = array(string(key) + bytes([value is None]) + nullable_string(value) for key, value in configs.items())
+        reader = self.call(44, 0, array([bytes([resource_type]) + string(name) + changes]) + b"\0")
+        reader.raw(8)  # the throttle time, one resource
+        return reader.int16()
+
     def delete_records(self, topic, partition, offset):
         """(error, low watermark)"""
         reader = self.call(DELETE_RECORDS, 0, array([string(topic) + array([struct.pack(">iq", partition, offset)])]) + struct.pack(">i", 30000))
