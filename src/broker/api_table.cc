@@ -24,6 +24,7 @@
 #include "wire/messages/expire_delegation_token_request.h"
 #include "wire/messages/fetch_request.h"
 #include "wire/messages/find_coordinator_request.h"
+#include "wire/messages/get_telemetry_subscriptions_request.h"
 #include "wire/messages/heartbeat_request.h"
 #include "wire/messages/incremental_alter_configs_request.h"
 #include "wire/messages/init_producer_id_request.h"
@@ -38,6 +39,7 @@
 #include "wire/messages/offset_fetch_request.h"
 #include "wire/messages/offset_for_leader_epoch_request.h"
 #include "wire/messages/produce_request.h"
+#include "wire/messages/push_telemetry_request.h"
 #include "wire/messages/renew_delegation_token_request.h"
 #include "wire/messages/sasl_authenticate_request.h"
 #include "wire/messages/sasl_handshake_request.h"
@@ -114,6 +116,8 @@ constexpr Api table[] = {
     {ApiKey::DESCRIBE_CLUSTER, {0, 2}, 0, serve<wire::DescribeClusterRequest, handle_describe_cluster>},
     {ApiKey::DESCRIBE_PRODUCERS, {0, 0}, 0, serve<wire::DescribeProducersRequest, handle_describe_producers>},
     {ApiKey::UNREGISTER_BROKER, {0, 0}, 0, forward_to_controller},
+    {ApiKey::GET_TELEMETRY_SUBSCRIPTIONS, {0, 0}, 0, serve<wire::GetTelemetrySubscriptionsRequest, handle_get_telemetry_subscriptions>},
+    {ApiKey::PUSH_TELEMETRY, {0, 0}, 0, serve<wire::PushTelemetryRequest, handle_push_telemetry>},
     {ApiKey::LIST_CONFIG_RESOURCES, {0, 1}, 0, serve<wire::ListConfigResourcesRequest, handle_list_config_resources>},
     {ApiKey::DESCRIBE_TOPIC_PARTITIONS, {0, 0}, 0, serve<wire::DescribeTopicPartitionsRequest, handle_describe_topic_partitions>},
     {ApiKey::ADD_RAFT_VOTER, {0, 1}, 0, forward_to_controller},

@@ -12,6 +12,7 @@
 #include "broker/own_request.h"
 #include "broker/producer_ids.h"
 #include "broker/topic_creation.h"
+#include "config/alter.h"
 #include "coordinator/groups.h"
 #include "coordinator/peers.h"
 #include "partition/fetch_session.h"
@@ -21,6 +22,7 @@
 #include "store/maintenance.h"
 #include "store/partitions.h"
 #include "store/verification.h"
+#include "telemetry/client_metrics.h"
 
 namespace castellan::broker {
 
@@ -41,6 +43,8 @@ Broker::Broker(Surroundings surroundings, Options options)
                .prng = Prng(options_.seed),
                .metrics = store::Metrics(options_.metrics ? *options_.metrics : *own_registry_)},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
+      client_metrics_(std::make_unique<telemetry::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
+                                                                 static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
       partitions_(std::make_unique<store::Partitions>(context_)),
       peers_(std::make_unique<coordinator::Peers>(context_, surroundings.brokers, [this](int16_t key, int16_t version, Bytes body, auto done) {
         handle(own_request(static_server().inter_broker_listener_name, key, version, std::move(body), std::move(done)));
@@ -97,6 +101,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
   const ImagePtr before = std::exchange(context_.metadata, std::move(image));
   const ImagePtr now = context_.metadata;
   const bool settings_changed = apply_dynamic_settings(*before);
+  if (!before->configs.resources.same_version(now->configs.resources)) apply_subscriptions();
   if (options_.quotas_changed && !before->client_quotas.same_version(now->client_quotas)) options_.quotas_changed(*now, server());
   // Until this node's registration is in it, the metadata says nothing about what this broker keeps.
   const auto* self = now->cluster.broker(node_id());
@@ -150,6 +155,18 @@ bool Broker::apply_dynamic_settings(const image::Image& before) {
   return true;
 }
 
+void Broker::apply_subscriptions() {
+  constexpr auto type = static_cast<int8_t>(config::ResourceType::CLIENT_METRICS);
+  const auto& resources = image().configs.resources;
+  telemetry::SubscriptionSettings settings;
+  for (auto at = resources.lower_bound(image::ConfigResource{type, ""}); at != resources.end(); ++at) {
+    const auto& [resource, shared] = *at;
+    if (resource.type != type) break;
+    settings[resource.name] = image().configs.of(resource);
+  }
+  for (const auto& warning : client_metrics_->subscribe(std::move(settings))) spdlog::warn("{}", warning);
+}
+
 void Broker::handle(RequestPtr request) {
   if (stopped_) return dropped_.push_back(std::move(request));
   doubt_->on_turn();
@@ -163,13 +180,18 @@ void Broker::handle(RequestPtr request) {
   api->handle(*this, std::move(request));
 }
 
+void Broker::on_closed(uint64_t connection) { client_metrics_->on_closed(connection); }
+
 void Broker::tick() {
   if (stopped_) return;
   doubt_->on_turn();
   context_.deadlines.run_due(now().monotonic);
 }
 
-void Broker::update_metrics() { metrics_->update(*this); }
+void Broker::update_metrics() {
+  client_metrics_->expire(now().monotonic);
+  metrics_->update(*this);
+}
 
 std::string Broker::not_ready_because() const { return stopped_ ? "the broker has stopped" : lifecycle_->not_ready_because(); }
 

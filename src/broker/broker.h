@@ -42,6 +42,9 @@ class Partitions;
 struct PartitionId;
 class Verification;
 }
+namespace castellan::telemetry {
+class ClientMetrics;
+}
 
 namespace castellan::broker {
 
@@ -99,6 +102,8 @@ class Broker {
   // turns of the loop, in which clients are served. Never after a stop.
   void on_image(ImagePtr image, std::function<void()> applied);
   void handle(RequestPtr request);
+  // Nothing more will come of that Request::connection().
+  void on_closed(uint64_t connection);
   void tick();
   // The gauges as they are now.
   void update_metrics();
@@ -133,11 +138,13 @@ class Broker {
   const Doubt& doubt() const { return *doubt_; }
   ProducerIds& producer_ids() { return *producer_ids_; }
   TopicCreation& topic_creation() { return *topic_creation_; }
+  telemetry::ClientMetrics& client_metrics() { return *client_metrics_; }
   Metrics& metrics() { return *metrics_; }
 
  private:
   // True when this broker's effective settings changed.
   bool apply_dynamic_settings(const image::Image& before);
+  void apply_subscriptions();
   void on_applied(const std::function<void()>& applied);
 
   Options options_;
@@ -152,6 +159,7 @@ class Broker {
   bool stopped_ = false;
   std::vector<RequestPtr> dropped_;  // came after the end; their connections are closed by the node
   std::unique_ptr<Metrics> metrics_;
+  std::unique_ptr<telemetry::ClientMetrics> client_metrics_;
 
   std::unique_ptr<store::Partitions> partitions_;
   std::unique_ptr<coordinator::Peers> peers_;

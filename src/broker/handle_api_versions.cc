@@ -8,6 +8,7 @@
 #include "broker/broker.h"
 #include "broker/handlers.h"
 #include "image/image.h"
+#include "telemetry/client_metrics.h"
 #include "wire/messages/api_versions_request.h"
 #include "wire/messages/api_versions_response.h"
 
@@ -20,6 +21,12 @@ ErrorCode check(const Broker& broker, const Request& request, const wire::ApiVer
   // Does the client talk to whom it thinks?
   const bool other = body.cluster_id && (*body.cluster_id != broker.options().cluster_id || body.node_id != broker.node_id().value);
   return other ? ErrorCode::REBOOTSTRAP_REQUIRED : ErrorCode::NONE;
+}
+
+// Apache Kafka offers these only with a plugin that takes the metrics. Here a subscription says that somebody wants them.
+bool is_unwanted(Broker& broker, wire::ApiKey key) {
+  const bool of_telemetry = key == wire::ApiKey::GET_TELEMETRY_SUBSCRIPTIONS || key == wire::ApiKey::PUSH_TELEMETRY;
+  return of_telemetry && !broker.client_metrics().has_subscriptions();
 }
 
 }  // namespace
@@ -35,10 +42,11 @@ void handle_api_versions(Broker& broker, RequestPtr request, wire::ApiVersionsRe
     for (const auto& api : apis()) {
       wire::VersionRange offered{api.advertised_first, api.served.last};
       if (api.handle == forward_to_controller) offered = broker.context().controller.versions(static_cast<int16_t>(api.key), offered);
-      if (offered.empty()) continue;
+      if (offered.empty() || is_unwanted(broker, api.key)) continue;
       response.api_keys.push_back({.api_key = static_cast<int16_t>(api.key), .min_version = offered.first, .max_version = offered.last});
     }
     if (request->version() >= 3) {
+      broker.client_metrics().on_software(request->connection(), body.client_software_name, body.client_software_version);
       const auto& kraft_version = broker.options().kraft_version;
       add_features(broker.image(), kraft_version ? kraft_version() : int16_t{0}, request->version(), response);
     }

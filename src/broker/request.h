@@ -34,6 +34,7 @@ class Request {
   virtual std::span<uint8_t> body() = 0;                  // the frame is ours: a produced batch is patched where it lies
   virtual const std::string& listener() const = 0;        // the name of the listener it came in on
   virtual const std::string& client_host() const = 0;     // numeric address
+  virtual uint16_t client_port() const { return 0; }
   virtual const std::string& principal() const = 0;       // who the client has shown to be, "User:alice"
   virtual uint64_t connection() const = 0;                // a number that no other connection has
 

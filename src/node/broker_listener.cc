@@ -15,6 +15,7 @@ class NetRequest : public broker::Request {
   std::span<uint8_t> body() override { return request_.body(); }
   const std::string& listener() const override { return request_.info().listener; }
   const std::string& client_host() const override { return request_.info().remote_host; }
+  uint16_t client_port() const override { return request_.info().remote_port; }
   const std::string& principal() const override { return request_.info().principal; }
   uint64_t connection() const override { return request_.info().number; }
   void mute(Duration time) override { request_.mute(time); }

@@ -14,6 +14,7 @@ class BrokerListener : public net::RequestSink {
  public:
   explicit BrokerListener(broker::Broker& broker) : broker_(broker) {}
   void on_request(net::Request request) override;
+  void on_closed(const net::ConnectionInfo& info) override { broker_.on_closed(info.number); }
 
  private:
   broker::Broker& broker_;
