@@ -11,6 +11,7 @@
 #include "wire/messages/create_delegation_token_request.h"
 #include "wire/messages/delete_groups_request.h"
 #include "wire/messages/delete_records_request.h"
+#include "wire/messages/delete_share_group_state_request.h"
 #include "wire/messages/describe_acls_request.h"
 #include "wire/messages/describe_client_quotas_request.h"
 #include "wire/messages/describe_cluster_request.h"
@@ -28,6 +29,7 @@
 #include "wire/messages/heartbeat_request.h"
 #include "wire/messages/incremental_alter_configs_request.h"
 #include "wire/messages/init_producer_id_request.h"
+#include "wire/messages/initialize_share_group_state_request.h"
 #include "wire/messages/join_group_request.h"
 #include "wire/messages/leave_group_request.h"
 #include "wire/messages/list_config_resources_request.h"
@@ -40,11 +42,14 @@
 #include "wire/messages/offset_for_leader_epoch_request.h"
 #include "wire/messages/produce_request.h"
 #include "wire/messages/push_telemetry_request.h"
+#include "wire/messages/read_share_group_state_request.h"
+#include "wire/messages/read_share_group_state_summary_request.h"
 #include "wire/messages/renew_delegation_token_request.h"
 #include "wire/messages/sasl_authenticate_request.h"
 #include "wire/messages/sasl_handshake_request.h"
 #include "wire/messages/streams_group_topology_description_update_request.h"
 #include "wire/messages/sync_group_request.h"
+#include "wire/messages/write_share_group_state_request.h"
 #include "wire/tables.h"
 
 namespace castellan::broker {
@@ -122,6 +127,11 @@ constexpr Api table[] = {
     {ApiKey::DESCRIBE_TOPIC_PARTITIONS, {0, 0}, 0, serve<wire::DescribeTopicPartitionsRequest, handle_describe_topic_partitions>},
     {ApiKey::ADD_RAFT_VOTER, {0, 1}, 0, forward_to_controller},
     {ApiKey::REMOVE_RAFT_VOTER, {0, 0}, 0, forward_to_controller},
+    {ApiKey::INITIALIZE_SHARE_GROUP_STATE, {0, 0}, 0, serve<wire::InitializeShareGroupStateRequest, handle_initialize_share_group_state>},
+    {ApiKey::READ_SHARE_GROUP_STATE, {0, 0}, 0, serve<wire::ReadShareGroupStateRequest, handle_read_share_group_state>},
+    {ApiKey::WRITE_SHARE_GROUP_STATE, {0, 1}, 0, serve<wire::WriteShareGroupStateRequest, handle_write_share_group_state>},
+    {ApiKey::DELETE_SHARE_GROUP_STATE, {0, 0}, 0, serve<wire::DeleteShareGroupStateRequest, handle_delete_share_group_state>},
+    {ApiKey::READ_SHARE_GROUP_STATE_SUMMARY, {0, 1}, 0, serve<wire::ReadShareGroupStateSummaryRequest, handle_read_share_group_state_summary>},
     {ApiKey::STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, {0, 0}, 0, serve<wire::StreamsGroupTopologyDescriptionUpdateRequest, handle_streams_group_topology_description_update>},
     {ApiKey::UNREGISTER_CONTROLLER, {0, 0}, 0, forward_to_controller},
 };

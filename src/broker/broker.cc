@@ -15,6 +15,8 @@
 #include "config/alter.h"
 #include "coordinator/groups.h"
 #include "coordinator/peers.h"
+#include "coordinator/share_persister.h"
+#include "coordinator/share_states.h"
 #include "partition/fetch_session.h"
 #include "replication/replication.h"
 #include "store/compaction.h"
@@ -49,6 +51,8 @@ Broker::Broker(Surroundings surroundings, Options options)
       peers_(std::make_unique<coordinator::Peers>(context_, surroundings.brokers, [this](int16_t key, int16_t version, Bytes body, auto done) {
         handle(own_request(static_server().inter_broker_listener_name, key, version, std::move(body), std::move(done)));
       })),
+      share_persister_(std::make_unique<coordinator::SharePersister>(context_, *peers_)),
+      share_states_(std::make_unique<coordinator::ShareStates>(context_, *partitions_, options_.metrics ? *options_.metrics : *own_registry_)),
       groups_(std::make_unique<coordinator::Groups>(context_, *partitions_)),
       replication_(std::make_unique<replication::Replication>(context_, *partitions_, surroundings.brokers,
                                                              options_.metrics ? *options_.metrics : *own_registry_)),
@@ -62,6 +66,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
       verification_(std::make_unique<store::Verification>(context_, *partitions_)) {
+  coordinators_.push_back(share_states_.get());
   coordinators_.push_back(groups_.get());
   context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
   partitions_->on_leadership = [this](Partition& partition, bool leads) {

@@ -26,6 +26,8 @@ namespace castellan::coordinator {
 class Groups;
 class Peers;
 class Runtime;
+class SharePersister;
+class ShareStates;
 }
 namespace castellan::partition {
 class FetchSessions;
@@ -131,6 +133,8 @@ class Broker {
   store::Partitions& partitions() { return *partitions_; }
   store::DirectoryMoves& moves() { return *moves_; }
   coordinator::Peers& peers() { return *peers_; }
+  coordinator::SharePersister& share_persister() { return *share_persister_; }
+  coordinator::ShareStates& share_states() { return *share_states_; }
   coordinator::Groups& groups() { return *groups_; }
   replication::Replication& replication() { return *replication_; }
   partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
@@ -163,6 +167,8 @@ class Broker {
 
   std::unique_ptr<store::Partitions> partitions_;
   std::unique_ptr<coordinator::Peers> peers_;
+  std::unique_ptr<coordinator::SharePersister> share_persister_;
+  std::unique_ptr<coordinator::ShareStates> share_states_;
   std::unique_ptr<coordinator::Groups> groups_;
   std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;

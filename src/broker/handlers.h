@@ -15,6 +15,7 @@ struct ApiVersionsRequest;
 struct CreateDelegationTokenRequest;
 struct DeleteGroupsRequest;
 struct DeleteRecordsRequest;
+struct DeleteShareGroupStateRequest;
 struct DescribeAclsRequest;
 struct DescribeClientQuotasRequest;
 struct DescribeClusterRequest;
@@ -32,6 +33,7 @@ struct GetTelemetrySubscriptionsRequest;
 struct HeartbeatRequest;
 struct IncrementalAlterConfigsRequest;
 struct InitProducerIdRequest;
+struct InitializeShareGroupStateRequest;
 struct JoinGroupRequest;
 struct LeaveGroupRequest;
 struct ListConfigResourcesRequest;
@@ -44,11 +46,14 @@ struct OffsetFetchRequest;
 struct OffsetForLeaderEpochRequest;
 struct ProduceRequest;
 struct PushTelemetryRequest;
+struct ReadShareGroupStateRequest;
+struct ReadShareGroupStateSummaryRequest;
 struct RenewDelegationTokenRequest;
 struct SaslAuthenticateRequest;
 struct SaslHandshakeRequest;
 struct StreamsGroupTopologyDescriptionUpdateRequest;
 struct SyncGroupRequest;
+struct WriteShareGroupStateRequest;
 }  // namespace castellan::wire
 
 namespace castellan::broker {
@@ -61,6 +66,7 @@ void handle_api_versions(Broker&, RequestPtr, wire::ApiVersionsRequest&);
 void handle_create_delegation_token(Broker&, RequestPtr, wire::CreateDelegationTokenRequest&);
 void handle_delete_groups(Broker&, RequestPtr, wire::DeleteGroupsRequest&);
 void handle_delete_records(Broker&, RequestPtr, wire::DeleteRecordsRequest&);
+void handle_delete_share_group_state(Broker&, RequestPtr, wire::DeleteShareGroupStateRequest&);
 void handle_describe_acls(Broker&, RequestPtr, wire::DescribeAclsRequest&);
 void handle_describe_client_quotas(Broker&, RequestPtr, wire::DescribeClientQuotasRequest&);
 void handle_describe_cluster(Broker&, RequestPtr, wire::DescribeClusterRequest&);
@@ -78,6 +84,7 @@ void handle_get_telemetry_subscriptions(Broker&, RequestPtr, wire::GetTelemetryS
 void handle_heartbeat(Broker&, RequestPtr, wire::HeartbeatRequest&);
 void handle_incremental_alter_configs(Broker&, RequestPtr, wire::IncrementalAlterConfigsRequest&);
 void handle_init_producer_id(Broker&, RequestPtr, wire::InitProducerIdRequest&);
+void handle_initialize_share_group_state(Broker&, RequestPtr, wire::InitializeShareGroupStateRequest&);
 void handle_join_group(Broker&, RequestPtr, wire::JoinGroupRequest&);
 void handle_leave_group(Broker&, RequestPtr, wire::LeaveGroupRequest&);
 void handle_list_config_resources(Broker&, RequestPtr, wire::ListConfigResourcesRequest&);
@@ -90,11 +97,14 @@ void handle_offset_fetch(Broker&, RequestPtr, wire::OffsetFetchRequest&);
 void handle_offset_for_leader_epoch(Broker&, RequestPtr, wire::OffsetForLeaderEpochRequest&);
 void handle_produce(Broker&, RequestPtr, wire::ProduceRequest&);
 void handle_push_telemetry(Broker&, RequestPtr, wire::PushTelemetryRequest&);
+void handle_read_share_group_state(Broker&, RequestPtr, wire::ReadShareGroupStateRequest&);
+void handle_read_share_group_state_summary(Broker&, RequestPtr, wire::ReadShareGroupStateSummaryRequest&);
 void handle_renew_delegation_token(Broker&, RequestPtr, wire::RenewDelegationTokenRequest&);
 void handle_sasl_authenticate(Broker&, RequestPtr, wire::SaslAuthenticateRequest&);
 void handle_sasl_handshake(Broker&, RequestPtr, wire::SaslHandshakeRequest&);
 void handle_streams_group_topology_description_update(Broker&, RequestPtr, wire::StreamsGroupTopologyDescriptionUpdateRequest&);
 void handle_sync_group(Broker&, RequestPtr, wire::SyncGroupRequest&);
+void handle_write_share_group_state(Broker&, RequestPtr, wire::WriteShareGroupStateRequest&);
 
 // CreateTopics, DeleteTopics and the like: the body goes to the active controller as it came.
 void forward_to_controller(Broker&, RequestPtr);

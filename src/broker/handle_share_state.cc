@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What brokers ask of the share coordinator. Each partition of a request is a call of its own
+// (coordinator/share_states.h); the answer leaves with the last.
+
+#include "broker/broker.h"
+#include "broker/handlers.h"
+#include "coordinator/share_states.h"
+#include "wire/messages/delete_share_group_state_request.h"
+#include "wire/messages/delete_share_group_state_response.h"
+#include "wire/messages/initialize_share_group_state_request.h"
+#include "wire/messages/initialize_share_group_state_response.h"
+#include "wire/messages/read_share_group_state_request.h"
+#include "wire/messages/read_share_group_state_response.h"
+#include "wire/messages/read_share_group_state_summary_request.h"
+#include "wire/messages/read_share_group_state_summary_response.h"
+#include "wire/messages/write_share_group_state_request.h"
+#include "wire/messages/write_share_group_state_response.h"
+
+namespace castellan::broker {
+
+namespace {
+
+template <class Response, class Body>
+void ask_share_states(Broker& broker, RequestPtr request, const Body& body, share::Operation operation) {
+  const bool has_empty_topic =
+      std::ranges::any_of(body.topics, [](const auto& topic) { return topic.partitions.empty(); });
+  if (body.group_id.empty() || (has_empty_topic && operation != share::Operation::initialize))
+    return reply(*request, Response{});
+
+  std::map<Uuid, std::map<int32_t, std::vector<share::State>>> asked;
+  for (const auto& topic : body.topics) {
+    for (const auto& partition : topic.partitions)
+      share::copy_state(partition, asked[topic.topic_id][partition.partition].emplace_back());
+  }
+  struct Answer {
+    RequestPtr request;
+    Response response;
+    size_t missing = 1;
+
+    void count_down() {
+      if (--missing == 0) reply(*request, response);
+    }
+  };
+  const auto answer = std::make_shared<Answer>(std::move(request));
+  answer->response.results.reserve(asked.size());  // replies point into it
+  for (auto& [topic, partitions] : asked) {
+    auto& results = answer->response.results.emplace_back();
+    results.topic_id = topic;
+    results.partitions.reserve(partitions.size());
+    for (auto& [index, states] : partitions) {
+      auto* result = &results.partitions.emplace_back();
+      result->partition = index;
+      const auto note = [answer, result](const Result<share::State>& state) {
+        if (state) {
+          share::copy_state(*state, *result);
+        } else {
+          result->error_code = static_cast<int16_t>(state.error().code);
+          result->error_message = state.error().message;
+        }
+        answer->count_down();
+      };
+      answer->missing += states.size();
+      for (share::State& state : states)
+        broker.share_states().handle({operation, {body.group_id, TopicId{topic}, index}, std::move(state)}, note);
+    }
+  }
+  answer->count_down();
+}
+
+}  // namespace
+
+void handle_initialize_share_group_state(Broker& broker, RequestPtr request,
+                                         wire::InitializeShareGroupStateRequest& body) {
+  ask_share_states<wire::InitializeShareGroupStateResponse>(broker, std::move(request), body,
+                                                            share::Operation::initialize);
+}
+
+void handle_read_share_group_state(Broker& broker, RequestPtr request, wire::ReadShareGroupStateRequest& body) {
+  ask_share_states<wire::ReadShareGroupStateResponse>(broker, std::move(request), body, share::Operation::read);
+}
+
+void handle_write_share_group_state(Broker& broker, RequestPtr request, wire::WriteShareGroupStateRequest& body) {
+  ask_share_states<wire::WriteShareGroupStateResponse>(broker, std::move(request), body, share::Operation::write);
+}
+
+void handle_delete_share_group_state(Broker& broker, RequestPtr request, wire::DeleteShareGroupStateRequest& body) {
+  ask_share_states<wire::DeleteShareGroupStateResponse>(broker, std::move(request), body, share::Operation::remove);
+}
+
+void handle_read_share_group_state_summary(Broker& broker, RequestPtr request,
+                                           wire::ReadShareGroupStateSummaryRequest& body) {
+  ask_share_states<wire::ReadShareGroupStateSummaryResponse>(broker, std::move(request), body,
+                                                             share::Operation::read_summary);
+}
+
+}  // namespace castellan::broker
