@@ -120,6 +120,40 @@ enum class Fault : uint8_t {
   fetch_epoch_unchecked,
   sequences_not_copied,
   earlier_life_in_sync,
+  // Transactions: found by worlds of brokers with transactional producers
+  markers_before_commit,
+  end_answered_early,
+  add_answered_early,
+  loaded_before_commit,
+  failed_write_kept,
+  completion_not_repeated,
+  prepared_not_resumed,
+  timeouts_not_resumed,
+  partitions_not_loaded,
+  complete_after_first_marker,
+  fence_commits,
+  fence_keeps_epoch,
+  init_forgets_transaction,
+  init_while_prepared,
+  added_while_prepared,
+  added_in_any_epoch,
+  added_partitions_replace,
+  end_keeps_epoch,
+  ended_in_any_epoch,
+  repeated_end_unchecked,
+  marker_refusal_ignored,
+  leaderless_taken_for_deleted,
+  marker_answered_early,
+  marker_epoch_unchecked,
+  marker_past_groups,
+  aborted_offsets_kept,
+  verification_skipped,
+  verification_outlives_marker,
+  silence_verifies,
+  open_in_any_epoch,
+  stable_offset_of_newest,
+  aborted_index_ends_early,
+  open_transactions_not_saved,
   count_,
 };
 
@@ -130,6 +164,7 @@ struct PlantedFault {
 
   // Made by brokers, not by the quorum: another kind of world has them (sim/replicas/).
   bool of_replicas() const { return fault > Fault::broker_epoch_reused; }
+  bool of_transactions() const { return fault >= Fault::markers_before_commit; }
 };
 
 // All but `none`.

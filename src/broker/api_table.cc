@@ -5,6 +5,8 @@
 
 #include "broker/broker.h"
 #include "broker/handlers.h"
+#include "wire/messages/add_offsets_to_txn_request.h"
+#include "wire/messages/add_partitions_to_txn_request.h"
 #include "wire/messages/alter_configs_request.h"
 #include "wire/messages/alter_replica_log_dirs_request.h"
 #include "wire/messages/api_versions_request.h"
@@ -21,7 +23,9 @@
 #include "wire/messages/describe_log_dirs_request.h"
 #include "wire/messages/describe_producers_request.h"
 #include "wire/messages/describe_topic_partitions_request.h"
+#include "wire/messages/describe_transactions_request.h"
 #include "wire/messages/describe_user_scram_credentials_request.h"
+#include "wire/messages/end_txn_request.h"
 #include "wire/messages/expire_delegation_token_request.h"
 #include "wire/messages/fetch_request.h"
 #include "wire/messages/find_coordinator_request.h"
@@ -35,6 +39,7 @@
 #include "wire/messages/list_config_resources_request.h"
 #include "wire/messages/list_groups_request.h"
 #include "wire/messages/list_offsets_request.h"
+#include "wire/messages/list_transactions_request.h"
 #include "wire/messages/metadata_request.h"
 #include "wire/messages/offset_commit_request.h"
 #include "wire/messages/offset_delete_request.h"
@@ -50,6 +55,8 @@
 #include "wire/messages/streams_group_topology_description_update_request.h"
 #include "wire/messages/sync_group_request.h"
 #include "wire/messages/write_share_group_state_request.h"
+#include "wire/messages/txn_offset_commit_request.h"
+#include "wire/messages/write_txn_markers_request.h"
 #include "wire/tables.h"
 
 namespace castellan::broker {
@@ -93,6 +100,11 @@ constexpr Api table[] = {
     {ApiKey::DELETE_RECORDS, {0, 2}, 0, serve<wire::DeleteRecordsRequest, handle_delete_records>},
     {ApiKey::INIT_PRODUCER_ID, {0, 5}, 0, serve<wire::InitProducerIdRequest, handle_init_producer_id>},
     {ApiKey::OFFSET_FOR_LEADER_EPOCH, {2, 4}, 2, serve<wire::OffsetForLeaderEpochRequest, handle_offset_for_leader_epoch>},
+    {ApiKey::ADD_PARTITIONS_TO_TXN, {0, 5}, 0, serve<wire::AddPartitionsToTxnRequest, handle_add_partitions_to_txn>},
+    {ApiKey::ADD_OFFSETS_TO_TXN, {0, 4}, 0, serve<wire::AddOffsetsToTxnRequest, handle_add_offsets_to_txn>},
+    {ApiKey::END_TXN, {0, 5}, 0, serve<wire::EndTxnRequest, handle_end_txn>},
+    {ApiKey::WRITE_TXN_MARKERS, {1, 2}, 1, serve<wire::WriteTxnMarkersRequest, handle_write_txn_markers>},
+    {ApiKey::TXN_OFFSET_COMMIT, {0, 6}, 0, serve<wire::TxnOffsetCommitRequest, handle_txn_offset_commit>},
     {ApiKey::DESCRIBE_ACLS, {1, 3}, 1, serve<wire::DescribeAclsRequest, handle_describe_acls>},
     {ApiKey::CREATE_ACLS, {1, 3}, 1, forward_to_controller},
     {ApiKey::DELETE_ACLS, {1, 3}, 1, forward_to_controller},
@@ -121,6 +133,8 @@ constexpr Api table[] = {
     {ApiKey::DESCRIBE_CLUSTER, {0, 2}, 0, serve<wire::DescribeClusterRequest, handle_describe_cluster>},
     {ApiKey::DESCRIBE_PRODUCERS, {0, 0}, 0, serve<wire::DescribeProducersRequest, handle_describe_producers>},
     {ApiKey::UNREGISTER_BROKER, {0, 0}, 0, forward_to_controller},
+    {ApiKey::DESCRIBE_TRANSACTIONS, {0, 0}, 0, serve<wire::DescribeTransactionsRequest, handle_describe_transactions>},
+    {ApiKey::LIST_TRANSACTIONS, {0, 2}, 0, serve<wire::ListTransactionsRequest, handle_list_transactions>},
     {ApiKey::GET_TELEMETRY_SUBSCRIPTIONS, {0, 0}, 0, serve<wire::GetTelemetrySubscriptionsRequest, handle_get_telemetry_subscriptions>},
     {ApiKey::PUSH_TELEMETRY, {0, 0}, 0, serve<wire::PushTelemetryRequest, handle_push_telemetry>},
     {ApiKey::LIST_CONFIG_RESOURCES, {0, 1}, 0, serve<wire::ListConfigResourcesRequest, handle_list_config_resources>},
@@ -144,6 +158,12 @@ std::span<const Api> apis() { return table; }
 const Api* find_api(int16_t key) {
   const auto found = std::ranges::lower_bound(table, key, {}, [](const Api& api) { return static_cast<int16_t>(api.key); });
   return found != std::end(table) && static_cast<int16_t>(found->key) == key ? found : nullptr;
+}
+
+wire::VersionRange served_versions(const Api& api, const config::ServerConfig& server) {
+  // Its last version brings two-phase commit (KIP-939), which may still change.
+  if (api.key != ApiKey::INIT_PRODUCER_ID || !server.values.boolean("unstable.api.versions.enable")) return api.served;
+  return wire::find_api(api.key)->valid;
 }
 
 void forward_to_controller(Broker& broker, RequestPtr request) {

@@ -11,6 +11,10 @@
 #include "broker/request.h"
 #include "wire/api.h"
 
+namespace castellan::config {
+struct ServerConfig;
+}
+
 namespace castellan::broker {
 
 class Broker;
@@ -25,5 +29,7 @@ struct Api {
 // Ordered by key.
 std::span<const Api> apis();
 const Api* find_api(int16_t key);
+// `served`, and what the settings add to it.
+wire::VersionRange served_versions(const Api& api, const config::ServerConfig& server);
 
 }  // namespace castellan::broker

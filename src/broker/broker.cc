@@ -17,6 +17,8 @@
 #include "coordinator/peers.h"
 #include "coordinator/share_persister.h"
 #include "coordinator/share_states.h"
+#include "coordinator/transaction_verifier.h"
+#include "coordinator/transactions.h"
 #include "partition/fetch_session.h"
 #include "replication/replication.h"
 #include "store/compaction.h"
@@ -53,6 +55,9 @@ Broker::Broker(Surroundings surroundings, Options options)
       })),
       share_persister_(std::make_unique<coordinator::SharePersister>(context_, *peers_)),
       share_states_(std::make_unique<coordinator::ShareStates>(context_, *partitions_, options_.metrics ? *options_.metrics : *own_registry_)),
+      transactions_(std::make_unique<coordinator::Transactions>(context_, *partitions_, *peers_, [this](auto done) { producer_ids_->next(std::move(done)); })),
+      transaction_verifier_(std::make_unique<coordinator::TransactionVerifier>(context_, *partitions_, *peers_, *transactions_,
+                                                                               options_.metrics ? *options_.metrics : *own_registry_)),
       groups_(std::make_unique<coordinator::Groups>(context_, *partitions_)),
       replication_(std::make_unique<replication::Replication>(context_, *partitions_, surroundings.brokers,
                                                              options_.metrics ? *options_.metrics : *own_registry_)),
@@ -67,6 +72,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       topic_creation_(std::make_unique<TopicCreation>(*this)),
       verification_(std::make_unique<store::Verification>(context_, *partitions_)) {
   coordinators_.push_back(share_states_.get());
+  coordinators_.push_back(transactions_.get());
   coordinators_.push_back(groups_.get());
   context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
   partitions_->on_leadership = [this](Partition& partition, bool leads) {
@@ -177,9 +183,9 @@ void Broker::handle(RequestPtr request) {
   doubt_->on_turn();
   const auto* api = find_api(static_cast<int16_t>(request->start().api->key));
   if (!api) return request->close(fmt::format("{} is not served here", request->start().api->name));
-  if (request->start().version_supported && !api->served.contains(request->version())) {
+  if (const auto served = served_versions(*api, server()); request->start().version_supported && !served.contains(request->version())) {
     return request->close(fmt::format("{} version {} is not served, {} to {} are", request->start().api->name, request->version(),
-                                      api->served.first, api->served.last));
+                                      served.first, served.last));
   }
   if (api->key == wire::ApiKey::PRODUCE && doubt_->holds(request)) return;
   api->handle(*this, std::move(request));

@@ -28,6 +28,8 @@ class Peers;
 class Runtime;
 class SharePersister;
 class ShareStates;
+class Transactions;
+class TransactionVerifier;
 }
 namespace castellan::partition {
 class FetchSessions;
@@ -136,6 +138,8 @@ class Broker {
   coordinator::SharePersister& share_persister() { return *share_persister_; }
   coordinator::ShareStates& share_states() { return *share_states_; }
   coordinator::Groups& groups() { return *groups_; }
+  coordinator::Transactions& transactions() { return *transactions_; }
+  coordinator::TransactionVerifier& transaction_verifier() { return *transaction_verifier_; }
   replication::Replication& replication() { return *replication_; }
   partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
   Lifecycle& lifecycle() { return *lifecycle_; }
@@ -169,6 +173,8 @@ class Broker {
   std::unique_ptr<coordinator::Peers> peers_;
   std::unique_ptr<coordinator::SharePersister> share_persister_;
   std::unique_ptr<coordinator::ShareStates> share_states_;
+  std::unique_ptr<coordinator::Transactions> transactions_;
+  std::unique_ptr<coordinator::TransactionVerifier> transaction_verifier_;
   std::unique_ptr<coordinator::Groups> groups_;
   std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;

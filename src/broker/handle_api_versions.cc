@@ -40,7 +40,7 @@ void handle_api_versions(Broker& broker, RequestPtr request, wire::ApiVersionsRe
     response.api_keys.push_back({.api_key = static_cast<int16_t>(own.key), .min_version = own.served.first, .max_version = own.served.last});
   } else if (error == ErrorCode::NONE) {
     for (const auto& api : apis()) {
-      wire::VersionRange offered{api.advertised_first, api.served.last};
+      wire::VersionRange offered{api.advertised_first, served_versions(api, broker.server()).last};
       if (api.handle == forward_to_controller) offered = broker.context().controller.versions(static_cast<int16_t>(api.key), offered);
       if (offered.empty() || is_unwanted(broker, api.key)) continue;
       response.api_keys.push_back({.api_key = static_cast<int16_t>(api.key), .min_version = offered.first, .max_version = offered.last});

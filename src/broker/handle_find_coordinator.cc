@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// FindCoordinator: which broker keeps a group. Asking is what creates __consumer_offsets.
+// FindCoordinator: which broker keeps a group, a transactional id or the state of a share partition. Asking is what creates their topic.
 
+#include "base/parse_number.h"
+#include "base/trimmed.h"
 #include "broker/broker.h"
 #include "broker/handlers.h"
 #include "broker/metadata_view.h"
@@ -18,9 +20,19 @@ namespace {
 
 using Coordinator = wire::FindCoordinatorResponse::Coordinator;
 
-// Numbers of the protocol.
-constexpr int8_t group_key = 0;
-constexpr int8_t transaction_key = 1;
+// By the type of key, a number of the protocol.
+constexpr std::array topics_of_keys{store::offsets_topic, store::transactions_topic, store::share_state_topic};
+constexpr int8_t share_key = 2;
+constexpr int16_t version_with_share_keys = 6;
+
+// GROUP:TOPIC_ID:PARTITION, where the group may have colons of its own.
+bool is_share_key(std::string_view key) {
+  const size_t second = key.rfind(':');
+  if (second == std::string_view::npos) return false;
+  const size_t first = key.substr(0, second).rfind(':');
+  return first != std::string_view::npos && !trimmed(key.substr(0, first)).empty() && Uuid::parse(key.substr(first + 1, second - first - 1)) &&
+         parse_number<int32_t>(key.substr(second + 1));
+}
 
 Coordinator refused(std::string key, ErrorCode error, std::string message) {
   Coordinator answer;
@@ -32,18 +44,16 @@ Coordinator refused(std::string key, ErrorCode error, std::string message) {
 }
 
 Coordinator find(Broker& broker, const Request& request, int8_t key_type, std::string key) {
-  if (key_type == transaction_key) {
-    // No client tries again after this one, and all show the message.
-    return refused(std::move(key), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "This node does not support transactions yet.");
-  }
-  if (key_type != group_key) {
+  if (key_type < 0 || key_type > share_key || (key_type == share_key && request.version() < version_with_share_keys)) {
     return refused(std::move(key), ErrorCode::INVALID_REQUEST, fmt::format("This node has no coordinators for keys of type {}.", key_type));
   }
+  if (key_type == share_key && !is_share_key(key)) return refused(std::move(key), ErrorCode::INVALID_REQUEST, "The key is not GROUP:TOPIC_ID:PARTITION.");
+  const std::string_view name = topics_of_keys.at(static_cast<size_t>(key_type));
   const MetadataView view{broker.image(), request.listener()};
-  const auto* topic = view.image.topics.by_name(store::offsets_topic);
+  const auto* topic = view.image.topics.by_name(name);
   if (!topic || topic->partitions.empty()) {
-    broker.topic_creation().create_on_demand(request, std::string(store::offsets_topic));
-    return refused(std::move(key), ErrorCode::COORDINATOR_NOT_AVAILABLE, "__consumer_offsets is being created.");
+    broker.topic_creation().create_on_demand(request, std::string(name));
+    return refused(std::move(key), ErrorCode::COORDINATOR_NOT_AVAILABLE, fmt::format("{} is being created.", name));
   }
   const auto* partition = topic->partition(runtime::partition_of(key, static_cast<int32_t>(topic->partitions.size())));
   const auto* endpoint = partition ? view.endpoint(partition->leader()) : nullptr;

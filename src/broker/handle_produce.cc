@@ -11,7 +11,7 @@
 #include "broker/lifecycle.h"
 #include "broker/metadata_view.h"
 #include "broker/metrics.h"
-
+#include "broker/produce_claim.h"
 #include "broker/produce_shape.h"
 #include "store/cold_reads.h"
 #include "store/partitions.h"
@@ -39,9 +39,6 @@ void refuse(ProducedPartition& response, ErrorCode error, std::optional<std::str
   response.base_offset = -1;
   response.error_message = std::move(message);
 }
-
-// Transactional records need a coordinator that this node does not have yet; an error that no client retries.
-constexpr std::string_view no_transactions = "This node does not support transactions yet.";
 
 // Kafka tells the log start with errors that the log's checks found, but not with these.
 bool hides_log_start(ErrorCode error) {
@@ -79,11 +76,7 @@ class WaitingProduce : public store::Waiting {
     bool all = true;
     for (auto& outcome : outcomes_) {
       if (outcome.required_offset < 0) continue;
-      Partition* partition = broker_.partitions().hosted(outcome.id);
-      // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
-      if (!partition || partition->check_leader(-1) != ErrorCode::NONE || outcome.leader_epoch < partition->state().leads_since()) {
-        if (!planted(Fault::acks_all_without_leadership)) refuse(outcome.response, ErrorCode::NOT_LEADER_OR_FOLLOWER);
-      } else if (const auto replicated = partition->state().check_replicated(outcome.required_offset)) {
+      if (const auto replicated = broker_.partitions().check_replicated(outcome.id, outcome.leader_epoch, outcome.required_offset)) {
         if (*replicated != ErrorCode::NONE) refuse(outcome.response, *replicated);
       } else {
         all = false;
@@ -118,7 +111,7 @@ class WaitingProduce : public store::Waiting {
   std::vector<Outcome> outcomes_;
 };
 
-void append(Broker& broker, Request& request, int16_t acks, wire::Records& records, Outcome& outcome) {
+void append(Broker& broker, Request& request, int16_t acks, wire::Records& records, const coordinator::Verdicts* verdicts, Outcome& outcome) {
   Partition& partition = *outcome.partition;
   ProducedPartition& response = outcome.response;
   if (partition.is_internal() && request.start().client_id != "__admin_client") {
@@ -133,6 +126,10 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
       response.current_leader.leader_epoch = partition.leader_epoch();
     }
     return refuse(response, error);
+  }
+  if (verdicts && verdicts->contains(outcome.id)) {
+    Error refusal = refusal_of(verdicts->at(outcome.id), request.version());
+    return refuse(response, refusal.code, std::move(refusal.message));
   }
   if (acks == -1 && partition.under_min_isr()) {
     response.log_start_offset = partition.log()->log_start_offset();
@@ -172,14 +169,7 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
   if (appended->duplicate) return;
   broker.metrics().messages_in.add(static_cast<uint64_t>(appended->last_offset - appended->first_offset + 1));
   broker.metrics().bytes_in.add(static_cast<uint64_t>(appended->bytes));
-  if (partition.log()->flush_due(now.wall)) {  // flush.messages, flush.ms: acknowledged is synced then
-    auto flushed = broker.partitions().finish_seal(partition);
-    if (flushed) flushed = partition.log()->flush();
-    if (!flushed) {
-      refuse(response, flushed.error().code, flushed.error().message);
-      return broker.partitions().on_storage_error(partition, flushed.error());
-    }
-  }
+  if (auto flushed = broker.partitions().flush_if_due(partition, now.wall); !flushed) return refuse(response, flushed.error().code, flushed.error().message);
   broker.partitions().after_append(partition);
 }
 
@@ -219,8 +209,8 @@ struct Resolved {
 };
 
 void resolve(Broker& broker, int16_t version, const wire::ProduceRequest& body, const wire::ProduceRequest::TopicProduceData& topic,
-             wire::Records& records, bool transactional, Outcome& outcome) {
-  if (transactional) return refuse(outcome.response, ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, std::string(no_transactions));
+             wire::Records& records, bool lacks_id, Outcome& outcome) {
+  if (lacks_id) return refuse(outcome.response, ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "Transactional records need a transactional id.");
   const auto found = version >= 13 ? broker.partitions().find(TopicId{topic.topic_id}, outcome.response.index)
                                    : broker.partitions().find(topic.name, outcome.response.index);
   if (!found.partition) return refuse(outcome.response, found.error);
@@ -232,7 +222,7 @@ void resolve(Broker& broker, int16_t version, const wire::ProduceRequest& body, 
 }
 
 Resolved resolve(Broker& broker, int16_t version, wire::ProduceRequest& body) {
-  bool transactional = body.transactional_id.has_value();
+  bool transactional = false;
   for (const auto& topic : body.topic_data) {
     for (const auto& data : topic.partition_data) transactional |= is_transactional(data.records.view);
   }
@@ -246,7 +236,7 @@ Resolved resolve(Broker& broker, int16_t version, wire::ProduceRequest& body) {
       outcome.topic = place;
       outcome.response.index = data.index;
       outcome.response.log_append_time_ms = -1;
-      resolve(broker, version, body, topic, data.records, transactional, outcome);
+      resolve(broker, version, body, topic, data.records, transactional && !body.transactional_id, outcome);
       if (outcome.partition) {
         const auto [position, fresh] = positions.emplace(outcome.id, resolved.outcomes.size());
         if (!fresh) {
@@ -271,17 +261,15 @@ void end_unacknowledged(Request& request, const wire::ProduceResponse& response,
   request.send_nothing();
 }
 
-}  // namespace
-
-void handle_produce(Broker& broker, RequestPtr request, wire::ProduceRequest& body) {
-  auto [response, outcomes, records] = resolve(broker, request->version(), body);
+void produce_resolved(Broker& broker, RequestPtr request, wire::ProduceRequest& body, Resolved resolved, const coordinator::Verdicts* verdicts) {
+  auto& [response, outcomes, records] = resolved;
   // Nothing has been appended yet.
   if (!std::ranges::all_of(outcomes, knows_end)) return handle_when_ends_are_known(broker, std::move(request), body, outcomes);
   bool waits = false;
   for (size_t i = 0; i < outcomes.size(); ++i) {
     auto& outcome = outcomes[i];
     if (!outcome.partition) continue;
-    append(broker, *request, body.acks, *records[i], outcome);
+    append(broker, *request, body.acks, *records[i], verdicts, outcome);
     const bool committed = outcome.required_offset >= 0 && outcome.partition->log() && outcome.partition->high_watermark() >= outcome.required_offset;
     if (committed) outcome.required_offset = -1;
     waits |= outcome.required_offset >= 0;
@@ -296,6 +284,33 @@ void handle_produce(Broker& broker, RequestPtr request, wire::ProduceRequest& bo
   waiting->watch_all();
   waiting->start(broker.deadlines(), broker.now().monotonic + std::chrono::milliseconds(std::max(body.timeout_ms, 0)));
   waiting->look();
+}
+
+}  // namespace
+
+void handle_produce(Broker& broker, RequestPtr request, wire::ProduceRequest& body) {
+  Resolved resolved = resolve(broker, request->version(), body);
+  if (!body.transactional_id) return produce_resolved(broker, std::move(request), body, std::move(resolved), nullptr);
+  ProduceClaim claim(*body.transactional_id, request->version());
+  for (size_t i = 0; i < resolved.outcomes.size(); ++i) {
+    if (!resolved.outcomes[i].partition || claim.add(*resolved.outcomes[i].partition, resolved.records[i]->view)) continue;
+    for (auto& outcome : resolved.outcomes) {
+      outcome.partition = nullptr;
+      refuse(outcome.response, ErrorCode::INVALID_PRODUCER_ID_MAPPING, "The transactional records of a request must be one producer's.");
+    }
+    return produce_resolved(broker, std::move(request), body, std::move(resolved), nullptr);
+  }
+  if (!claim.needs_verification()) return produce_resolved(broker, std::move(request), body, std::move(resolved), nullptr);
+  // Moved, the body keeps its records where they are. Its partitions may go meanwhile.
+  auto kept = std::make_shared<wire::ProduceRequest>(std::move(body));
+  broker.transaction_verifier().verify(claim.take(), [&broker, request, kept, resolved = std::move(resolved)](const coordinator::Verdicts& verdicts) mutable {
+    for (auto& outcome : resolved.outcomes) {
+      if (!outcome.partition) continue;
+      outcome.partition = broker.partitions().hosted(outcome.id);
+      if (!outcome.partition) refuse(outcome.response, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    }
+    produce_resolved(broker, request, *kept, std::move(resolved), &verdicts);
+  });
 }
 
 }  // namespace castellan::broker

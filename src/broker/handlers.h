@@ -9,6 +9,8 @@
 #include "broker/request.h"
 
 namespace castellan::wire {
+struct AddOffsetsToTxnRequest;
+struct AddPartitionsToTxnRequest;
 struct AlterConfigsRequest;
 struct AlterReplicaLogDirsRequest;
 struct ApiVersionsRequest;
@@ -25,7 +27,9 @@ struct DescribeGroupsRequest;
 struct DescribeLogDirsRequest;
 struct DescribeProducersRequest;
 struct DescribeTopicPartitionsRequest;
+struct DescribeTransactionsRequest;
 struct DescribeUserScramCredentialsRequest;
+struct EndTxnRequest;
 struct ExpireDelegationTokenRequest;
 struct FetchRequest;
 struct FindCoordinatorRequest;
@@ -39,6 +43,7 @@ struct LeaveGroupRequest;
 struct ListConfigResourcesRequest;
 struct ListGroupsRequest;
 struct ListOffsetsRequest;
+struct ListTransactionsRequest;
 struct MetadataRequest;
 struct OffsetCommitRequest;
 struct OffsetDeleteRequest;
@@ -54,12 +59,16 @@ struct SaslHandshakeRequest;
 struct StreamsGroupTopologyDescriptionUpdateRequest;
 struct SyncGroupRequest;
 struct WriteShareGroupStateRequest;
+struct TxnOffsetCommitRequest;
+struct WriteTxnMarkersRequest;
 }  // namespace castellan::wire
 
 namespace castellan::broker {
 
 class Broker;
 
+void handle_add_offsets_to_txn(Broker&, RequestPtr, wire::AddOffsetsToTxnRequest&);
+void handle_add_partitions_to_txn(Broker&, RequestPtr, wire::AddPartitionsToTxnRequest&);
 void handle_alter_configs(Broker&, RequestPtr, wire::AlterConfigsRequest&);
 void handle_alter_replica_log_dirs(Broker&, RequestPtr, wire::AlterReplicaLogDirsRequest&);
 void handle_api_versions(Broker&, RequestPtr, wire::ApiVersionsRequest&);
@@ -76,7 +85,9 @@ void handle_describe_groups(Broker&, RequestPtr, wire::DescribeGroupsRequest&);
 void handle_describe_log_dirs(Broker&, RequestPtr, wire::DescribeLogDirsRequest&);
 void handle_describe_producers(Broker&, RequestPtr, wire::DescribeProducersRequest&);
 void handle_describe_topic_partitions(Broker&, RequestPtr, wire::DescribeTopicPartitionsRequest&);
+void handle_describe_transactions(Broker&, RequestPtr, wire::DescribeTransactionsRequest&);
 void handle_describe_user_scram_credentials(Broker&, RequestPtr, wire::DescribeUserScramCredentialsRequest&);
+void handle_end_txn(Broker&, RequestPtr, wire::EndTxnRequest&);
 void handle_expire_delegation_token(Broker&, RequestPtr, wire::ExpireDelegationTokenRequest&);
 void handle_fetch(Broker&, RequestPtr, wire::FetchRequest&);
 void handle_find_coordinator(Broker&, RequestPtr, wire::FindCoordinatorRequest&);
@@ -90,6 +101,7 @@ void handle_leave_group(Broker&, RequestPtr, wire::LeaveGroupRequest&);
 void handle_list_config_resources(Broker&, RequestPtr, wire::ListConfigResourcesRequest&);
 void handle_list_groups(Broker&, RequestPtr, wire::ListGroupsRequest&);
 void handle_list_offsets(Broker&, RequestPtr, wire::ListOffsetsRequest&);
+void handle_list_transactions(Broker&, RequestPtr, wire::ListTransactionsRequest&);
 void handle_metadata(Broker&, RequestPtr, wire::MetadataRequest&);
 void handle_offset_commit(Broker&, RequestPtr, wire::OffsetCommitRequest&);
 void handle_offset_delete(Broker&, RequestPtr, wire::OffsetDeleteRequest&);
@@ -105,6 +117,8 @@ void handle_sasl_handshake(Broker&, RequestPtr, wire::SaslHandshakeRequest&);
 void handle_streams_group_topology_description_update(Broker&, RequestPtr, wire::StreamsGroupTopologyDescriptionUpdateRequest&);
 void handle_sync_group(Broker&, RequestPtr, wire::SyncGroupRequest&);
 void handle_write_share_group_state(Broker&, RequestPtr, wire::WriteShareGroupStateRequest&);
+void handle_txn_offset_commit(Broker&, RequestPtr, wire::TxnOffsetCommitRequest&);
+void handle_write_txn_markers(Broker&, RequestPtr, wire::WriteTxnMarkersRequest&);
 
 // CreateTopics, DeleteTopics and the like: the body goes to the active controller as it came.
 void forward_to_controller(Broker&, RequestPtr);

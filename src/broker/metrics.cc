@@ -31,6 +31,8 @@ Metrics::Metrics(metrics::Registry& registry)
       under_replicated_(registry.gauge(REPLICA_METRIC "underreplicatedpartitions", "Partitions led here with fewer in-sync replicas than replicas.")),
       at_min_isr_(registry.gauge(REPLICA_METRIC "atminisrpartitioncount", "Partitions led here with just as many in-sync replicas as min.insync.replicas.")),
       reassigning_(registry.gauge(REPLICA_METRIC "reassigningpartitions", "Partitions led here whose replicas are being changed.")),
+      late_transactions_(registry.gauge(REPLICA_METRIC "partitionswithlatetransactionscount",
+                                        "Partitions led here with a transaction that is open five minutes beyond transaction.max.timeout.ms: it hangs.")),
       offline_directories_(registry.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that are offline.")),
       damaged_partitions_(registry.gauge("castellan_damaged_partitions", "Partitions kept here with records that cannot be read any more.")),
       fetch_sessions_(registry.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions.")),
@@ -38,7 +40,8 @@ Metrics::Metrics(metrics::Registry& registry)
       applied_offset_(registry.gauge("kafka_server_brokermetadatametrics_last_applied_record_offset", "Offset of the last metadata record that this broker acts by.")) {}
 
 void Metrics::update(Broker& broker) {
-  size_t leaders = 0, offline = 0, under_min_isr = 0, at_min_isr = 0, under_replicated = 0, reassigning = 0, damaged = 0;
+  size_t leaders = 0, offline = 0, under_min_isr = 0, at_min_isr = 0, under_replicated = 0, reassigning = 0, damaged = 0, late = 0;
+  const int64_t late_before = broker.now().wall.milliseconds - broker.server().values.integer("transaction.max.timeout.ms") - 5 * 60 * 1000;
   uint64_t bytes = 0;
   for (const auto& [id, partition] : broker.partitions().all()) {
     if (partition->leads()) {
@@ -52,6 +55,9 @@ void Metrics::update(Broker& broker) {
       ++offline;
     } else {
       damaged += !partition->log()->damaged_ranges().empty();
+      late += partition->leads() && std::ranges::any_of(partition->log()->producers().all(), [&](const auto& producer) {
+                return producer.second.current_transaction_first_offset >= 0 && producer.second.last_timestamp < late_before;
+              });
       bytes += partition->log()->size();
     }
   }
@@ -63,6 +69,7 @@ void Metrics::update(Broker& broker) {
   at_min_isr_.set(static_cast<double>(at_min_isr));
   under_replicated_.set(static_cast<double>(under_replicated));
   reassigning_.set(static_cast<double>(reassigning));
+  late_transactions_.set(static_cast<double>(late));
   broker.replication().update_metrics();
   offline_directories_.set(static_cast<double>(std::ranges::count_if(broker.partitions().directories().all(), [](const auto& one) { return !one->online(); })));
   damaged_partitions_.set(static_cast<double>(damaged));

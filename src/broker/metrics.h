@@ -38,6 +38,7 @@ struct Metrics {
   metrics::Gauge& under_replicated_;
   metrics::Gauge& at_min_isr_;
   metrics::Gauge& reassigning_;
+  metrics::Gauge& late_transactions_;
   metrics::Gauge& offline_directories_;
   metrics::Gauge& damaged_partitions_;
   metrics::Gauge& fetch_sessions_;

@@ -4,6 +4,7 @@
 #include "log/producer_states.h"
 
 #include "base/crc32c.h"
+#include "base/planted_fault.h"
 #include "base/saturating.h"
 
 namespace castellan::log {
@@ -79,6 +80,7 @@ Result<void> ProducerStates::check(const record::BatchView& batch) const {
 Result<void> ProducerStates::check_marker(int64_t producer_id, int16_t epoch, const record::EndTransactionMarker& marker, int transaction_version) const {
   const ProducerState* state = find(producer_id);
   if (!state) return {};
+  if (planted(Fault::marker_epoch_unchecked)) transaction_version = 0;
   const bool repeated = epoch == state->epoch && (state->current_transaction_first_offset < 0 || epoch == INT16_MAX);
   if (epoch < state->epoch || (transaction_version >= 2 && epoch == state->epoch && !repeated))
     return fail(ErrorCode::INVALID_PRODUCER_EPOCH, "Epoch of producer {} in a transaction marker is {}, the last seen epoch is {}", producer_id, epoch, state->epoch);
@@ -117,10 +119,11 @@ std::optional<ProducerStates::Completed> ProducerStates::end_transaction(int64_t
 }
 
 int64_t ProducerStates::last_stable_offset_after(const Completed& completed) const {
-  return open_.empty() ? completed.last_offset + 1 : open_.begin()->first;
+  return open_.empty() || planted(Fault::aborted_index_ends_early) ? completed.last_offset + 1 : open_.begin()->first;
 }
 
 std::optional<int64_t> ProducerStates::first_undecided_offset() const {
+  if (planted(Fault::stable_offset_of_newest) && !open_.empty()) return open_.rbegin()->first;
   return open_.empty() ? std::nullopt : std::optional(open_.begin()->first);
 }
 
@@ -163,7 +166,7 @@ Bytes ProducerStates::encode_snapshot() const {
     store_big_endian<int32_t>(to + 22, state.batches.empty() ? 0 : state.batches.back().offset_delta);
     store_big_endian<int64_t>(to + 26, state.last_timestamp);
     store_big_endian<int32_t>(to + 34, state.coordinator_epoch);
-    store_big_endian<int64_t>(to + 38, state.current_transaction_first_offset);
+    store_big_endian<int64_t>(to + 38, planted(Fault::open_transactions_not_saved) ? -1 : state.current_transaction_first_offset);
     to += entry_size;
   }
   store_big_endian<uint32_t>(bytes.data() + 2, crc32c(BytesView(bytes).subspan(checked_from)));

@@ -76,6 +76,10 @@ class Partitions {
   // The end of a transaction. Also INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
   Result<int64_t> append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
                                 record::EndTransactionMarker marker, int transaction_version);
+  // What became of records up to `end_offset` that were appended in that epoch; none while replicas are waited for.
+  std::optional<ErrorCode> check_replicated(const PartitionId& id, int32_t leader_epoch, int64_t end_offset);
+  // After an append: syncs when flush.messages or flush.ms say that what is acknowledged must be on disk.
+  Result<void> flush_if_due(Partition& partition, WallTime now);
 
   // --- what changed a partition's log, or what is known of its replicas
   // A leader's log grew: the high watermark moves as far as the in-sync replicas allow, and who waits gets a look.

@@ -3,6 +3,7 @@
 
 // What follows when a partition's log or its replicas have moved.
 
+#include "base/planted_fault.h"
 #include "store/context.h"
 #include "store/partitions.h"
 
@@ -22,12 +23,15 @@ bool Partitions::act(Partition& partition, partition::Effects effects) {
 Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
   const WallTime now = context_.now().wall;
-  const auto offset = [&]() -> Result<int64_t> {
+  auto offset = [&]() -> Result<int64_t> {
     TRY_VOID(seal(partition));
     TRY(const auto appended, partition.log()->append_as_leader(batches, partition.leader_epoch(), now, log::AppendOrigin::coordinator));
     return appended.first_offset;
   }();
   if (!offset && offset.error().code == ErrorCode::KAFKA_STORAGE_ERROR) on_storage_error(partition, offset.error());
+  if (!offset) return offset;
+  // As long as the log is served the records are in it, and their coordinator must not take them back.
+  if (auto flushed = flush_if_due(partition, now); !flushed && partition.offline()) return unexpected(flushed.error());
   return offset;
 }
 
@@ -36,6 +40,22 @@ Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer
   TRY_VOID(partition.log()->producers().check_marker(producer_id, producer_epoch, marker, transaction_version));
   Bytes batch = record::end_transaction_batch(context_.now().wall.milliseconds, producer_id, producer_epoch, marker);
   return append_own(partition, batch);
+}
+
+std::optional<ErrorCode> Partitions::check_replicated(const PartitionId& id, int32_t leader_epoch, int64_t end_offset) {
+  const Partition* partition = hosted(id);
+  // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
+  if (!partition || partition->check_leader(-1) != ErrorCode::NONE || leader_epoch < partition->state().leads_since())
+    return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  return partition->state().check_replicated(end_offset);
+}
+
+Result<void> Partitions::flush_if_due(Partition& partition, WallTime now) {
+  if (!partition.log()->flush_due(now)) return {};
+  auto flushed = finish_seal(partition);
+  if (flushed) flushed = partition.log()->flush();
+  if (!flushed) on_storage_error(partition, flushed.error());
+  return flushed;
 }
 
 void Partitions::after_append(Partition& partition) {

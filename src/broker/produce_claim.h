@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the transactional batches of a Produce request claim, and what its client is told when that is not confirmed
+// (coordinator/transaction_verifier.h). Plain functions.
+
+#pragma once
+
+#include "coordinator/transaction_verifier.h"
+
+namespace castellan::broker {
+
+class ProduceClaim {
+ public:
+  ProduceClaim(const std::string& transactional_id, int16_t version);
+
+  // `records` have the shape of one batch. False when it is another producer's than those before.
+  bool add(const store::Partition& partition, BytesView records);
+  bool needs_verification() const { return needs_verification_; }
+  coordinator::Claim take() { return std::move(claim_); }
+
+ private:
+  coordinator::Claim claim_;
+  bool needs_verification_ = false;
+};
+
+// Producers know nothing of coordinators in this answer: what will pass is told by a code that all try again after.
+Error refusal_of(ErrorCode verdict, int16_t version);
+
+}  // namespace castellan::broker
