@@ -76,6 +76,10 @@ void Core::on_vote(uint64_t token, const std::string& listener, const VoteReques
     }
     if (!planted(Fault::vote_not_saved)) save_election();
   }
+  // The last records of the lost leader came here between the pre-vote and the vote: it is this replica's turn, not after an election timeout.
+  if (auto* role = std::get_if<Unattached>(&role_); role && lost_leader_ && !request.pre_vote && !role->voted && !is_up_to_date(request.last)) {
+    role->election_deadline = std::min(role->election_deadline, now_.monotonic + ranked_wait());
+  }
   response.head = response_head(listener);
   reply(token, response);
 }
