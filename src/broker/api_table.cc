@@ -52,6 +52,8 @@
 #include "wire/messages/renew_delegation_token_request.h"
 #include "wire/messages/sasl_authenticate_request.h"
 #include "wire/messages/sasl_handshake_request.h"
+#include "wire/messages/share_acknowledge_request.h"
+#include "wire/messages/share_fetch_request.h"
 #include "wire/messages/streams_group_topology_description_update_request.h"
 #include "wire/messages/sync_group_request.h"
 #include "wire/messages/write_share_group_state_request.h"
@@ -139,6 +141,8 @@ constexpr Api table[] = {
     {ApiKey::PUSH_TELEMETRY, {0, 0}, 0, serve<wire::PushTelemetryRequest, handle_push_telemetry>},
     {ApiKey::LIST_CONFIG_RESOURCES, {0, 1}, 0, serve<wire::ListConfigResourcesRequest, handle_list_config_resources>},
     {ApiKey::DESCRIBE_TOPIC_PARTITIONS, {0, 0}, 0, serve<wire::DescribeTopicPartitionsRequest, handle_describe_topic_partitions>},
+    {ApiKey::SHARE_FETCH, {1, 2}, 1, serve<wire::ShareFetchRequest, handle_share_fetch>},
+    {ApiKey::SHARE_ACKNOWLEDGE, {1, 2}, 1, serve<wire::ShareAcknowledgeRequest, handle_share_acknowledge>},
     {ApiKey::ADD_RAFT_VOTER, {0, 1}, 0, forward_to_controller},
     {ApiKey::REMOVE_RAFT_VOTER, {0, 0}, 0, forward_to_controller},
     {ApiKey::INITIALIZE_SHARE_GROUP_STATE, {0, 0}, 0, serve<wire::InitializeShareGroupStateRequest, handle_initialize_share_group_state>},

@@ -19,6 +19,7 @@
 #include "coordinator/share_states.h"
 #include "coordinator/transaction_verifier.h"
 #include "coordinator/transactions.h"
+#include "delivery/queues.h"
 #include "partition/fetch_session.h"
 #include "replication/replication.h"
 #include "store/compaction.h"
@@ -63,6 +64,8 @@ Broker::Broker(Surroundings surroundings, Options options)
                                                              options_.metrics ? *options_.metrics : *own_registry_)),
       fetch_sessions_(std::make_unique<partition::FetchSessions>(
           static_cast<size_t>(options_.server->values.integer("max.incremental.fetch.session.cache.slots")), context_.prng.next())),
+      queues_(std::make_unique<delivery::Queues>(delivery::Surroundings{
+          context_, *partitions_, *peers_, *share_persister_, delivery::Metrics(options_.metrics ? *options_.metrics : *own_registry_)})),
       lifecycle_(std::make_unique<Lifecycle>(*this)),
       maintenance_(std::make_unique<store::Maintenance>(context_, *partitions_)),
       compaction_(std::make_unique<store::Compaction>(context_, *partitions_, *maintenance_)),
@@ -123,6 +126,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
   partitions_->on_image(first ? nullptr : before, now, [this, first, settings_changed, applied = std::move(applied)] {
     if (settings_changed) partitions_->on_settings_changed();
     replication_->on_image();
+    queues_->on_image();
     if (first) {
       maintenance_->start();
       compaction_->start();
@@ -191,7 +195,10 @@ void Broker::handle(RequestPtr request) {
   api->handle(*this, std::move(request));
 }
 
-void Broker::on_closed(uint64_t connection) { client_metrics_->on_closed(connection); }
+void Broker::on_closed(uint64_t connection) {
+  client_metrics_->on_closed(connection);
+  if (!stopped_) queues_->on_closed(connection);
+}
 
 void Broker::tick() {
   if (stopped_) return;
@@ -201,6 +208,7 @@ void Broker::tick() {
 
 void Broker::update_metrics() {
   client_metrics_->expire(now().monotonic);
+  queues_->update_metrics();
   metrics_->update(*this);
 }
 

@@ -31,6 +31,9 @@ class ShareStates;
 class Transactions;
 class TransactionVerifier;
 }
+namespace castellan::delivery {
+class Queues;
+}
 namespace castellan::partition {
 class FetchSessions;
 }
@@ -140,6 +143,7 @@ class Broker {
   coordinator::Groups& groups() { return *groups_; }
   coordinator::Transactions& transactions() { return *transactions_; }
   coordinator::TransactionVerifier& transaction_verifier() { return *transaction_verifier_; }
+  delivery::Queues& queues() { return *queues_; }
   replication::Replication& replication() { return *replication_; }
   partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
   Lifecycle& lifecycle() { return *lifecycle_; }
@@ -179,6 +183,7 @@ class Broker {
   std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;
   std::unique_ptr<partition::FetchSessions> fetch_sessions_;
+  std::unique_ptr<delivery::Queues> queues_;
   std::unique_ptr<Lifecycle> lifecycle_;
   std::unique_ptr<store::Maintenance> maintenance_;
   std::unique_ptr<store::Compaction> compaction_;

@@ -9,6 +9,7 @@
 #include "replication/replication.h"
 #include "store/cold_reads.h"
 #include "store/partitions.h"
+#include "store/sendable.h"
 
 namespace castellan::broker {
 
@@ -16,8 +17,6 @@ namespace {
 
 using PartitionData = wire::FetchResponse::PartitionData;
 
-// Below this a copy into the answer is cheaper than a second call to the system.
-constexpr uint32_t copy_below_bytes = 16 << 10;
 // So much is read of a place whose records are wanted.
 constexpr int64_t read_on_bytes = 1 << 20;
 
@@ -43,13 +42,10 @@ PartitionData refused(int32_t index, ErrorCode error) {
 }
 
 Result<wire::Records> records_of(const log::FetchData& data, const FetchLimits& limits, FetchResult& result) {
-  if (!data.file || data.length == 0) return wire::Records::empty();
-  if (data.length < copy_below_bytes || data.file->native_handle() < 0) {
-    TRY(Bytes bytes, data.load());
-    return wire::Records::of_bytes(std::move(bytes));
-  }
-  if (!limits.may_block && !store::is_cached(*data.file, data.position, data.length)) result.cold.push_back({data.file, data.position, data.length});
-  return wire::Records::of_file({.owner = data.file, .fd = data.file->native_handle(), .position = data.position, .length = data.length});
+  TRY(auto records, store::sendable(data));
+  if (!records.slices.empty() && !limits.may_block && !store::is_cached(*data.file, data.position, data.length))
+    result.cold.push_back({data.file, data.position, data.length});
+  return records;
 }
 
 ErrorCode check(Partition& partition, const FetchTarget& target, const FetchLimits& limits) {

@@ -56,6 +56,8 @@ struct ReadShareGroupStateSummaryRequest;
 struct RenewDelegationTokenRequest;
 struct SaslAuthenticateRequest;
 struct SaslHandshakeRequest;
+struct ShareAcknowledgeRequest;
+struct ShareFetchRequest;
 struct StreamsGroupTopologyDescriptionUpdateRequest;
 struct SyncGroupRequest;
 struct WriteShareGroupStateRequest;
@@ -114,6 +116,8 @@ void handle_read_share_group_state_summary(Broker&, RequestPtr, wire::ReadShareG
 void handle_renew_delegation_token(Broker&, RequestPtr, wire::RenewDelegationTokenRequest&);
 void handle_sasl_authenticate(Broker&, RequestPtr, wire::SaslAuthenticateRequest&);
 void handle_sasl_handshake(Broker&, RequestPtr, wire::SaslHandshakeRequest&);
+void handle_share_acknowledge(Broker&, RequestPtr, wire::ShareAcknowledgeRequest&);
+void handle_share_fetch(Broker&, RequestPtr, wire::ShareFetchRequest&);
 void handle_streams_group_topology_description_update(Broker&, RequestPtr, wire::StreamsGroupTopologyDescriptionUpdateRequest&);
 void handle_sync_group(Broker&, RequestPtr, wire::SyncGroupRequest&);
 void handle_write_share_group_state(Broker&, RequestPtr, wire::WriteShareGroupStateRequest&);

@@ -46,13 +46,8 @@ void Waiting::look() {
 
 void Waiting::leave() {
   const auto self = shared_from_this();
-  for (auto* list : lists_) {
-    auto& entries = list->entries_;
-    if (const auto found = std::find(entries.begin(), entries.end(), self); found != entries.end()) {
-      *found = std::move(entries.back());
-      entries.pop_back();
-    }
-  }
+  // The order stays: of the members of a share group, who has waited longest is served first.
+  for (auto* list : lists_) std::erase(list->entries_, self);
   lists_.clear();
 }
 
