@@ -23,11 +23,22 @@ uint64_t seeds_max() {
   return given ? std::strtoull(given, nullptr, 10) : 5000;
 }
 
+// The one that found it when its page was written.
+uint64_t seed_on_page(const PlantedFault& fault) {
+  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/planted-faults.md");
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with(fmt::format("| {} | ", fault.name))) return std::strtoull(line.c_str() + line.rfind(" | ") + 3, nullptr, 10);
+  }
+  return 1;
+}
+
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
   const Profile profile = GetParam().of_replicas() ? Profile::replicas : Profile::brief;
-  for (uint64_t seed = 1; seed <= seeds_max(); ++seed) {
+  for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
+    // That one first: it spares the search until a change of the protocol gives the seeds other runs.
+    const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());
     const auto violation = [&] {
       const ScopedFault fault(GetParam().fault);
       return run_seed({.seed = seed, .profile = profile}).violation;
