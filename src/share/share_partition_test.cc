@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
 #include "base/prng.h"
@@ -82,6 +83,14 @@ TEST_F(Sharing, WhatCompactionHasTakenHoldsNothingUp) {
   acknowledge({{5, 6}, {far, far}});
   write();
   EXPECT_EQ(partition.start_offset(), far + 1);
+}
+
+TEST_F(Sharing, NothingComesFromBeforeTheLogsStart) {
+  fetch();
+  acknowledge({{0, 9, Type::release}});
+  partition.on_log_start(6);
+  write();
+  EXPECT_EQ(fetch(), (Ranges{{6, 9, 2}}));
 }
 
 TEST_F(Sharing, TheNextLeaderSendsTheDeadLettersThatAreLeft) {

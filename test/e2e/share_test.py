@@ -2,6 +2,8 @@
 # Castellan authors
 """Share groups' data path on the raw wire. Class Delivery holds on Apache Kafka as well (SUT=kafka)."""
 
+import os
+import select
 import struct
 import sys
 import unittest
@@ -12,10 +14,10 @@ from lib import wire  # noqa: E402
 from lib.cluster import Cluster  # noqa: E402
 from lib.messages import ask  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
-from lib.sharing import ACCEPT, GAP, REJECT, RELEASE, RENEW, Queue  # noqa: E402
+from lib.sharing import ACCEPT, GAP, REJECT, RELEASE, RENEW, TOPIC, Queue, configure  # noqa: E402
 
 NOT_LEADER, UNSUPPORTED_VERSION, INVALID_REQUEST, INVALID_RECORD_STATE = 6, 35, 42, 121
-SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED = 122, 123, 133
+SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED, OFFSET_NOT_AVAILABLE = 122, 123, 133, 78
 PROPERTIES = {
     "share.coordinator.state.topic.num.partitions": "1",
     "transaction.state.log.num.partitions": "1",
@@ -129,7 +131,7 @@ class Delivery(unittest.TestCase):
             self.assertEqual(a.take()[0][0], first)
 
     def test_deleted_records_are_passed(self):
-        queue, a = self.begin("deleted", 4, 4)
+        queue, a = self.begin("deleted", 4, 2, 2)
         self.assertEqual(a.take(MaxRecords=1), [(0, 3, 1)])
         a.delete_records("deleted", 0, 6)
         self.assertEqual(a.take(), [(6, 7, 1)])
@@ -211,6 +213,51 @@ class OwnNodes(unittest.TestCase):
             admin.delete_topic("turns")
             a.fetched()
             self.assertEqual({told["ErrorCode"] for told in a.told()}, {100})
+
+    def test_waiting_members_take_turns(self):
+        queue = Queue(self.node(), "members")
+        members, served = [self.enterContext(queue.member(name)) for name in "abcd"], set()
+        for member in members:
+            member.settle()
+            member.send_fetch(MaxWaitMs=600000)
+        for _ in range(12):
+            queue.feed(1)
+            ready = select.select([member.socket for member in members], [], [], 60)[0]
+            member = next(member for member in members if member.socket in ready)
+            member.fetched()
+            member.send_fetch(MaxWaitMs=600000)
+            served.add(member.name)
+        self.assertEqual(served, set("abcd"))
+
+    def test_records_that_are_not_in_memory_come_from_disk(self):
+        queue = Queue(self.node(), "cold")
+        for _ in range(4):
+            queue.feed(1, size=150000)
+        queue.node.restart()
+        with queue.member() as a:
+            for offset in range(4):
+                for path in (queue.node.data / "cold-0").glob("0*"):
+                    with path.open("rb") as file:
+                        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+                a.take(MaxBytes=200000)
+                self.assertEqual(a.records, [(offset, b"k0", b"v" * 150000)])
+
+    def test_what_could_not_be_stored_is_told_and_comes_again(self):
+        queue = Queue(self.node(), "unstored")
+        queue.feed(2)
+        with queue.member() as a:
+            a.take()
+            configure(queue.node, "__share_group_state", TOPIC, max_message_bytes=70)
+            self.assertEqual(a.acknowledge((0, 1, ACCEPT)), -1)
+            self.assertEqual(a.take(), [(0, 1, 1)])
+
+    def test_without_a_share_coordinator_a_member_is_told_to_try_again(self):
+        node = self.node(share_coordinator_state_topic_replication_factor=3)
+        queue = Queue(node, "alone", start=None)
+        with queue.member() as a:
+            wait_until(lambda: a.poll(MaxWaitMs=4000) or a.told(), 120, "an error is told")
+            self.assertEqual(a.told()[0]["ErrorCode"], OFFSET_NOT_AVAILABLE)
+        self.assertIn("Set share.coordinator.state.topic.replication.factor", node.log_text())
 
     def test_the_limit_of_sessions_and_the_feature(self):
         queue = Queue(self.node(group_share_max_share_sessions=1, group_share_max_size=1), "few")

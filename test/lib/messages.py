@@ -121,4 +121,5 @@ def ask(connection, api, version, **fields):
 
 
 def topic_id(connection, name):
-    return ask(connection, "Metadata", 12, Topics=[{"Name": name}], AllowAutoTopicCreation=False)["Topics"][0]["TopicId"]
+    answer = ask(connection, "Metadata", 12, Topics=[{"Name": name}], AllowAutoTopicCreation=False)
+    return answer["Topics"][0]["TopicId"]

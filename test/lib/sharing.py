@@ -15,19 +15,21 @@ from lib.messages import ask
 from lib.node import wait_until
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
-GROUP = 32
+TOPIC, GROUP = 2, 32
 NOT_YET = (3, 14, 15, 16)
 
 
-def configure(node, name, **settings):
+def configure(node, name, kind=GROUP, **settings):
     configs = [{"Name": key.replace("_", "."), "Value": str(value)} for key, value in settings.items()]
     with node.connect(timeout=30) as connection:
-        resource = {"ResourceType": GROUP, "ResourceName": name, "Configs": configs}
+        resource = {"ResourceType": kind, "ResourceName": name, "Configs": configs}
         answer = ask(connection, "IncrementalAlterConfigs", 1, Resources=[resource])["Responses"][0]
     assert answer["ErrorCode"] == 0, answer
 
 
 class Queue:
+    """start: the offset that its state is initialized with; None: it has no state."""
+
     def __init__(self, node, name, partitions=1, start=0, create=True, **settings):
         self.node, self.name, self.partitions = node, name, partitions
         if settings:
@@ -36,8 +38,9 @@ class Queue:
             node.create_topic(name, partitions)
         with node.connect() as connection:
             self.topic_id = messages.topic_id(connection, name)
-        for partition in range(partitions):
-            assert self.state("InitializeShareGroupState", 0, partition, StateEpoch=1, StartOffset=start)["ErrorCode"] == 0
+        for partition in range(0 if start is None else partitions):
+            answer = self.state("InitializeShareGroupState", 0, partition, StateEpoch=1, StartOffset=start)
+            assert answer["ErrorCode"] == 0, answer
 
     def state(self, api, version, partition=0, **fields):
         """The share coordinator's answer, once there is one."""
@@ -80,7 +83,9 @@ class Member(wire.Connection):
         self.queue, self.name, self.epoch, self.answer, self.records = queue, name, 0, {}, []
 
     def _fields(self, batches, partitions):
-        listed = [{"FirstOffset": first, "LastOffset": last, "AcknowledgeTypes": types} for first, last, *types in batches]
+        listed = [
+            {"FirstOffset": first, "LastOffset": last, "AcknowledgeTypes": types} for first, last, *types in batches
+        ]
         named = [{"PartitionIndex": p, "AcknowledgementBatches": [] if p else listed} for p in range(partitions)]
         self.epoch += 1
         return {
@@ -111,8 +116,13 @@ class Member(wire.Connection):
         return wait_until(lambda: self.poll(MaxWaitMs=500, **fields), 60, lambda: f"records come: {self.answer}")
 
     def settle(self):
-        """Fetches, and gets nothing, until the leader has read the state."""
-        wait_until(lambda: not self.poll() and self.told() and not self.told()[0]["ErrorCode"], 60, "it is served")
+        """Opens sessions, and gets nothing, until the leader has read the state."""
+
+        def served():
+            self.epoch = 0
+            return not self.poll() and [told["ErrorCode"] for told in self.told()] == [0] * self.queue.partitions
+
+        wait_until(served, 60, lambda: f"it is served: {self.answer}")
 
     def acknowledge(self, *batches, **fields):
         self.answer = ask(self, "ShareAcknowledge", 2, **{**self._fields(batches, 1), **fields})
