@@ -9,10 +9,14 @@
 #include "wire/messages/add_partitions_to_txn_request.h"
 #include "wire/messages/alter_configs_request.h"
 #include "wire/messages/alter_replica_log_dirs_request.h"
+#include "wire/messages/alter_share_group_offsets_request.h"
 #include "wire/messages/api_versions_request.h"
+#include "wire/messages/consumer_group_describe_request.h"
+#include "wire/messages/consumer_group_heartbeat_request.h"
 #include "wire/messages/create_delegation_token_request.h"
 #include "wire/messages/delete_groups_request.h"
 #include "wire/messages/delete_records_request.h"
+#include "wire/messages/delete_share_group_offsets_request.h"
 #include "wire/messages/delete_share_group_state_request.h"
 #include "wire/messages/describe_acls_request.h"
 #include "wire/messages/describe_client_quotas_request.h"
@@ -22,6 +26,7 @@
 #include "wire/messages/describe_groups_request.h"
 #include "wire/messages/describe_log_dirs_request.h"
 #include "wire/messages/describe_producers_request.h"
+#include "wire/messages/describe_share_group_offsets_request.h"
 #include "wire/messages/describe_topic_partitions_request.h"
 #include "wire/messages/describe_transactions_request.h"
 #include "wire/messages/describe_user_scram_credentials_request.h"
@@ -54,10 +59,14 @@
 #include "wire/messages/sasl_handshake_request.h"
 #include "wire/messages/share_acknowledge_request.h"
 #include "wire/messages/share_fetch_request.h"
+#include "wire/messages/share_group_describe_request.h"
+#include "wire/messages/share_group_heartbeat_request.h"
+#include "wire/messages/streams_group_describe_request.h"
+#include "wire/messages/streams_group_heartbeat_request.h"
 #include "wire/messages/streams_group_topology_description_update_request.h"
 #include "wire/messages/sync_group_request.h"
-#include "wire/messages/write_share_group_state_request.h"
 #include "wire/messages/txn_offset_commit_request.h"
+#include "wire/messages/write_share_group_state_request.h"
 #include "wire/messages/write_txn_markers_request.h"
 #include "wire/tables.h"
 
@@ -137,10 +146,14 @@ constexpr Api table[] = {
     {ApiKey::UNREGISTER_BROKER, {0, 0}, 0, forward_to_controller},
     {ApiKey::DESCRIBE_TRANSACTIONS, {0, 0}, 0, serve<wire::DescribeTransactionsRequest, handle_describe_transactions>},
     {ApiKey::LIST_TRANSACTIONS, {0, 2}, 0, serve<wire::ListTransactionsRequest, handle_list_transactions>},
+    {ApiKey::CONSUMER_GROUP_HEARTBEAT, {0, 1}, 0, serve<wire::ConsumerGroupHeartbeatRequest, handle_consumer_group_heartbeat>},
+    {ApiKey::CONSUMER_GROUP_DESCRIBE, {0, 1}, 0, serve<wire::ConsumerGroupDescribeRequest, handle_consumer_group_describe>},
     {ApiKey::GET_TELEMETRY_SUBSCRIPTIONS, {0, 0}, 0, serve<wire::GetTelemetrySubscriptionsRequest, handle_get_telemetry_subscriptions>},
     {ApiKey::PUSH_TELEMETRY, {0, 0}, 0, serve<wire::PushTelemetryRequest, handle_push_telemetry>},
     {ApiKey::LIST_CONFIG_RESOURCES, {0, 1}, 0, serve<wire::ListConfigResourcesRequest, handle_list_config_resources>},
     {ApiKey::DESCRIBE_TOPIC_PARTITIONS, {0, 0}, 0, serve<wire::DescribeTopicPartitionsRequest, handle_describe_topic_partitions>},
+    {ApiKey::SHARE_GROUP_HEARTBEAT, {1, 1}, 1, serve<wire::ShareGroupHeartbeatRequest, handle_share_group_heartbeat>},
+    {ApiKey::SHARE_GROUP_DESCRIBE, {1, 1}, 1, serve<wire::ShareGroupDescribeRequest, handle_share_group_describe>},
     {ApiKey::SHARE_FETCH, {1, 2}, 1, serve<wire::ShareFetchRequest, handle_share_fetch>},
     {ApiKey::SHARE_ACKNOWLEDGE, {1, 2}, 1, serve<wire::ShareAcknowledgeRequest, handle_share_acknowledge>},
     {ApiKey::ADD_RAFT_VOTER, {0, 1}, 0, forward_to_controller},
@@ -150,6 +163,11 @@ constexpr Api table[] = {
     {ApiKey::WRITE_SHARE_GROUP_STATE, {0, 1}, 0, serve<wire::WriteShareGroupStateRequest, handle_write_share_group_state>},
     {ApiKey::DELETE_SHARE_GROUP_STATE, {0, 0}, 0, serve<wire::DeleteShareGroupStateRequest, handle_delete_share_group_state>},
     {ApiKey::READ_SHARE_GROUP_STATE_SUMMARY, {0, 1}, 0, serve<wire::ReadShareGroupStateSummaryRequest, handle_read_share_group_state_summary>},
+    {ApiKey::STREAMS_GROUP_HEARTBEAT, {0, 1}, 0, serve<wire::StreamsGroupHeartbeatRequest, handle_streams_group_heartbeat>},
+    {ApiKey::STREAMS_GROUP_DESCRIBE, {0, 1}, 0, serve<wire::StreamsGroupDescribeRequest, handle_streams_group_describe>},
+    {ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS, {0, 1}, 0, serve<wire::DescribeShareGroupOffsetsRequest, handle_describe_share_group_offsets>},
+    {ApiKey::ALTER_SHARE_GROUP_OFFSETS, {0, 0}, 0, serve<wire::AlterShareGroupOffsetsRequest, handle_alter_share_group_offsets>},
+    {ApiKey::DELETE_SHARE_GROUP_OFFSETS, {0, 0}, 0, serve<wire::DeleteShareGroupOffsetsRequest, handle_delete_share_group_offsets>},
     {ApiKey::STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, {0, 0}, 0, serve<wire::StreamsGroupTopologyDescriptionUpdateRequest, handle_streams_group_topology_description_update>},
     {ApiKey::UNREGISTER_CONTROLLER, {0, 0}, 0, forward_to_controller},
 };

@@ -6,6 +6,7 @@
 #include "broker/broker.h"
 #include "broker/handlers.h"
 #include "coordinator/groups.h"
+#include "group/describe.h"
 
 namespace castellan::broker {
 
@@ -55,6 +56,29 @@ void handle_delete_groups(Broker& broker, RequestPtr request, wire::DeleteGroups
 }
 void handle_list_groups(Broker& broker, RequestPtr request, wire::ListGroupsRequest& body) {
   ask_groups(broker, std::move(request), std::move(body));
+}
+
+void handle_consumer_group_heartbeat(Broker& broker, RequestPtr request, wire::ConsumerGroupHeartbeatRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_share_group_heartbeat(Broker& broker, RequestPtr request, wire::ShareGroupHeartbeatRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_alter_share_group_offsets(Broker& broker, RequestPtr request, wire::AlterShareGroupOffsetsRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_delete_share_group_offsets(Broker& broker, RequestPtr request, wire::DeleteShareGroupOffsetsRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+
+void handle_consumer_group_describe(Broker& broker, RequestPtr request, wire::ConsumerGroupDescribeRequest& body) {
+  reply(*request, group::describe(broker.groups().coordinator(), body));
+}
+void handle_share_group_describe(Broker& broker, RequestPtr request, wire::ShareGroupDescribeRequest& body) {
+  reply(*request, group::describe(broker.groups().coordinator(), body));
+}
+void handle_streams_group_describe(Broker& broker, RequestPtr request, wire::StreamsGroupDescribeRequest& body) {
+  reply(*request, group::describe(broker.groups().coordinator(), body));
 }
 
 }  // namespace castellan::broker

@@ -13,10 +13,14 @@ struct AddOffsetsToTxnRequest;
 struct AddPartitionsToTxnRequest;
 struct AlterConfigsRequest;
 struct AlterReplicaLogDirsRequest;
+struct AlterShareGroupOffsetsRequest;
 struct ApiVersionsRequest;
+struct ConsumerGroupDescribeRequest;
+struct ConsumerGroupHeartbeatRequest;
 struct CreateDelegationTokenRequest;
 struct DeleteGroupsRequest;
 struct DeleteRecordsRequest;
+struct DeleteShareGroupOffsetsRequest;
 struct DeleteShareGroupStateRequest;
 struct DescribeAclsRequest;
 struct DescribeClientQuotasRequest;
@@ -26,6 +30,7 @@ struct DescribeDelegationTokenRequest;
 struct DescribeGroupsRequest;
 struct DescribeLogDirsRequest;
 struct DescribeProducersRequest;
+struct DescribeShareGroupOffsetsRequest;
 struct DescribeTopicPartitionsRequest;
 struct DescribeTransactionsRequest;
 struct DescribeUserScramCredentialsRequest;
@@ -58,10 +63,14 @@ struct SaslAuthenticateRequest;
 struct SaslHandshakeRequest;
 struct ShareAcknowledgeRequest;
 struct ShareFetchRequest;
+struct ShareGroupDescribeRequest;
+struct ShareGroupHeartbeatRequest;
+struct StreamsGroupDescribeRequest;
+struct StreamsGroupHeartbeatRequest;
 struct StreamsGroupTopologyDescriptionUpdateRequest;
 struct SyncGroupRequest;
-struct WriteShareGroupStateRequest;
 struct TxnOffsetCommitRequest;
+struct WriteShareGroupStateRequest;
 struct WriteTxnMarkersRequest;
 }  // namespace castellan::wire
 
@@ -73,10 +82,14 @@ void handle_add_offsets_to_txn(Broker&, RequestPtr, wire::AddOffsetsToTxnRequest
 void handle_add_partitions_to_txn(Broker&, RequestPtr, wire::AddPartitionsToTxnRequest&);
 void handle_alter_configs(Broker&, RequestPtr, wire::AlterConfigsRequest&);
 void handle_alter_replica_log_dirs(Broker&, RequestPtr, wire::AlterReplicaLogDirsRequest&);
+void handle_alter_share_group_offsets(Broker&, RequestPtr, wire::AlterShareGroupOffsetsRequest&);
 void handle_api_versions(Broker&, RequestPtr, wire::ApiVersionsRequest&);
+void handle_consumer_group_describe(Broker&, RequestPtr, wire::ConsumerGroupDescribeRequest&);
+void handle_consumer_group_heartbeat(Broker&, RequestPtr, wire::ConsumerGroupHeartbeatRequest&);
 void handle_create_delegation_token(Broker&, RequestPtr, wire::CreateDelegationTokenRequest&);
 void handle_delete_groups(Broker&, RequestPtr, wire::DeleteGroupsRequest&);
 void handle_delete_records(Broker&, RequestPtr, wire::DeleteRecordsRequest&);
+void handle_delete_share_group_offsets(Broker&, RequestPtr, wire::DeleteShareGroupOffsetsRequest&);
 void handle_delete_share_group_state(Broker&, RequestPtr, wire::DeleteShareGroupStateRequest&);
 void handle_describe_acls(Broker&, RequestPtr, wire::DescribeAclsRequest&);
 void handle_describe_client_quotas(Broker&, RequestPtr, wire::DescribeClientQuotasRequest&);
@@ -86,6 +99,7 @@ void handle_describe_delegation_token(Broker&, RequestPtr, wire::DescribeDelegat
 void handle_describe_groups(Broker&, RequestPtr, wire::DescribeGroupsRequest&);
 void handle_describe_log_dirs(Broker&, RequestPtr, wire::DescribeLogDirsRequest&);
 void handle_describe_producers(Broker&, RequestPtr, wire::DescribeProducersRequest&);
+void handle_describe_share_group_offsets(Broker&, RequestPtr, wire::DescribeShareGroupOffsetsRequest&);
 void handle_describe_topic_partitions(Broker&, RequestPtr, wire::DescribeTopicPartitionsRequest&);
 void handle_describe_transactions(Broker&, RequestPtr, wire::DescribeTransactionsRequest&);
 void handle_describe_user_scram_credentials(Broker&, RequestPtr, wire::DescribeUserScramCredentialsRequest&);
@@ -118,10 +132,14 @@ void handle_sasl_authenticate(Broker&, RequestPtr, wire::SaslAuthenticateRequest
 void handle_sasl_handshake(Broker&, RequestPtr, wire::SaslHandshakeRequest&);
 void handle_share_acknowledge(Broker&, RequestPtr, wire::ShareAcknowledgeRequest&);
 void handle_share_fetch(Broker&, RequestPtr, wire::ShareFetchRequest&);
+void handle_share_group_describe(Broker&, RequestPtr, wire::ShareGroupDescribeRequest&);
+void handle_share_group_heartbeat(Broker&, RequestPtr, wire::ShareGroupHeartbeatRequest&);
+void handle_streams_group_describe(Broker&, RequestPtr, wire::StreamsGroupDescribeRequest&);
+void handle_streams_group_heartbeat(Broker&, RequestPtr, wire::StreamsGroupHeartbeatRequest&);
 void handle_streams_group_topology_description_update(Broker&, RequestPtr, wire::StreamsGroupTopologyDescriptionUpdateRequest&);
 void handle_sync_group(Broker&, RequestPtr, wire::SyncGroupRequest&);
-void handle_write_share_group_state(Broker&, RequestPtr, wire::WriteShareGroupStateRequest&);
 void handle_txn_offset_commit(Broker&, RequestPtr, wire::TxnOffsetCommitRequest&);
+void handle_write_share_group_state(Broker&, RequestPtr, wire::WriteShareGroupStateRequest&);
 void handle_write_txn_markers(Broker&, RequestPtr, wire::WriteTxnMarkersRequest&);
 
 // CreateTopics, DeleteTopics and the like: the body goes to the active controller as it came.

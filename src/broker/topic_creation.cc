@@ -7,7 +7,6 @@
 
 #include "broker/broker.h"
 #include "store/topic_names.h"
-#include "wire/messages/create_topics_request.h"
 #include "wire/messages/create_topics_response.h"
 
 namespace castellan::broker {
@@ -15,7 +14,7 @@ namespace castellan::broker {
 namespace {
 
 constexpr int16_t create_topics_version = 7;
-using Topic = wire::CreateTopicsRequest::CreatableTopic;
+using Topic = TopicCreation::Topic;
 
 void set(Topic& topic, std::string name, std::string value) {
   auto& setting = topic.configs.emplace_back();
@@ -91,37 +90,69 @@ void TopicCreation::complain(const std::string& name, std::string why) {
   constexpr size_t remembered = 1000;
   const auto now = broker_.now().monotonic;
   const auto told = complaints_.find(name);
-  if (told != complaints_.end() && told->second.first == why && now < told->second.second) return;
+  if (told != complaints_.end() && told->second.why == why && now < told->second.logged + pause) {
+    told->second.failed = now;
+    return;
+  }
   spdlog::warn("topic {} is not created on demand: {}", name, why);
   if (complaints_.size() >= remembered) complaints_.clear();
-  complaints_[name] = {std::move(why), now + pause};
+  complaints_[name] = {std::move(why), now, now};
 }
 
 ErrorCode TopicCreation::create_on_demand(const Request& client, const std::string& name) {
   if (!store::is_valid_topic_name(name)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
-  if (!under_way_.insert(name).second) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  if (under_way_.contains(name)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  Topic topic = settings_of(name, broker_.server());
+  topic.name = name;
+  create(client, {std::move(topic)});
+  return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+std::string TopicCreation::create_internal(const Request& client, std::vector<Topic> topics, Duration pause) {
+  constexpr int64_t partitions_at_once = 5'000;  // a controller refuses a request for very many; the rest come with the next heartbeat
+  std::string failures;
+  std::vector<Topic> due;
+  int64_t partitions = 0;
+  for (Topic& topic : topics) {
+    if (const auto last = complaints_.find(topic.name); last != complaints_.end()) {
+      if (failures.size() < 1'000) failures += fmt::format("{}{} ({})", failures.empty() ? "" : ", ", topic.name, last->second.why);
+      if (broker_.now().monotonic < last->second.failed + pause) continue;
+    }
+    if (under_way_.contains(topic.name)) continue;
+    partitions += topic.num_partitions;
+    if (due.empty() || partitions <= partitions_at_once) due.push_back(std::move(topic));
+  }
+  if (!due.empty()) create(client, std::move(due));
+  return failures;
+}
+
+void TopicCreation::create(const Request& client, std::vector<Topic> topics) {
+  std::vector<std::string> names;
+  for (const Topic& topic : topics) names.push_back(topic.name);
+  under_way_.insert(names.begin(), names.end());
   wire::CreateTopicsRequest body;
   body.timeout_ms = static_cast<int32_t>(broker_.server().values.integer("request.timeout.ms"));
-  body.topics.push_back(settings_of(name, broker_.server()));
-  body.topics.back().name = name;
+  body.topics = std::move(topics);
   io::ControllerRequest request{.api_key = wire::CreateTopicsRequest::info().key, .api_version = create_topics_version, .body = {},
                                 .principal = client.principal(), .client_host = client.client_host(), .client_id = client.start().client_id};
   auto encoded = wire::encode_to_bytes(body, create_topics_version);
   CHECK(encoded.has_value(), "{}", encoded.error().message);
   request.body = std::move(*encoded);
-  broker_.context().controller.call(std::move(request), [this, name](Result<Bytes> answer) {
-    under_way_.erase(name);
-    if (!answer) return complain(name, answer.error().message);
-    auto response = wire::decode_exactly<wire::CreateTopicsResponse>(create_topics_version, *answer, wire::DecodeMode::LENIENT);
-    if (!response) return complain(name, fmt::format("the controller's answer cannot be read: {}", response.error().message));
+  broker_.context().controller.call(std::move(request), [this, names = std::move(names)](const Result<Bytes>& answer) {
+    const auto response =
+        answer ? wire::decode_exactly<wire::CreateTopicsResponse>(create_topics_version, *answer, wire::DecodeMode::LENIENT) : unexpected(answer.error());
+    for (const std::string& name : names) {
+      under_way_.erase(name);
+      if (!response) complain(name, (answer ? "the controller's answer cannot be read: " : "") + response.error().message);
+    }
+    if (!response) return;
     for (const auto& topic : response->topics) {
       const auto error = static_cast<ErrorCode>(topic.error_code);
-      if (error == ErrorCode::NONE || error == ErrorCode::TOPIC_ALREADY_EXISTS) continue;
-      const auto setting = error == ErrorCode::INVALID_REPLICATION_FACTOR ? replication_setting_of(name) : "";
-      complain(name, fmt::format("{}: {}{}", error_name(error), topic.error_message.value_or(""), setting));
+      const auto setting = error == ErrorCode::INVALID_REPLICATION_FACTOR ? replication_setting_of(topic.name) : "";
+      if (error == ErrorCode::NONE || error == ErrorCode::TOPIC_ALREADY_EXISTS) complaints_.erase(topic.name);
+      else complain(topic.name, fmt::format("{}: {}{}", error_name(error), topic.error_message.value_or(""), setting));
     }
   });
-  return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 }  // namespace castellan::broker

@@ -14,6 +14,7 @@
 
 #include "base/error_code.h"
 #include "base/time.h"
+#include "wire/messages/create_topics_request.h"
 
 namespace castellan::broker {
 
@@ -22,16 +23,28 @@ class Request;
 
 class TopicCreation {
  public:
+  using Topic = wire::CreateTopicsRequest::CreatableTopic;
+
   explicit TopicCreation(Broker& broker) : broker_(broker) {}
 
   // Asks the controller for the topic unless that is under way, in the client's name: its quota counts. Answers what to tell the client meanwhile.
   ErrorCode create_on_demand(const Request& client, const std::string& name);
+  // The same for the internal topics of a streams group; one that has failed is left alone for `pause`. Answers why the
+  // last attempts have failed, empty when none has.
+  std::string create_internal(const Request& client, std::vector<Topic> topics, Duration pause);
 
  private:
-  Broker& broker_;
+  struct Complaint {
+    std::string why;
+    MonotonicTime logged;
+    MonotonicTime failed;
+  };
+
+  void create(const Request& client, std::vector<Topic> topics);
   void complain(const std::string& name, std::string why);
+  Broker& broker_;
   std::set<std::string> under_way_;
-  std::map<std::string, std::pair<std::string, MonotonicTime>> complaints_;  // of each topic the last one, and when it may be repeated
+  std::map<std::string, Complaint> complaints_;  // of each topic the last one
 };
 
 }  // namespace castellan::broker

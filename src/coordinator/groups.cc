@@ -3,61 +3,27 @@
 
 #include "coordinator/groups.h"
 
+#include "coordinator/group_settings.h"
+#include "coordinator/share_persister.h"
 #include "store/context.h"
 #include "store/topic_names.h"
 
 namespace castellan::coordinator {
 
-namespace {
-
-class Topics : public group::TopicsView {
- public:
-  explicit Topics(const image::Image& image) : image_(image) {}
-  std::optional<std::string> topic_name(const Uuid& id) const override {
-    const auto* topic = image_.topics.topic(TopicId{id});
-    return topic ? std::optional(topic->name) : std::nullopt;
-  }
-  Uuid topic_id(std::string_view name) const override {
-    const auto* topic = image_.topics.by_name(name);
-    return topic ? topic->id.value : Uuid{};
-  }
-  bool has_partition(std::string_view name, int32_t partition) const override { return image_.topics.partition(name, partition) != nullptr; }
-
- private:
-  const image::Image& image_;
-};
-
-group::Configuration configuration_of(const store::Context& context, int32_t partition_count) {
-  const auto& values = context.server().values;
-  const auto milliseconds = [&](std::string_view key) { return std::chrono::milliseconds(values.integer(key)); };
-  group::Configuration configuration;
-  configuration.session_timeout_min = milliseconds("group.min.session.timeout.ms");
-  configuration.session_timeout_max = milliseconds("group.max.session.timeout.ms");
-  configuration.initial_rebalance_delay = milliseconds("group.initial.rebalance.delay.ms");
-  configuration.group_size_max = static_cast<int32_t>(values.integer("group.max.size"));
-  configuration.metadata_size_max = static_cast<int32_t>(values.integer("offset.metadata.max.bytes"));
-  configuration.offsets_retention = std::chrono::minutes(values.integer("offsets.retention.minutes"));
-  configuration.retention_check_interval = milliseconds("offsets.retention.check.interval.ms");
-  configuration.consumer_session_timeout = milliseconds("group.consumer.session.timeout.ms");
-  configuration.share_session_timeout = milliseconds("group.share.session.timeout.ms");
-  configuration.streams_session_timeout = milliseconds("group.streams.session.timeout.ms");
-  configuration.commit_timeout = milliseconds("offsets.commit.timeout.ms");
-  configuration.offsets_partitions = partition_count;
-  return configuration;
-}
-
-}  // namespace
-
-Groups::Groups(store::Context& context, store::Partitions& partitions)
-    : Runtime(context, partitions, {store::offsets_topic, "offsets.topic.num.partitions", "offsets.topic.compression.codec"}) {}
+Groups::Groups(store::Context& context, store::Partitions& partitions, SharePersister& persister, metrics::Registry& registry)
+    : Runtime(context, partitions, {store::offsets_topic, "offsets.topic.num.partitions", "offsets.topic.compression.codec"}),
+      persister_(persister),
+      registry_(registry) {}
 Groups::~Groups() = default;
 
 void Groups::configure() {
-  if (coordinator_) {
-    coordinator_->set_configuration(configuration_of(context_, partition_count()));
-  } else {
-    coordinator_ = std::make_unique<group::Coordinator>(configuration_of(context_, partition_count()), context_.prng.next());
-  }
+  if (!coordinator_) coordinator_ = std::make_unique<group::Coordinator>(group::Configuration{}, context_.prng.next());
+  coordinator_->set_image(context_.metadata);
+  if (settings_ == context_.settings && coordinator_->configuration().offsets_partitions == partition_count()) return;
+  settings_ = context_.settings;
+  group::Configuration configuration = group_settings(settings_->values);
+  configuration.offsets_partitions = partition_count();
+  coordinator_->set_configuration(configuration);
 }
 
 void Groups::on_image(const image::Image* before, const image::Image& after) {
@@ -76,17 +42,37 @@ void Groups::handle(group::ApiRequest request, Reply reply) {
 }
 
 void Groups::step(group::CoordinatorInput input) {
-  coordinator_->step(context_.now(), Topics(context_.image()), std::move(input));
+  coordinator_->step(context_.now(), std::move(input));
   settle();
 }
 
-void Groups::on_event(runtime::Event event) { coordinator_->step(context_.now(), Topics(context_.image()), std::move(event)); }
+void Groups::on_event(runtime::Event event) { coordinator_->step(context_.now(), std::move(event)); }
+
+void Groups::perform(const group::ShareStateChange& change) {
+  const auto result = std::make_shared<group::ShareStateChange>(change);
+  const auto missing = std::make_shared<size_t>(0);
+  for (auto& [topic, partitions] : result->topics) {
+    for (auto& [index, partition] : partitions) {
+      ++*missing;
+      const auto done = [this, result, missing, &failure = partition.failure](const Result<share::State>& state) {
+        if (!state) failure = state.error();
+        if (--*missing == 0) step(std::move(*result));
+      };
+      if (change.deletes) persister_.remove({change.group, TopicId{topic}, index}, done);
+      else persister_.initialize({change.group, TopicId{topic}, index}, change.state_epoch, partition.start_offset, done);
+    }
+  }
+}
 
 bool Groups::perform_actions() {
   const auto actions = coordinator_->take_actions();
   for (const auto& action : actions) {
     if (const auto* records = std::get_if<runtime::AppendTo>(&action)) {
       append(*records);
+      continue;
+    }
+    if (const auto* change = std::get_if<group::ShareStateChange>(&action)) {
+      perform(*change);
       continue;
     }
     const auto& answer = std::get<group::ApiReply>(action);

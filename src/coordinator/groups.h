@@ -11,34 +11,44 @@
 #include <map>
 #include <memory>
 
+#include "config/server_config.h"
 #include "coordinator/runtime.h"
 #include "group/coordinator.h"
 
-namespace castellan::image {
-struct Image;
+namespace castellan::metrics {
+class Registry;
 }
 
 namespace castellan::coordinator {
+
+class SharePersister;
 
 class Groups : public Runtime {
  public:
   using Reply = std::function<void(const group::ApiResponseBody& response)>;
 
-  Groups(store::Context& context, store::Partitions& partitions);
+  Groups(store::Context& context, store::Partitions& partitions, SharePersister& persister, metrics::Registry& registry);
   ~Groups() override;
 
   // `request.token` is given here. `reply` is called once, now or later; never, when the node stops before.
   void handle(group::ApiRequest request, Reply reply);
   void on_image(const image::Image* before, const image::Image& after);
   void configure() override;
+  // For what is only read, and answered at once.
+  const group::Coordinator& coordinator() const { return *coordinator_; }
+  void update_metrics();  // group_metrics.cc
 
  private:
   void step(group::CoordinatorInput input);
+  void perform(const group::ShareStateChange& change);
   void on_event(runtime::Event event) override;
   runtime::Loadable* loading_shard(int32_t partition) override { return coordinator_->loading_shard(partition); }
   MonotonicTime next_deadline() const override { return coordinator_->next_deadline(); }
   bool perform_actions() override;
 
+  SharePersister& persister_;
+  metrics::Registry& registry_;
+  config::ServerConfigPtr settings_;  // that the coordinator has
   std::unique_ptr<group::Coordinator> coordinator_;
   std::map<group::Token, Reply> waiting_;
   group::Token last_token_ = 0;

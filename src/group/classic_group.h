@@ -27,6 +27,8 @@ namespace castellan::group {
 
 using Protocol = wire::JoinGroupRequest::JoinGroupRequestProtocol;
 
+inline constexpr int16_t version_requires_member_id = 4;  // of JoinGroup (KIP-394)
+
 struct Waiting {
   Token token = 0;
   int16_t version = 0;

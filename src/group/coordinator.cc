@@ -10,22 +10,12 @@
 
 namespace castellan::group {
 
-namespace {
-
-// Every operation a group has, as bits by operation code (READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS): what
-// a client may do while no authorizer is configured.
-constexpr int32_t all_group_operations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
-
-}  // namespace
-
 Coordinator::Coordinator(const Configuration& configuration, uint64_t seed) : configuration_(configuration), prng_(seed) {}
 Coordinator::~Coordinator() = default;
 
-void Coordinator::step(Now now, const TopicsView& topics, CoordinatorInput input) {
+void Coordinator::step(Now now, CoordinatorInput input) {
   now_ = now;
-  topics_ = &topics;
-  std::visit([&](const auto& alternative) { on(alternative, topics); }, input);
-  topics_ = nullptr;
+  std::visit([&](const auto& alternative) { on(alternative); }, input);
 }
 
 MonotonicTime Coordinator::next_deadline() const { return shards_.next_deadline(); }
@@ -40,21 +30,51 @@ void Coordinator::set_configuration(const Configuration& configuration) {
     for (const auto& [partition, shard] : *shards) shard->set_configuration(configuration);
 }
 
-void Coordinator::on(const ApiRequest& request, const TopicsView& topics) {
-  std::visit([&](const auto& body) { route(request, body, topics); }, request.body);
+void Coordinator::on(const ApiRequest& request) {
+  std::visit([&](const auto& body) { route(request, body); }, request.body);
 }
 
-void Coordinator::on(const runtime::Event& event, const TopicsView& topics) {
+void Coordinator::on(const runtime::Event& event) {
   shards_.step(
-      now_, event, [&](const runtime::BecameLeader&) { return std::make_unique<Shard>(configuration_, prng_.next()); },
-      [&](int32_t partition, Shard& shard) { collect(partition, shard, topics); });
+      now_, event, [&](const runtime::BecameLeader&) { return std::make_unique<Shard>(configuration_, metadata_, activity_, prng_.next()); },
+      [&](int32_t partition, Shard& shard) { collect(partition, shard); });
 }
 
-void Coordinator::on(const TopicsDeleted& input, const TopicsView& topics) {
+void Coordinator::on(const TopicsDeleted& input) {
   for (const auto& [partition, shard] : shards_.active()) {
     shard->step(now_, input);
-    collect(partition, *shard, topics);
+    collect(partition, *shard);
   }
+}
+
+void Coordinator::on(const ShareStateChange& done) {
+  const int32_t partition = partition_for(done.group);
+  Shard* shard = shards_.active(partition);
+  if (!shard) return;
+  shard->step(now_, done);
+  collect(partition, *shard);
+}
+
+Result<void> Coordinator::check_enabled(GroupType type) const {
+  // Without a message: clients have one of their own that names the way out.
+  if (!configuration_.of(type).offered || !metadata_.has_feature(type)) return unexpected({ErrorCode::UNSUPPORTED_VERSION});
+  return {};
+}
+
+Result<GroupPointer> Coordinator::committed_group(const std::string& id) const {
+  const Shard* shard = shards_.active(partition_for(id));
+  if (!shard) return unexpected({shards_.refusal(partition_for(id))});
+  return shard->committed().find(id);
+}
+
+Census Coordinator::take_census() {
+  Census census{.activity = std::exchange(activity_, {})};
+  for (const auto& [partition, shard] : shards_.active()) {
+    for (const auto& [id, group] : shard->state().groups()) ++census.groups[{type_of(*group), state_of(*group)}];
+    for (const auto& [id, topics] : shard->state().offsets().all())
+      for (const auto& [name, offsets] : topics) census.offsets += offsets.size();
+  }
+  return census;
 }
 
 uint64_t Coordinator::begin(const ApiRequest& request, ApiResponseBody response) {
@@ -85,25 +105,26 @@ void Coordinator::ask_partition(uint64_t waiting, const ApiRequest& request, int
   Shard* shard = shards_.active(partition);
   if (!shard) {
     ResponseBody error = error_response(body, request.version, shards_.refusal(partition));
-    return on_part(*topics_, part, error);
+    return on_part(part, error);
   }
   shard->step(now_, Request{part, request.version, request.client_id, request.client_host, std::move(body)});
-  collect(partition, *shard, *topics_);
+  collect(partition, *shard);
 }
 
-void Coordinator::collect(int32_t partition, Shard& shard, const TopicsView& topics) {
+void Coordinator::collect(int32_t partition, Shard& shard) {
   for (Action& action : shard.take_actions()) {
     if (auto* append = std::get_if<Append>(&action)) actions_.push_back(runtime::AppendTo{std::move(*append), partition});
-    else on_part(topics, std::get<Reply>(action).token, std::get<Reply>(action).response);
+    else if (auto* change = std::get_if<ShareStateChange>(&action)) actions_.push_back(std::move(*change));
+    else on_part(std::get<Reply>(action).token, std::get<Reply>(action).response);
   }
 }
 
-void Coordinator::on_part(const TopicsView& topics, Token part, ResponseBody& response) {
+void Coordinator::on_part(Token part, ResponseBody& response) {
   const auto found = parts_.find(part);
   CHECK(found != parts_.end(), "part {} is answered twice", part);
   const Part place = found->second;
   parts_.erase(found);
-  merge(waiting_.at(place.waiting), place.index, response, topics);
+  merge(waiting_.at(place.waiting), place.index, response);
   end(place.waiting);
 }
 
@@ -140,7 +161,7 @@ void add_topics(wire::OffsetDeleteResponse& all, wire::OffsetDeleteResponse&& mo
 
 }  // namespace
 
-void Coordinator::merge(Waiting& waiting, size_t index, ResponseBody& response, const TopicsView& topics) {
+void Coordinator::merge(Waiting& waiting, size_t index, ResponseBody& response) {
   if (auto* leave = std::get_if<wire::LeaveGroupResponse>(&response); leave && waiting.version < 3) {
     // Before v3 there was one member, and its error was the request's.
     if (leave->error_code == 0 && !leave->members.empty()) leave->error_code = leave->members.front().error_code;
@@ -149,8 +170,6 @@ void Coordinator::merge(Waiting& waiting, size_t index, ResponseBody& response, 
   } else if (auto* commit = std::get_if<wire::OffsetCommitResponse>(&response)) {
     if (auto* plain = std::get_if<wire::OffsetCommitResponse>(&waiting.response)) add_topics(*plain, *commit);
     else add_topics(std::get<wire::TxnOffsetCommitResponse>(waiting.response), *commit);
-  } else if (auto* ended = std::get_if<TransactionEnded>(&response)) {
-    waiting.response = *ended;
   } else if (auto* remove = std::get_if<wire::OffsetDeleteResponse>(&response)) {
     add_topics(std::get<wire::OffsetDeleteResponse>(waiting.response), std::move(*remove));
   } else if (auto* describe = std::get_if<wire::DescribeGroupsResponse>(&response)) {
@@ -168,25 +187,21 @@ void Coordinator::merge(Waiting& waiting, size_t index, ResponseBody& response, 
     }
     if (all.error_code == 0) std::ranges::move(list->groups, std::back_inserter(all.groups));
   } else if (auto* fetched = std::get_if<wire::OffsetFetchResponse::OffsetFetchResponseGroup>(&response)) {
-    merge_fetched(waiting, index, *fetched, topics);
-  } else if (auto* join = std::get_if<wire::JoinGroupResponse>(&response)) {
-    waiting.response = std::move(*join);
-  } else if (auto* sync = std::get_if<wire::SyncGroupResponse>(&response)) {
-    waiting.response = std::move(*sync);
-  } else if (auto* heartbeat = std::get_if<wire::HeartbeatResponse>(&response)) {
-    waiting.response = *heartbeat;
+    merge_fetched(waiting, index, *fetched);
   } else {
-    waiting.response = std::move(std::get<wire::LeaveGroupResponse>(response));
+    const auto take_whole = [&]<class Whole>(Whole& whole) {
+      if constexpr (std::is_assignable_v<ApiResponseBody&, Whole>) waiting.response = std::move(whole);
+    };
+    std::visit(take_whole, response);
   }
 }
 
-void Coordinator::merge_fetched(Waiting& waiting, size_t index, wire::OffsetFetchResponse::OffsetFetchResponseGroup& fetched,
-                                const TopicsView& topics) {
+void Coordinator::merge_fetched(Waiting& waiting, size_t index, wire::OffsetFetchResponse::OffsetFetchResponseGroup& fetched) {
   auto& all = std::get<wire::OffsetFetchResponse>(waiting.response);
   if (waiting.version >= version_with_topic_ids) {
     // An answer needs the ids of topics that were committed before there were ids; a topic that is gone has none.
     for (auto& topic : fetched.topics)
-      if (topic.topic_id.is_zero()) topic.topic_id = topics.topic_id(topic.name);
+      if (topic.topic_id.is_zero()) topic.topic_id = metadata_.topic_id(topic.name);
     std::erase_if(fetched.topics, [](const auto& topic) { return topic.topic_id.is_zero(); });
   }
   if (waiting.version >= version_with_groups) {

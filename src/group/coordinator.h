@@ -4,8 +4,8 @@
 // All shards of this node's group coordinator behind one door: takes whole requests as clients send them, checks what
 // needs no group, finds the shard by the group's name, splits what names groups of several shards and joins the answers.
 //
-//   coordinator.step(now, topics, ApiRequest{token, version, client_id, "/10.0.0.7", join_group_request});
-//   for (auto& action : coordinator.take_actions()) ...   // AppendTo -> step(now, topics, AppendedTo{...}); ApiReply -> send
+//   coordinator.step(now, ApiRequest{token, version, client_id, "/10.0.0.7", join_group_request});
+//   for (auto& action : coordinator.take_actions()) ...   // AppendTo -> step(now, AppendedTo{...}); ApiReply -> send
 //
 // Leadership of a partition of __consumer_offsets: BecameLeader makes a shard that is loading; the shell reads the log
 // from its start to its end through loading_shard(), then steps with LoadFinished. Resigned drops it.
@@ -21,7 +21,6 @@
 #include <vector>
 
 #include "group/shard.h"
-#include "group/topics_view.h"
 #include "runtime/shards.h"
 #include "wire/messages/delete_groups_request.h"
 #include "wire/messages/describe_groups_request.h"
@@ -30,15 +29,23 @@
 
 namespace castellan::group {
 
+// Every operation a group has, as bits by operation code (READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS): what
+// a client may do while no authorizer is configured.
+inline constexpr int32_t all_group_operations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
+
 using ApiRequestBody = std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest, wire::LeaveGroupRequest,
                                     wire::OffsetCommitRequest, wire::OffsetFetchRequest, wire::OffsetDeleteRequest,
                                     wire::DescribeGroupsRequest, wire::DeleteGroupsRequest, wire::ListGroupsRequest,
-                                    wire::TxnOffsetCommitRequest, EndTransaction>;
+                                    wire::TxnOffsetCommitRequest, EndTransaction,
+                                    wire::ConsumerGroupHeartbeatRequest, wire::ShareGroupHeartbeatRequest, wire::StreamsGroupHeartbeatRequest,
+                                    wire::AlterShareGroupOffsetsRequest, wire::DeleteShareGroupOffsetsRequest>;
 // In the same order.
 using ApiResponseBody = std::variant<wire::JoinGroupResponse, wire::SyncGroupResponse, wire::HeartbeatResponse, wire::LeaveGroupResponse,
                                      wire::OffsetCommitResponse, wire::OffsetFetchResponse, wire::OffsetDeleteResponse,
                                      wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse,
-                                     wire::TxnOffsetCommitResponse, TransactionEnded>;
+                                     wire::TxnOffsetCommitResponse, TransactionEnded,
+                                     wire::ConsumerGroupHeartbeatResponse, wire::ShareGroupHeartbeatResponse, StreamsAnswer,
+                                     wire::AlterShareGroupOffsetsResponse, wire::DeleteShareGroupOffsetsResponse>;
 
 struct ApiRequest {
   Token token = 0;
@@ -50,20 +57,20 @@ struct ApiRequest {
   ErrorCode refusal = ErrorCode::NONE;
 };
 
-using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, runtime::Event>;
+using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, ShareStateChange, runtime::Event>;
 
 struct ApiReply {
   Token token = 0;
   ApiResponseBody response;
 };
-using CoordinatorAction = std::variant<runtime::AppendTo, ApiReply>;
+using CoordinatorAction = std::variant<runtime::AppendTo, ApiReply, ShareStateChange>;
 
 class Coordinator {
  public:
   Coordinator(const Configuration& configuration, uint64_t seed);
   ~Coordinator();
 
-  void step(Now now, const TopicsView& topics, CoordinatorInput input);
+  void step(Now now, CoordinatorInput input);
   std::vector<CoordinatorAction> take_actions() { return std::exchange(actions_, {}); }
   MonotonicTime next_deadline() const;
 
@@ -72,6 +79,16 @@ class Coordinator {
   int32_t partition_for(std::string_view group) const;
   // New limits and timeouts for what comes; offsets_partitions says how many partitions __consumer_offsets has now.
   void set_configuration(const Configuration& configuration);
+  // Before the step that is to act by it.
+  void set_image(const image::ImagePtr& image) { metadata_.set_image(image); }
+  const Configuration& configuration() const { return configuration_; }
+  const Metadata& metadata() const { return metadata_; }
+
+  // UNSUPPORTED_VERSION when a protocol other than the classic one is switched off.
+  Result<void> check_enabled(GroupType type) const;
+  // What is committed of a group, null when there is none. NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS.
+  Result<GroupPointer> committed_group(const std::string& id) const;
+  Census take_census();
 
  private:
   // A request that waits for its shards.
@@ -87,40 +104,50 @@ class Coordinator {
     size_t index = 0;
   };
 
-  void on(const ApiRequest& request, const TopicsView& topics);
-  void on(const TopicsDeleted& input, const TopicsView& topics);
-  void on(const runtime::Event& event, const TopicsView& topics);
+  void on(const ApiRequest& request);
+  void on(const TopicsDeleted& input);
+  void on(const ShareStateChange& done);
+  void on(const runtime::Event& event);
 
   // One for each request, in routing.cc.
-  void route(const ApiRequest& request, const wire::JoinGroupRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::SyncGroupRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::HeartbeatRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::LeaveGroupRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::OffsetCommitRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::OffsetFetchRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::OffsetDeleteRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::DescribeGroupsRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::DeleteGroupsRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::TxnOffsetCommitRequest& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const EndTransaction& body, const TopicsView& topics);
-  void route(const ApiRequest& request, const wire::ListGroupsRequest& body, const TopicsView& topics);
+  void route(const ApiRequest& request, const wire::JoinGroupRequest& body);
+  void route(const ApiRequest& request, const wire::SyncGroupRequest& body);
+  void route(const ApiRequest& request, const wire::HeartbeatRequest& body);
+  void route(const ApiRequest& request, const wire::LeaveGroupRequest& body);
+  void route(const ApiRequest& request, const wire::OffsetCommitRequest& body);
+  void route(const ApiRequest& request, const wire::OffsetFetchRequest& body);
+  void route(const ApiRequest& request, const wire::OffsetDeleteRequest& body);
+  void route(const ApiRequest& request, const wire::DescribeGroupsRequest& body);
+  void route(const ApiRequest& request, const wire::DeleteGroupsRequest& body);
+  void route(const ApiRequest& request, const wire::TxnOffsetCommitRequest& body);
+  void route(const ApiRequest& request, const EndTransaction& body);
+  void route(const ApiRequest& request, const wire::ListGroupsRequest& body);
+  void route(const ApiRequest& request, const wire::ConsumerGroupHeartbeatRequest& body);
+  void route(const ApiRequest& request, const wire::ShareGroupHeartbeatRequest& body);
+  void route(const ApiRequest& request, const wire::StreamsGroupHeartbeatRequest& body);
+  void route(const ApiRequest& request, const wire::AlterShareGroupOffsetsRequest& body);
+  void route(const ApiRequest& request, const wire::DeleteShareGroupOffsetsRequest& body);
+  // Passes a request for one group on, unless its protocol is off or `checked` is an error.
+  template <class Answer, class Body>
+  void pass_on(const ApiRequest& request, const Body& body, GroupType type, const Result<void>& checked);
 
   uint64_t begin(const ApiRequest& request, ApiResponseBody response);
   void end(uint64_t waiting);  // all parts are asked: answers when none is missing
   void ask(uint64_t waiting, const ApiRequest& request, std::string_view group, size_t index, RequestBody body);
   void ask_partition(uint64_t waiting, const ApiRequest& request, int32_t partition, size_t index, RequestBody body);
-  void on_part(const TopicsView& topics, Token part, ResponseBody& response);
-  void merge(Waiting& waiting, size_t index, ResponseBody& response, const TopicsView& topics);
-  void merge_fetched(Waiting& waiting, size_t index, wire::OffsetFetchResponse::OffsetFetchResponseGroup& fetched, const TopicsView& topics);
-  void collect(int32_t partition, Shard& shard, const TopicsView& topics);
+  void on_part(Token part, ResponseBody& response);
+  void merge(Waiting& waiting, size_t index, ResponseBody& response);
+  void merge_fetched(Waiting& waiting, size_t index, wire::OffsetFetchResponse::OffsetFetchResponseGroup& fetched);
+  void collect(int32_t partition, Shard& shard);
 
   static constexpr int16_t version_with_groups = 8;      // of OffsetFetch
   static constexpr int16_t version_with_topic_ids = 10;  // of OffsetCommit and OffsetFetch
 
   Configuration configuration_;
+  Metadata metadata_;
+  Activity activity_;
   Prng prng_;
   Now now_;
-  const TopicsView* topics_ = nullptr;  // of the step that is running
   runtime::Shards<Shard> shards_;
   std::map<uint64_t, Waiting> waiting_;
   std::map<Token, Part> parts_;

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "group/harness.h"
 #include "runtime/partitioner.h"
 
 namespace castellan::group {
@@ -12,27 +13,9 @@ namespace {
 
 using namespace runtime;
 
-struct Topics : TopicsView {
-  std::map<std::string, std::pair<Uuid, int32_t>, std::less<>> topics{{"t", {Uuid{1, 1}, 3}}};
-
-  std::optional<std::string> topic_name(const Uuid& id) const override {
-    for (const auto& [name, topic] : topics)
-      if (topic.first == id) return name;
-    return std::nullopt;
-  }
-  Uuid topic_id(std::string_view name) const override {
-    const auto found = topics.find(name);
-    return found == topics.end() ? Uuid::zero() : found->second.first;
-  }
-  bool has_partition(std::string_view name, int32_t partition) const override {
-    const auto found = topics.find(name);
-    return found != topics.end() && partition >= 0 && partition < found->second.second;
-  }
-};
-
 // A coordinator with 4 partitions whose appends succeed at once.
 struct Node {
-  Topics topics;
+  testing::Topics topics;
   Coordinator coordinator{configuration(), 42};
   Now now{{1'000'000}, {1'700'000'000'000}};
   std::map<Token, ApiResponseBody> replies;
@@ -47,6 +30,7 @@ struct Node {
   }
 
   explicit Node(bool leads = true) {
+    topics.set("t", 3, Uuid{1, 1});
     for (int32_t i = 0; leads && i < 4; ++i) {
       step(BecameLeader{i});
       step(LoadFinished{i});
@@ -54,7 +38,8 @@ struct Node {
   }
 
   void step(CoordinatorInput input) {
-    coordinator.step(now, topics, std::move(input));
+    coordinator.set_image(topics.published());
+    coordinator.step(now, std::move(input));
     for (;;) {
       auto actions = coordinator.take_actions();
       if (actions.empty()) return;
@@ -67,8 +52,8 @@ struct Node {
         int64_t& end = log_end[append.partition];
         const int64_t base = end;
         end += static_cast<int64_t>(append.records.size());
-        coordinator.step(now, topics, AppendedTo{append.partition, Appended{append.id, base}});
-        coordinator.step(now, topics, CommittedIn{append.partition, end});
+        coordinator.step(now, AppendedTo{append.partition, Appended{append.id, base}});
+        coordinator.step(now, CommittedIn{append.partition, end});
       }
     }
   }
@@ -238,7 +223,7 @@ TEST(Coordinator, FetchByTopicIdNamesUnknownIds) {
 
   group.topics.reset();
   EXPECT_EQ(node.ask<wire::OffsetFetchResponse>(request, 10).groups.at(0).topics.at(0).topic_id, (Uuid{1, 1}));
-  node.topics.topics.clear();
+  node.topics.set("t", 0, Uuid{1, 1});
   EXPECT_TRUE(node.ask<wire::OffsetFetchResponse>(request, 10).groups.at(0).topics.empty());  // the topic is gone
 }
 

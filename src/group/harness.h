@@ -16,8 +16,28 @@
 
 namespace castellan::group::testing {
 
+struct Topics {
+  image::Image image;
+  Metadata metadata;
+
+  // No partitions: deletes it.
+  Uuid set(const std::string& name, int32_t partitions, Uuid id = {}) {
+    image::Topic topic{name, TopicId{id.is_zero() ? fingerprint(name) : id}, {}};
+    for (int32_t i = 0; i < partitions; ++i) topic.partitions.set(i, {});
+    image.topics.ids.erase(name);
+    image.topics.by_id.erase(topic.id);
+    if (partitions > 0) {
+      image.topics.ids.set(name, topic.id);
+      image.topics.by_id.set(topic.id, topic);
+    }
+    metadata.set_image(published());
+    return topic.id.value;
+  }
+  image::ImagePtr published() const { return std::make_shared<image::Image>(image); }
+};
+
 struct Harness {
-  explicit Harness(Configuration configuration = {}) : shard(configuration, 42) {
+  explicit Harness(Configuration configuration = {}) : shard(configuration, topics.metadata, activity, 42) {
     now.monotonic.nanoseconds = 1'000'000'000'000;
     now.wall.milliseconds = 1'700'000'000'000;
   }
@@ -29,11 +49,14 @@ struct Harness {
     return configuration;
   }
 
+  Topics topics;
+  Activity activity;
   Shard shard;
   Now now;
   bool appends_at_once = true;  // else they wait in `appends`
   bool commits_at_once = true;  // else commit() moves the high watermark
   std::deque<Append> appends;
+  std::deque<ShareStateChange> share_changes;
   std::vector<Record> log;
   std::map<Token, ResponseBody> replies;
   std::set<Token> answered;  // each token once
@@ -51,6 +74,8 @@ struct Harness {
         if (auto* reply = std::get_if<Reply>(&action)) {
           EXPECT_TRUE(answered.insert(reply->token).second) << "token " << reply->token << " answered twice";
           replies[reply->token] = std::move(reply->response);
+        } else if (auto* change = std::get_if<ShareStateChange>(&action)) {
+          share_changes.push_back(std::move(*change));
         } else {
           appends.push_back(std::move(std::get<Append>(action)));
         }
@@ -129,6 +154,7 @@ struct Harness {
       const auto result = other.shard.load(loaded, now.wall);
       EXPECT_TRUE(result.has_value()) << result.error().message;
     }
+    other.topics = topics;
     other.log = log;
     other.now = now;
     other.finish_loading();
@@ -240,7 +266,7 @@ struct Harness {
   }
 
   ErrorCode delete_group(const std::string& group) {
-    return error(reply<wire::DeleteGroupsResponse>(send(DeleteGroups{{group}}, 2)).results.at(0).error_code);
+    return error(reply<wire::DeleteGroupsResponse>(send(DeleteGroup{group}, 2)).results.at(0).error_code);
   }
 
   static ErrorCode error(int16_t code) { return static_cast<ErrorCode>(code); }

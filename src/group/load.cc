@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Loading: the records of the partition, in log order, become the state. Whatever Apache Kafka writes there is understood
-// or, where only its presence matters, remembered by its key.
+// Loading: the records of the partition, in log order, become the state.
+#include "group/modern/records.h"
 #include "group/shard.h"
 #include "wire/codec.h"
 #include "wire/messages/group_metadata_value.h"
@@ -43,17 +43,8 @@ Result<ParsedKey> parse_key(RecordType type, BytesView bytes) {
       good = good && take_text(bytes, key.member) && bytes.size() == 4;
       if (good) key.partition = load_big_endian<int32_t>(bytes.data());
       return good ? Result<ParsedKey>(key) : fail(ErrorCode::CORRUPT_MESSAGE, "the key of an offset commit cannot be read ({} bytes)", size);
-    case RecordType::CONSUMER_GROUP_MEMBER_METADATA:
-    case RecordType::CONSUMER_GROUP_TARGET_ASSIGNMENT_MEMBER:
-    case RecordType::CONSUMER_GROUP_CURRENT_MEMBER_ASSIGNMENT:
-    case RecordType::SHARE_GROUP_MEMBER_METADATA:
-    case RecordType::SHARE_GROUP_TARGET_ASSIGNMENT_MEMBER:
-    case RecordType::SHARE_GROUP_CURRENT_MEMBER_ASSIGNMENT:
-    case RecordType::CONSUMER_GROUP_REGULAR_EXPRESSION:
-    case RecordType::STREAMS_GROUP_MEMBER_METADATA:
-    case RecordType::STREAMS_GROUP_TARGET_ASSIGNMENT_MEMBER:
-    case RecordType::STREAMS_GROUP_CURRENT_MEMBER_ASSIGNMENT: good = good && take_text(bytes, key.member); break;
-    default: break;
+    default:
+      if (const auto kind = kind_of(static_cast<int16_t>(type)); kind && kind->has_name()) good = good && take_text(bytes, key.member);
   }
   if (!good || !bytes.empty())
     return fail(ErrorCode::CORRUPT_MESSAGE, "the key of a group record of type {} cannot be read ({} bytes)", static_cast<int16_t>(type), size);
@@ -105,6 +96,18 @@ Result<ClassicGroup> classic_group_of(const std::string& id, BytesView bytes) {
   return ClassicGroup(id, value.generation, std::move(protocol_type), value.protocol, value.leader, value.current_state_timestamp, std::move(members));
 }
 
+Result<void> load_modern(std::map<std::string, GroupPointer>& groups, RecordKind kind, const ParsedKey& key, std::optional<BytesView> value) {
+  auto found = groups.find(key.group);
+  if (found == groups.end() || type_of(*found->second) != kind.type) {
+    if (!value) return {};
+    // A record with members or epochs says what the group is now, even where offsets or an older kind came first.
+    found = groups.insert_or_assign(key.group, std::make_shared<Group>(ModernGroup(key.group, kind.type))).first;
+  }
+  if (value || kind.part != GroupPart::HEADER) return replay(*as_modern(found->second), kind.part, key.member, value);
+  groups.erase(found);
+  return {};
+}
+
 }  // namespace
 
 Result<void> Shard::load(const LoadedRecord& record, WallTime now) {
@@ -141,29 +144,8 @@ Result<void> Shard::load(const LoadedRecord& record, WallTime now) {
       groups[key.group] = std::make_shared<Group>(std::move(group));
       return {};
     }
-    default: return load_other(type, key.group, key.member, record);
+    default: return load_modern(groups, *kind_of(number), key, record.value);
   }
-}
-
-Result<void> Shard::load_other(RecordType type, const std::string& id, const std::string& member, const LoadedRecord& record) {
-  auto& groups = state_.groups_for_loading();
-  const GroupType group_kind = group_type(type);
-  GroupPointer group = state_.find(id);
-  OtherGroup* other = as_other(group);
-  if (!record.value && (!other || other->type() != group_kind)) return {};
-  if (record.value && (!other || other->type() != group_kind)) {
-    // A record with members or epochs says what the group is now, even where offsets or an older kind came first.
-    group = std::make_shared<Group>(OtherGroup(id, group_kind));
-    groups[id] = group;
-    other = as_other(group);
-  }
-  Record copy{to_bytes(record.key), std::nullopt};
-  if (record.value) copy.value = to_bytes(*record.value);
-  TRY_VOID(other->apply(type, member, copy));
-  const bool is_group_itself = type == RecordType::CONSUMER_GROUP_METADATA || type == RecordType::SHARE_GROUP_METADATA ||
-                               type == RecordType::STREAMS_GROUP_METADATA;
-  if (!record.value && is_group_itself) groups.erase(id);
-  return {};
 }
 
 void Shard::load_marker(int64_t producer_id, bool commit) {
@@ -175,13 +157,9 @@ void Shard::finish_loading(Now now) {
   now_ = now;
   std::vector<GroupPointer> too_large;
   for (const auto& [id, group] : state_.groups()) {
-    ClassicGroup* classic = as_classic(group);
-    if (!classic) {
-      schedule_other_members(*as_other(group));
-      continue;
-    }
-    for (const auto& [member_id, member] : classic->members()) schedule_heartbeat(*classic, member);
-    if (classic->members().size() > static_cast<size_t>(configuration_.group_size_max)) too_large.push_back(group);
+    take_up(group);
+    const ClassicGroup* classic = as_classic(group);
+    if (classic && classic->members().size() > static_cast<size_t>(configuration_.group_size_max)) too_large.push_back(group);
   }
   // Members of a group that has outgrown its limit may commit before somebody is turned away.
   for (const GroupPointer& group : too_large) prepare_rebalance(group);

@@ -137,21 +137,19 @@ void load_consumer_group(Harness& h, bool with_member = true) {
                Bytes{0, 0, 0, 0, 0, 5, 0, 0, 0, 4, 0, 1, 1, no_tags}));
 }
 
-TEST(OtherGroup, WithMembersRefusesAClassicJoin) {
+TEST(LoadedGroup, WithMembersIsNoClassicGroup) {
   Harness h(Harness::without_delay());
   load_consumer_group(h);
   h.finish_loading();
   EXPECT_EQ(listed(h), "c consumer consumer Stable\n");
-  EXPECT_EQ(Harness::error(h.reply<wire::JoinGroupResponse>(h.send(h.join_request("c"), 9)).error_code), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   EXPECT_EQ(h.heartbeat("c", "m", 5), ErrorCode::UNKNOWN_MEMBER_ID);
-  EXPECT_EQ(Harness::error(h.leave("c", "m").members.at(0).error_code), ErrorCode::UNKNOWN_MEMBER_ID);
   EXPECT_EQ(Harness::error(h.describe("c").error_code), ErrorCode::GROUP_ID_NOT_FOUND);
   EXPECT_EQ(h.describe("c", 5).group_state, "Dead");
   EXPECT_EQ(h.delete_group("c"), ErrorCode::NON_EMPTY_GROUP);
   EXPECT_TRUE(h.log.empty());
 }
 
-TEST(OtherGroup, OffsetsAreCommittedByItsMembersAlone) {
+TEST(LoadedGroup, OffsetsAreCommittedByItsMembersAlone) {
   Harness h;
   load_consumer_group(h);
   EXPECT_EQ(h.commit_offset("c", "m", 5, 1, 9), ErrorCode::NONE);
@@ -173,7 +171,7 @@ TEST(OtherGroup, OffsetsAreCommittedByItsMembersAlone) {
   EXPECT_EQ(code(std::nullopt, -1), ErrorCode::NONE);
 }
 
-TEST(OtherGroup, EmptyOneBecomesClassicAndItsRecordsGo) {
+TEST(LoadedGroup, EmptyOneBecomesClassicAndItsRecordsGo) {
   Harness h(Harness::without_delay());
   load_consumer_group(h, false);
   h.finish_loading();
@@ -185,7 +183,17 @@ TEST(OtherGroup, EmptyOneBecomesClassicAndItsRecordsGo) {
   EXPECT_EQ(listed(h), "c classic consumer CompletingRebalance\n");
 }
 
-TEST(OtherGroup, EmptyOneCanBeDeleted) {
+TEST(LoadedGroup, LosesThePartitionMetadataOfApacheKafka40) {
+  Harness h;
+  h.topics.set("t", 1);
+  load_consumer_group(h);
+  load(h, made(RecordType::CONSUMER_GROUP_PARTITION_METADATA, {"c"}, Bytes{0, 0, 1, no_tags}));
+  h.finish_loading();
+  EXPECT_EQ(h.reply<wire::ConsumerGroupHeartbeatResponse>(h.send(wire::ConsumerGroupHeartbeatRequest{"c", "m", 5}, 1)).member_epoch, 6);
+  EXPECT_EQ(std::ranges::count(h.log, made(RecordType::CONSUMER_GROUP_PARTITION_METADATA, {"c"}, std::nullopt)), 1);
+}
+
+TEST(LoadedGroup, EmptyOneCanBeDeleted) {
   Harness h;
   load_consumer_group(h, false);
   h.finish_loading();
@@ -195,7 +203,7 @@ TEST(OtherGroup, EmptyOneCanBeDeleted) {
   EXPECT_TRUE(h.shard.state().offsets().all().empty());
 }
 
-TEST(OtherGroup, ShareGroupStaysAShareGroup) {
+TEST(LoadedGroup, ShareGroupStaysAShareGroup) {
   Harness h(Harness::without_delay());
   load(h, made(RecordType::SHARE_GROUP_METADATA, {"s"}, Bytes{0, 0, 0, 0, 0, 5, 0, 0, 0, 0, 0, 0, 0, 0, no_tags}));
   h.finish_loading();
@@ -204,7 +212,7 @@ TEST(OtherGroup, ShareGroupStaysAShareGroup) {
   EXPECT_EQ(h.delete_group("s"), ErrorCode::NONE);
 }
 
-TEST(OtherGroup, MembersThatCannotHeartbeatGoWhenTheirSessionHasRunOut) {
+TEST(LoadedGroup, MembersGoWhenTheirSessionHasRunOut) {
   Harness h(Harness::without_delay());
   load_consumer_group(h);
   h.finish_loading();
@@ -214,17 +222,17 @@ TEST(OtherGroup, MembersThatCannotHeartbeatGoWhenTheirSessionHasRunOut) {
   const size_t before = h.log.size();
   h.advance(1);
   EXPECT_EQ(listed(h), "c consumer consumer Empty\n");
-  ASSERT_EQ(h.log.size(), before + 2);
+  ASSERT_EQ(h.log.size(), before + 5);
   EXPECT_FALSE(h.log[before].value || h.log[before + 1].value);
   EXPECT_EQ(h.log[before].key[1], 8) << "the current assignment goes first";
-  EXPECT_EQ(h.log[before + 1].key[1], 5);
+  EXPECT_EQ(h.log[before + 2].key[1], 5);
   EXPECT_EQ(h.fetch_offset("c"), 7) << "the offsets stay";
   h.advance(60'000);
-  EXPECT_EQ(h.log.size(), before + 2) << "once";
+  EXPECT_EQ(h.log.size(), before + 5) << "once";
   EXPECT_EQ(h.reply<wire::JoinGroupResponse>(h.begin_join("c").token).error_code, 0) << "the classic protocol may go on where it was";
 }
 
-TEST(OtherGroup, ItsMembersAreThereAgainWhenTheirRemovalCouldNotBeWritten) {
+TEST(LoadedGroup, ItsMembersAreThereAgainWhenTheirRemovalCouldNotBeWritten) {
   Harness h;
   load_consumer_group(h);
   h.finish_loading();
@@ -239,7 +247,7 @@ TEST(OtherGroup, ItsMembersAreThereAgainWhenTheirRemovalCouldNotBeWritten) {
   EXPECT_EQ(listed(h), "c consumer consumer Empty\n");
 }
 
-TEST(OtherGroup, OffsetsPastTheirRetentionGoAndThenTheGroup) {
+TEST(LoadedGroup, OffsetsPastTheirRetentionGoAndThenTheGroup) {
   Harness h;
   load_consumer_group(h, false);
   h.finish_loading();

@@ -92,15 +92,17 @@ struct ErrorFor {
     }
     return response;
   }
-  ResponseBody operator()(const DeleteGroups& request) const {
+  ResponseBody operator()(const DeleteGroup& request) const {
     wire::DeleteGroupsResponse response;
-    for (const auto& group : request.groups) {
-      auto& answer = response.results.emplace_back();
-      answer.group_id = group;
-      answer.error_code = number(code);
-    }
+    response.results.emplace_back().group_id = request.group;
+    response.results.back().error_code = number(code);
     return response;
   }
+  ResponseBody operator()(const wire::ConsumerGroupHeartbeatRequest&) const { return refusal<wire::ConsumerGroupHeartbeatResponse>({code}); }
+  ResponseBody operator()(const wire::ShareGroupHeartbeatRequest&) const { return refusal<wire::ShareGroupHeartbeatResponse>({code}); }
+  ResponseBody operator()(const wire::StreamsGroupHeartbeatRequest&) const { return refusal<StreamsAnswer>({code}); }
+  ResponseBody operator()(const wire::AlterShareGroupOffsetsRequest&) const { return refusal<wire::AlterShareGroupOffsetsResponse>({code}); }
+  ResponseBody operator()(const wire::DeleteShareGroupOffsetsRequest&) const { return refusal<wire::DeleteShareGroupOffsetsResponse>({code}); }
   ResponseBody operator()(const EndTransaction&) const { return TransactionEnded{code}; }
   ResponseBody operator()(const wire::ListGroupsRequest&) const {
     wire::ListGroupsResponse response;
@@ -160,6 +162,10 @@ struct TurnIntoError {
   }
   void operator()(wire::DeleteGroupsResponse& response) const {
     for (auto& group : response.results) group.error_code = number(code);
+  }
+  template <class Response>
+  void operator()(Response& response) const {
+    response = refusal<Response>({code});
   }
   void operator()(TransactionEnded& response) const { response.error = code; }
   void operator()(wire::ListGroupsResponse& response) const {

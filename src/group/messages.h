@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -14,7 +15,13 @@
 
 #include "base/error_code.h"
 #include "runtime/messages.h"
+#include "wire/messages/alter_share_group_offsets_request.h"
+#include "wire/messages/alter_share_group_offsets_response.h"
+#include "wire/messages/consumer_group_heartbeat_request.h"
+#include "wire/messages/consumer_group_heartbeat_response.h"
 #include "wire/messages/delete_groups_response.h"
+#include "wire/messages/delete_share_group_offsets_request.h"
+#include "wire/messages/delete_share_group_offsets_response.h"
 #include "wire/messages/describe_groups_response.h"
 #include "wire/messages/heartbeat_request.h"
 #include "wire/messages/heartbeat_response.h"
@@ -30,6 +37,11 @@
 #include "wire/messages/offset_delete_response.h"
 #include "wire/messages/offset_fetch_request.h"
 #include "wire/messages/offset_fetch_response.h"
+#include "wire/messages/share_group_heartbeat_request.h"
+#include "wire/messages/share_group_heartbeat_response.h"
+#include "wire/messages/streams_group_heartbeat_request.h"
+#include "wire/messages/streams_group_heartbeat_response.h"
+#include "wire/messages/streams_group_topology_value.h"
 #include "wire/messages/sync_group_request.h"
 #include "wire/messages/sync_group_response.h"
 
@@ -42,8 +54,8 @@ struct DescribeGroups {
   std::vector<std::string> groups;
 };
 
-struct DeleteGroups {
-  std::vector<std::string> groups;
+struct DeleteGroup {
+  std::string group;
 };
 
 // One group of an OffsetFetch, v1 to v7 brought into the form of v8. For a null list of topics: all.
@@ -66,14 +78,44 @@ struct TransactionalCommit : wire::OffsetCommitRequest {
   runtime::Transactional transaction;
 };
 
+struct StreamsAnswer : wire::StreamsGroupHeartbeatResponse {
+  std::vector<wire::StreamsGroupTopologyValue::TopicInfo> missing_topics;  // for the broker to create
+};
+
+struct DeletedTopic {
+  std::string name;
+  Uuid id;
+};
+
+struct TopicsDeleted {
+  std::vector<DeletedTopic> topics;
+};
+
+// Out: what the share coordinators are to do. In: the same, once, when they have.
+struct ShareStateChange {
+  struct Partition {
+    int64_t start_offset = -1;
+    std::optional<Error> failure;
+  };
+  uint64_t id = 0;
+  std::string group;
+  bool deletes = false;  // else it initializes
+  int32_t state_epoch = 0;
+  std::map<Uuid, std::map<int32_t, Partition>> topics;
+};
+
 using RequestBody = std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest, wire::LeaveGroupRequest,
-                                 wire::OffsetCommitRequest, OffsetFetch, wire::OffsetDeleteRequest, DescribeGroups, DeleteGroups,
-                                 wire::ListGroupsRequest, EndTransaction, TransactionalCommit>;
+                                 wire::OffsetCommitRequest, OffsetFetch, wire::OffsetDeleteRequest, DescribeGroups, DeleteGroup,
+                                 wire::ListGroupsRequest, EndTransaction, TransactionalCommit,
+                                 wire::ConsumerGroupHeartbeatRequest, wire::ShareGroupHeartbeatRequest, wire::StreamsGroupHeartbeatRequest,
+                                 wire::AlterShareGroupOffsetsRequest, wire::DeleteShareGroupOffsetsRequest>;
 
 using ResponseBody =
     std::variant<wire::JoinGroupResponse, wire::SyncGroupResponse, wire::HeartbeatResponse, wire::LeaveGroupResponse,
                  wire::OffsetCommitResponse, wire::OffsetFetchResponse::OffsetFetchResponseGroup, wire::OffsetDeleteResponse,
-                 wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse, TransactionEnded>;
+                 wire::DescribeGroupsResponse, wire::DeleteGroupsResponse, wire::ListGroupsResponse, TransactionEnded,
+                 wire::ConsumerGroupHeartbeatResponse, wire::ShareGroupHeartbeatResponse, StreamsAnswer,
+                 wire::AlterShareGroupOffsetsResponse, wire::DeleteShareGroupOffsetsResponse>;
 
 struct Request {
   Token token = 0;
@@ -82,6 +124,22 @@ struct Request {
   std::string client_host;  // as Kafka keeps it: "/10.0.0.7"
   RequestBody body;
 };
+
+// A message may quote several strings of a request, and has to fit into one.
+inline std::string shortened(const std::string& message) { return message.substr(0, 4'000); }
+
+template <class Answer>
+void set_error(Answer& answer, const Error& error) {
+  answer.error_code = static_cast<int16_t>(error.code);
+  if (!error.message.empty()) answer.error_message = shortened(error.message);
+}
+
+template <class Answer>
+Answer refusal(const Error& error) {
+  Answer answer;
+  set_error(answer, error);
+  return answer;
+}
 
 // The protocol name of a JoinGroup answer that has none: null, but before v7 there was no null.
 std::optional<std::string> no_protocol(int16_t version);

@@ -243,7 +243,7 @@ TEST(DeleteGroups, FailedAppendBringsTheGroupBack) {
   Harness h(Harness::without_delay());
   h.commit_offset("g", "", -1, 5);
   h.appends_at_once = false;
-  const Token token = h.send(DeleteGroups{{"g"}}, 2);
+  const Token token = h.send(DeleteGroup{"g"}, 2);
   EXPECT_EQ(h.describe("g").group_state, "Empty");  // still there for those who read what is committed
   h.fail_next(ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(Harness::error(h.reply<wire::DeleteGroupsResponse>(token).results.at(0).error_code), ErrorCode::NOT_COORDINATOR);

@@ -27,6 +27,14 @@ TEST(Offsets, PutAndRemoveAnswerWhatWasThere) {
   EXPECT_EQ(offsets.find_group("g"), nullptr);
 }
 
+TEST(Offsets, TombstoneTakesOpenTransactionsAwayToo) {
+  Offsets offsets;
+  offsets.put_pending(7, key, at(5, 20));
+  offsets.put_pending(8, key, at(6, 21));
+  EXPECT_EQ(offsets.remove_pending(key).size(), 2u);
+  EXPECT_TRUE(offsets.group_is_empty("g") && offsets.pending().empty());
+}
+
 TEST(Offsets, PendingKeysAreThoseOfTheGroupAlone) {
   Offsets offsets;
   offsets.put_pending(7, {"g", "t", 0}, at(1, 1));

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/trimmed.h"
+#include "group/modern/records.h"
 #include "group/shard.h"
 
 namespace castellan::group {
@@ -13,7 +14,6 @@ namespace castellan::group {
 namespace {
 
 constexpr int16_t version_says_not_found = 6;
-constexpr int16_t version_says_deletion_failed = 3;
 
 std::string lower_case(std::string_view text) {
   std::string result(trimmed(text, " \t\r\n"));
@@ -39,10 +39,7 @@ void Shard::on_describe(const Request& request, const DescribeGroups& describe) 
     const ClassicGroup* classic = as_classic(group);
     if (!classic) {
       answer.group_state = "Dead";
-      if (request.version >= version_says_not_found) {
-        answer.error_code = static_cast<int16_t>(ErrorCode::GROUP_ID_NOT_FOUND);
-        answer.error_message = group ? fmt::format("Group {} is not a classic group.", id) : fmt::format("Group {} not found.", id);
-      }
+      if (request.version >= version_says_not_found) set_error(answer, check_type(group, id, GroupType::CLASSIC).error());
       continue;
     }
     const bool is_stable = classic->is(ClassicState::STABLE);
@@ -69,9 +66,10 @@ void Shard::on_list(const Request& request, const wire::ListGroupsRequest& list)
   wire::ListGroupsResponse response;
   for (const auto& [id, group] : committed().groups()) {
     const ClassicGroup* classic = as_classic(group);
-    const std::string_view state = classic ? state_name(classic->state()) : as_other(group)->state();
-    const GroupType type = classic ? GroupType::CLASSIC : as_other(group)->type();
-    if (!states.empty() && !states.contains(lower_case(state))) continue;
+    const std::string_view state = state_of(*group);
+    const GroupType type = type_of(*group);
+    // Apache Kafka's filter spells one state in a way of its own.
+    if (!states.empty() && !states.contains(lower_case(state)) && !(state == "NotReady" && states.contains("not_ready"))) continue;
     if (!types.empty() && !types.contains(std::string(type_name(type)))) continue;
     auto& entry = response.groups.emplace_back();
     entry.group_id = id;
@@ -82,55 +80,32 @@ void Shard::on_list(const Request& request, const wire::ListGroupsRequest& list)
   answer(request.token, std::move(response));
 }
 
-void Shard::on_delete(const Request& request, const DeleteGroups& remove) {
+void Shard::on_delete(const Request& request, const DeleteGroup& remove) {
+  const std::string& id = remove.group;
+  const GroupPointer group = state_.find(id);
+  if (!group || !is_empty(*group))
+    return answer_in_order(request.token, request.version, error_response(remove, request.version, group ? ErrorCode::NON_EMPTY_GROUP : ErrorCode::GROUP_ID_NOT_FOUND));
+  std::set<OffsetKey> keys;
+  if (const TopicOffsets* offsets = state_.offsets().find_group(id))
+    for (const auto& [topic, partitions] : *offsets)
+      for (const auto& [partition, value] : partitions) keys.insert({id, topic, partition});
+  for (OffsetKey& key : state_.offsets().pending_keys(id)) keys.insert(std::move(key));
   Operation operation;
-  wire::DeleteGroupsResponse response;
-  for (const std::string& id : remove.groups) {
-    auto& answer = response.results.emplace_back();
-    answer.group_id = id;
-    const GroupPointer group = state_.find(id);
-    const OtherGroup* other = as_other(group);
-    if (!group) {
-      answer.error_code = static_cast<int16_t>(ErrorCode::GROUP_ID_NOT_FOUND);
-      continue;
-    }
-    if (!is_empty(*group)) {
-      answer.error_code = static_cast<int16_t>(ErrorCode::NON_EMPTY_GROUP);
-      continue;
-    }
-    if (other && other->has_share_state()) {
-      // Its state in __share_group_state would be left behind without an owner.
-      const bool has_code = request.version >= version_says_deletion_failed;
-      answer.error_code = static_cast<int16_t>(has_code ? ErrorCode::GROUP_DELETION_FAILED : ErrorCode::UNKNOWN_SERVER_ERROR);
-      answer.error_message = fmt::format("Share group {} has state that this node cannot delete yet", id);
-      continue;
-    }
-    std::set<OffsetKey> keys;
-    if (const TopicOffsets* offsets = state_.offsets().find_group(id))
-      for (const auto& [topic, partitions] : *offsets)
-        for (const auto& [partition, value] : partitions) keys.insert({id, topic, partition});
-    for (OffsetKey& key : state_.offsets().pending_keys(id)) keys.insert(std::move(key));
-    for (const OffsetKey& key : keys) {
-      operation.records.push_back(offset_tombstone(key));
-      state_.remove_offset(key, operation.journal);
-    }
-    remove_group(id, operation);
+  for (const OffsetKey& key : keys) {
+    operation.records.push_back(offset_tombstone(key));
+    state_.remove_offset(key, operation.journal);
   }
-  write(std::move(operation), SendReply{request.token, request.version, std::move(response)});
+  remove_group(id, operation);
+  write(std::move(operation), SendReply{request.token, request.version, error_response(remove, request.version, ErrorCode::NONE)});
 }
 
 void Shard::remove_group(const std::string& id, Operation& operation) {
   const GroupPointer group = state_.find(id);
   if (ClassicGroup* classic = as_classic(group)) {
-    // Those who were given an id and have not come back yet will hear that they are unknown.
-    const auto pending = classic->pending();
-    for (const std::string& member : pending) {
-      cancel(TimerKey::Kind::HEARTBEAT, id, member);
-      classic->remove(member);
-    }
+    abandon(*classic, ErrorCode::REBALANCE_IN_PROGRESS);
     operation.records.push_back(group_metadata_tombstone(id));
   } else {
-    for (Record& record : as_other(group)->tombstones()) operation.records.push_back(std::move(record));
+    add_tombstones(*as_modern(group), operation.records);
   }
   state_.set_group(id, nullptr, operation.journal);
 }

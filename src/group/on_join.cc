@@ -11,7 +11,6 @@ namespace castellan::group {
 
 namespace {
 
-constexpr int16_t version_requires_member_id = 4;
 constexpr int16_t version_skips_assignment = 9;
 
 Waiting waiting_of(const Request& request) { return {request.token, request.version}; }
@@ -51,10 +50,10 @@ wire::JoinGroupResponse Shard::current_generation(ClassicGroup& group, const std
 }
 
 void Shard::on_join(const Request& request, const wire::JoinGroupRequest& join) {
-  // A group of another protocol that has members, and any share group, stays what it is.
+  // A streams group that has members, and any share group, stays what it is.
   const GroupPointer group = state_.find(join.group_id);
-  const OtherGroup* other = as_other(group);
-  if (other && (other->has_members() || other->type() == GroupType::SHARE))
+  const ModernGroup* modern = as_modern(group);
+  if (modern && (!modern->members.empty() || modern->type == GroupType::SHARE))
     return refuse_join(waiting_of(request), "", ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
   join_classic(request, join);
 }
@@ -63,9 +62,8 @@ void Shard::join_classic(const Request& request, const wire::JoinGroupRequest& j
   const bool is_unknown_member = join.member_id.empty();
   Operation creation;
   GroupPointer group = state_.find(join.group_id);
-  if (const OtherGroup* other = as_other(group)) {
-    creation.records = other->tombstones();
-    state_.set_group(join.group_id, nullptr, creation.journal);
+  if (as_modern(group)) {
+    remove_group(join.group_id, creation);
     group = nullptr;
   }
   if (!group && !is_unknown_member) {
@@ -105,7 +103,8 @@ bool Shard::accepts(const ClassicGroup& group, const std::string& member_id) con
 
 std::string Shard::new_member_id(const Request& request, const wire::JoinGroupRequest& join) {
   const Uuid id = prng_.uuid();
-  return fmt::format("{}-{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", join.group_instance_id ? *join.group_instance_id : request.client_id, id.high >> 32,
+  const std::string prefix = join.group_instance_id.value_or(request.client_id).substr(0, 32'000);  // the whole has to fit into a string
+  return fmt::format("{}-{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", prefix, id.high >> 32,
                      id.high >> 16 & 0xffff, id.high & 0xffff, id.low >> 48, id.low & 0xffffffffffffull);
 }
 

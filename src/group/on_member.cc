@@ -60,6 +60,7 @@ void Shard::finish_assignment(StoreAssignment& store, ErrorCode error) {
     group.member(id)->assignment = assignment == store.assignments.end() ? Bytes{} : assignment->second;
   }
   propagate_assignment(group, ErrorCode::NONE);
+  ++activity_.rebalances[static_cast<size_t>(GroupType::CLASSIC)];
   group.transition_to(ClassicState::STABLE, wall_ms());
 }
 

@@ -5,8 +5,9 @@
 #include <algorithm>
 
 #include "base/saturating.h"
-#include "runtime/partitioner.h"
+#include "group/modern/offset_rules.h"
 #include "group/shard.h"
+#include "runtime/partitioner.h"
 
 namespace castellan::group {
 
@@ -44,14 +45,14 @@ ErrorCode Shard::validate_commit(const Request& request, const wire::OffsetCommi
     if (generation < 0) return ErrorCode::NONE;  // a consumer that assigns its partitions itself
     return knows_epochs ? ErrorCode::GROUP_ID_NOT_FOUND : ErrorCode::ILLEGAL_GENERATION;
   }
-  if (const OtherGroup* other = as_other(group)) {
-    if (other->type() == GroupType::SHARE) return ErrorCode::GROUP_ID_NOT_FOUND;
-    if (generation < 0 && !other->has_members()) return ErrorCode::NONE;
+  if (const ModernGroup* modern = as_modern(group)) {
+    if (modern->type == GroupType::SHARE) return ErrorCode::GROUP_ID_NOT_FOUND;
+    if (generation < 0 && modern->members.empty()) return ErrorCode::NONE;
     if (is_transactional && names_nobody) return ErrorCode::NONE;
-    const ErrorCode error = other->validate_member(commit.member_id, generation);
+    const ErrorCode error = check_committer(*modern, commit);
     if (error == ErrorCode::UNKNOWN_MEMBER_ID) return error;
     if (is_transactional) return error == ErrorCode::NONE || knows_epochs ? error : ErrorCode::ILLEGAL_GENERATION;
-    if (request.version < version_knows_member_epochs && !other->member_uses_classic_protocol(commit.member_id))
+    if (request.version < version_knows_member_epochs && !modern->member(commit.member_id)->profile.classic)
       return ErrorCode::UNSUPPORTED_VERSION;
     return error;
   }
@@ -99,6 +100,7 @@ void Shard::on_offset_commit(const Request& request, const wire::OffsetCommitReq
       value.topic_id = topic.topic_id;
       const OffsetKey key{commit.group_id, topic.name, partition.partition_index};
       operation.records.push_back(offset_commit_record(key, value));
+      ++activity_.offset_commits;
       state_.commit_offset(transaction ? transaction->producer_id : -1, key, std::move(value), operation.journal);
     }
   }
@@ -120,11 +122,11 @@ void Shard::on_offset_fetch(const Request& request, const OffsetFetch& fetch) {
   const CommittedView view = stable ? CommittedView(state_, {}) : committed();
   const GroupPointer group = view.find(asked.group_id);
   bool is_known = group != nullptr;
-  if (const OtherGroup* other = as_other(group)) {
-    if (other->type() == GroupType::SHARE) {
+  if (const ModernGroup* modern = as_modern(group)) {
+    if (modern->type == GroupType::SHARE) {
       is_known = false;
     } else if (asked.member_id || asked.member_epoch >= 0) {
-      const ErrorCode error = other->validate_member(asked.member_id.value_or(""), asked.member_epoch);
+      const ErrorCode error = check_member_epoch(*modern, asked.member_id.value_or(""), asked.member_epoch);
       if (error != ErrorCode::NONE) return answer(request.token, error_response(fetch, request.version, error));
     }
   }
@@ -159,9 +161,9 @@ void Shard::on_offset_fetch(const Request& request, const OffsetFetch& fetch) {
 void Shard::on_offset_delete(const Request& request, const wire::OffsetDeleteRequest& remove) {
   const GroupPointer group = state_.find(remove.group_id);
   const ClassicGroup* classic = as_classic(group);
-  const OtherGroup* other = as_other(group);
+  const ModernGroup* modern = as_modern(group);
   ErrorCode error = ErrorCode::NONE;
-  if (!group || (other && other->type() == GroupType::SHARE)) error = ErrorCode::GROUP_ID_NOT_FOUND;
+  if (!group || (modern && modern->type == GroupType::SHARE)) error = ErrorCode::GROUP_ID_NOT_FOUND;
   else if (classic && !classic->is(ClassicState::EMPTY) && !classic->uses_consumer_protocol()) error = ErrorCode::NON_EMPTY_GROUP;
   if (error != ErrorCode::NONE) return answer(request.token, error_response(remove, request.version, error));
 
@@ -170,7 +172,7 @@ void Shard::on_offset_delete(const Request& request, const wire::OffsetDeleteReq
   for (const auto& topic : remove.topics) {
     auto& answer = response.topics.emplace_back();
     answer.name = topic.name;
-    const bool subscribed = classic ? classic->is_subscribed_to(topic.name) : other->is_subscribed_to(topic.name);
+    const bool subscribed = classic ? classic->is_subscribed_to(topic.name) : modern->is_subscribed_to(topic.name);
     for (const auto& partition : topic.partitions) {
       auto& result = answer.partitions.emplace_back();
       result.partition_index = partition.partition_index;
@@ -181,6 +183,7 @@ void Shard::on_offset_delete(const Request& request, const wire::OffsetDeleteReq
       const OffsetKey key{remove.group_id, topic.name, partition.partition_index};
       if (!state_.offsets().find(key) && !state_.offsets().has_pending(key)) continue;
       operation.records.push_back(offset_tombstone(key));
+      ++activity_.offset_deletions;
       state_.remove_offset(key, operation.journal);
     }
   }

@@ -35,6 +35,8 @@ struct World {
   Prng prng;
   Now now{{1'000'000'000'000}, {1'700'000'000'000}};
   Configuration configuration;
+  Metadata metadata;
+  Activity activity;
   std::unique_ptr<Shard> shard;
   std::vector<Record> log;     // what the leader has written
   size_t committed = 0;        // and what survives its loss
@@ -62,7 +64,7 @@ struct World {
   }
 
   void start_shard() {
-    shard = std::make_unique<Shard>(configuration, prng.next());
+    shard = std::make_unique<Shard>(configuration, metadata, activity, prng.next());
     for (size_t i = 0; i < log.size(); ++i) {
       LoadedRecord loaded;
       loaded.offset = static_cast<int64_t>(i);
@@ -280,7 +282,7 @@ struct World {
   // While nothing is under way the memory says what the log says.
   void compare_with_log() {
     if (append || committed != log.size() || shard->waiting_batches() != 0) return;
-    Shard fresh(configuration, 1);
+    Shard fresh(configuration, metadata, activity, 1);
     for (size_t i = 0; i < log.size(); ++i) {
       LoadedRecord loaded;
       loaded.offset = static_cast<int64_t>(i);

@@ -5,6 +5,7 @@
 // end each phase without those who do not come.
 #include <algorithm>
 
+#include "group/modern_groups.h"
 #include "group/shard.h"
 
 namespace castellan::group {
@@ -149,6 +150,27 @@ void Shard::fail_waiting(ClassicGroup& group, ErrorCode error) {
     if (const auto waiting = std::exchange(member.sync, std::nullopt))
       answer(waiting->token, error_response(wire::SyncGroupRequest{}, waiting->version, error));
   }
+}
+
+void Shard::take_up(const GroupPointer& group) {
+  const ClassicGroup* classic = as_classic(group);
+  if (!classic) return modern_->take_up(*as_modern(group));
+  for (const auto& [id, member] : classic->members()) schedule_heartbeat(*classic, member);
+  if (classic->is(ClassicState::PREPARING_REBALANCE)) schedule(TimerKey::Kind::JOIN, classic->id(), "", classic->rebalance_timeout_ms());
+  if (classic->is(ClassicState::COMPLETING_REBALANCE)) prepare_rebalance(group);
+}
+
+void Shard::abandon(ClassicGroup& group, ErrorCode error) {
+  fail_waiting(group, error);
+  for (const auto& [id, member] : group.members()) cancel(TimerKey::Kind::HEARTBEAT, group.id(), id);
+  // Those who were given an id and have not come back yet will hear that they are unknown.
+  for (const std::string& id : std::set(group.pending())) {
+    cancel(TimerKey::Kind::HEARTBEAT, group.id(), id);
+    group.remove(id);
+  }
+  cancel(TimerKey::Kind::JOIN, group.id());
+  cancel(TimerKey::Kind::SYNC, group.id());
+  initial_delays_.erase(group.id());
 }
 
 void Shard::propagate_assignment(ClassicGroup& group, ErrorCode error) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What goes by itself: offsets that are older than the retention, groups without members and offsets, the members of groups
-// whose protocol is not served here, and the offsets of deleted topics.
+// What goes by itself: offsets that are older than the retention, groups without members and offsets,
+// and the offsets of deleted topics.
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "group/modern_groups.h"
 #include "group/shard.h"
 
 namespace castellan::group {
@@ -32,17 +33,17 @@ void Shard::on_retention_check() {
   schedule(TimerKey::Kind::RETENTION, "", "", std::max<int64_t>(configuration_.retention_check_interval.count(), 1));
   std::vector<std::string> ids;
   for (const auto& [id, group] : state_.groups())
-    if (const OtherGroup* other = as_other(group); !other || other->type() != GroupType::SHARE) ids.push_back(id);  // those have no offsets here
+    if (const ModernGroup* modern = as_modern(group); !modern || modern->type != GroupType::SHARE) ids.push_back(id);  // those have no offsets here
   Operation operation;
   for (const std::string& id : ids) {
     const GroupPointer group = state_.find(id);
     const ClassicGroup* classic = as_classic(group);
-    const OtherGroup* other = as_other(group);
+    const ModernGroup* modern = as_modern(group);
     std::vector<OffsetKey> expired;
     bool all_expired = true;
     if (const TopicOffsets* offsets = state_.offsets().find_group(id)) {
       for (const auto& [topic, partitions] : *offsets) {
-        const bool subscribed = classic ? classic->is_subscribed_to(topic) : other->is_subscribed_to(topic);
+        const bool subscribed = classic ? classic->is_subscribed_to(topic) : modern->is_subscribed_to(topic);
         for (const auto& [partition, value] : partitions) {
           const auto start = retention_start(*group, value);
           const bool is_old = value.expire_timestamp >= 0 ? wall_ms() >= value.expire_timestamp
@@ -53,38 +54,20 @@ void Shard::on_retention_check() {
         }
       }
     }
+    activity_.offset_expirations += expired.size();
     for (const OffsetKey& key : expired) {
       operation.records.push_back(offset_tombstone(key));
       state_.remove_offset(key, operation.journal);
     }
-    const bool empty = classic ? classic->is(ClassicState::EMPTY) : !other->has_members();
+    const bool empty = classic ? classic->is(ClassicState::EMPTY) : modern->members.empty();
     if (all_expired && empty && !state_.offsets().has_pending_in_group(id)) remove_group(id, operation);
     if (operation.records.size() >= records_per_operation) write(std::exchange(operation, {}), std::nullopt);
   }
   write(std::move(operation), std::nullopt);
 }
 
-void Shard::schedule_other_members(const OtherGroup& group) {
-  if (!group.has_members()) return;
-  const auto timeout = group.type() == GroupType::CONSUMER ? configuration_.consumer_session_timeout
-                       : group.type() == GroupType::SHARE  ? configuration_.share_session_timeout
-                                                           : configuration_.streams_session_timeout;
-  schedule(TimerKey::Kind::OTHER_MEMBERS, group.id(), "", timeout.count());
-}
-
-void Shard::on_other_members_timeout(const std::string& id) {
-  const OtherGroup* group = as_other(state_.find(id));
-  if (!group) return;
-  schedule_other_members(*group);  // again, should the write fail
-  OtherGroup left = *group;
-  Operation operation;
-  operation.records = left.remove_members();
-  if (operation.records.empty()) return;
-  state_.set_group(id, std::make_shared<Group>(std::move(left)), operation.journal);
-  write(std::move(operation), std::nullopt);
-}
-
 void Shard::on(const TopicsDeleted& deleted) {
+  modern_->on_topics_deleted(deleted);
   std::vector<OffsetKey> gone;
   const auto look_at = [&](const OffsetKey& key, const OffsetAndMetadata& value) {
     for (const DeletedTopic& topic : deleted.topics)

@@ -6,7 +6,10 @@
 #include <algorithm>
 #include <set>
 
+#include "group/consumer/heartbeat.h"
 #include "group/coordinator.h"
+#include "group/share/heartbeat.h"
+#include "group/streams/heartbeat.h"
 
 namespace castellan::group {
 
@@ -17,15 +20,20 @@ constexpr int16_t version_with_members = 3;    // of LeaveGroup
 
 int16_t code_of(ErrorCode code) { return static_cast<int16_t>(code); }
 
+Result<void> check_group_id(const std::string& id) {
+  if (id.empty()) return fail(ErrorCode::INVALID_GROUP_ID, "GroupId is empty.");
+  return {};
+}
+
 // Leaves in `commit` the partitions that exist, under name and id, and answers the others.
 template <class Response>
-Response take_unknown(wire::OffsetCommitRequest& commit, bool by_id, const TopicsView& topics) {
+Response take_unknown(wire::OffsetCommitRequest& commit, bool by_id, const Metadata& metadata) {
   Response refused;
   for (auto& topic : std::exchange(commit.topics, {})) {
-    if (by_id) topic.name = topics.topic_name(topic.topic_id).value_or("");
-    else topic.topic_id = topics.topic_id(topic.name);
+    if (by_id) topic.name = metadata.topic_name(topic.topic_id).value_or("");
+    else topic.topic_id = metadata.topic_id(topic.name);
     const bool is_known = by_id ? !topic.name.empty() : !topic.topic_id.is_zero();
-    const auto is_missing = [&](const auto& partition) { return !is_known || !topics.has_partition(topic.name, partition.partition_index); };
+    const auto is_missing = [&](const auto& partition) { return !is_known || !metadata.has_partition(topic.name, partition.partition_index); };
     if (std::ranges::any_of(topic.partitions, is_missing) || !is_known) {
       auto& answer = refused.topics.emplace_back();
       answer.name = topic.name;
@@ -68,7 +76,7 @@ TransactionalCommit as_commit(const wire::TxnOffsetCommitRequest& body) {
 
 }  // namespace
 
-void Coordinator::route(const ApiRequest& request, const wire::JoinGroupRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::JoinGroupRequest& body) {
   wire::JoinGroupResponse response;
   response.member_id = body.member_id;
   response.protocol_name = no_protocol(request.version);
@@ -86,7 +94,7 @@ void Coordinator::route(const ApiRequest& request, const wire::JoinGroupRequest&
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::SyncGroupRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::SyncGroupRequest& body) {
   wire::SyncGroupResponse response;
   if (request.version >= version_names_protocol && (!body.protocol_type || !body.protocol_name))
     response.error_code = code_of(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
@@ -97,7 +105,7 @@ void Coordinator::route(const ApiRequest& request, const wire::SyncGroupRequest&
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::HeartbeatRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::HeartbeatRequest& body) {
   wire::HeartbeatResponse response;
   if (body.group_id.empty()) response.error_code = code_of(ErrorCode::INVALID_GROUP_ID);
   const uint64_t waiting = begin(request, response);
@@ -105,7 +113,7 @@ void Coordinator::route(const ApiRequest& request, const wire::HeartbeatRequest&
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::LeaveGroupRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::LeaveGroupRequest& body) {
   wire::LeaveGroupResponse response;
   if (body.group_id.empty()) response.error_code = code_of(ErrorCode::INVALID_GROUP_ID);
   const uint64_t waiting = begin(request, std::move(response));
@@ -120,19 +128,19 @@ void Coordinator::route(const ApiRequest& request, const wire::LeaveGroupRequest
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::OffsetCommitRequest& body, const TopicsView& topics) {
+void Coordinator::route(const ApiRequest& request, const wire::OffsetCommitRequest& body) {
   wire::OffsetCommitRequest commit = body;
-  auto refused = take_unknown<wire::OffsetCommitResponse>(commit, request.version >= version_with_topic_ids, topics);
+  auto refused = take_unknown<wire::OffsetCommitResponse>(commit, request.version >= version_with_topic_ids, metadata_);
   const bool is_empty = commit.topics.empty();
   const uint64_t waiting = begin(request, std::move(refused));
   if (!is_empty) ask(waiting, request, body.group_id, 0, std::move(commit));
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::TxnOffsetCommitRequest& body, const TopicsView& topics) {
+void Coordinator::route(const ApiRequest& request, const wire::TxnOffsetCommitRequest& body) {
   constexpr int16_t version_with_ids = 6;
   TransactionalCommit commit = as_commit(body);
-  const uint64_t waiting = begin(request, take_unknown<wire::TxnOffsetCommitResponse>(commit, request.version >= version_with_ids, topics));
+  const uint64_t waiting = begin(request, take_unknown<wire::TxnOffsetCommitResponse>(commit, request.version >= version_with_ids, metadata_));
   const ErrorCode error = body.group_id.empty()                ? ErrorCode::INVALID_GROUP_ID
                           : request.refusal != ErrorCode::NONE ? request.refusal
                           : body.producer_id < 0               ? ErrorCode::INVALID_PRODUCER_ID_MAPPING
@@ -140,20 +148,20 @@ void Coordinator::route(const ApiRequest& request, const wire::TxnOffsetCommitRe
                                                                : ErrorCode::NONE;
   if (error != ErrorCode::NONE) {
     ResponseBody refused = error_response(commit, request.version, error);
-    merge(waiting_.at(waiting), 0, refused, topics);
+    merge(waiting_.at(waiting), 0, refused);
   } else if (!commit.topics.empty()) {
     ask(waiting, request, body.group_id, 0, std::move(commit));
   }
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const EndTransaction& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const EndTransaction& body) {
   const uint64_t waiting = begin(request, TransactionEnded{});
   ask_partition(waiting, request, body.partition, 0, body);
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::OffsetFetchRequest& body, const TopicsView& topics) {
+void Coordinator::route(const ApiRequest& request, const wire::OffsetFetchRequest& body) {
   using FetchGroup = wire::OffsetFetchRequest::OffsetFetchRequestGroup;
   const bool by_id = request.version >= version_with_topic_ids;
   std::vector<FetchGroup> groups = body.groups;
@@ -175,7 +183,7 @@ void Coordinator::route(const ApiRequest& request, const wire::OffsetFetchReques
   for (size_t i = 0; by_id && i < groups.size(); ++i) {
     if (!groups[i].topics) continue;
     for (auto& topic : *groups[i].topics) {
-      topic.name = topics.topic_name(topic.topic_id).value_or("");
+      topic.name = metadata_.topic_name(topic.topic_id).value_or("");
       if (!topic.name.empty()) continue;
       auto& refused = response.groups[i].topics.emplace_back();
       refused.topic_id = topic.topic_id;
@@ -197,7 +205,7 @@ void Coordinator::route(const ApiRequest& request, const wire::OffsetFetchReques
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::OffsetDeleteRequest& body, const TopicsView& topics) {
+void Coordinator::route(const ApiRequest& request, const wire::OffsetDeleteRequest& body) {
   wire::OffsetDeleteResponse refused;
   wire::OffsetDeleteRequest remove = body;
   if (body.group_id.empty()) {
@@ -205,8 +213,8 @@ void Coordinator::route(const ApiRequest& request, const wire::OffsetDeleteReque
     return end(begin(request, std::move(refused)));
   }
   for (auto& topic : remove.topics) {
-    const auto is_missing = [&](const auto& partition) { return !topics.has_partition(topic.name, partition.partition_index); };
-    if (topics.topic_id(topic.name).is_zero() || std::ranges::any_of(topic.partitions, is_missing)) {
+    const auto is_missing = [&](const auto& partition) { return !metadata_.has_partition(topic.name, partition.partition_index); };
+    if (metadata_.topic_id(topic.name).is_zero() || std::ranges::any_of(topic.partitions, is_missing)) {
       auto& answer = refused.topics.emplace_back();
       answer.name = topic.name;
       for (const auto& partition : topic.partitions) {
@@ -224,7 +232,7 @@ void Coordinator::route(const ApiRequest& request, const wire::OffsetDeleteReque
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::DescribeGroupsRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::DescribeGroupsRequest& body) {
   wire::DescribeGroupsResponse response;
   response.groups.resize(body.groups.size());
   if (request.version >= 3 && body.include_authorized_operations)
@@ -234,24 +242,58 @@ void Coordinator::route(const ApiRequest& request, const wire::DescribeGroupsReq
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::DeleteGroupsRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::DeleteGroupsRequest& body) {
   std::vector<std::string> names;
   for (const auto& name : body.groups_names)
     if (std::ranges::find(names, name) == names.end()) names.push_back(name);
   wire::DeleteGroupsResponse response;
   response.results.resize(names.size());
   const uint64_t waiting = begin(request, std::move(response));
-  for (size_t i = 0; i < names.size(); ++i) ask(waiting, request, names[i], i, DeleteGroups{{names[i]}});
+  for (size_t i = 0; i < names.size(); ++i) ask(waiting, request, names[i], i, DeleteGroup{names[i]});
   end(waiting);
 }
 
-void Coordinator::route(const ApiRequest& request, const wire::ListGroupsRequest& body, const TopicsView&) {
+void Coordinator::route(const ApiRequest& request, const wire::ListGroupsRequest& body) {
   const uint64_t waiting = begin(request, wire::ListGroupsResponse{});
   std::vector<int32_t> partitions;
   for (const auto* shards : {&shards_.active(), &shards_.loading()})
     for (const auto& [partition, shard] : *shards) partitions.push_back(partition);
   for (const int32_t partition : partitions) ask_partition(waiting, request, partition, 0, body);
   end(waiting);
+}
+
+template <class Answer, class Body>
+void Coordinator::pass_on(const ApiRequest& request, const Body& body, GroupType type, const Result<void>& checked) {
+  Result<void> good = check_enabled(type);
+  if (good) good = checked;
+  const uint64_t waiting = begin(request, good ? Answer{} : refusal<Answer>(good.error()));
+  if (good) ask(waiting, request, body.group_id, 0, body);
+  end(waiting);
+}
+
+void Coordinator::route(const ApiRequest& request, const wire::ConsumerGroupHeartbeatRequest& body) {
+  if (request.version == 0 && body.member_epoch == joining_epoch && body.member_id.empty()) {  // before KIP-1082 it was given one
+    wire::ConsumerGroupHeartbeatRequest named = body;
+    named.member_id = prng_.uuid().text();
+    return route(request, named);
+  }
+  pass_on<wire::ConsumerGroupHeartbeatResponse>(request, body, GroupType::CONSUMER, consumer::check(body, configuration_));
+}
+
+void Coordinator::route(const ApiRequest& request, const wire::ShareGroupHeartbeatRequest& body) {
+  pass_on<wire::ShareGroupHeartbeatResponse>(request, body, GroupType::SHARE, share::check(body));
+}
+
+void Coordinator::route(const ApiRequest& request, const wire::StreamsGroupHeartbeatRequest& body) {
+  pass_on<StreamsAnswer>(request, body, GroupType::STREAMS, streams::check(body));
+}
+
+void Coordinator::route(const ApiRequest& request, const wire::AlterShareGroupOffsetsRequest& body) {
+  pass_on<wire::AlterShareGroupOffsetsResponse>(request, body, GroupType::SHARE, check_group_id(body.group_id));
+}
+
+void Coordinator::route(const ApiRequest& request, const wire::DeleteShareGroupOffsetsRequest& body) {
+  pass_on<wire::DeleteShareGroupOffsetsResponse>(request, body, GroupType::SHARE, check_group_id(body.group_id));
 }
 
 }  // namespace castellan::group

@@ -6,8 +6,14 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "group/modern_groups.h"
 
 namespace castellan::group {
+
+Shard::Shard(const Configuration& configuration, const Metadata& metadata, Activity& activity, uint64_t seed)
+    : configuration_(configuration), activity_(activity), prng_(seed), modern_(std::make_unique<ModernGroups>(*this, metadata)) {}
+
+Shard::~Shard() = default;
 
 void Shard::step(Now now, Input input) {
   now_ = now;
@@ -19,6 +25,7 @@ void Shard::step(Now now, Input input) {
 }
 
 void Shard::on(Request& request) {
+  if (modern_->serve(request)) return;
   std::visit(
       [&](const auto& body) {
         using Body = std::decay_t<decltype(body)>;
@@ -32,7 +39,7 @@ void Shard::on(Request& request) {
         if constexpr (std::is_same_v<Body, OffsetFetch>) on_offset_fetch(request, body);
         if constexpr (std::is_same_v<Body, wire::OffsetDeleteRequest>) on_offset_delete(request, body);
         if constexpr (std::is_same_v<Body, DescribeGroups>) on_describe(request, body);
-        if constexpr (std::is_same_v<Body, DeleteGroups>) on_delete(request, body);
+        if constexpr (std::is_same_v<Body, DeleteGroup>) on_delete(request, body);
         if constexpr (std::is_same_v<Body, wire::ListGroupsRequest>) on_list(request, body);
       },
       request.body);
@@ -53,30 +60,28 @@ void Shard::on(const CommittedUpTo& committed) { writes_.on_committed(committed.
 void Shard::on(Appended& appended) {
   std::vector<GroupPointer> discarded;
   state_.roll_back(writes_.on_appended(appended), discarded);
+  std::set<std::string> restored;
   for (const GroupPointer& group : discarded) {
-    ClassicGroup* classic = as_classic(group);
-    if (!classic || is_current(group)) continue;
-    fail_waiting(*classic, response_error(appended.base_offset.error().code));
-    for (const auto& [id, member] : classic->members()) cancel(TimerKey::Kind::HEARTBEAT, classic->id(), id);
-    for (const auto& id : classic->pending()) cancel(TimerKey::Kind::HEARTBEAT, classic->id(), id);
-    cancel(TimerKey::Kind::JOIN, classic->id());
-    cancel(TimerKey::Kind::SYNC, classic->id());
-    initial_delays_.erase(classic->id());
+    if (is_current(group)) continue;
+    restored.insert(id_of(*group));
+    if (ClassicGroup* classic = as_classic(group)) abandon(*classic, response_error(appended.base_offset.error().code));
   }
+  for (const std::string& id : restored)
+    if (const GroupPointer group = state_.find(id)) take_up(group);
 }
+
+void Shard::on(const ShareStateChange& done) { modern_->on_share_state(done); }
 
 void Shard::settle() {
   while (auto settled = writes_.take_settled(now_.monotonic)) finish(settled->outcome, settled->error);
 }
 
-bool Shard::is_current(const GroupPointer& group) const {
-  const auto* classic = std::get_if<ClassicGroup>(group.get());
-  return state_.find(classic ? classic->id() : std::get<OtherGroup>(*group).id()) == group;
-}
+bool Shard::is_current(const GroupPointer& group) const { return state_.find(id_of(*group)) == group; }
 
 void Shard::finish(Outcome& outcome, ErrorCode error) {
   if (auto* reply = std::get_if<SendReply>(&outcome)) finish_reply(*reply, error);
   else if (auto* store = std::get_if<StoreAssignment>(&outcome)) finish_assignment(*store, error);
+  else if (auto* ask = std::get_if<AskShareCoordinators>(&outcome)) modern_->on_intent_recorded(ask->group, error);
   else finish_replacement(std::get<ReplaceStaticMember>(outcome), error);
 }
 
@@ -101,7 +106,8 @@ void Shard::run_timers() {
       case TimerKey::Kind::JOIN: on_join_timeout(due->group); break;
       case TimerKey::Kind::SYNC: on_sync_timeout(due->group); break;
       case TimerKey::Kind::RETENTION: on_retention_check(); break;
-      case TimerKey::Kind::OTHER_MEMBERS: on_other_members_timeout(due->group); break;
+      case TimerKey::Kind::SESSION:
+      case TimerKey::Kind::REBALANCE: modern_->on_timeout(*due); break;
     }
   }
 }
@@ -114,6 +120,7 @@ void Shard::resign() {
   }
   for (const auto& [id, group] : state_.groups())
     if (ClassicGroup* classic = as_classic(group)) fail_waiting(*classic, ErrorCode::NOT_COORDINATOR);
+  modern_->resign();
   timers_ = {};
 }
 

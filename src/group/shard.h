@@ -4,13 +4,14 @@
 // The group coordinator of one partition of __consumer_offsets: a state machine. Requests, timer ticks and what became of
 // the log go in; records to append and answers come out, in order.
 //
-//   Shard shard(configuration, seed);
+//   Shard shard(configuration, metadata, activity, seed);
 //   shard.load(record, offset, ...);  ...  shard.finish_loading(now);
 //   shard.step(now, Request{...});
 //   for (auto& action : shard.take_actions()) perform(action);      // Append -> step(now, Appended{id, base_offset})
 //   sleep until shard.next_deadline(), then shard.step(now, Tick{})
 //
-// An answer that promises something waits until its records are committed (runtime/writes.h).
+// An answer that promises something waits until its records are committed (runtime/writes.h). Here are offsets and
+// classic groups; the others have a part of their own (group/modern_groups.h).
 //
 // Single thread; no clock, no log, no randomness but the seed. Errors go to the client in the answer.
 
@@ -25,8 +26,10 @@
 #include "base/prng.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "group/census.h"
 #include "group/configuration.h"
 #include "group/messages.h"
+#include "group/metadata.h"
 #include "group/record.h"
 #include "group/state.h"
 #include "runtime/timers.h"
@@ -41,26 +44,18 @@ using runtime::LoadedRecord;
 using runtime::Tick;
 
 struct TimerKey {
-  enum class Kind { HEARTBEAT, JOIN, SYNC, RETENTION, OTHER_MEMBERS };
+  // The last two are of members of modern groups.
+  enum class Kind { HEARTBEAT, JOIN, SYNC, RETENTION, SESSION, REBALANCE };
   Kind kind;
   std::string group;
-  std::string member;  // of HEARTBEAT only
+  std::string member;  // empty: of the whole group
 
   friend auto operator<=>(const TimerKey&, const TimerKey&) = default;
 };
 
 // --- inputs
 
-struct DeletedTopic {
-  std::string name;
-  Uuid id;
-};
-
-struct TopicsDeleted {
-  std::vector<DeletedTopic> topics;
-};
-
-using Input = std::variant<Request, Appended, CommittedUpTo, TopicsDeleted, Tick>;
+using Input = std::variant<Request, Appended, CommittedUpTo, TopicsDeleted, ShareStateChange, Tick>;
 
 // --- actions
 
@@ -69,11 +64,15 @@ struct Reply {
   ResponseBody response;
 };
 
-using Action = std::variant<Append, Reply>;
+using Action = std::variant<Append, Reply, ShareStateChange>;
+
+class ModernGroups;
 
 class Shard : public runtime::Loadable {
  public:
-  Shard(const Configuration& configuration, uint64_t seed) : configuration_(configuration), prng_(seed) {}
+  // `metadata` and `activity` outlive the shard.
+  Shard(const Configuration& configuration, const Metadata& metadata, Activity& activity, uint64_t seed);
+  ~Shard() override;
 
   Result<void> load(const LoadedRecord& record, WallTime now) override;
   void load_marker(int64_t producer_id, bool commit) override;
@@ -89,9 +88,12 @@ class Shard : public runtime::Loadable {
 
   void set_configuration(const Configuration& configuration) { configuration_ = configuration; }
   const State& state() const { return state_; }
+  CommittedView committed() const;
   size_t waiting_batches() const { return writes_.batches(); }
 
  private:
+  friend class ModernGroups;
+
   // What is done when a batch is committed, or has failed.
   struct SendReply {
     Token token;
@@ -110,7 +112,10 @@ class Shard : public runtime::Loadable {
     std::optional<std::string> leader_before;
     Waiting waiting;
   };
-  using Outcome = std::variant<SendReply, StoreAssignment, ReplaceStaticMember>;
+  struct AskShareCoordinators {
+    std::string group;
+  };
+  using Outcome = std::variant<SendReply, StoreAssignment, ReplaceStaticMember, AskShareCoordinators>;
   using Writes = runtime::Writes<Change, Outcome>;
   using Operation = Writes::Operation;
 
@@ -119,6 +124,7 @@ class Shard : public runtime::Loadable {
   void on(Appended& appended);
   void on(const CommittedUpTo& committed);
   void on(const TopicsDeleted& deleted);
+  void on(const ShareStateChange& done);
   void on(const Tick&) {}
   void write(Operation operation, std::optional<Outcome> outcome);
   void settle();
@@ -130,7 +136,6 @@ class Shard : public runtime::Loadable {
   void answer(Token token, ResponseBody response) { actions_.push_back(Reply{token, std::move(response)}); }
   // After everything that is under way now.
   void answer_in_order(Token token, int16_t version, ResponseBody response);
-  CommittedView committed() const;
   void run_timers();
   int64_t wall_ms() const { return now_.wall.milliseconds; }
   void schedule(TimerKey::Kind kind, const std::string& group, const std::string& member, int64_t timeout_ms);
@@ -157,6 +162,8 @@ class Shard : public runtime::Loadable {
   void complete_join(const GroupPointer& group);
   void remove_member(const GroupPointer& group, const std::string& member_id);
   void fail_waiting(ClassicGroup& group, ErrorCode error);
+  void take_up(const GroupPointer& group);             // starts the timers of a group that has none
+  void abandon(ClassicGroup& group, ErrorCode error);  // ends its timers and its waiting requests
   void propagate_assignment(ClassicGroup& group, ErrorCode error);
   void schedule_heartbeat(const ClassicGroup& group, const ClassicMember& member);
   void on_heartbeat_timeout(const std::string& group, const std::string& member);
@@ -178,19 +185,14 @@ class Shard : public runtime::Loadable {
   // on_groups.cc
   void on_describe(const Request& request, const DescribeGroups& describe);
   void on_list(const Request& request, const wire::ListGroupsRequest& list);
-  void on_delete(const Request& request, const DeleteGroups& remove);
-  void remove_group(const std::string& id, Operation& operation);  // a group without members: tombstones
-
-  // load.cc
-  Result<void> load_other(RecordType type, const std::string& id, const std::string& member, const LoadedRecord& record);
+  void on_delete(const Request& request, const DeleteGroup& remove);
+  void remove_group(const std::string& id, Operation& operation);  // its offsets stay
 
   // retention.cc
   void on_retention_check();
-  // A group of another protocol: its members have not been heard of, and cannot be.
-  void on_other_members_timeout(const std::string& id);
-  void schedule_other_members(const OtherGroup& group);
 
   Configuration configuration_;
+  Activity& activity_;
   Prng prng_;
   Now now_;
   State state_;
@@ -203,6 +205,7 @@ class Shard : public runtime::Loadable {
   std::map<std::string, InitialDelay> initial_delays_;
   Writes writes_{configuration_.batch_size_max};
   std::vector<Action> actions_;
+  std::unique_ptr<ModernGroups> modern_;
 };
 
 }  // namespace castellan::group

@@ -7,7 +7,28 @@ namespace castellan::group {
 
 bool is_empty(const Group& group) {
   if (const auto* classic = std::get_if<ClassicGroup>(&group)) return classic->is(ClassicState::EMPTY);
-  return !std::get<OtherGroup>(group).has_members();
+  return std::get<ModernGroup>(group).members.empty();
+}
+
+const std::string& id_of(const Group& group) {
+  const auto* modern = std::get_if<ModernGroup>(&group);
+  return modern ? modern->id : std::get<ClassicGroup>(group).id();
+}
+
+GroupType type_of(const Group& group) {
+  const auto* modern = std::get_if<ModernGroup>(&group);
+  return modern ? modern->type : GroupType::CLASSIC;
+}
+
+std::string_view state_of(const Group& group) {
+  const auto* modern = std::get_if<ModernGroup>(&group);
+  return modern ? modern->state() : state_name(std::get<ClassicGroup>(group).state());
+}
+
+Result<void> check_type(const GroupPointer& group, const std::string& id, GroupType type) {
+  if (!group) return fail(ErrorCode::GROUP_ID_NOT_FOUND, "Group {} not found.", id);
+  if (type_of(*group) != type) return fail(ErrorCode::GROUP_ID_NOT_FOUND, "Group {} is not a {} group.", id, type_name(type));
+  return {};
 }
 
 GroupPointer State::find(const std::string& id) const {

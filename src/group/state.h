@@ -18,19 +18,24 @@
 #include <vector>
 
 #include "group/classic_group.h"
+#include "group/modern/group.h"
 #include "group/offsets.h"
-#include "group/other_group.h"
 
 namespace castellan::group {
 
-// A group's object is replaced, never reused, when the group is deleted and made again.
-using Group = std::variant<ClassicGroup, OtherGroup>;
+// A group's object is replaced, never reused, when the group is deleted and made again; a modern one with each change.
+using Group = std::variant<ClassicGroup, ModernGroup>;
 using GroupPointer = std::shared_ptr<Group>;
 
 inline ClassicGroup* as_classic(const GroupPointer& group) { return group ? std::get_if<ClassicGroup>(group.get()) : nullptr; }
-inline OtherGroup* as_other(const GroupPointer& group) { return group ? std::get_if<OtherGroup>(group.get()) : nullptr; }
+inline ModernGroup* as_modern(const GroupPointer& group) { return group ? std::get_if<ModernGroup>(group.get()) : nullptr; }
 // No member, and none that is about to come: may be deleted, or turned into a group of another protocol.
 bool is_empty(const Group& group);
+const std::string& id_of(const Group& group);
+GroupType type_of(const Group& group);
+std::string_view state_of(const Group& group);
+// GROUP_ID_NOT_FOUND unless `group`, which may be null, is of that type. Tools print the message.
+Result<void> check_type(const GroupPointer& group, const std::string& id, GroupType type);
 
 struct OffsetChange {
   OffsetKey key;

@@ -59,6 +59,12 @@ int32_t partition_of(std::string_view id, int32_t partition_count) {
   return hash == INT32_MIN ? 0 : std::abs(hash) % partition_count;
 }
 
+std::u16string java_string(std::string_view text) {
+  std::u16string units;
+  for_each_code_unit(text, [&](uint32_t unit) { units.push_back(static_cast<char16_t>(unit)); });
+  return units;
+}
+
 size_t java_string_length(std::string_view text) {
   size_t length = 0;
   for_each_code_unit(text, [&](uint32_t) { ++length; });

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace castellan::runtime {
@@ -19,5 +20,7 @@ int32_t partition_of(std::string_view id, int32_t partition_count);
 
 // The number of UTF-16 code units, which is what Kafka counts when it limits a string's length.
 size_t java_string_length(std::string_view text);
+// The code units themselves.
+std::u16string java_string(std::string_view text);
 
 }  // namespace castellan::runtime

@@ -143,6 +143,19 @@ class Groups(unittest.TestCase):
         wait_until(lambda: set(self.read()) >= set(range(self.produced)), 40, self.state)
         self.assertEqual(second.assigned, [0, 1, 2, 3])
 
+    def test_group_changes_its_protocol_and_back_while_a_classic_member_reads(self):
+        self.topic_of("migrating")
+        self.join("librdkafka", assignor="cooperative-sticky")
+        self.wait_assigned(4)
+        modern = self.join("java", assignor="uniform")
+        self.wait_assigned(2, 2)
+        self.produce()
+        self.assert_read_once()
+        modern.leave()
+        self.wait_assigned(4)
+        self.produce()
+        self.assert_read_once()
+
     def test_clients_of_several_kinds_share_one_group(self):
         self.topic_of("mixed")
         self.produce()

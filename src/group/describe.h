@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What tools are told of consumer, share and streams groups: their committed state, at once. Errors are in the answers.
+// Pure.
+
+#pragma once
+
+#include "wire/messages/consumer_group_describe_request.h"
+#include "wire/messages/consumer_group_describe_response.h"
+#include "wire/messages/share_group_describe_request.h"
+#include "wire/messages/share_group_describe_response.h"
+#include "wire/messages/streams_group_describe_request.h"
+#include "wire/messages/streams_group_describe_response.h"
+
+namespace castellan::group {
+
+class Coordinator;
+
+wire::ConsumerGroupDescribeResponse describe(const Coordinator& coordinator,
+                                             const wire::ConsumerGroupDescribeRequest& request);
+wire::ShareGroupDescribeResponse describe(const Coordinator& coordinator,
+                                          const wire::ShareGroupDescribeRequest& request);
+wire::StreamsGroupDescribeResponse describe(const Coordinator& coordinator,
+                                            const wire::StreamsGroupDescribeRequest& request);
+
+}  // namespace castellan::group

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""A directory with live consumer, share and streams groups goes to Apache Kafka and back, without a rebalance.
+
+With ALL_COMMANDS=1 Apache Kafka's tools are asked on both as well, and have to print the same.
+"""
+
+import os
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from lib import kafka_tools  # noqa: E402
+from lib.group_members import Member, call, settle  # noqa: E402
+from lib.node import Node  # noqa: E402
+
+KINDS = ("Consumer", "Share", "Streams")
+TIMES = {"session.timeout.ms": "600000", "max.session.timeout.ms": "600000", "assignment.interval.ms": "0"}
+PROPERTIES = {
+    "broker.rack": "east",  # is part of the metadata hash
+    "offsets.topic.num.partitions": "1",
+    "share.coordinator.state.topic.num.partitions": "1",
+    "group.streams.initial.rebalance.delay.ms": "0",
+    "group.streams.num.standby.replicas": "1",
+    **{f"group.{kind.lower()}.{key}": value for kind in KINDS for key, value in TIMES.items()},
+}
+
+
+def ordered(value):
+    if isinstance(value, dict):
+        return {key: ordered(part) for key, part in value.items()}
+    return sorted(map(ordered, value), key=str) if isinstance(value, list) else value
+
+
+def printed(node):
+    commands = ["kafka-groups --list"]
+    for kind in KINDS:
+        tool = f"kafka-{kind.lower()}-groups"
+        commands += [f"{tool} --list --state"]
+        commands += [f"{tool} --describe --group {kind} --verbose --{part}" for part in ("state", "members", "offsets")]
+    outputs = {line: kafka_tools.run(*line.split(), "--bootstrap-server", node.bootstrap) for line in commands}
+    return {line: sorted(output.splitlines()) for line, output in outputs.items()}
+
+
+class LiveGroups(unittest.TestCase):
+    maxDiff = None
+
+    def test_members_keep_their_epochs_and_their_work(self):
+        node = self.enterContext(Node("castellan", PROPERTIES))
+        node.create_topic("t", 30)
+        node.create_topic("other", 3)
+        for kind in KINDS:  # Apache Kafka is strict about the order of tombstones
+            gone = Member(node, kind, f"gone-{kind}", "m", SubscribedTopicRegex="o.*")
+            settle(gone)
+            gone.leave()
+            self.assertEqual(call(node, "DeleteGroups", 2, GroupsNames=[gone.group])["Results"][0]["ErrorCode"], 0)
+        members = [Member(node, kind, kind, "static", InstanceId="i", RackId="west") for kind in KINDS]
+        members.append(Member(node, "Consumer", "matching", "m", SubscribedTopicRegex="o.*"))
+
+        def picture():
+            settle(*members)
+            return [ordered(m.described()) for m in members], os.environ.get("ALL_COMMANDS") and printed(node)
+
+        for successor in ("kafka", "castellan"):
+            members += [Member(node, kind, kind, f"before-{successor}") for kind in KINDS]
+            before = picture()
+            node.restart(successor)
+            self.assertEqual(picture(), before, successor)
+
+
+if __name__ == "__main__":
+    unittest.main()
