@@ -40,6 +40,7 @@ public class Coordinators {
             for (long end = System.nanoTime() + seconds * 1_000_000_000; System.nanoTime() < end; committed++) {
                 producer.beginTransaction();
                 for (int i = 0; i < 2; i++) producer.send(new ProducerRecord<>(topic, (number + i) % partitions, null, new byte[100]));
+                producer.flush();  // on a busy machine the client can else send EndTxn before the records
                 producer.commitTransaction();
             }
             return committed;

@@ -45,7 +45,7 @@ def transactions(running: dict[str, Node]) -> None:
 
 
 def join(running: dict[str, Node]) -> None:
-    partitions = 30
+    partitions = 90
     for kind, node in running.items():
         node.create_topic("join", partitions)
         for partition in range(partitions):
