@@ -34,10 +34,11 @@ class GroupProtocols(unittest.TestCase):
         own = {
             "Consumer": [{"InstanceId": ""}, {"TopicPartitions": None}, {"SubscribedTopicNames": None}],
             "Share": [{"MemberId": "m" * 37}, {"SubscribedTopicNames": []}],
-            "Streams": [{"RebalanceTimeoutMs": -1}, {"Topology": None}, {"WarmupTasks": None}, {"TaskOffsets": [{}, {}]}],
+            "Streams": [{"RebalanceTimeoutMs": -1}, {"Topology": None}, {"WarmupTasks": None}],
         }
         cases = [(kind, fields, INVALID_REQUEST) for kind in KINDS for fields in common + own[kind]]
         cases += [(kind, {"GroupId": "g" * 32767, "MemberEpoch": 1, "Topology": None}, NOT_FOUND) for kind in KINDS]
+        cases += [("Streams", {"TaskOffsets": [{}, {}]}, INVALID_REQUEST)]
         cases += [("Consumer", {"ServerAssignor": "uniform"}, UNSUPPORTED_ASSIGNOR)]
         cases += [("Streams", {"Topology": {"Epoch": -1}}, INVALID_TOPOLOGY_EPOCH)]
         for changelog in ({"Name": "a b"}, {"Name": "__consumer_offsets"}, {"Partitions": 2}):
@@ -64,7 +65,7 @@ class GroupProtocols(unittest.TestCase):
 
     def test_a_streams_member_hears_why_its_topic_is_not_created(self):
         member = Member(self.node, "Streams", "few", "m", Topology=topology("few", ReplicationFactor=3))
-        wait_until(lambda: "few-changelog (INVALID_REPLICATION_FACTOR" in str(member.beat()["Status"]), 60, "the reason")
+        wait_until(lambda: "few-changelog (INVALID_REPLICATION_FACTOR" in str(member.beat()["Status"]), 60, "a reason")
         self.assertEqual(member.described()["GroupState"], "NotReady")
 
     def test_share_offsets_are_altered_described_and_deleted(self):

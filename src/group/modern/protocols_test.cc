@@ -309,6 +309,14 @@ TEST_F(StreamsGroup, TheFirstAssignmentWaitsAndPutsTasksWhereTheirStateIs) {
   EXPECT_EQ(b.partitions(), (Partitions{0, 3}));
 }
 
+TEST_F(StreamsGroup, WhoHasLostAnAnswerIsToldItsTasksAgain) {
+  settle();
+  b.leave();
+  a.send();
+  a.beat();
+  EXPECT_EQ(a.owned.size(), 4u);
+}
+
 TEST_F(StreamsGroup, AShutdownLastsUntilAllHaveLeft) {
   a.streams.topology->epoch = 1;
   settle();

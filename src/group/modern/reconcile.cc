@@ -104,9 +104,9 @@ Result<void> reconcile(Edit& edit, const Beat& beat, bool resubscribed) {
   } else {
     next = step_towards(group, *member, subscribed_part(edit, member->profile, group.target(beat.member_id)), beat);
   }
-  if (next == current) return {};
-  next.previous_epoch = current.epoch;
-  edit.set_progress(beat.member_id, next);
+  // As in Apache Kafka, the epoch before also ends with the next heartbeat of a member that waits.
+  if (next != current || current.state == MemberState::UNRELEASED) next.previous_epoch = current.epoch;
+  if (next != current) edit.set_progress(beat.member_id, next);
   return {};
 }
 

@@ -229,6 +229,7 @@ Result<void> check(const Heartbeat& request) {
 
 Result<StreamsAnswer> heartbeat(Edit& edit, Beat beat, const Heartbeat& request, int16_t version) {
   const ModernGroup& group = edit.group();
+  const bool is_new_group = !group.topology;
   if (group.members.empty())
     edit.soft().delayed_until =
         edit.now.monotonic + std::chrono::milliseconds(edit.setting(edit.configuration.streams_initial_delay_ms));
@@ -250,6 +251,7 @@ Result<StreamsAnswer> heartbeat(Edit& edit, Beat beat, const Heartbeat& request,
   assign_or_tell_why_not(edit, answer);
   TRY_VOID(reconcile(edit, beat, false));
   tell_tasks(edit, request, *before, answer);
+  if (is_new_group) answer.endpoint_information_epoch = edit.soft().endpoints_epoch = 0;  // it counts from here
   tell_troubles(edit, profile, version, answer);
   // Clients measure their patience with missing topics in heartbeat intervals.
   answer.heartbeat_interval_ms = group.soft.configured->obstacle
