@@ -4,6 +4,7 @@
 #include "group/modern/membership.h"
 
 #include "group/streams/topology.h"
+#include "runtime/partitioner.h"
 
 namespace castellan::group {
 
@@ -190,6 +191,11 @@ int32_t heartbeat_interval_ms(const Edit& edit, const Beat& beat, const Member& 
     wanted = soon;
   } else if (group.header.epoch > group.assignment_epoch) {
     wanted = std::max(soon, assignment_wait_ms(edit));
+  } else if (beat.owned && group.type == GroupType::CONSUMER && group.members.size() > 4) {
+    // Members that have waited for the same one are in step. Each goes to a moment of its own in the interval, so that
+    // the next to join soon meets one with a partition to give.
+    const int64_t moment = runtime::partition_of(beat.member_id, static_cast<int32_t>(configured));
+    wanted = std::max(soon, configured - (edit.now.wall.milliseconds + moment) % configured);
   }
   return static_cast<int32_t>(std::min(configured, wanted));
 }
