@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 """Kafka Streams and Kafka Connect, which lean on more of a broker than a plain client does: topics that they make themselves, compacted ones that
-they read back, records that they delete when done, assignors of their own.
+they read back, records that they delete when done, assignors of their own, transactions (exactly_once_v2).
 """
 import json
 import subprocess
@@ -17,6 +17,7 @@ from lib import wire  # noqa: E402
 from lib.clients import java_program  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
 from lib.ports import free_ports  # noqa: E402
+from lib.transactions import Consumer  # noqa: E402
 
 PROGRAMS = Path(__file__).resolve().parent / "applications"
 
@@ -53,8 +54,10 @@ class Applications(unittest.TestCase):
                     expected[word] = expected.get(word, 0) + 1
                 self.node.produce("lines", i % 3, wire.record_batch([(None, " ".join(words).encode())]))
 
+        consumers = [self.enterContext(Consumer([self.node], "counts", partition)) for partition in range(2)]
+
         def counted():
-            return {word: int.from_bytes(count, "big") for word, count in self.read("counts", 2)}
+            return {word.decode(): int.from_bytes(count, "big") for consumer in consumers for word, count in consumer.poll()}
 
         instances = [self.start("WordCount", self.node.bootstrap, "words", "lines", "counts", self.folder / f"state-{i}") for i in range(2)]
         said = lambda: "\n".join(instance.log.read_text()[-3000:] for instance in instances) + self.node.log_tail()

@@ -2,6 +2,7 @@
 # Castellan authors
 """A cluster of three Apache Kafka nodes becomes one of ours while clients write and read, node by node on the same
 directories and with the same properties files, and goes back. Each time one node is killed and not stopped.
+Transactions and groups of every protocol go on meanwhile.
 
 CONVERSIONS sets how often it goes there and back."""
 
@@ -15,14 +16,16 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from lib import kafka_tools, maven, wire  # noqa: E402
 from lib.clients import client  # noqa: E402
 from lib.cluster import Cluster, Writer  # noqa: E402
+from lib.live_groups import PATIENT, LiveGroups  # noqa: E402
 from lib.node import produce_by, wait_until  # noqa: E402
 from lib.paths import system_under_test  # noqa: E402
 from lib.rounds import Rounds  # noqa: E402
+from lib.transaction_checks import Traffic, open_transactions  # noqa: E402
 
 TIMES = int(os.environ.get("CONVERSIONS", 1))
 KEYS = 50  # of the compacted topic
 OF_THE_MOMENT = ("Leader", "Isr", "Elr", "LastKnownElr", "Epoch")  # what a restart may change
-# The brokers' settings are those of a user, but for how often they clean.
+# The brokers' settings are those of a user, but for how often they clean and how long they wait for members.
 OFTEN = {"log.cleaner.backoff.ms": "500"}
 
 
@@ -49,6 +52,8 @@ class Conversion(unittest.TestCase):
         self.cluster.wait_all_in_sync()
         for writer in self.writers:
             writer.wait_for_next()
+        self.traffic.wait_for_next()
+        self.groups.go_on()
         read = len(self.reader.look().records)
         wait_until(lambda: len(self.reader.look().records) > read, 60, "the group goes on")
         end = "killed" if kill else "stopped"
@@ -70,10 +75,13 @@ class Conversion(unittest.TestCase):
                 wait_until(lambda r=replicas: len(set(r())) == 1, 30, f"the replicas of {topic}-{partition} are equal")
 
     def test_a_cluster_becomes_ours_under_load_and_goes_back(self):
-        cluster = self.cluster = self.enterContext(Cluster(["kafka"] * 3, OFTEN))
+        cluster = self.cluster = self.enterContext(Cluster(["kafka"] * 3, OFTEN | PATIENT))
         cluster.create("orders", 2)
         cluster.create("settings", 2, retention_ms=123456789, max_message_bytes=2000000)
         cluster.create("exchange")
+        cluster.create("ledger", 3)
+        cluster.create("held")
+        self.groups = LiveGroups(cluster)
         cluster.create("latest", cleanup_policy="compact", segment_ms=2000, min_cleanable_dirty_ratio=0.01)
         self.alter("--entity-type", "clients", "--entity-name", "bulk", "--add-config", "producer_byte_rate=12345678")
         self.alter("--entity-type", "users", "--entity-default", "--add-config", "consumer_byte_rate=87654321")
@@ -90,12 +98,16 @@ class Conversion(unittest.TestCase):
         self.reader = client("franz").member(cluster.bootstrap, "orders", "running")
         self.addCleanup(self.reader.end)
         wait_until(lambda: self.reader.look().records, 60, "the group reads")
-        for kind in (system_under_test(), "kafka") * TIMES:
-            for node in cluster.nodes:
-                self.convert(node, kind, kill=node is cluster.nodes[1])
+        self.traffic = self.enterContext(Traffic(cluster.nodes, "ledger", 3, producers=4, pause=0.5))
+        for turn, kind in enumerate((system_under_test(), "kafka") * TIMES):
+            with open_transactions(cluster.nodes, "held", f"turn-{turn}"):
+                for node in cluster.nodes:
+                    self.convert(node, kind, kill=node is cluster.nodes[1])
+            self.groups.replace_members(f"turn-{turn}")
             rounds.wait_for_next()
             self.assertEqual(self.picture(), before, f"as all nodes are {kind}'s")
 
+        print(f"transactions: {self.traffic.check()}", file=sys.stderr)
         rounds.stop()
         for writer in self.writers:
             writer.stop()
@@ -103,7 +115,8 @@ class Conversion(unittest.TestCase):
         self.check_reader([writer.check() for writer in orders])
         self.check_latest(latest[0])
         cluster.wait_all_in_sync()
-        self.assert_replicas_equal("orders", "settings", "exchange", "__consumer_offsets")
+        self.assert_replicas_equal("orders", "settings", "exchange", "ledger", "held")
+        self.assert_replicas_equal("__consumer_offsets", "__transaction_state", "__share_group_state")
 
     # -- what can be seen from outside
 

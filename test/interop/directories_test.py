@@ -4,6 +4,7 @@
 
 What one kind wrote the other serves the same: topics with their ids and settings, records, start and end offsets, groups
 and what they committed; and what the other adds is there when the first comes back. After a clean stop and after kill -9.
+Transactions that one has left open the other ends.
 """
 import sys
 import tempfile
@@ -15,6 +16,7 @@ from lib import kafka_tools, maven, records, wire  # noqa: E402
 from lib.clients import client  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
 from lib.paths import system_under_test  # noqa: E402
+from lib.transaction_checks import open_transactions  # noqa: E402
 
 COUNT = 15000
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -43,6 +45,7 @@ class Directories(unittest.TestCase):
         self.node.create_topic("gone")
         with self.node.connect() as connection:
             self.assertEqual(connection.delete_topic("gone"), 0)
+        self.node.create_topic("transacted")
         self.node.create_topic("grouped")
         self.produce_and_read_with_group(200)
 
@@ -60,24 +63,26 @@ class Directories(unittest.TestCase):
         """What a client can tell of the node, as text: equal before and after."""
         offsets = [self.tool("kafka-get-offsets", "--time", time) for time in ("latest", "earliest")]
         group = [row[:5] for row in self.tool("kafka-consumer-groups", "--describe", "--group", "carried").rows()]
+        transactions = kafka_tools.run("kafka-transactions", "--bootstrap-server", self.node.bootstrap, "list").rows()  # it wants the server in front
         topics = sorted(sorted(line.split(",")) for line in self.tool("kafka-topics", "--describe").splitlines())  # each kind has its own order of settings
-        return {"topics": topics, "ends": offsets[0], "starts": offsets[1], "group": group}
+        return {"topics": topics, "ends": offsets[0], "starts": offsets[1], "group": group, "transactions": sorted(transactions)}
 
     def check_records(self):
         for codec in CODECS:
             got = client("librdkafka").consume(self.node.bootstrap, f"codec-{codec}", COUNT, self.folder / "got")
             self.assertIsNone(records.first_difference(self.expected, got), codec)
 
-    def hand_over(self, kind, kill):
-        (self.node.kill if kill else self.node.stop)()
-        self.node.restart(kind=kind)
+    def hand_over(self, way, kind, kill):
+        with open_transactions([self.node], "transacted", way):
+            before = self.picture()
+            (self.node.kill if kill else self.node.stop)()
+            self.node.restart(kind=kind)
+            self.assertEqual(self.picture(), before, f"{'killed' if kill else 'stopped'}, then served by {kind}")
 
     def there_and_back(self, writer, reader, kill):
-        self.node = self.enterContext(Node(kind=writer, properties={"group.initial.rebalance.delay.ms": "0"}))
+        self.node = self.enterContext(Node(kind=writer, properties={"transaction.state.log.num.partitions": "5"}))
         self.fill()
-        before = self.picture()
-        self.hand_over(reader, kill)
-        self.assertEqual(self.picture(), before, f"written by {writer}, {'killed' if kill else 'stopped'}, served by {reader}")
+        self.hand_over("there", reader, kill)
         self.check_records()
         # what the second kind adds is there when the first comes back
         self.node.create_topic("added", 2)
@@ -85,9 +90,7 @@ class Directories(unittest.TestCase):
         end = self.node.produce("codec-zstd", 0, wire.record_batch([(b"%d" % i, b"more") for i in range(10)]))
         self.assertEqual(end, COUNT)
         self.produce_and_read_with_group(10)
-        before = self.picture()
-        self.hand_over(writer, kill)
-        self.assertEqual(self.picture(), before, f"added to by {reader}, {'killed' if kill else 'stopped'}, served by {writer}")
+        self.hand_over("back", writer, kill)
         with self.node.connect() as connection:
             self.assertEqual([r[1:] for r in connection.read_all("added", 1)], [(b"k", b"added")])
             self.assertEqual([r[2] for r in connection.read_all("codec-zstd", 0, COUNT)], [b"more"] * 10)
@@ -101,37 +104,6 @@ class Directories(unittest.TestCase):
 
     def test_apache_kafkas_to_ours_and_back_after_kill(self):
         self.there_and_back("kafka", system_under_test(), kill=True)
-
-    def test_open_transactions_and_consumer_groups_pass_through_ours_unchanged(self):
-        self.node = self.enterContext(Node(kind="kafka"))
-        java = client("java")
-        self.node.create_topic("transacted")
-        java.transact(self.node.bootstrap, "transacted", "finished", 5, "commit")
-        java.transact(self.node.bootstrap, "transacted", "undone", 5, "abort")
-        java.transact(self.node.bootstrap, "transacted", "left-open", 5, "none")
-        self.node.create_topic("modern")
-        self.node.produce("modern", 0, wire.record_batch([(b"%d" % i, b"v") for i in range(10)]))
-        member = java.member(self.node.bootstrap, "modern", "modern-group", assignor="uniform")
-        try:
-            wait_until(lambda: len(member.look().records) == 10, 60, "the member has read all")
-            member.leave()
-        finally:
-            member.end()
-
-        def picture():
-            transactions = kafka_tools.run("kafka-transactions", "--bootstrap-server", self.node.bootstrap, "list")  # it wants the server in front
-            return (sorted((row[0], row[-1]) for row in transactions.rows()[1:]), self.tool("kafka-consumer-groups", "--list", "--type").rows(),
-                    [row[:6] for row in self.tool("kafka-consumer-groups", "--describe", "--group", "modern-group").rows()])
-        before = picture()
-        self.assertIn(("left-open", "Ongoing"), before[0])
-        for kill in (False, True):
-            self.hand_over(system_under_test(), kill)
-            with self.node.connect() as connection:
-                wait_until(lambda: connection.list_offset("transacted", 0) == (0, 17), 30, "all records and both markers are there")
-            self.hand_over("kafka", kill)
-            wait_until(lambda: picture() == before, 30, lambda: f"{picture()} is {before}")  # the coordinators load for a moment
-        committed = client("java").consume(self.node.bootstrap, "modern", 10, self.folder / "got")
-        self.assertEqual(len(records.decode(committed)), 10)
 
 
 if __name__ == "__main__":

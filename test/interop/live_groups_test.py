@@ -13,17 +13,15 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from lib import kafka_tools  # noqa: E402
 from lib.group_members import Member, call, settle  # noqa: E402
+from lib.live_groups import KINDS, PATIENT  # noqa: E402
 from lib.node import Node  # noqa: E402
 
-KINDS = ("Consumer", "Share", "Streams")
-TIMES = {"session.timeout.ms": "600000", "max.session.timeout.ms": "600000", "assignment.interval.ms": "0"}
 PROPERTIES = {
     "broker.rack": "east",  # is part of the metadata hash
     "offsets.topic.num.partitions": "1",
     "share.coordinator.state.topic.num.partitions": "1",
-    "group.streams.initial.rebalance.delay.ms": "0",
     "group.streams.num.standby.replicas": "1",
-    **{f"group.{kind.lower()}.{key}": value for kind in KINDS for key, value in TIMES.items()},
+    **PATIENT,
 }
 
 

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 """Brokers of Apache Kafka and ours hold the same partitions: each leads, each is killed while it leads and copies what
-it has missed, and in the end all hold the same bytes.
+it has missed, and in the end all hold the same bytes. Each coordinates transactions on the partitions of all.
 
 OLDER_KAFKA names the releases that are, one after another, in sync with ours and the newest (default: 4.0.0).
 """
 
+import itertools
 import os
 import struct
 import sys
@@ -15,7 +16,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from lib import maven, records, wire  # noqa: E402
+from lib import maven, records, transactions, wire  # noqa: E402
 from lib.clients import client  # noqa: E402
 from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.paths import system_under_test  # noqa: E402
@@ -27,6 +28,7 @@ COUNT = 1000
 # The dead are given up sooner than by default.
 # Runs alone: a broker that gets no processor for a session's time loses its partitions.
 SESSION = {"broker.session.timeout.ms": "5000", "broker.heartbeat.interval.ms": "500"}
+COORDINATORS = {"transaction.state.log.num.partitions": "3"}  # one on each broker
 
 
 def setUpModule():
@@ -45,7 +47,7 @@ class Brokers(Cluster):
         self.quorum.controllers[0].initial += ["--release-version", release.rpartition(".")[0]]
         for node in self.nodes:
             node.node_id = int(node.properties["node.id"])
-            node.properties.update({"controller.quorum.bootstrap.servers": servers, **SESSION})
+            node.properties.update({"controller.quorum.bootstrap.servers": servers, **SESSION, **COORDINATORS})
         everybody = [*self.quorum.controllers, *self.nodes]
         for node in everybody:
             node.format()
@@ -61,6 +63,11 @@ class Brokers(Cluster):
         """A replica on every broker."""
         replicas = [node.node_id, *(other.node_id for other in self.nodes if other is not node)]
         self.ask(lambda c: c.create_topic(name, replicas=[replicas]) in (0, wire.TOPIC_ALREADY_EXISTS), what=name)
+
+    def coordinated_by(self, node, kind):
+        """A group's or a transactional id."""
+        names = (f"id-{number}" for number in range(100))
+        return next(name for name in names if transactions.node_of(self.nodes, (kind, name)) is node)
 
 
 def epochs_and_codecs(log):
@@ -88,7 +95,34 @@ class MixedReplicas(unittest.TestCase):
     def lead_in_turn(self, controller):
         for release in RELEASES:
             with self.subTest(release), Brokers(controller, release) as self.cluster:
+                self.each_coordinates_for_each(self.cluster)
                 self.each_leads_and_is_killed(self.cluster)
+
+    def each_coordinates_for_each(self, cluster):
+        for coordinator, leader in itertools.permutations(cluster.nodes, 2):
+            topic = f"transacted-{coordinator.node_id}-{leader.node_id}"
+            cluster.create_led_by(leader, topic)
+            name = cluster.coordinated_by(coordinator, transactions.TRANSACTION)
+            group = cluster.coordinated_by(leader, transactions.GROUP)
+            with self.subTest(coordinator=coordinator.kind, leader=leader.kind):
+                self.transact(name, topic, group)
+                self.assertIs(cluster.leader(topic), leader)
+
+    def transact(self, name, topic, group):
+        """Commits and aborts in turn, without a pause for the markers."""
+        nodes = self.cluster.nodes
+        for protocol, numbers in ((transactions.NEW, range(4)), (transactions.OLD, range(4, 8))):
+            with transactions.Producer(nodes, name, protocol) as producer:
+                for number in numbers:
+                    producer.write(topic, 0, b"%d" % number)
+                    producer.send_offset(group, topic, number)
+                    producer.end(commit=number % 2 == 0)
+                self.assertEqual(producer.stable_offset(group, topic), numbers[-2])
+        with transactions.Producer(nodes, name, transactions.OLD) as producer:
+            with self.assertRaises(transactions.Refused) as refusal:
+                producer.write(topic, 0, b"unknown to the coordinator", add=False)
+            self.assertEqual(refusal.exception.code, transactions.TRANSACTION_ABORTABLE)
+        self.assertEqual([int(key) for key, _ in transactions.read_committed(nodes, topic)], [0, 2, 4, 6])
 
     def each_leads_and_is_killed(self, cluster):
         for node in cluster.nodes:

@@ -142,9 +142,8 @@ class Client:
         self._run(self._argv("consume", bootstrap=bootstrap, topic=topic, count=count, out=out), timeout)
         return Path(out).read_bytes()
 
-    def transact(self, bootstrap, topic, id, count, end):
-        """Only the Java client's program: count records in one transaction that commits, aborts, or is left open ("none")."""
-        self._run(self._argv("transact", bootstrap=bootstrap, topic=topic, id=id, count=count, end=end), 60)
+    def transact(self, bootstrap, topic, source, id, count, ends):
+        self._run(self._argv("transact", bootstrap=bootstrap, topic=topic, source=source, id=id, count=count, ends=",".join(ends)), 180)
 
     def member(self, bootstrap, topic, group, assignor="range", instance=None):
         return Member(self.name, self._argv("group", bootstrap=bootstrap, topic=topic, group=group, assignor=assignor, instance=instance))

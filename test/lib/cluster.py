@@ -38,6 +38,11 @@ class Member(Controller):
                 "default.replication.factor": "3",
                 "min.insync.replicas": "2",
                 "offsets.topic.replication.factor": "3",
+                "transaction.state.log.num.partitions": "5",
+                "transaction.state.log.replication.factor": "3",
+                "transaction.state.log.min.isr": "2",
+                "share.coordinator.state.topic.num.partitions": "5",
+                "share.coordinator.state.topic.replication.factor": "3",
             }
         )
 

@@ -30,14 +30,15 @@ def configure(node, name, kind=GROUP, **settings):
 class Queue:
     """start: the offset that its state is initialized with; None: it has no state."""
 
-    def __init__(self, node, name, partitions=1, start=0, create=True, **settings):
+    def __init__(self, node, name, partitions=1, start=0, create=True, topic=None, **settings):
         self.node, self.name, self.partitions = node, name, partitions
+        self.topic = topic or name
         if settings:
             configure(node, name, **settings)
         if create:
-            node.create_topic(name, partitions)
+            node.create_topic(self.topic, partitions)
         with node.connect() as connection:
-            self.topic_id = messages.topic_id(connection, name)
+            self.topic_id = messages.topic_id(connection, self.topic)
         for partition in range(0 if start is None else partitions):
             answer = self.state("InitializeShareGroupState", 0, partition, StateEpoch=1, StartOffset=start)
             assert answer["ErrorCode"] == 0, answer
@@ -69,7 +70,7 @@ class Queue:
 
     def feed(self, count, partition=0, size=1, **batch):
         records = [(b"k%d" % i, b"v" * size) for i in range(count)]
-        return self.node.produce(self.name, partition, wire.record_batch(records, **batch))
+        return self.node.produce(self.topic, partition, wire.record_batch(records, **batch))
 
     def member(self, name="a", node=None):
         return Member(self, name, node or self.node)

@@ -347,14 +347,14 @@ def _read_varint_bytes(reader):
     return None if size < 0 else reader.raw(size)
 
 
-def record_batch(records, producer_id=-1, producer_epoch=-1, base_sequence=-1, timestamp=None):
+def record_batch(records, producer_id=-1, producer_epoch=-1, base_sequence=-1, timestamp=None, transactional=False):
     """records: [(key, value)]. Encodes one batch as a producer sends it, at base offset 0."""
     timestamp = int(time.time() * 1000) if timestamp is None else timestamp
     body = b""
     for index, (key, value) in enumerate(records):
         record = b"\0" + varint(0) + varint(index) + _varint_bytes(key) + _varint_bytes(value) + varint(0)
         body += varint(len(record)) + record
-    tail = struct.pack(">hiqqqhii", 0, len(records) - 1, timestamp, timestamp, producer_id, producer_epoch, base_sequence, len(records)) + body
+    tail = struct.pack(">hiqqqhii", 0x10 * transactional, len(records) - 1, timestamp, timestamp, producer_id, producer_epoch, base_sequence, len(records)) + body
     return struct.pack(">qiibI", 0, len(tail) + 9, -1, 2, crc32c(tail)) + tail
 
 

@@ -28,6 +28,9 @@ public class WordCount {
         settings.put("application.id", arguments[1]);
         settings.put("state.dir", arguments[4]);
         settings.put("commit.interval.ms", "100");
+        settings.put("processing.guarantee", "exactly_once_v2");
+        settings.put("producer.transaction.timeout.ms", "60000");
+        settings.put("session.timeout.ms", "15000");  // an instance that ends does not leave its group
         KafkaStreams streams = new KafkaStreams(builder.build(), settings);
         streams.setStateListener((now, before) -> System.out.println(now));
         streams.start();

@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -153,6 +154,34 @@ void consume() {
     std::ofstream(options["out"], std::ios::binary) << out;
 }
 
+void check(const RdKafka::Error* error) {
+    if (error != nullptr) fail(error->str());
+}
+
+void transact() {
+    std::string error;
+    std::unique_ptr<RdKafka::Producer> producer(RdKafka::Producer::create(settings({{"transactional.id", options["id"]}}).get(), error));
+    std::unique_ptr<RdKafka::KafkaConsumer> consumer(RdKafka::KafkaConsumer::create(settings({{"group.id", options["id"]}}).get(), error));
+    if (!producer || !consumer) fail(error);
+    std::unique_ptr<RdKafka::ConsumerGroupMetadata> group(consumer->groupMetadata());
+    check(producer->init_transactions(-1));
+    std::istringstream ends(options["ends"]);
+    int number = 0;
+    for (std::string end; std::getline(ends, end, ',');) {
+        check(producer->begin_transaction());
+        for (int i = 0; i < std::stoi(options["count"]); i++) {
+            std::string key = std::to_string(number++);
+            auto result = producer->produce(options["topic"], 0, 0, nullptr, 0, key.data(), key.size(), 0, nullptr);
+            if (result != RdKafka::ERR_NO_ERROR) fail(RdKafka::err2str(result));
+        }
+        std::unique_ptr<RdKafka::TopicPartition> offset(RdKafka::TopicPartition::create(options["source"], 0, number));
+        check(producer->send_offsets_to_transaction({offset.get()}, group.get(), -1));
+        if (producer->flush(120000) != RdKafka::ERR_NO_ERROR) fail("not every record was delivered");
+        check(end == "commit" ? producer->commit_transaction(-1) : producer->abort_transaction(-1));
+    }
+    consumer->close();
+}
+
 class PrintAssignment : public RdKafka::RebalanceCb {
 public:
     void rebalance_cb(RdKafka::KafkaConsumer* consumer, RdKafka::ErrorCode code, std::vector<RdKafka::TopicPartition*>& partitions) override {
@@ -211,7 +240,7 @@ void group() {
 }  // namespace
 
 int main(int argc, char** argv) {
-    if (argc < 2) fail("usage: produce|consume|group --NAME VALUE ...");
+    if (argc < 2) fail("usage: produce|consume|transact|group --NAME VALUE ...");
     options["codec"] = "none";
     options["assignor"] = "range";
     for (int i = 2; i + 1 < argc; i += 2) options[std::string(argv[i]).substr(2)] = argv[i + 1];
@@ -220,6 +249,8 @@ int main(int argc, char** argv) {
         produce();
     } else if (verb == "consume") {
         consume();
+    } else if (verb == "transact") {
+        transact();
     } else {
         group();
     }

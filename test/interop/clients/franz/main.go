@@ -24,6 +24,7 @@ import (
 
 var (
 	bootstrap, topic, codec, records, out, group, assignor, instance string
+	id, ends, source                                                 string
 	count                                                            int
 )
 
@@ -123,6 +124,35 @@ func consume() {
 	c.Close()
 }
 
+// franz-go commits only offsets that it has read, so it reads as many records of the source as it writes.
+func transact() {
+	session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.TransactionalID(id),
+		kgo.ConsumerGroup(id), kgo.ConsumeTopics(source), kgo.FetchMaxWait(100*time.Millisecond),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	check(err)
+	ctx, number := context.Background(), 0
+	for _, end := range strings.Split(ends, ",") {
+		check(session.Begin())
+		var batch []*kgo.Record
+		for range count {
+			batch = append(batch, &kgo.Record{Topic: topic, Key: fmt.Append(nil, number)})
+			number++
+		}
+		for read := 0; read < number; {
+			fetches := session.PollRecords(ctx, 1)
+			check(fetches.Err())
+			fetches.EachRecord(func(record *kgo.Record) { read = int(record.Offset) + 1 })
+		}
+		check(session.ProduceSync(ctx, batch...).FirstErr())
+		committed, err := session.End(ctx, end == "commit")
+		check(err)
+		if end == "commit" && !committed {
+			check(errors.New("a transaction was aborted in place of its commit"))
+		}
+	}
+	session.Close()
+}
+
 // event prints one line of JSON; callbacks and the loop share standard output.
 var printing sync.Mutex
 
@@ -192,7 +222,10 @@ func main() {
 	flags.StringVar(&group, "group", "", "")
 	flags.StringVar(&assignor, "assignor", "range", "")
 	flags.StringVar(&instance, "instance", "", "")
+	flags.StringVar(&id, "id", "", "")
+	flags.StringVar(&ends, "ends", "", "")
+	flags.StringVar(&source, "source", "", "")
 	flags.IntVar(&count, "count", 0, "")
 	check(flags.Parse(os.Args[2:]))
-	map[string]func(){"produce": produce, "consume": consume, "group": member}[os.Args[1]]()
+	map[string]func(){"produce": produce, "consume": consume, "transact": transact, "group": member}[os.Args[1]]()
 }

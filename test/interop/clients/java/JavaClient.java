@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -122,23 +123,27 @@ public class JavaClient {
         }
     }
 
-    // Beyond the common verbs: `transact --topic T --id I --count N --end commit|abort|none` sends N records in one transaction;
-    // none leaves it open, as a producer that dies does.
     static void transact() throws Exception {
-        var producer = new KafkaProducer<>(settings(Map.of("transactional.id", options.get("id"), "transaction.timeout.ms", 900000)),
-                new ByteArraySerializer(), new ByteArraySerializer());
-        producer.initTransactions();
-        producer.beginTransaction();
-        for (int i = 0; i < Integer.parseInt(options.get("count")); i++) {
-            producer.send(new ProducerRecord<>(options.get("topic"), ("in-transaction-" + i).getBytes(StandardCharsets.UTF_8)));
+        String topic = options.get("topic");
+        try (var producer = new KafkaProducer<>(settings(Map.of("transactional.id", options.get("id"))), new ByteArraySerializer(), new ByteArraySerializer());
+             var consumer = new KafkaConsumer<>(settings(Map.of("group.id", options.get("id"), "enable.auto.commit", false)),
+                     new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            producer.initTransactions();
+            int number = 0;
+            for (String end : options.get("ends").split(",")) {
+                producer.beginTransaction();
+                for (int i = 0; i < Integer.parseInt(options.get("count")); i++) {
+                    producer.send(new ProducerRecord<>(topic, 0, String.valueOf(number++).getBytes(StandardCharsets.UTF_8), null));
+                }
+                producer.sendOffsetsToTransaction(Map.of(new TopicPartition(options.get("source"), 0), new OffsetAndMetadata(number)), consumer.groupMetadata());
+                producer.flush();
+                if (end.equals("commit")) {
+                    producer.commitTransaction();
+                } else {
+                    producer.abortTransaction();
+                }
+            }
         }
-        producer.flush();
-        switch (options.get("end")) {
-            case "commit" -> producer.commitTransaction();
-            case "abort" -> producer.abortTransaction();
-            default -> Runtime.getRuntime().halt(0);
-        }
-        producer.close();
     }
 
     static class PrintAssignment implements ConsumerRebalanceListener {

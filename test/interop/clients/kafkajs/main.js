@@ -137,6 +137,21 @@ async function consume() {
   fs.writeFileSync(options.out, Buffer.concat(parts))
 }
 
+async function transact() {
+  const { id, topic } = options
+  const producer = kafka.producer({ transactionalId: id, idempotent: true, maxInFlightRequests: 1 })
+  await producer.connect()
+  let number = 0
+  for (const end of options.ends.split(',')) {
+    const transaction = await producer.transaction()
+    const messages = Array.from({ length: Number(options.count) }, () => ({ partition: 0, key: String(number++), value: null }))
+    await transaction.send({ topic, messages })
+    await transaction.sendOffsets({ consumerGroupId: id, topics: [{ topic: options.source, partitions: [{ partition: 0, offset: String(number) }] }] })
+    await transaction[end]()
+  }
+  await producer.disconnect()
+}
+
 function event(fields) {
   process.stdout.write(JSON.stringify(fields) + '\n')
 }
@@ -162,7 +177,7 @@ async function group() {
   process.exit(0)
 }
 
-({ produce, consume, group })[verb]().catch(error => {
+({ produce, consume, transact, group })[verb]().catch(error => {
   console.error(error)
   process.exit(1)
 })
