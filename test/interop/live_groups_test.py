@@ -58,6 +58,8 @@ class LiveGroups(unittest.TestCase):
 
         def picture():
             settle(*members)
+            # Apache Kafka describes what it has worked out of a loaded topology only after its shard's next write.
+            call(node, "OffsetCommit", 8, GroupId="plain", Topics=[{"Name": "t", "Partitions": [{}]}])
             return [ordered(m.described()) for m in members], os.environ.get("ALL_COMMANDS") and printed(node)
 
         for successor in ("kafka", "castellan"):
