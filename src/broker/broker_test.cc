@@ -162,7 +162,7 @@ TEST(Broker, producer_ids_come_from_blocks_of_the_controller) {
   for (int i = 0; i < 2500; ++i) ids.insert(test.call<wire::InitProducerIdResponse>(ask, 4).producer_id);
   EXPECT_EQ(ids.size(), 2500u);
   ask.transactional_id = "tx";
-  EXPECT_EQ(test.call<wire::InitProducerIdResponse>(ask, 4).error_code, static_cast<int16_t>(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+  EXPECT_EQ(test.call<wire::InitProducerIdResponse>(ask, 4).error_code, static_cast<int16_t>(ErrorCode::INVALID_TRANSACTION_TIMEOUT));
 }
 
 TEST(Broker, metadata_of_an_unknown_topic_asks_the_controller_for_it_once) {

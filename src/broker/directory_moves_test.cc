@@ -118,7 +118,7 @@ TEST_F(DirectoryMoves, that_a_crash_has_interrupted_go_on) {
 TEST_F(DirectoryMoves, are_refused_by_what_is_wrong) {
   begin();
   EXPECT_EQ(move("t", "/three"), ErrorCode::LOG_DIR_NOT_FOUND);
-  EXPECT_EQ(move("unknown", to_), ErrorCode::REPLICA_NOT_AVAILABLE);
+  EXPECT_EQ(move("unknown", to_), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
 }
 
 }  // namespace

@@ -17,6 +17,7 @@ namespace {
 
 ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index, const std::string& directory) {
   if (!broker.partitions().directories().by_path(directory)) return ErrorCode::LOG_DIR_NOT_FOUND;
+  if (!broker.image().topics.partition(topic, index)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
   auto* partition = broker.partitions().find(topic, index).partition;
   return partition ? broker.moves().begin(*partition, directory) : ErrorCode::REPLICA_NOT_AVAILABLE;
 }

@@ -129,14 +129,18 @@ TEST_F(HandlersTest, a_cluster_is_described_by_its_brokers_only) {
   EXPECT_EQ(code(test_.call<wire::DescribeClusterResponse>(ask, 1).error_code), ErrorCode::UNSUPPORTED_ENDPOINT_TYPE);
 }
 
-TEST_F(HandlersTest, coordinators_of_transactions_are_refused_with_an_error_that_no_client_retries) {
+TEST_F(HandlersTest, coordinators_are_found_by_the_type_of_their_key) {
   wire::FindCoordinatorRequest ask;
-  ask.coordinator_keys = {"tx"};
+  ask.coordinator_keys = {"a:b:AAAAAAAAAAAAAAAAAAAAZQ:0", "tx"};
+  const auto error = [&](int16_t version, size_t key) { return code(test_.call<wire::FindCoordinatorResponse>(ask, version).coordinators.at(key).error_code); };
+  test_.create_topic("__transaction_state", 1);
+  test_.create_topic("__share_group_state", 1);
   ask.key_type = 1;
-  const auto answer = test_.call<wire::FindCoordinatorResponse>(ask, 4).coordinators.at(0);
-  EXPECT_EQ(code(answer.error_code), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-  EXPECT_FALSE(error_retriable(code(answer.error_code)));
-  EXPECT_NE(answer.error_message->find("transactions"), std::string::npos);
+  EXPECT_EQ(error(4, 1), ErrorCode::NONE);
+  ask.key_type = 2;
+  EXPECT_EQ(error(6, 0), ErrorCode::NONE);
+  EXPECT_EQ(error(6, 1), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(error(5, 0), ErrorCode::INVALID_REQUEST);
   ask.key_type = 7;
   EXPECT_EQ(code(test_.call<wire::FindCoordinatorResponse>(ask, 4).coordinators.at(0).error_code), ErrorCode::INVALID_REQUEST);
 }

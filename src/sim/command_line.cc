@@ -60,10 +60,11 @@ std::optional<std::pair<uint64_t, uint64_t>> parse_range(const std::string& text
 
 std::optional<Options> options_of(const Arguments& arguments) {
   Options options{.seed = arguments.seed};
-  constexpr std::pair<std::string_view, Profile> profiles[] = {{"short", Profile::brief}, {"long", Profile::extended}, {"replicas", Profile::replicas}};
+  constexpr std::pair<std::string_view, Profile> profiles[] = {{"short", Profile::brief}, {"long", Profile::extended}, {"replicas", Profile::replicas},
+                                                               {"transactions", Profile::transactions}};
   const auto profile = std::ranges::find(profiles, arguments.profile, &std::pair<std::string_view, Profile>::first);
   if (profile == std::end(profiles)) {
-    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long and replicas\n", arguments.profile.c_str());
+    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas and transactions\n", arguments.profile.c_str());
     return std::nullopt;
   }
   options.profile = profile->second;
@@ -202,7 +203,7 @@ int main(int count, char** arguments) {
   app.require_subcommand(1);
   Arguments given;
   const auto common = [&](CLI::App* command) {
-    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes")->capture_default_str();
+    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions: with brokers")->capture_default_str();
     command->add_option("--fault", given.fault, "with this mistake planted; see faults");
     command->add_option("--without", given.without, "kinds of trouble to leave out, separated by commas");
     command->add_option("--steps", given.steps, "of the storm, instead of what the seed says");

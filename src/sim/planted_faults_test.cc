@@ -35,7 +35,7 @@ uint64_t seed_on_page(const PlantedFault& fault) {
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
-  const Profile profile = GetParam().of_replicas() ? Profile::replicas : Profile::brief;
+  const Profile profile = GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());

@@ -225,7 +225,7 @@ std::vector<std::unique_ptr<Run>>& abandoned() {
 }  // namespace
 
 Outcome run_seed(const Options& options) {
-  if (options.profile == Profile::replicas) return run_replicas(options);
+  if (options.profile >= Profile::replicas) return run_replicas(options);
   Plan plan = make_plan(options.seed, options.profile, options.without);
   if (options.steps) plan.steps = *options.steps;
   auto run = std::make_unique<Run>(options, plan);
@@ -246,7 +246,7 @@ Options shrink(Options options) {
   const auto fails = [](const Options& smaller) { return run_seed(smaller).violation.has_value(); };
   options.trace = nullptr;
   options.model_trace = nullptr;
-  const bool of_the_quorum = options.profile != Profile::replicas;
+  const bool of_the_quorum = options.profile < Profile::replicas;
   for (size_t i = 0; of_the_quorum && i < trouble_count; ++i) {
     Options smaller = options;
     smaller.without.set(i);
@@ -268,6 +268,7 @@ std::string replay_command(const Options& options) {
   std::string command = fmt::format("castellan-sim replay {}", options.seed);
   if (options.profile == Profile::extended) command += " --profile long";
   if (options.profile == Profile::replicas) command += " --profile replicas";
+  if (options.profile == Profile::transactions) command += " --profile transactions";
   std::string without;
   for (size_t i = 0; i < trouble_count; ++i) {
     if (options.without.test(i)) without += fmt::format("{}{}", without.empty() ? "" : ",", name_of(static_cast<Trouble>(i)));

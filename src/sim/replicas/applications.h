@@ -14,22 +14,23 @@
 
 #include "sim/replicas/controller_host.h"
 #include "sim/replicas/history.h"
+#include "sim/replicas/workload.h"
 
 namespace castellan::sim {
 
-class Applications {
+class Applications : public Workload {
  public:
   Applications(Schedule& schedule, Network& network, Prng random, const ControllerHost& controller, History& history,
                Report& report, TopicId topic, int32_t partitions);
-  ~Applications();
+  ~Applications() override;
 
   void begin(int producers, int consumers);
   // No new records; what is on its way is sent until it is acknowledged.
-  void finish() { finishing_ = true; }
-  bool finished() const;
+  void finish() override { finishing_ = true; }
+  bool finished() const override;
   // Every consumer has read what was acknowledged.
   bool read_up_to(int32_t partition, int64_t offset) const;
-  int acknowledged_by_the_slowest() const;
+  int acknowledged_by_the_slowest() const override;
 
  private:
   struct Writing;

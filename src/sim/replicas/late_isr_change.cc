@@ -15,7 +15,7 @@ void ReplicaWorld::delay_isr_change(Prng& own) {
   demand_everybody_in_sync();
   if (!report.clean()) return;
   // The preferred replica: it leads as soon as it is taken to be in sync.
-  BrokerHost& victim = host(metadata(static_cast<int32_t>(own.below(partitions))).replicas().front().value);
+  BrokerHost& victim = host(metadata(static_cast<int32_t>(own.below(partitions()))).replicas().front().value);
   const auto start_again = [&] {
     victim.start();
     demand("a broker that was started again is not ready",

@@ -23,7 +23,8 @@ std::vector<std::unique_ptr<ReplicaWorld>>& abandoned_worlds() {
 Outcome run_replicas(const Options& options) {
   Prng random(options.seed * 2 + 1);
   const int steps = options.steps.value_or(static_cast<int>(random.between(4, 16)));
-  auto world = std::make_unique<ReplicaWorld>(options.seed, steps, options.trace);
+  auto world =
+      std::make_unique<ReplicaWorld>(options.seed, steps, options.profile == Profile::transactions, options.trace);
   // Brokers speak to an operator. With a trace their lines stand among its own.
   const auto level = spdlog::get_level();
   if (!options.trace) spdlog::set_level(spdlog::level::off);
@@ -35,7 +36,7 @@ Outcome run_replicas(const Options& options) {
                         .messages = world->network.messages(),
                         .simulated_ms = world->schedule.now().nanoseconds / 1'000'000,
                         .steps = steps,
-                        .acknowledged = world->history.acknowledgements(),
+                        .acknowledged = world->acknowledgements(),
                         .lives = world->lives()};
   if (world->trace && outcome.violation)
     world->trace("violation: {}: {}", outcome.violation->checker, outcome.violation->what);

@@ -5,7 +5,7 @@
 // all kinds. Then calm, in which every replica must come back into the ISR; then what was told is compared with what is
 // there, and the replicas with each other.
 //
-// run_seed calls it for Profile::replicas (sim/run.h).
+// run_seed calls it for Profile::replicas and Profile::transactions (sim/run.h).
 
 #pragma once
 

@@ -5,6 +5,7 @@
 
 #include "config/properties.h"
 #include "store/partitions.h"
+#include "store/topic_names.h"
 #include "wire/messages/alter_partition_reassignments_request.h"
 #include "wire/messages/alter_partition_reassignments_response.h"
 #include "wire/messages/create_topics_request.h"
@@ -24,6 +25,8 @@ constexpr std::string_view broker_properties =
     "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\nreplica.lag.time.max.ms=1200\nreplica.fetch."
     "wait.max.ms=200\n"
     "replica.socket.timeout.ms=700\ninitial.broker.registration.timeout.ms=3600000\noffsets.topic.num.partitions=1\n";
+constexpr std::string_view transaction_properties =
+    "request.timeout.ms=1000\ntransaction.abort.timed.out.transaction.cleanup.interval.ms=200\n";
 
 config::ServerConfigPtr controller_config() {
   static const config::ServerConfigPtr config = [] {
@@ -41,19 +44,22 @@ config::ServerConfigPtr controller_config() {
 
 }  // namespace
 
-ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, std::function<void(const std::string&)> sink)
+ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, bool with_transactions,
+                           std::function<void(const std::string&)> sink)
     : trace(schedule.now_source(), std::move(sink)),
       random(seed ^ 0x510e527fade682d1ull),
       network(schedule, random, trace),
       history(report),
       seed_(seed),
-      steps_(steps) {
+      steps_(steps),
+      with_transactions_(with_transactions) {
   schedule.run_one({1'000'000'000});  // a machine has been up for a second at least
   controller_ = std::make_unique<ControllerHost>(schedule, network, random, controller_config());
   const int brokers = 3 + static_cast<int>(random.below(2));
   for (int id = 1; id <= brokers; ++id) {
-    brokers_.push_back(std::make_unique<BrokerHost>(schedule, network, random, trace, *controller_, id,
-                                                    std::string(broker_properties)));
+    brokers_.push_back(std::make_unique<BrokerHost>(
+        schedule, network, random, trace, *controller_, id,
+        fmt::format("{}{}", broker_properties, with_transactions ? transaction_properties : "")));
   }
 }
 
@@ -81,11 +87,10 @@ void ReplicaWorld::demand(std::string_view what, const std::function<bool()>& do
 }
 
 void ReplicaWorld::tell_of_changes() {
-  if (!trace || !applications_) return;
-  for (int32_t index = 0; index < partitions; ++index) {
+  if (!trace) return;
+  for (int32_t index = 0; index < partitions(); ++index) {
     const auto& now = metadata(index);
-    if (std::exchange(told_epochs_[static_cast<size_t>(index)], now.partition_epoch()) == now.partition_epoch())
-      continue;
+    if (std::exchange(partitions_[index].told_epoch, now.partition_epoch()) == now.partition_epoch()) continue;
     const auto text = [](std::string_view name, std::span<const NodeId> ids) {
       std::string all(ids.empty() ? "" : name);
       for (const NodeId id : ids) all += fmt::format(" {}", id);
@@ -103,25 +108,44 @@ void ReplicaWorld::look() {
   for (const auto& broker : brokers_) {
     if (!broker->failure().empty())
       return report.violate("start", "broker {} stopped by itself: {}", broker->id(), broker->failure());
-    for (int32_t index = 0; index < partitions; ++index) {
-      const auto* partition = broker->partition(topic_, index);
+    for (int32_t index = 0; applications_ && index < partitions(); ++index) {
+      const auto* partition = replica(*broker, index);
       if (partition && partition->leads())
         history.committed(index, partition->leader_epoch(), partition->high_watermark());
     }
   }
 }
 
-void ReplicaWorld::create_topic() {
+void ReplicaWorld::create_topic(std::string_view name, int32_t count) {
   wire::CreateTopicsRequest request;
   auto& topic = request.topics.emplace_back();
-  topic.name = "t";
+  topic.name = name;
   topic.num_partitions = topic.replication_factor = -1;
-  for (int32_t index = 0; index < partitions; ++index)
-    topic.assignments.push_back({.partition_index = index, .broker_ids = {1 + index, 2 + index % 2, 3 - 2 * index}});
+  for (int32_t index = 0; index < count; ++index) {
+    const int32_t first = partitions() + index;
+    topic.assignments.push_back(
+        {.partition_index = index, .broker_ids = {1 + first % 3, 1 + (first + 1) % 3, 1 + (first + 2) % 3}});
+  }
   topic.configs.push_back({.name = "min.insync.replicas", .value = "2"});
+  if (with_transactions_) topic.configs.push_back({.name = "segment.ms", .value = "3000"});
   const auto response = controller_->call<wire::CreateTopicsResponse>(request);
   CHECK(response.topics.at(0).error_code == 0, "{}", response.topics[0].error_message.value_or(""));
-  topic_ = TopicId{response.topics[0].topic_id};
+  for (int32_t index = 0; index < count; ++index) partitions_.push_back({TopicId{response.topics[0].topic_id}, index});
+}
+
+Workload& ReplicaWorld::begin_workload() {
+  create_topic(ClientSide::topic, partitions_of_clients);
+  const Prng own(seed_ ^ 0x9b05688c2b3e6c1full);
+  if (with_transactions_) {
+    create_topic(store::transactions_topic, 1);
+    create_topic(store::offsets_topic, 1);
+    transactions_ = std::make_unique<TransactionWorkload>(schedule, network, own, *controller_, report);
+    return *transactions_;
+  }
+  applications_ = std::make_unique<Applications>(schedule, network, own, *controller_, history, report,
+                                                 partitions_[0].topic, partitions_of_clients);
+  applications_->begin(2, 1);
+  return *applications_;
 }
 
 void ReplicaWorld::go() {
@@ -134,10 +158,7 @@ void ReplicaWorld::go() {
   };
   demand("a broker is fenced at the start", unfenced);
   if (!report.clean()) return;
-  create_topic();
-  applications_ = std::make_unique<Applications>(schedule, network, Prng(seed_ ^ 0x9b05688c2b3e6c1full), *controller_,
-                                                 history, report, topic_, partitions);
-  applications_->begin(2, 1);
+  Workload& workload = begin_workload();
   for (int step = 1; step <= steps_ && report.clean(); ++step) {
     Prng own(seed_ * 1000 + static_cast<uint64_t>(step));
     // It has everything again when it is in sync in its next life.
@@ -157,11 +178,20 @@ void ReplicaWorld::go() {
   run_until(all_up, seconds(30));
   all_up();
   if (Prng own(seed_ * 1000); own.chance(0.1)) delay_isr_change(own);
-  const int before = applications_->acknowledged_by_the_slowest();
-  demand("a producer is not acknowledged", [&] { return applications_->acknowledged_by_the_slowest() > before + 1; });
-  applications_->finish();
-  demand("a batch on its way is not acknowledged", [&] { return applications_->finished(); });
+  const int before = workload.acknowledged_by_the_slowest();
+  demand("a producer is not acknowledged", [&] { return workload.acknowledged_by_the_slowest() > before + 1; });
+  workload.finish();
+  // What the producers leave open, a coordinator that has never heard from them must end.
+  if (Prng own(seed_ * 1000 + 999); transactions_ && own.chance(0.2)) {
+    demand_everybody_in_sync();
+    if (!report.clean()) return;
+    BrokerHost& coordinator = host(metadata(partitions_of_clients).leader().value);
+    coordinator.kill();
+    coordinator.start();
+  }
+  demand("a batch on its way is not acknowledged", [&] { return workload.finished(); });
   demand_everybody_in_sync();
+  if (transactions_) compare_transactions();
   if (report.clean()) compare_replicas();
 }
 
@@ -174,7 +204,7 @@ void ReplicaWorld::demand_everybody_in_sync() {
 }
 
 bool ReplicaWorld::everybody_in_sync() const {
-  for (int32_t index = 0; index < partitions; ++index) {
+  for (int32_t index = 0; index < partitions(); ++index) {
     const auto& now = metadata(index);
     if (now.isr().size() != now.replicas().size() || now.is_reassigning() || now.leader() == no_node) return false;
   }
@@ -184,7 +214,7 @@ bool ReplicaWorld::everybody_in_sync() const {
 // No partition rests on what it has: it is out of sync with all.
 bool ReplicaWorld::needs_nothing_of(int broker) const {
   const auto has = [&](const auto& ids) { return std::ranges::find(ids, NodeId{broker}) != ids.end(); };
-  for (int32_t index = 0; index < partitions; ++index) {
+  for (int32_t index = 0; index < partitions(); ++index) {
     const auto& now = metadata(index);
     if (now.leader() == no_node || has(now.isr()) || has(now.elr()) || has(now.last_known_elr())) return false;
   }
@@ -220,7 +250,7 @@ void ReplicaWorld::cut(int broker, bool brokers, bool controller, bool both_ways
 
 void ReplicaWorld::harm(Prng& own) {
   // Half of it befalls the leader of a partition.
-  const NodeId leader = metadata(static_cast<int32_t>(own.below(partitions))).leader();
+  const NodeId leader = metadata(static_cast<int32_t>(own.below(partitions()))).leader();
   const int any = static_cast<int>(own.below(brokers_.size())) + 1;
   BrokerHost& victim = host(own.chance(0.5) && leader != no_node ? leader.value : any);
   const auto later = [this, &victim](int64_t most, Prng& random) {
@@ -264,7 +294,7 @@ void ReplicaWorld::harm(Prng& own) {
 }
 
 void ReplicaWorld::reassign(Prng& own) {
-  const auto index = static_cast<int32_t>(own.below(partitions));
+  const auto index = static_cast<int32_t>(own.below(partitions()));
   std::vector<int32_t> replicas;
   while (replicas.size() < 3) {
     const int32_t id = static_cast<int32_t>(own.below(brokers_.size())) + 1;
@@ -272,77 +302,13 @@ void ReplicaWorld::reassign(Prng& own) {
   }
   if (trace) trace("partition {} is to have replicas {}, {}, {}", index, replicas[0], replicas[1], replicas[2]);
   wire::AlterPartitionReassignmentsRequest request;
-  request.topics.push_back({.name = "t", .partitions = {{.partition_index = index, .replicas = replicas}}});
+  request.topics.push_back({.name = controller_->image()->topics.topic(partitions_[index].topic)->name,
+                            .partitions = {{.partition_index = partitions_[index].index, .replicas = replicas}}});
   (void)controller_->call<wire::AlterPartitionReassignmentsResponse>(request, 0);
 }
 
 void ReplicaWorld::elect_preferred() {
   (void)controller_->call<wire::ElectLeadersResponse>(wire::ElectLeadersRequest{.topic_partitions = std::nullopt}, 2);
-}
-
-Bytes ReplicaWorld::batches(BrokerHost& host, int32_t index) {
-  Bytes all;
-  auto* partition = host.partition(topic_, index);
-  if (!partition) return all;
-  log::Log& log = *partition->log();
-  for (int64_t at = log.log_start_offset(); at < log.log_end_offset();) {
-    const auto read = log.read(at, 1 << 20, log.log_end_offset(), true);
-    const auto bytes = read ? read->load() : Result<Bytes>(unexpected(read.error()));
-    if (!bytes || bytes->empty()) {
-      report.violate(History::lost, "offset {} of partition {} cannot be read at broker {}", at, index, host.id());
-      break;
-    }
-    record::BatchScanner scanner(*bytes);
-    while (auto batch = *scanner.next()) at = batch->next_offset();
-    all.insert(all.end(), bytes->begin(), bytes->end() - static_cast<ptrdiff_t>(scanner.remaining().size()));
-  }
-  return all;
-}
-
-std::vector<std::string> ReplicaWorld::contents(BrokerHost& host, int32_t index) {
-  std::vector<std::string> values;
-  const Bytes all = batches(host, index);
-  record::BatchScanner scanner(all);
-  while (auto batch = *scanner.next()) {
-    record::RecordReader reader(*batch);
-    record::Record record;
-    while (*reader.next(record)) values.emplace_back(as_text(*record.value));
-  }
-  return values;
-}
-
-namespace {
-
-std::string difference(const Bytes& replica, const Bytes& leader) {
-  record::BatchScanner ours(replica), theirs(leader);
-  for (;;) {
-    const auto a = *ours.next(), b = *theirs.next();
-    const auto text = [](const auto& batch) {
-      return batch ? fmt::format("{} to {} of epoch {}, {} bytes", batch->base_offset(), batch->last_offset(),
-                                 batch->leader_epoch(), batch->size())
-                   : "nothing";
-    };
-    if (!a || !b || !std::ranges::equal(a->bytes(), b->bytes()))
-      return fmt::format("it has {}, the leader {}", text(a), text(b));
-  }
-}
-
-}  // namespace
-
-void ReplicaWorld::compare_replicas() {
-  for (int32_t index = 0; index < partitions; ++index) {
-    const image::Partition now = metadata(index);  // the image may be another one when a replica has caught up
-    BrokerHost& leader = host(now.leader().value);
-    history.compare(index, contents(leader, index));
-    const Bytes expected = batches(leader, index);
-    for (const NodeId replica : now.replicas()) {
-      const auto equal = [&] { return batches(host(replica.value), index) == expected; };
-      if (report.clean() && !run_until(equal, seconds(5))) {
-        report.violate("equal replicas", "partition {} of broker {} is not that of its leader {}: {}", index, replica,
-                       leader.id(), difference(batches(host(replica.value), index), expected));
-      }
-    }
-  }
 }
 
 }  // namespace castellan::sim

@@ -10,12 +10,13 @@
 
 #include "sim/replicas/applications.h"
 #include "sim/replicas/broker_host.h"
+#include "sim/transactions/workload.h"
 
 namespace castellan::sim {
 
 class ReplicaWorld {
  public:
-  ReplicaWorld(uint64_t seed, int steps, std::function<void(const std::string&)> sink);
+  ReplicaWorld(uint64_t seed, int steps, bool with_transactions, std::function<void(const std::string&)> sink);
 
   void go();
 
@@ -26,14 +27,16 @@ class ReplicaWorld {
   Network network;
   History history;
   int lives() const;
+  size_t acknowledgements() const { return transactions_ ? transactions_->commits() : history.acknowledgements(); }
   int steps() const { return steps_; }
 
  private:
-  static constexpr int32_t partitions = 2;
+  static constexpr int32_t partitions_of_clients = 2;
 
   bool run_until(const std::function<bool()>& done, Duration patience);
   void demand(std::string_view what, const std::function<bool()>& done);
-  void create_topic();
+  void create_topic(std::string_view name, int32_t partitions);
+  Workload& begin_workload();
   void harm(Prng& random);
   void cut(int broker, bool brokers, bool controller, bool both_ways);
   void reassign(Prng& random);
@@ -49,18 +52,30 @@ class ReplicaWorld {
   std::vector<std::string> contents(BrokerHost& host, int32_t partition);
   Bytes batches(BrokerHost& host, int32_t partition);
   void compare_replicas();
+  void compare_transactions();
+  // Those of all topics are numbered through, the clients' first.
+  int32_t partitions() const { return static_cast<int32_t>(partitions_.size()); }
+  store::Partition* replica(BrokerHost& host, int32_t partition) const {
+    return host.partition(partitions_[partition].topic, partitions_[partition].index);
+  }
   BrokerHost& host(int id) { return *brokers_.at(static_cast<size_t>(id - 1)); }
   const image::Partition& metadata(int32_t partition) const {
-    return *controller_->image()->topics.topic(topic_)->partition(partition);
+    return *controller_->image()->topics.topic(partitions_[partition].topic)->partition(partitions_[partition].index);
   }
 
   uint64_t seed_;
   int steps_;
+  bool with_transactions_;
   std::unique_ptr<ControllerHost> controller_;
   std::vector<std::unique_ptr<BrokerHost>> brokers_;
   std::unique_ptr<Applications> applications_;
-  TopicId topic_;
-  std::array<int32_t, partitions> told_epochs_{-1, -1};
+  std::unique_ptr<TransactionWorkload> transactions_;
+  struct Watched {
+    TopicId topic;
+    int32_t index = 0;
+    int32_t told_epoch = -1;
+  };
+  std::vector<Watched> partitions_;
   bool power_was_lost_ = false;  // and not everybody has been in sync since
   int power_lost_by_ = 0;
   BrokerEpoch epoch_without_power_{-1};
