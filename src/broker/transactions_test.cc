@@ -34,24 +34,36 @@ struct Transacting : TestBroker {
   }
 
   wire::ProduceRequest records(int32_t sequence, int16_t epoch = 0, int32_t partition = 0) {
-    batches.push_back(batch_of({"a"}, {.producer_id = id, .producer_epoch = epoch, .base_sequence = sequence, .transactional = true}));
+    batches.push_back(batch_of(
+        {"a"}, {.producer_id = id, .producer_epoch = epoch, .base_sequence = sequence, .transactional = true}));
     auto request = broker::produce("t", partition, batches.back());
     request.transactional_id = "id";
     return request;
   }
-  ErrorCode write(const wire::ProduceRequest& request, int16_t version) { return error_of(call<wire::ProduceResponse>(request, version)); }
+  ErrorCode write(const wire::ProduceRequest& request, int16_t version) {
+    return error_of(call<wire::ProduceResponse>(request, version));
+  }
   ErrorCode add(std::vector<int32_t> partitions = {0}, const std::string& name = "t") {
-    const auto response = call<wire::AddPartitionsToTxnResponse>(wire::AddPartitionsToTxnRequest{{}, "id", id, 0, {{name, std::move(partitions)}}}, 3);
+    const auto response = call<wire::AddPartitionsToTxnResponse>(
+        wire::AddPartitionsToTxnRequest{{}, "id", id, 0, {{name, std::move(partitions)}}}, 3);
     return ErrorCode{response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code};
   }
-  ErrorCode end(int16_t version) { return ErrorCode{call<wire::EndTxnResponse>(wire::EndTxnRequest{"id", id, 0, true}, version).error_code}; }
-  ErrorCode init(const wire::InitProducerIdRequest& request, int16_t version) { return ErrorCode{call<wire::InitProducerIdResponse>(request, version).error_code}; }
+  ErrorCode end(int16_t version) {
+    return ErrorCode{call<wire::EndTxnResponse>(wire::EndTxnRequest{"id", id, 0, true}, version).error_code};
+  }
+  ErrorCode init(const wire::InitProducerIdRequest& request, int16_t version) {
+    return ErrorCode{call<wire::InitProducerIdResponse>(request, version).error_code};
+  }
   ErrorCode abort(int16_t epoch, int32_t coordinator_epoch, int8_t version, int32_t partition = 0) {
     wire::WriteTxnMarkersRequest request;
     request.markers.push_back({id, epoch, false, {{"t", {partition}}}, coordinator_epoch, version});
-    return ErrorCode{call<wire::WriteTxnMarkersResponse>(request, 2).markers.at(0).topics.at(0).partitions.at(0).error_code};
+    return ErrorCode{
+        call<wire::WriteTxnMarkersResponse>(request, 2).markers.at(0).topics.at(0).partitions.at(0).error_code};
   }
-  auto described(const std::string& name = "id") { return call<wire::DescribeTransactionsResponse>(wire::DescribeTransactionsRequest{{name}}, 0).transaction_states.at(0); }
+  auto described(const std::string& name = "id") {
+    return call<wire::DescribeTransactionsResponse>(wire::DescribeTransactionsRequest{{name}}, 0)
+        .transaction_states.at(0);
+  }
   int64_t stable_offset() { return broker->partitions().find("t", 0).partition->last_stable_offset(); }
 
   TopicId topic, state_topic;
@@ -121,6 +133,14 @@ TEST(Transactions, OneThatHangsIsAbortedByAMarkerThatIsNotStale) {
   EXPECT_EQ(node.abort(3, 4, 0), TRANSACTION_COORDINATOR_FENCED);
 }
 
+TEST(Transactions, TheStableOffsetIsNeverBelowTheLogStart) {
+  Transacting node;
+  node.write(node.records(0), 12);
+  node.write(node.records(1), 12);
+  TestBroker::must(node.broker->partitions().find("t", 0).partition->log()->advance_log_start(1));
+  EXPECT_EQ(node.stable_offset(), 1);
+}
+
 TEST(Transactions, OneEndsThoughItsTopicIsDeleted) {
   Transacting node;
   node.add();
@@ -134,7 +154,8 @@ TEST(Transactions, OffsetsAreVerifiedLikeRecords) {
   const auto commit = [&](int16_t version, int32_t partition = 0) {
     wire::TxnOffsetCommitRequest request{"id", "g", node.id, 0};
     request.topics.push_back({.name = "t", .partitions = {{partition, 17}}});
-    return ErrorCode{node.call<wire::TxnOffsetCommitResponse>(request, version).topics.at(0).partitions.at(0).error_code};
+    return ErrorCode{
+        node.call<wire::TxnOffsetCommitResponse>(request, version).topics.at(0).partitions.at(0).error_code};
   };
   EXPECT_EQ(commit(5), NOT_COORDINATOR);
   node.create_topic("__consumer_offsets", 1);
@@ -151,7 +172,8 @@ TEST(Transactions, TimeoutsAreBoundedButForTwoPhaseCommit) {
     EXPECT_EQ(node.init({"id", 0}, 5), INVALID_TRANSACTION_TIMEOUT);
     EXPECT_EQ(node.init({"id", 900'001}, 5), INVALID_TRANSACTION_TIMEOUT);
     EXPECT_EQ(node.init({.transactional_id = "id", .keep_prepared_txn = true}, 6), UNSUPPORTED_VERSION);
-    EXPECT_EQ(node.init({.transactional_id = "id", .enable2_pc = true}, 6), enabled == "true" ? NONE : TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    EXPECT_EQ(node.init({.transactional_id = "id", .enable2_pc = true}, 6),
+              enabled == "true" ? NONE : TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     EXPECT_EQ(node.described().transaction_timeout_ms, enabled == "true" ? INT32_MAX : 60'000);
   }
 }
@@ -159,7 +181,9 @@ TEST(Transactions, TimeoutsAreBoundedButForTwoPhaseCommit) {
 TEST(Transactions, AreListedByEachFilter) {
   Transacting node;
   node.add();
-  const auto list = [&](const wire::ListTransactionsRequest& request) { return node.call<wire::ListTransactionsResponse>(request, 2); };
+  const auto list = [&](const wire::ListTransactionsRequest& request) {
+    return node.call<wire::ListTransactionsResponse>(request, 2);
+  };
   node.pass(std::chrono::milliseconds(100));
   EXPECT_EQ(list({{"Ongoing"}, {node.id}, 50, "i."}).transaction_states.size(), 1U);
   EXPECT_TRUE(list({.state_filters = {"Empty"}}).transaction_states.empty());

@@ -29,6 +29,7 @@ Result<void> take_in(const Result<Bytes>& slice, int64_t end, WallTime now, int6
                      runtime::Loadable& shard) {
   if (!slice) return unexpected(slice.error());
   const int64_t before = next_offset;
+  if (slice->empty()) next_offset = end;  // older cleaners left no batch at the end of a segment (KAFKA-17076)
   record::LogReader reader(*slice);
   while (true) {
     TRY(const bool some, reader.next_batch());

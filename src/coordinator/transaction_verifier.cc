@@ -57,7 +57,7 @@ bool TransactionVerifier::is_open(const Partition& partition, transaction::Produ
 void TransactionVerifier::on_marker(const store::PartitionId& partition, transaction::Producer producer,
                                     int8_t version) {
   const auto found = guards_.find({producer.id, partition});
-  if (found == guards_.end() || planted(Fault::verification_outlives_marker)) return;
+  if (found == guards_.end()) return;
   // Such a marker has the epoch of the transaction after its own, which may be asking already.
   if (version >= transaction::version_with_epoch_bump && found->second.producer_epoch == producer.epoch) return;
   guards_.erase(found);

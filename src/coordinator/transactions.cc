@@ -5,7 +5,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/planted_fault.h"
 #include "store/context.h"
 #include "store/topic_names.h"
 
@@ -16,7 +15,7 @@ Transactions::Transactions(store::Context& context, store::Partitions& partition
     : Runtime(context, partitions,
               {.topic = store::transactions_topic,
                .partitions_key = "transaction.state.log.num.partitions",
-               .waits_for_commit = !planted(Fault::loaded_before_commit)}),
+               .waits_for_commit = true}),
       next_producer_id_(std::move(next_producer_id)),
       markers_(context, peers,
                {.is_current =

@@ -55,7 +55,10 @@ Result<void> Log::usable() const {
   return {};
 }
 
-int64_t Log::last_stable_offset() const { return std::min(high_watermark_, producers_.first_unstable_offset().value_or(INT64_MAX)); }
+int64_t Log::last_stable_offset() const {
+  // Retention does not wait for an open transaction.
+  return std::min(high_watermark_, std::max(log_start_offset_, producers_.first_unstable_offset().value_or(INT64_MAX)));
+}
 
 void Log::set_high_watermark(int64_t offset) {
   high_watermark_ = std::clamp(offset, log_start_offset_, log_end_offset_);

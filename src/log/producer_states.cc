@@ -80,7 +80,6 @@ Result<void> ProducerStates::check(const record::BatchView& batch) const {
 Result<void> ProducerStates::check_marker(int64_t producer_id, int16_t epoch, const record::EndTransactionMarker& marker, int transaction_version) const {
   const ProducerState* state = find(producer_id);
   if (!state) return {};
-  if (planted(Fault::marker_epoch_unchecked)) transaction_version = 0;
   const bool repeated = epoch == state->epoch && (state->current_transaction_first_offset < 0 || epoch == INT16_MAX);
   if (epoch < state->epoch || (transaction_version >= 2 && epoch == state->epoch && !repeated))
     return fail(ErrorCode::INVALID_PRODUCER_EPOCH, "Epoch of producer {} in a transaction marker is {}, the last seen epoch is {}", producer_id, epoch, state->epoch);

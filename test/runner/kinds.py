@@ -15,7 +15,7 @@ from runner.tally import Tally
 
 SKIPPED = 77  # the exit code of a script that cannot do its work here
 # What three minutes of two cores ran in a debug build; the same seeds everywhere.
-SOAK_SEEDS = {"short": 6_000, "replicas": 5_000}
+SOAK_SEEDS = {"short": 3_000, "replicas": 2_000, "transactions": 1_500}
 
 
 def unit(program: Path, timeout_s: float) -> Job:

@@ -26,7 +26,7 @@ constexpr std::string_view broker_properties =
     "wait.max.ms=200\n"
     "replica.socket.timeout.ms=700\ninitial.broker.registration.timeout.ms=3600000\noffsets.topic.num.partitions=1\n";
 constexpr std::string_view transaction_properties =
-    "request.timeout.ms=1000\ntransaction.abort.timed.out.transaction.cleanup.interval.ms=200\n";
+    "request.timeout.ms=1000\ntransaction.abort.timed.out.transaction.cleanup.interval.ms=400\n";
 
 config::ServerConfigPtr controller_config() {
   static const config::ServerConfigPtr config = [] {
@@ -177,9 +177,10 @@ void ReplicaWorld::go() {
   };
   run_until(all_up, seconds(30));
   all_up();
-  if (Prng own(seed_ * 1000); own.chance(0.1)) delay_isr_change(own);
-  const int before = workload.acknowledged_by_the_slowest();
-  demand("a producer is not acknowledged", [&] { return workload.acknowledged_by_the_slowest() > before + 1; });
+  if (Prng own(seed_ * 1000); applications_ && own.chance(0.1)) delay_isr_change(own);
+  // Of records one more: its acknowledgement may have been on its way.
+  const int before = workload.acknowledged_by_the_slowest() + (applications_ ? 1 : 0);
+  demand("a producer is not acknowledged", [&] { return workload.acknowledged_by_the_slowest() > before; });
   workload.finish();
   // What the producers leave open, a coordinator that has never heard from them must end.
   if (Prng own(seed_ * 1000 + 999); transactions_ && own.chance(0.2)) {

@@ -15,7 +15,7 @@ namespace castellan::sim {
 
 TransactionWorkload::TransactionWorkload(Schedule& schedule, Network& network, Prng random,
                                          const ControllerHost& controller, Report& report)
-    : side_{schedule, network, controller, random, Ledger(report)}, owners_(side_.random.chance(0.03) ? 20 : 3) {
+    : side_{schedule, network, controller, random, Ledger(report)}, owners_(side_.random.chance(0.02) ? 20 : 3) {
   for (int owner = 0; owner < owners_; ++owner) add_producer(owner, side_.random.chance(0.6));
   add_reader();
 }
@@ -47,13 +47,13 @@ bool TransactionWorkload::read_up_to(int32_t partition, int64_t offset) const {
 
 void TransactionWorkload::read(Reading& reading) {
   wire::FetchRequest request{.max_wait_ms = 500, .min_bytes = 1, .max_bytes = 1 << 20, .isolation_level = 1};
-  const auto most = static_cast<int32_t>(side_.random.between(1, 1000));
+  const auto most = static_cast<int32_t>(side_.random.between(1, 1500));
   request.topics.push_back(
       {.topic = ClientSide::topic,
        .partitions = {{.partition = reading.partition, .fetch_offset = reading.next, .partition_max_bytes = most}}});
   side_.ask<wire::FetchResponse>(side_.leader_of(ClientSide::topic, reading.partition), request, 12,
                                  [this, &reading](const wire::FetchResponse* response) {
-                                   side_.after(0, response && take(reading, *response) ? 2 : 200,
+                                   side_.after(0, response && take(reading, *response) ? 20 : 200,
                                                [this, &reading] { read(reading); });
                                  });
 }
