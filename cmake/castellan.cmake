@@ -7,9 +7,9 @@
 
 option(CASTELLAN_FUZZ "build the fuzz targets (needs clang)" OFF)
 set(CASTELLAN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
-# What a header costs is paid once for so many files of a folder: the libraries take half the time. 0 compiles each file alone,
+# What a header costs is paid once for so many files of a folder: the build takes a third of the time. 0 compiles each file alone,
 # which an editor's tools and a check for missing includes want.
-set(CASTELLAN_FILES_AT_ONCE 6 CACHE STRING "files of one folder that are compiled together; 0: none")
+set(CASTELLAN_FILES_AT_ONCE 16 CACHE STRING "files of one folder that are compiled together; 0: none")
 
 # Files that include so many of LIST's each, in their place. They name them as includes do, not by this checkout's path: so
 # checkouts can share a compiler cache, and a failed CHECK names src/FOLDER/FILE.
@@ -85,19 +85,15 @@ function(castellan_library NAME)
   list(TRANSFORM A_DEPS PREPEND castellan_)
   target_link_libraries(castellan_${NAME} ${KIND} castellan_flags ${A_DEPS} ${A_LINK})
   if(TESTS)
+    castellan_compile_together(${NAME}_test TESTS)
     add_executable(${NAME}_test ${TESTS})
+    target_compile_definitions(${NAME}_test PRIVATE CASTELLAN_SOURCE_DIR="${CMAKE_SOURCE_DIR}")   # tests find their data by it
     if(NAME STREQUAL "base")
       castellan_precompile(base_test precompiled_for_tests.h)
     else()
       target_precompile_headers(${NAME}_test REUSE_FROM base_test)
     endif()
     target_link_libraries(${NAME}_test PRIVATE castellan_${NAME} GTest::gtest GTest::gtest_main Threads::Threads)
-    foreach(FILE ${TESTS})   # tests find their data by it; those that have none can come from another checkout's cache
-      file(STRINGS ${FILE} USES REGEX CASTELLAN_SOURCE_DIR LIMIT_COUNT 1)
-      if(USES)
-        set_property(SOURCE ${FILE} APPEND PROPERTY COMPILE_DEFINITIONS CASTELLAN_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-      endif()
-    endforeach()
     set_property(GLOBAL APPEND PROPERTY CASTELLAN_TESTS ${NAME}_test)
   endif()
 endfunction()

@@ -14,7 +14,7 @@
 #include "base/varint.h"
 
 namespace castellan {
-namespace {
+namespace base_test {
 
 Result<int> half(int number) {
   if (number % 2) return fail(ErrorCode::INVALID_REQUEST, "{} is odd", number);
@@ -141,5 +141,5 @@ TEST(Base64, pads_as_the_standard_does) {
   EXPECT_EQ(to_base64(as_bytes("abc")), "YWJj");
 }
 
-}  // namespace
+}  // namespace base_test
 }  // namespace castellan

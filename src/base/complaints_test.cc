@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan {
-namespace {
+namespace complaints_test {
 
 TEST(Complaints, admits_so_many_in_a_second_and_then_counts) {
   Complaints complaints(2);
@@ -18,5 +18,5 @@ TEST(Complaints, admits_so_many_in_a_second_and_then_counts) {
   EXPECT_EQ(complaints.admit(start + std::chrono::seconds(1), "e"), "e (2 more like this were not logged)");
 }
 
-}  // namespace
+}  // namespace complaints_test
 }  // namespace castellan

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan {
-namespace {
+namespace deadlines_test {
 
 TEST(Deadlines, run_in_order_and_only_when_due) {
   Deadlines deadlines;
@@ -43,5 +43,5 @@ TEST(Deadlines, the_loop_is_told_only_of_earlier_times) {
   EXPECT_EQ(told, (std::vector<int64_t>{50, 40, 50}));
 }
 
-}  // namespace
+}  // namespace deadlines_test
 }  // namespace castellan

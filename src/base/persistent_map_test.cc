@@ -12,7 +12,7 @@
 #include "base/sanitized.h"
 
 namespace castellan {
-namespace {
+namespace persistent_map_test {
 
 using Map = PersistentMap<int, std::string>;
 using Model = std::map<int, std::string>;
@@ -165,5 +165,5 @@ TEST(PersistentMap, AnEmptiedMapStartsAnew) {
   EXPECT_EQ(*map.find(3), "three");
 }
 
-}  // namespace
+}  // namespace persistent_map_test
 }  // namespace castellan

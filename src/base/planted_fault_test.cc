@@ -9,7 +9,7 @@
 #include <string>
 
 namespace castellan {
-namespace {
+namespace planted_fault_test {
 
 TEST(PlantedFault, nothing_is_planted_unless_somebody_does) {
   for (const PlantedFault& fault : planted_faults()) EXPECT_FALSE(planted(fault.fault)) << fault.name;
@@ -46,5 +46,5 @@ TEST(PlantedFault, the_tickets_of_the_protocol_are_among_them) {
   }
 }
 
-}  // namespace
+}  // namespace planted_fault_test
 }  // namespace castellan

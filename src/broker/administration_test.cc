@@ -29,7 +29,7 @@
 #include "wire/messages/user_scram_credential_record.h"
 
 namespace castellan::broker {
-namespace {
+namespace administration_test {
 
 ErrorCode code(int16_t number) { return static_cast<ErrorCode>(number); }
 
@@ -182,5 +182,5 @@ TEST_F(AdministrationTest, what_changes_the_cluster_goes_to_the_active_controlle
   EXPECT_EQ(code(test_.call<wire::UnregisterBrokerResponse>(wire::UnregisterBrokerRequest{.broker_id = 7}, 0).error_code), ErrorCode::BROKER_ID_NOT_REGISTERED);
 }
 
-}  // namespace
+}  // namespace administration_test
 }  // namespace castellan::broker

@@ -14,7 +14,7 @@
 #include "wire/messages/partition_change_record.h"
 
 namespace castellan::broker {
-namespace {
+namespace broker_test {
 
 TEST(Broker, registers_opens_its_logs_and_is_unfenced) {
   TestBroker test;
@@ -204,5 +204,5 @@ TEST(Apis, are_ordered_by_key_and_within_what_kafka_declares) {
   }
 }
 
-}  // namespace
+}  // namespace broker_test
 }  // namespace castellan::broker

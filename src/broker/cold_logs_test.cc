@@ -19,7 +19,7 @@
 #include "wire/messages/partition_change_record.h"
 
 namespace castellan::broker {
-namespace {
+namespace cold_logs_test {
 
 constexpr int records = 20;
 
@@ -126,5 +126,5 @@ TEST_F(ColdLogs, lose_what_is_old) {
   EXPECT_EQ(log.log_start_offset(), second);
 }
 
-}  // namespace
+}  // namespace cold_logs_test
 }  // namespace castellan::broker

@@ -13,7 +13,7 @@
 #include "wire/messages/produce_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace compaction_test {
 
 void produce(TestBroker& test, std::string_view key, std::string_view value) {
   record::BatchBuilder builder({});
@@ -112,5 +112,5 @@ TEST(Compaction, comes_again_to_a_log_that_changed_under_it) {
   EXPECT_LE(keys_in(test).at("a"), 2);
 }
 
-}  // namespace
+}  // namespace compaction_test
 }  // namespace castellan::broker

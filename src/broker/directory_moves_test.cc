@@ -14,7 +14,7 @@
 #include "wire/messages/describe_log_dirs_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace directory_moves_test {
 
 using Values = std::vector<std::string>;
 
@@ -121,5 +121,5 @@ TEST_F(DirectoryMoves, are_refused_by_what_is_wrong) {
   EXPECT_EQ(move("unknown", to_), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
 }
 
-}  // namespace
+}  // namespace directory_moves_test
 }  // namespace castellan::broker

@@ -10,7 +10,7 @@
 #include "wire/messages/fetch_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace fetch_test {
 
 class FetchTest : public testing::Test {
  protected:
@@ -84,5 +84,5 @@ TEST_F(FetchTest, a_session_that_asks_for_a_deleted_topic_by_its_id_hears_when_a
   EXPECT_EQ(error_of(test_.call<wire::FetchResponse>(request, 13)), ErrorCode::INCONSISTENT_TOPIC_ID);
 }
 
-}  // namespace
+}  // namespace fetch_test
 }  // namespace castellan::broker

@@ -12,7 +12,7 @@
 #include "wire/messages/delete_records_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace folders_test {
 
 using Values = std::vector<std::string>;
 
@@ -153,5 +153,5 @@ TEST_F(Folders, a_partition_in_two_directories_is_opened_where_the_metadata_says
   EXPECT_EQ(from(0), (Values{"a", "b"}));
 }
 
-}  // namespace
+}  // namespace folders_test
 }  // namespace castellan::broker

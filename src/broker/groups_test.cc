@@ -17,7 +17,7 @@
 #include "wire/messages/offset_fetch_request.h"
 
 namespace castellan::broker {
-namespace {
+namespace groups_test {
 
 wire::OffsetCommitRequest commit(const std::string& group, int64_t offset) {
   wire::OffsetCommitRequest request;
@@ -175,5 +175,5 @@ TEST(Groups, a_member_that_joins_hears_of_it_when_its_group_is_complete) {
   EXPECT_EQ(joined.leader, joined.member_id);
 }
 
-}  // namespace
+}  // namespace groups_test
 }  // namespace castellan::broker

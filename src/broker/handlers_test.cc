@@ -34,7 +34,7 @@
 #include "wire/messages/offset_for_leader_epoch_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace handlers_test {
 
 ErrorCode code(int16_t number) { return static_cast<ErrorCode>(number); }
 
@@ -265,5 +265,5 @@ TEST_F(HandlersTest, a_resource_that_comes_twice_in_one_request_is_refused_both_
   for (const auto& each : response.responses) EXPECT_EQ(code(each.error_code), ErrorCode::INVALID_REQUEST);
 }
 
-}  // namespace
+}  // namespace handlers_test
 }  // namespace castellan::broker

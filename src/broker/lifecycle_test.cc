@@ -15,7 +15,7 @@
 #include "wire/messages/feature_level_record.h"
 
 namespace castellan::broker {
-namespace {
+namespace lifecycle_test {
 
 int count(const TestBroker& test, int16_t api_key) {
   return static_cast<int>(std::ranges::count(test.controller.requests, api_key, &io::ControllerRequest::api_key));
@@ -203,5 +203,5 @@ TEST(Lifecycle, tells_at_once_that_it_knows_of_another_brokers_controlled_shutdo
   EXPECT_EQ(count(test, wire::BrokerHeartbeatRequest::info().key), before + 1);
 }
 
-}  // namespace
+}  // namespace lifecycle_test
 }  // namespace castellan::broker

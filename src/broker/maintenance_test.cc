@@ -7,7 +7,7 @@
 #include "store/partitions.h"
 
 namespace castellan::broker {
-namespace {
+namespace maintenance_test {
 
 log::Log& log_of(TestBroker& test) { return *test.broker->partitions().find("t", 0).partition->log(); }
 
@@ -39,5 +39,5 @@ TEST(Maintenance, what_flush_ms_asks_for_is_synced_without_a_later_append) {
   EXPECT_EQ(log_of(test).recovery_point(), 1) << "it was " << synced;
 }
 
-}  // namespace
+}  // namespace maintenance_test
 }  // namespace castellan::broker

@@ -11,7 +11,7 @@
 #include "broker/test_requests.h"
 
 namespace castellan::broker {
-namespace {
+namespace new_folders_test {
 
 using Operation = io::MemoryFileSystem::Operation;
 
@@ -95,5 +95,5 @@ TEST_F(NewFolders, of_a_topic_that_is_deleted_meanwhile_are_nobodys_loss) {
   EXPECT_TRUE(is_missed_after_a_power_cut(0));
 }
 
-}  // namespace
+}  // namespace new_folders_test
 }  // namespace castellan::broker

@@ -14,7 +14,7 @@
 #include "wire/messages/list_offsets_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace partitions_test {
 
 TEST(Partitions, records_and_deletions_survive_a_clean_restart) {
   auto disk = std::make_shared<io::MemoryFileSystem>();
@@ -307,5 +307,5 @@ TEST(Partitions, at_the_limit_of_open_files_a_new_partition_gets_those_that_othe
   EXPECT_EQ(error_of(test.call<wire::ProduceResponse>(produce("new", 0, batch_of({"a"})), 9)), ErrorCode::NONE);
 }
 
-}  // namespace
+}  // namespace partitions_test
 }  // namespace castellan::broker

@@ -10,7 +10,7 @@
 #include "wire/messages/delete_records_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace replication_test {
 
 using Values = std::vector<std::string>;
 using std::chrono::milliseconds;
@@ -184,5 +184,5 @@ TEST(Replication, a_follower_whose_disk_is_full_leaves_the_isr_and_goes_on_when_
   EXPECT_EQ(cluster.values(2, "t"), (Values{"a", "b"}));
 }
 
-}  // namespace
+}  // namespace replication_test
 }  // namespace castellan::broker

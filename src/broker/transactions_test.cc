@@ -20,7 +20,7 @@
 #include "wire/messages/write_txn_markers_response.h"
 
 namespace castellan::broker {
-namespace {
+namespace transactions_test {
 
 using enum ErrorCode;
 
@@ -195,5 +195,5 @@ TEST(Transactions, AreListedByEachFilter) {
   EXPECT_EQ(ErrorCode{node.described("other").error_code}, TRANSACTIONAL_ID_NOT_FOUND);
 }
 
-}  // namespace
+}  // namespace transactions_test
 }  // namespace castellan::broker

@@ -8,7 +8,7 @@
 #include "io/memory/memory_file_system.h"
 
 namespace castellan::cli {
-namespace {
+namespace command_line_test {
 
 using Kind = Option::Kind;
 
@@ -83,5 +83,5 @@ TEST(CommandLine, mistakes_name_themselves_and_end_with_1) {
   }
 }
 
-}  // namespace
+}  // namespace command_line_test
 }  // namespace castellan::cli

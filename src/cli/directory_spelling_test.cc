@@ -8,7 +8,7 @@
 #include "io/memory/memory_file_system.h"
 
 namespace castellan::cli {
-namespace {
+namespace directory_spelling_test {
 
 class DirectorySpelling : public testing::Test {
  protected:
@@ -47,5 +47,5 @@ TEST_F(DirectorySpelling, PlainNamesStay) {
   EXPECT_TRUE(server_.warnings.empty());
 }
 
-}  // namespace
+}  // namespace directory_spelling_test
 }  // namespace castellan::cli

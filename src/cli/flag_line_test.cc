@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::cli {
-namespace {
+namespace flag_line_test {
 
 FlagValues parse(std::vector<std::string> arguments) {
   static const FlagLine line{"tool", "Does something.",
@@ -46,5 +46,5 @@ TEST(FlagLine, MistakesAreNamedAndHelpFollows) {
   EXPECT_EQ(parse({"--files", "f", "--size", "many"}).number("size", 7).error().message, "--size takes a whole number, not 'many'");
 }
 
-}  // namespace
+}  // namespace flag_line_test
 }  // namespace castellan::cli

@@ -10,7 +10,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::cli {
-namespace {
+namespace server_test {
 
 // What a server that cannot start says; one that can is for the tests with real processes.
 class Server : public testing::Test {
@@ -71,5 +71,5 @@ TEST_F(Server, overrides_hold_instead_of_the_file) {
   expect_line("'listeners' must not be empty");
 }
 
-}  // namespace
+}  // namespace server_test
 }  // namespace castellan::cli

@@ -12,7 +12,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::cli {
-namespace {
+namespace tools_test {
 
 struct Outcome {
   int exit_code;
@@ -62,5 +62,5 @@ TEST(Tools, the_configuration_page_has_every_key) {
   }
 }
 
-}  // namespace
+}  // namespace tools_test
 }  // namespace castellan::cli

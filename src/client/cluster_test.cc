@@ -20,7 +20,7 @@
 #include "wire/messages/unregister_controller_response.h"
 
 namespace castellan::client {
-namespace {
+namespace cluster_test {
 
 using namespace std::chrono_literals;
 
@@ -196,5 +196,5 @@ TEST(Cluster, an_address_where_nobody_listens_is_named) {
   EXPECT_NE(ask(cluster).error().message.find(std::to_string(gone.port)), std::string::npos);
 }
 
-}  // namespace
+}  // namespace cluster_test
 }  // namespace castellan::client

@@ -8,7 +8,7 @@
 #include "config/topic_config.h"
 
 namespace castellan::config {
-namespace {
+namespace alter_test {
 
 ServerConfig server() {
   return *ServerConfig::parse({{"process.roles", "broker,controller"}, {"node.id", "1"}, {"listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"},
@@ -151,5 +151,5 @@ TEST(Alter, what_a_running_node_cannot_change_is_refused_with_the_way_out) {
   EXPECT_TRUE(refuse_unchangeable({}, {{"max.connections", "5"}, {"log.retention.ms", "5"}, {"somebody.else", "5"}}).has_value());
 }
 
-}  // namespace
+}  // namespace alter_test
 }  // namespace castellan::config

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::config {
-namespace {
+namespace client_metrics_checks_test {
 
 TEST(ClientMetricsChecks, patterns_that_java_compiles_pass) {
   for (std::string_view good : {"x.*", "", "a|b", "(a|b)+?c{2,3}", "[a-z&&[^x]]*", "\\d+\\.\\p{L}", "(?i)abc", "(?<name>a)\\k<name>", "[]a]", "[^]]", "a{2}", "\\Q(*[\\E.", "\\Q(*", "^a$", "a++", "(?:a)*+"}) {
@@ -28,5 +28,5 @@ TEST(ClientMetricsChecks, an_item_names_one_attribute_and_one_pattern) {
   for (std::string bad : {"client_id", "client_id=", "colour=blue", "client_id=a=b", "client_id=("}) EXPECT_FALSE(validate_client_metrics({{"match", bad}})) << bad;
 }
 
-}  // namespace
+}  // namespace client_metrics_checks_test
 }  // namespace castellan::config

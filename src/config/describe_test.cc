@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::config {
-namespace {
+namespace describe_test {
 
 ServerConfig server() {
   return *ServerConfig::parse({{"process.roles", "broker,controller"}, {"node.id", "1"}, {"listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"},
@@ -125,5 +125,5 @@ TEST(Describe, what_was_set_and_is_not_applied_is_not_shown_as_set) {
   EXPECT_NE(effective.warnings.back().find("listeners cannot be changed while this node runs"), std::string::npos) << effective.warnings.back();
 }
 
-}  // namespace
+}  // namespace describe_test
 }  // namespace castellan::config

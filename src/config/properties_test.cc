@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::config {
-namespace {
+namespace properties_test {
 
 ConfigMap parse(std::string_view text) {
   auto map = parse_properties(text, "test.properties");
@@ -54,5 +54,5 @@ TEST(Properties, what_is_formatted_reads_back) {
   EXPECT_EQ(parse(text), map);
 }
 
-}  // namespace
+}  // namespace properties_test
 }  // namespace castellan::config

@@ -8,7 +8,7 @@
 #include "config/alter.h"
 
 namespace castellan::config {
-namespace {
+namespace remote_storage_checks_test {
 
 ServerConfig controller(bool tiered) {
   auto parsed = ServerConfig::parse({{"node.id", "1"},
@@ -64,5 +64,5 @@ TEST(RemoteStorage, settings_that_contradict_each_other_are_refused) {
   }
 }
 
-}  // namespace
+}  // namespace remote_storage_checks_test
 }  // namespace castellan::config

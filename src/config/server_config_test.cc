@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::config {
-namespace {
+namespace server_config_test {
 
 ConfigMap combined() {
   return {{"process.roles", "broker,controller"},
@@ -211,5 +211,5 @@ TEST(ServerConfig, dynamic_settings_lie_over_the_files) {
   EXPECT_EQ(server.with_dynamic({}, {{"max.connections.per.ip.overrides", "10.0.0.1:3"}}).connections_per_ip_overrides.at("10.0.0.1"), 3);
 }
 
-}  // namespace
+}  // namespace server_config_test
 }  // namespace castellan::config

@@ -10,7 +10,7 @@
 #include "config/synonyms.h"
 
 namespace castellan::config {
-namespace {
+namespace table_test {
 
 constexpr Scope scopes[] = {Scope::broker, Scope::topic, Scope::group, Scope::client_metrics};
 
@@ -139,5 +139,5 @@ TEST(Table, limits_can_be_shown) {
   EXPECT_EQ(limit_text(*find_key(Scope::topic, "cleanup.policy")), "[compact, delete]");
 }
 
-}  // namespace
+}  // namespace table_test
 }  // namespace castellan::config

@@ -10,7 +10,7 @@
 #include <set>
 
 namespace castellan::controller {
-namespace {
+namespace broker_watch_test {
 
 using std::chrono::milliseconds;
 using Answer = BrokerWatch::Answer;
@@ -166,5 +166,5 @@ TEST_F(BrokerWatchTest, no_more_than_a_hundred_connections_are_made_at_a_time) {
   EXPECT_FALSE(watch.take_attempts(now).empty());
 }
 
-}  // namespace
+}  // namespace broker_watch_test
 }  // namespace castellan::controller

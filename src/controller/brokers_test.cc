@@ -14,7 +14,7 @@
 #include "wire/messages/unregister_controller_response.h"
 
 namespace castellan::controller {
-namespace {
+namespace brokers_test {
 
 TEST(RegisterBroker, TheEpochIsTheOffsetOfTheRecord) {
   TestCluster cluster;
@@ -397,5 +397,5 @@ TEST(Controllers, RegisterAndUnregister) {
   EXPECT_EQ(old.call<wire::UnregisterControllerResponse>(leave).error_code, number(ErrorCode::UNSUPPORTED_VERSION));
 }
 
-}  // namespace
+}  // namespace brokers_test
 }  // namespace castellan::controller

@@ -12,7 +12,7 @@
 #include "wire/messages/incremental_alter_configs_response.h"
 
 namespace castellan::controller {
-namespace {
+namespace configs_test {
 
 struct Configs : TestCluster {
   explicit Configs(image::FeatureLevels levels = {{"metadata.version", 33}}) : TestCluster(std::move(levels)) {
@@ -222,5 +222,5 @@ TEST(IncrementalAlterConfigs, AListThatOutgrowsItsRecordIsRefused) {
   EXPECT_EQ(cluster.alter(topic, "t", "leader.replication.throttled.replicas", entries(2500), append), number(ErrorCode::INVALID_CONFIG));
 }
 
-}  // namespace
+}  // namespace configs_test
 }  // namespace castellan::controller

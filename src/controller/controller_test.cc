@@ -34,7 +34,7 @@
 #include "wire/messages/update_features_response.h"
 
 namespace castellan::controller {
-namespace {
+namespace controller_test {
 
 TEST(Activation, AnEmptyLogGetsTheBootstrapRecordsInATransaction) {
   TestCluster cluster{image::FeatureLevels{}};
@@ -323,5 +323,5 @@ TEST(Controller, WithoutLeadershipOrPermissionEveryAnswerSaysSoInItsPlace) {
   }
 }
 
-}  // namespace
+}  // namespace controller_test
 }  // namespace castellan::controller

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::controller {
-namespace {
+namespace mutation_quota_test {
 
 using std::chrono::seconds;
 
@@ -84,5 +84,5 @@ TEST_F(MutationQuotaTest, users_under_a_default_have_a_bucket_each) {
   EXPECT_EQ(room("User:b", "x"), 11);
 }
 
-}  // namespace
+}  // namespace mutation_quota_test
 }  // namespace castellan::controller

@@ -8,7 +8,7 @@
 #include "controller/test_cluster.h"
 
 namespace castellan::controller {
-namespace {
+namespace partition_change_test {
 
 NodeIds nodes(Ids plain) {
   NodeIds all;
@@ -202,5 +202,5 @@ TEST(Reassignment, AReorderingTakesItsDirectoriesAlong) {
   EXPECT_FALSE(change(now, target, Rules({1, 2}, 16))->directories) << "no directories before 3.7-IV2";
 }
 
-}  // namespace
+}  // namespace partition_change_test
 }  // namespace castellan::controller

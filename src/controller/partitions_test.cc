@@ -17,7 +17,7 @@
 #include "wire/messages/list_partition_reassignments_response.h"
 
 namespace castellan::controller {
-namespace {
+namespace partitions_test {
 
 struct FourBrokers : TestCluster {
   explicit FourBrokers(image::FeatureLevels levels = {{"metadata.version", 33}}, const config::ConfigMap& more = {}) : TestCluster(std::move(levels), more) {
@@ -310,5 +310,5 @@ TEST(EligibleLeaderReplicas, SurviveFencingAndLeadAgain) {
   EXPECT_TRUE(cluster.partition("t").last_known_elr().empty());
 }
 
-}  // namespace
+}  // namespace partitions_test
 }  // namespace castellan::controller

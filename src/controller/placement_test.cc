@@ -9,7 +9,7 @@
 #include <set>
 
 namespace castellan::controller {
-namespace {
+namespace placement_test {
 
 std::vector<UsableBroker> brokers(int32_t count, int racks = 0) {
   std::vector<UsableBroker> all;
@@ -75,5 +75,5 @@ TEST(Placement, RefusalsSayWhatIsMissing) {
   EXPECT_EQ(place_replicas({}, 1, 1, random).error().message, "All brokers are currently fenced, or have all their log directories cordoned.");
 }
 
-}  // namespace
+}  // namespace placement_test
 }  // namespace castellan::controller

@@ -23,7 +23,7 @@
 #include "wire/messages/incremental_alter_configs_response.h"
 
 namespace castellan::controller {
-namespace {
+namespace random_test {
 
 constexpr int32_t broker_count = 5;
 
@@ -210,5 +210,5 @@ TEST_P(RandomCluster, KeepsItsInvariantsAndComesBackWhenItsBrokersDo) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomCluster, testing::Range<uint64_t>(1, 1 + cases<uint64_t>(20)));
 
-}  // namespace
+}  // namespace random_test
 }  // namespace castellan::controller

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::controller {
-namespace {
+namespace result_test {
 
 MetadataRecord config(size_t value_bytes) {
   wire::ConfigRecord record;
@@ -44,5 +44,5 @@ TEST(EncodeRecords, what_must_stand_in_one_batch_and_cannot_is_refused_at_its_li
   EXPECT_TRUE(taken(count, largest + 1, false)) << "they may stand in two";
 }
 
-}  // namespace
+}  // namespace result_test
 }  // namespace castellan::controller

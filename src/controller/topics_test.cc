@@ -12,7 +12,7 @@
 #include "wire/messages/delete_topics_response.h"
 
 namespace castellan::controller {
-namespace {
+namespace topics_test {
 
 struct ThreeBrokers : TestCluster {
   explicit ThreeBrokers(image::FeatureLevels levels = {{"metadata.version", 33}}, const config::ConfigMap& more = {}) : TestCluster(std::move(levels), more) {
@@ -343,5 +343,5 @@ TEST(MutationQuota, OlderVersionsAreServedAndToldToWait) {
   EXPECT_EQ(second.throttle_time_ms, 11'000);
 }
 
-}  // namespace
+}  // namespace topics_test
 }  // namespace castellan::controller

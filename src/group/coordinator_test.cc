@@ -9,7 +9,7 @@
 #include "runtime/partitioner.h"
 
 namespace castellan::group {
-namespace {
+namespace coordinator_test {
 
 using namespace runtime;
 
@@ -306,5 +306,5 @@ TEST(Coordinator, ResultsOfALeadershipThatIsOverAreIgnored) {
   EXPECT_EQ(node.coordinator.next_deadline() == MonotonicTime::never(), false);  // the other partitions' retention checks
 }
 
-}  // namespace
+}  // namespace coordinator_test
 }  // namespace castellan::group

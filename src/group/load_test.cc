@@ -11,7 +11,7 @@
 #include "record/reader.h"
 
 namespace castellan::group {
-namespace {
+namespace load_test {
 
 using testing::Harness;
 
@@ -301,5 +301,5 @@ TEST(Load, GroupOfADirectoryWithoutLeaderOrProtocolCanGoOn) {
   EXPECT_EQ(h.reply<wire::JoinGroupResponse>(h.send(request, 9)).generation_id, 4);
 }
 
-}  // namespace
+}  // namespace load_test
 }  // namespace castellan::group

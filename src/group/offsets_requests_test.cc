@@ -4,7 +4,7 @@
 #include "group/harness.h"
 
 namespace castellan::group {
-namespace {
+namespace offsets_requests_test {
 
 using testing::Harness;
 using FetchedGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
@@ -438,5 +438,5 @@ TEST(TransactionalOffsets, AreCheckedAgainstTheMemberThatTheyName) {
   EXPECT_EQ(commit_in_transaction(h, 1, "m", 1), ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
-}  // namespace
+}  // namespace offsets_requests_test
 }  // namespace castellan::group

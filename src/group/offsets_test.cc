@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::group {
-namespace {
+namespace offsets_test {
 
 OffsetAndMetadata at(int64_t offset, int64_t record_offset) {
   OffsetAndMetadata value;
@@ -43,5 +43,5 @@ TEST(Offsets, PendingKeysAreThoseOfTheGroupAlone) {
   EXPECT_EQ(offsets.pending_keys("g").size(), 1u);
 }
 
-}  // namespace
+}  // namespace offsets_test
 }  // namespace castellan::group

@@ -14,7 +14,7 @@
 #include "group/shard.h"
 
 namespace castellan::group {
-namespace {
+namespace random_test {
 
 constexpr int partitions = 12;
 
@@ -374,5 +374,5 @@ TEST(Random, NoPartitionHasTwoOwnersAndNothingAcknowledgedIsLost) {
   }
 }
 
-}  // namespace
+}  // namespace random_test
 }  // namespace castellan::group

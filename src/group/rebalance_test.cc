@@ -4,7 +4,7 @@
 #include "group/harness.h"
 
 namespace castellan::group {
-namespace {
+namespace rebalance_test {
 
 using testing::Harness;
 using JoinResponse = wire::JoinGroupResponse;
@@ -302,5 +302,5 @@ TEST(Rebalance, ResigningAnswersEveryoneWhoWaits) {
   EXPECT_EQ(Harness::error(two.h.reply<wire::OffsetCommitResponse>(commit).topics.at(0).partitions.at(0).error_code), ErrorCode::NOT_COORDINATOR);
 }
 
-}  // namespace
+}  // namespace rebalance_test
 }  // namespace castellan::group

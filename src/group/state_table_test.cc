@@ -8,7 +8,7 @@
 #include "group/harness.h"
 
 namespace castellan::group {
-namespace {
+namespace state_table_test {
 
 using testing::Harness;
 
@@ -133,5 +133,5 @@ TEST(StateTable, EachRequestInEachStateFromEachMember) {
   }
 }
 
-}  // namespace
+}  // namespace state_table_test
 }  // namespace castellan::group

@@ -4,7 +4,7 @@
 #include "group/harness.h"
 
 namespace castellan::group {
-namespace {
+namespace static_member_test {
 
 using testing::Harness;
 using JoinResponse = wire::JoinGroupResponse;
@@ -135,5 +135,5 @@ TEST(StaticMember, PendingMemberThatCallsItselfStaticIsRefused) {
   EXPECT_NE(joined.error_code, 0);
 }
 
-}  // namespace
+}  // namespace static_member_test
 }  // namespace castellan::group

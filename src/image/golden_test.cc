@@ -17,7 +17,7 @@
 #endif
 
 namespace castellan::image {
-namespace {
+namespace golden_test {
 
 Bytes read_golden(const std::string& path) {
   for (const char* root : {CASTELLAN_GOLDEN "/", "../../test/golden/", "../../../test/golden/"}) {
@@ -145,5 +145,5 @@ TEST(Golden, EveryRecordTypeDecodesAndEncodesToTheSameBytes) {
   EXPECT_EQ(names.size(), std::variant_size_v<wire::AnyMetadataRecord>);
 }
 
-}  // namespace
+}  // namespace golden_test
 }  // namespace castellan::image

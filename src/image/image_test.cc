@@ -11,7 +11,7 @@
 #include "image/snapshot.h"
 
 namespace castellan::image {
-namespace {
+namespace image_test {
 
 using NodeIds = std::vector<NodeId>;
 
@@ -345,5 +345,5 @@ TEST(Snapshot, WhatAnOldMetadataVersionCannotSayIsNamed) {
   EXPECT_EQ(losses[1], "metadata.version 3.3-IV3 cannot hold the registration of controller 5");
 }
 
-}  // namespace
+}  // namespace image_test
 }  // namespace castellan::image

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::image {
-namespace {
+namespace metadata_version_test {
 
 TEST(MetadataVersion, NamesAndLevelsGoBothWays) {
   for (int16_t level = MetadataVersion::level_min; level <= MetadataVersion::level_latest_testing; ++level) {
@@ -85,5 +85,5 @@ TEST(Features, SupportedRangesAreThoseOfKafka44) {
   EXPECT_EQ(ranges.size(), 7u);
 }
 
-}  // namespace
+}  // namespace metadata_version_test
 }  // namespace castellan::image

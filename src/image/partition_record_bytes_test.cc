@@ -9,7 +9,7 @@
 #include "image/snapshot.h"
 
 namespace castellan::image {
-namespace {
+namespace partition_record_bytes_test {
 
 TEST(PartitionRecordBytes, AreThoseOfTheTableAndOfARecordThatIsUsedAgain) {
   Prng random(1);
@@ -42,5 +42,5 @@ TEST(PartitionRecordBytes, AreThoseOfTheTableAndOfARecordThatIsUsedAgain) {
   }
 }
 
-}  // namespace
+}  // namespace partition_record_bytes_test
 }  // namespace castellan::image

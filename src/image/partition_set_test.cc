@@ -12,7 +12,7 @@
 #include "base/prng.h"
 
 namespace castellan::image {
-namespace {
+namespace partition_set_test {
 
 TopicId topic(uint64_t number) { return TopicId(Uuid{number, 1}); }
 
@@ -60,5 +60,5 @@ TEST(PartitionSet, any_number_has_its_place) {
   EXPECT_EQ(all(set), keys);
 }
 
-}  // namespace
+}  // namespace partition_set_test
 }  // namespace castellan::image

@@ -14,7 +14,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::io {
-namespace {
+namespace file_system_test {
 
 class FileSystems : public testing::TestWithParam<bool> {
  protected:
@@ -202,5 +202,5 @@ TEST(MemoryFileSystem, it_fills_up_and_fails_when_told_to) {
   EXPECT_TRUE(file->sync().has_value());
 }
 
-}  // namespace
+}  // namespace file_system_test
 }  // namespace castellan::io

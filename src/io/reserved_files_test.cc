@@ -8,7 +8,7 @@
 #include "io/memory/memory_file_system.h"
 
 namespace castellan::io {
-namespace {
+namespace reserved_files_test {
 
 constexpr uint64_t reserve = 256 << 10;
 
@@ -74,5 +74,5 @@ TEST_F(ReservedFilesTest, takes_nothing_of_a_disk_that_is_nearly_full) {
   EXPECT_FALSE(small.exists("/data/reserve"));
 }
 
-}  // namespace
+}  // namespace reserved_files_test
 }  // namespace castellan::io

@@ -10,7 +10,7 @@
 #include "log/cleaner_testing.h"
 
 namespace castellan::log {
-namespace {
+namespace cleaner_random_test {
 
 constexpr uint64_t seeds = 30;
 
@@ -119,5 +119,5 @@ TEST(Cleaner, a_crash_anywhere_leaves_the_old_or_the_new) {
   }
 }
 
-}  // namespace
+}  // namespace cleaner_random_test
 }  // namespace castellan::log

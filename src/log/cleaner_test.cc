@@ -8,7 +8,7 @@
 #include "log/cleaner_testing.h"
 
 namespace castellan::log {
-namespace {
+namespace cleaner_test {
 
 TEST(Cleaner, the_latest_of_each_key_stays_with_its_offset_and_time) {
   CleanerBench bench;
@@ -256,5 +256,5 @@ TEST(Cleaner, a_truncation_or_cancellation_in_between_costs_only_the_work) {
   for (const auto& entry : *entries) EXPECT_FALSE(entry.name.contains(".cleaned")) << entry.name;
 }
 
-}  // namespace
+}  // namespace cleaner_test
 }  // namespace castellan::log

@@ -10,7 +10,7 @@
 #include "log/segment.h"
 
 namespace castellan::log {
-namespace {
+namespace damage_test {
 
 // Thirty-five batches of two records in segments of about eight; closed cleanly.
 struct World {
@@ -326,5 +326,5 @@ TEST_F(DamageTest, a_disk_that_cannot_be_read_is_an_error_and_not_a_guess) {
   bench_.files.fail_when(nullptr);
 }
 
-}  // namespace
+}  // namespace damage_test
 }  // namespace castellan::log

@@ -17,7 +17,7 @@
 #include "wire/messages/voters_record.h"
 
 namespace castellan::log {
-namespace {
+namespace files_test {
 
 constexpr WallTime now{1'796'058'408'000};  // Mon Nov 30 17:06:48 UTC 2026
 const TopicId topic{Uuid{0x1234, 0x5678}};
@@ -261,5 +261,5 @@ TEST_F(FilesTest, a_node_remembers_the_partitions_whose_folder_it_made) {
   EXPECT_TRUE(again->take_notices().empty());
 }
 
-}  // namespace
+}  // namespace files_test
 }  // namespace castellan::log

@@ -20,7 +20,7 @@
 #include "wire/messages/quorum_state_data.h"
 
 namespace castellan::log {
-namespace {
+namespace golden_test {
 
 const std::string golden = std::string(CASTELLAN_SOURCE_DIR) + "/test/golden/";
 
@@ -299,5 +299,5 @@ TEST(Golden, snapshots_quorum_state_and_identity) {
   EXPECT_EQ(as_text(encode_meta_properties(*properties, WallTime{1'796'058'408'000})), as_text(content_of(golden + "real/controller/meta.properties")));
 }
 
-}  // namespace
+}  // namespace golden_test
 }  // namespace castellan::log

@@ -9,7 +9,7 @@
 #include "log/log_testing.h"
 
 namespace castellan::log {
-namespace {
+namespace log_producers_test {
 
 TEST_F(LogTest, the_sequence_of_an_idempotent_producer_is_checked) {
   auto log = bench_.open();
@@ -115,5 +115,5 @@ TEST_F(LogTest, transactions_hold_the_last_stable_offset_and_aborted_ones_are_li
   EXPECT_EQ(bench_.try_append(*log, 1, {.producer_id = 1, .producer_epoch = 0, .base_sequence = 2}).error().code, ErrorCode::INVALID_TXN_STATE);
 }
 
-}  // namespace
+}  // namespace log_producers_test
 }  // namespace castellan::log

@@ -11,7 +11,7 @@
 #include "log/segment.h"
 
 namespace castellan::log {
-namespace {
+namespace log_test {
 
 TEST_F(LogTest, what_is_appended_is_read_from_its_offset) {
   auto log = bench_.open();
@@ -249,5 +249,5 @@ TEST_F(LogTest, every_crash_leaves_a_prefix_with_what_was_flushed) {
   }
 }
 
-}  // namespace
+}  // namespace log_test
 }  // namespace castellan::log

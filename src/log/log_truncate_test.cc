@@ -8,7 +8,7 @@
 #include "log/log_testing.h"
 
 namespace castellan::log {
-namespace {
+namespace log_truncate_test {
 
 TEST_F(LogTest, followers_take_batches_as_they_are_up_to_their_epoch) {
   auto log = bench_.open();
@@ -105,5 +105,5 @@ TEST_F(LogTest, a_flush_that_began_before_a_truncation_proves_nothing) {
   EXPECT_EQ(log->recovery_point(), 20);
 }
 
-}  // namespace
+}  // namespace log_truncate_test
 }  // namespace castellan::log

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::log {
-namespace {
+namespace offset_map_test {
 
 TEST(OffsetMap, it_holds_the_latest_of_each_key_up_to_its_limit) {
   OffsetMap map(24 * 100, 0.5);
@@ -22,5 +22,5 @@ TEST(OffsetMap, it_holds_the_latest_of_each_key_up_to_its_limit) {
   EXPECT_EQ(map.find(as_bytes("8")), -1);
 }
 
-}  // namespace
+}  // namespace offset_map_test
 }  // namespace castellan::log

@@ -10,7 +10,7 @@
 #include "record/old_format_testing.h"
 
 namespace castellan::log {
-namespace {
+namespace old_format_test {
 
 using record::old_compressed;
 using record::old_message;
@@ -124,5 +124,5 @@ TEST_F(OldFormatTest, is_not_compacted_and_says_why) {
   EXPECT_NE(result.error().message.find("old format"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace old_format_test
 }  // namespace castellan::log

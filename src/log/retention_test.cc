@@ -7,7 +7,7 @@
 #include "log/segment.h"
 
 namespace castellan::log {
-namespace {
+namespace retention_test {
 
 TEST_F(LogTest, retention_deletes_whole_segments_below_the_high_watermark_only) {
   bench_.config.segment_bytes = 500;
@@ -76,5 +76,5 @@ TEST_F(LogTest, a_read_keeps_its_file_when_the_segment_goes) {
   EXPECT_FALSE(bench_.offsets(*data).empty());
 }
 
-}  // namespace
+}  // namespace retention_test
 }  // namespace castellan::log

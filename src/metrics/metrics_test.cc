@@ -8,7 +8,7 @@
 #include "metrics/registry.h"
 
 namespace castellan::metrics {
-namespace {
+namespace metrics_test {
 
 TEST(Metrics, APageNamesEachFamilyOnceAndIsSortedByName) {
   Registry registry;
@@ -78,5 +78,5 @@ TEST(MetricsDeathTest, AMetricOfTwoTypesIsOurMistake) {
   EXPECT_DEATH(registry.gauge("x", ""), "of two types");
 }
 
-}  // namespace
+}  // namespace metrics_test
 }  // namespace castellan::metrics

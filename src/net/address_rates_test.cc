@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::net {
-namespace {
+namespace address_rates_test {
 
 using std::chrono::milliseconds;
 
@@ -61,5 +61,5 @@ TEST(AddressRates, many_addresses_are_not_remembered_for_ever) {
   for (int i = 0; i < 50'000; ++i) EXPECT_EQ(rates.take(std::to_string(i), at(i)), Duration::zero());
 }
 
-}  // namespace
+}  // namespace address_rates_test
 }  // namespace castellan::net

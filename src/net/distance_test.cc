@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::net {
-namespace {
+namespace distance_test {
 
 using namespace std::chrono_literals;
 
@@ -28,5 +28,5 @@ TEST(Distance, one_quick_connection_does_not_make_a_far_peer_near) {
   EXPECT_EQ(distance.patience(20ms), 20ms);
 }
 
-}  // namespace
+}  // namespace distance_test
 }  // namespace castellan::net

@@ -11,7 +11,7 @@
 #include <random>
 
 namespace castellan::net {
-namespace {
+namespace frame_buffer_test {
 
 Bytes frame(size_t size, uint8_t fill) {
   Bytes bytes(size, fill);
@@ -91,5 +91,5 @@ TEST(FrameBuffer, a_length_that_lies_costs_little) {
   EXPECT_LE(buffer.room().size(), frame_growth_bytes);
 }
 
-}  // namespace
+}  // namespace frame_buffer_test
 }  // namespace castellan::net

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::net {
-namespace {
+namespace greeting_test {
 
 std::string describe(std::string_view bytes) {
   return describe_bad_length(as_bytes(bytes), load_big_endian<int32_t>(as_bytes(bytes).data()), 104857600);
@@ -23,5 +23,5 @@ TEST(Greeting, tells_a_negative_length_from_one_that_is_too_large) {
   EXPECT_NE(describe("\x7f\xff\xff\xff").find("socket.request.max.bytes is 104857600"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace greeting_test
 }  // namespace castellan::net

@@ -9,7 +9,7 @@
 #include "net/raw_client.h"
 
 namespace castellan::net {
-namespace {
+namespace http_listener_test {
 
 class HttpListenerTest : public ::testing::Test {
  protected:
@@ -114,5 +114,5 @@ TEST_F(HttpListenerTest, APortInUseIsNamed) {
   EXPECT_HAS(second.error().message, "in use");
 }
 
-}  // namespace
+}  // namespace http_listener_test
 }  // namespace castellan::net

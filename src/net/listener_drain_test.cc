@@ -6,7 +6,7 @@
 #include "net/listener_testing.h"
 
 namespace castellan::net {
-namespace {
+namespace listener_drain_test {
 
 class DrainTest : public ListenerTest {
  protected:
@@ -88,5 +88,5 @@ TEST_F(DrainTest, with_nobody_there_it_is_done_at_once) {
   drain().wait();
 }
 
-}  // namespace
+}  // namespace listener_drain_test
 }  // namespace castellan::net

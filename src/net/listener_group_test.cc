@@ -6,7 +6,7 @@
 #include "net/listener_testing.h"
 
 namespace castellan::net {
-namespace {
+namespace listener_group_test {
 
 class ListenerGroupTest : public ListenerTest {
  protected:
@@ -103,5 +103,5 @@ TEST_F(ListenerGroupTest, a_large_request_waits_for_memory_until_the_one_before_
   }
 }
 
-}  // namespace
+}  // namespace listener_group_test
 }  // namespace castellan::net

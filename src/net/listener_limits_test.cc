@@ -9,7 +9,7 @@
 #include "net/listener_testing.h"
 
 namespace castellan::net {
-namespace {
+namespace listener_limits_test {
 
 TEST_F(ListenerTest, closes_what_is_above_the_limit_for_one_address) {
   ListenerOptions options;
@@ -169,5 +169,5 @@ TEST_F(ListenerTest, a_muted_connection_is_not_taken_for_a_silent_one_and_ends_w
   EXPECT_EQ(sink_.closed, 1);
 }
 
-}  // namespace
+}  // namespace listener_limits_test
 }  // namespace castellan::net

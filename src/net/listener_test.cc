@@ -11,7 +11,7 @@
 #include "net/listener_testing.h"
 
 namespace castellan::net {
-namespace {
+namespace listener_test {
 
 TEST_F(ListenerTest, answers_pipelined_requests_in_order) {
   open();
@@ -248,5 +248,5 @@ TEST_F(ListenerTest, connections_bytes_and_requests_are_counted_by_api) {
   TearDown();
 }
 
-}  // namespace
+}  // namespace listener_test
 }  // namespace castellan::net

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::net {
-namespace {
+namespace reactor_test {
 
 TEST(Reactor, rings_at_the_earliest_deadline_armed) {
   Reactor reactor;
@@ -50,5 +50,5 @@ TEST(Reactor, forgets_what_was_for_later_when_it_ends) {
   EXPECT_EQ(held.use_count(), 1);
 }
 
-}  // namespace
+}  // namespace reactor_test
 }  // namespace castellan::net

@@ -16,7 +16,7 @@
 #include "net/masked_transport.h"
 
 namespace castellan::net {
-namespace {
+namespace tcp_channel_test {
 
 using namespace std::chrono_literals;
 
@@ -284,5 +284,5 @@ TEST_F(TcpChannelTest, a_closed_channel_answers_everything_with_an_error) {
   EXPECT_EQ(text(ask().get()), "NETWORK_EXCEPTION");
 }
 
-}  // namespace
+}  // namespace tcp_channel_test
 }  // namespace castellan::net

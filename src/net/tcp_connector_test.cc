@@ -13,7 +13,7 @@
 #include <thread>
 
 namespace castellan::net {
-namespace {
+namespace tcp_connector_test {
 
 using namespace std::chrono_literals;
 
@@ -82,5 +82,5 @@ TEST_F(TcpConnectorTest, silence_is_no_refusal) {
   EXPECT_EQ(where.error().code, ErrorCode::REQUEST_TIMED_OUT);
 }
 
-}  // namespace
+}  // namespace tcp_connector_test
 }  // namespace castellan::net

@@ -9,7 +9,7 @@
 #include "net/masked_transport.h"
 
 namespace castellan::net {
-namespace {
+namespace transport_test {
 
 ListenerOptions masked_listener() {
   ListenerOptions options;
@@ -131,5 +131,5 @@ TEST_F(ListenerTest, who_shows_nothing_is_anonymous) {
   EXPECT_EQ(principal, "User:ANONYMOUS");
 }
 
-}  // namespace
+}  // namespace transport_test
 }  // namespace castellan::net

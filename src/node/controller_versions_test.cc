@@ -9,7 +9,7 @@
 #include "wire/messages/api_versions_response.h"
 
 namespace castellan::node {
-namespace {
+namespace controller_versions_test {
 
 constexpr int16_t create_topics = 19, unregister_controller = 96;
 
@@ -73,5 +73,5 @@ TEST_F(ControllerVersionsTest, are_asked_for_again_after_a_failure) {
   EXPECT_EQ(versions_.next_deadline(), MonotonicTime::never());
 }
 
-}  // namespace
+}  // namespace controller_versions_test
 }  // namespace castellan::node

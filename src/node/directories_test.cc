@@ -11,7 +11,7 @@
 #include "log/meta_properties.h"
 
 namespace castellan::node {
-namespace {
+namespace directories_test {
 
 struct TestEntropy : io::Entropy {
   uint64_t next() override { return 42; }
@@ -159,5 +159,5 @@ TEST_F(DirectoriesTest, a_data_directory_that_cannot_be_used_is_noted_the_metada
   EXPECT_FALSE(claim("/bad,/a").has_value());
 }
 
-}  // namespace
+}  // namespace directories_test
 }  // namespace castellan::node

@@ -9,7 +9,7 @@
 #include "wire/messages/describe_quorum_response.h"
 
 namespace castellan::node {
-namespace {
+namespace envelope_test {
 
 io::ControllerRequest create_topics() {
   return {.api_key = 19, .api_version = 7, .body = {1, 0, 0, 0, 9, 0, 0}, .principal = "User:al:ice", .client_host = "10.1.2.3", .client_id = "tool"};
@@ -83,5 +83,5 @@ TEST(Envelope, a_leader_that_is_none_any_more_is_told_by_the_envelope) {
   EXPECT_FALSE(envelope.response_data);
 }
 
-}  // namespace
+}  // namespace envelope_test
 }  // namespace castellan::node

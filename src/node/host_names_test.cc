@@ -9,7 +9,7 @@
 #include <algorithm>
 
 namespace castellan::node {
-namespace {
+namespace host_names_test {
 
 using Hosts = std::vector<std::string>;
 
@@ -31,5 +31,5 @@ TEST(HostNames, OurOwnNameBeginsWithTheShortOne) {
   EXPECT_TRUE(own_host_name().starts_with(name)) << own_host_name();
 }
 
-}  // namespace
+}  // namespace host_names_test
 }  // namespace castellan::node

@@ -10,7 +10,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::node {
-namespace {
+namespace reactor_executor_test {
 
 // Wants to be woken once, at a time that work sets; what happened is kept in order.
 class OneAlarm final : public quorum::Loop {
@@ -73,5 +73,5 @@ TEST_F(ReactorExecutorTest, a_deadline_that_has_passed_does_not_wait_behind_more
   EXPECT_EQ(loop.happened, (std::vector<std::string>{"woken", "later work"}));
 }
 
-}  // namespace
+}  // namespace reactor_executor_test
 }  // namespace castellan::node

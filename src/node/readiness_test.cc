@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::node {
-namespace {
+namespace readiness_test {
 
 using std::chrono::seconds;
 
@@ -58,5 +58,5 @@ TEST(Readiness, TheBrokersOwnWordIsPassedOn) {
   expect_only(facts, "stopping");
 }
 
-}  // namespace
+}  // namespace readiness_test
 }  // namespace castellan::node

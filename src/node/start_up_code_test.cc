@@ -9,7 +9,7 @@
 #include <regex>
 
 namespace castellan::node {
-namespace {
+namespace start_up_code_test {
 
 // Of files that are mapped readable and not writable, in KiB.
 int64_t resident_code() {
@@ -34,5 +34,5 @@ TEST(StartUpCode, is_not_resident_once_it_was_given_back_and_runs_all_the_same) 
   EXPECT_THROW(throw std::runtime_error("unwound through tables that were given back"), std::runtime_error);
 }
 
-}  // namespace
+}  // namespace start_up_code_test
 }  // namespace castellan::node

@@ -8,7 +8,7 @@
 #include "wire/messages/fetch_request.h"
 
 namespace castellan::partition {
-namespace {
+namespace fetch_session_test {
 
 constexpr int16_t by_name = 12;
 constexpr int16_t by_id = 17;
@@ -275,5 +275,5 @@ TEST(FetchSession, EvictedSessionStillAnswersTheRequestThatWaits) {
   EXPECT_EQ(client.finish(waiting, at(3)).include, std::vector<bool>{true});
 }
 
-}  // namespace
+}  // namespace fetch_session_test
 }  // namespace castellan::partition

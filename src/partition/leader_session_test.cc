@@ -8,7 +8,7 @@
 #include "wire/messages/fetch_request.h"
 
 namespace castellan::partition {
-namespace {
+namespace leader_session_test {
 
 const FollowedKey first{Uuid{1, 1}, 0};
 const FollowedKey second{Uuid{1, 1}, 1};
@@ -82,5 +82,5 @@ TEST(LeaderSession, does_not_count_an_answer_for_what_is_asked_for_otherwise_by_
   EXPECT_EQ(session.asked(first), nullptr) << "it went and came back meanwhile";
 }
 
-}  // namespace
+}  // namespace leader_session_test
 }  // namespace castellan::partition

@@ -8,7 +8,7 @@
 #include "partition/offset_waiters.h"
 
 namespace castellan::partition {
-namespace {
+namespace partition_state_test {
 
 constexpr NodeId self{1}, second{2}, third{3};
 constexpr Duration lag_max = std::chrono::seconds(30);
@@ -331,5 +331,5 @@ TEST(OffsetWaiters, AreReleasedInOrderWhenTheMarkReachesThem) {
   EXPECT_TRUE(waiters.empty());
 }
 
-}  // namespace
+}  // namespace partition_state_test
 }  // namespace castellan::partition

@@ -16,7 +16,7 @@
 #include "wire/messages/broker_registration_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace broker_watching_test {
 
 class Ports : public io::Connector {
  public:
@@ -103,5 +103,5 @@ TEST_F(BrokerWatching, who_only_lost_its_connection_stays) {
   EXPECT_TRUE(world.run_until([&] { return fenced(); }, std::chrono::seconds(5))) << "its session has run out";
 }
 
-}  // namespace
+}  // namespace broker_watching_test
 }  // namespace castellan::quorum

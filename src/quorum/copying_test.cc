@@ -14,7 +14,7 @@
 #include "wire/messages/fetch_snapshot_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace copying_test {
 
 class CopyingTest : public testing::Test {
  protected:
@@ -147,5 +147,5 @@ TEST_F(CopyingTest, snapshots_that_are_too_old_go_and_the_log_before_the_next_on
   EXPECT_TRUE(many.run_until_active());
 }
 
-}  // namespace
+}  // namespace copying_test
 }  // namespace castellan::quorum

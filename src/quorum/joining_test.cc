@@ -11,7 +11,7 @@
 #include "wire/messages/api_versions_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace joining_test {
 
 // A leader as of Apache Kafka 4.0: it ends the connection of who asks in a version that it does not know.
 class OldLeader : public io::Channel {
@@ -67,5 +67,5 @@ TEST(Joining, a_leader_that_is_too_old_is_named_once) {
   EXPECT_TRUE(node.fatal.empty());
 }
 
-}  // namespace
+}  // namespace joining_test
 }  // namespace castellan::quorum

@@ -15,7 +15,7 @@
 #include "wire/messages/update_features_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace kraft_upgrade_test {
 
 class KRaftUpgrade : public testing::Test {
  protected:
@@ -106,5 +106,5 @@ TEST(MetadataUpgrade, registers_the_active_controller_once_registrations_are_kno
   EXPECT_TRUE(world.run_until(registered));
 }
 
-}  // namespace
+}  // namespace kraft_upgrade_test
 }  // namespace castellan::quorum

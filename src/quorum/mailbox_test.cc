@@ -11,7 +11,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::quorum {
-namespace {
+namespace mailbox_test {
 
 struct Alarm : Loop {
   explicit Alarm(Mailbox& mailbox, const io::Clock& clock) : mailbox(mailbox), clock(clock) {}
@@ -84,5 +84,5 @@ TEST(Mailbox, drops_what_comes_after_its_end) {
   EXPECT_FALSE(after);
 }
 
-}  // namespace
+}  // namespace mailbox_test
 }  // namespace castellan::quorum

@@ -16,7 +16,7 @@
 #include "wire/messages/fetch_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace metadata_directory_test {
 
 // A node that has written some of its log, and is down.
 class MetadataDirectoryTest : public testing::Test {
@@ -389,5 +389,5 @@ TEST(AcknowledgedFile, survives_a_torn_write_of_its_newer_place) {
   EXPECT_NE(nothing.error().message.find(file.path()), std::string::npos);
 }
 
-}  // namespace
+}  // namespace metadata_directory_test
 }  // namespace castellan::quorum

@@ -24,7 +24,7 @@
 #include "wire/messages/fetch_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace metadata_node_test {
 
 template <class Response, class Request>
 Result<Response> ask(TestNode& node, const Request& request, int16_t version) {
@@ -339,5 +339,5 @@ TEST_F(MetadataNodeTest, the_view_says_since_when_there_is_a_leader_and_when_the
   EXPECT_GE(later.advanced, world.monotonic() + std::chrono::seconds(-1));
 }
 
-}  // namespace
+}  // namespace metadata_node_test
 }  // namespace castellan::quorum

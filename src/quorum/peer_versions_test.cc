@@ -9,7 +9,7 @@
 #include "wire/messages/api_versions_response.h"
 
 namespace castellan::quorum {
-namespace {
+namespace peer_versions_test {
 
 constexpr int16_t fetch = 1, vote = 52, update_voter = 82;
 const raft::Endpoint peer{"peer", 9093}, other{"other", 9093};
@@ -79,5 +79,5 @@ TEST(PeerVersions, an_answer_that_cannot_be_used_is_an_error_and_changes_nothing
   EXPECT_TRUE(versions.must_ask(peer));
 }
 
-}  // namespace
+}  // namespace peer_versions_test
 }  // namespace castellan::quorum

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::quorum {
-namespace {
+namespace recent_latency_test {
 
 using namespace std::chrono_literals;
 
@@ -36,5 +36,5 @@ TEST(RecentLatency, forgets_what_is_a_minute_old_and_keeps_what_is_half_a_minute
   EXPECT_DOUBLE_EQ(latency.read(at(100s))->average_ms, 3);
 }
 
-}  // namespace
+}  // namespace recent_latency_test
 }  // namespace castellan::quorum

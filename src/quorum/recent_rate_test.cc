@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::quorum {
-namespace {
+namespace recent_rate_test {
 
 using namespace std::chrono_literals;
 
@@ -27,5 +27,5 @@ TEST(RecentRate, a_start_is_no_peak_and_what_is_over_is_forgotten) {
   EXPECT_EQ(rate.per_second(at(61s)), 0);
 }
 
-}  // namespace
+}  // namespace recent_rate_test
 }  // namespace castellan::quorum

@@ -13,7 +13,7 @@
 #include "wire/messages/quorum_state_data.h"
 
 namespace castellan::quorum {
-namespace {
+namespace recover_test {
 
 // A node that was one of three, and whose log holds what it wrote while it was alone.
 class RecoverTest : public testing::TestWithParam<bool> {
@@ -144,5 +144,5 @@ TEST_P(RecoverTest, what_cannot_be_a_voter_is_refused) {
 
 INSTANTIATE_TEST_SUITE_P(KRaftVersion, RecoverTest, testing::Bool(), [](const auto& info) { return info.param ? "from_0" : "from_1"; });
 
-}  // namespace
+}  // namespace recover_test
 }  // namespace castellan::quorum

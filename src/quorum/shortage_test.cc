@@ -12,7 +12,7 @@
 #include "quorum/testing.h"
 
 namespace castellan::quorum {
-namespace {
+namespace shortage_test {
 
 using Operation = io::MemoryFileSystem::Operation;
 
@@ -101,5 +101,5 @@ TEST_F(ShortageTest, a_new_controller_without_room_for_what_it_acknowledges_serv
   EXPECT_TRUE(files.exists(node.directory + "/" + std::string(acknowledged_name)));
 }
 
-}  // namespace
+}  // namespace shortage_test
 }  // namespace castellan::quorum

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::quorum {
-namespace {
+namespace snapshot_pace_test {
 
 using std::chrono::minutes;
 
@@ -53,5 +53,5 @@ TEST(SnapshotPace, is_what_it_is_configured_to_be) {
   EXPECT_TRUE(configured.due(begun));
 }
 
-}  // namespace
+}  // namespace snapshot_pace_test
 }  // namespace castellan::quorum

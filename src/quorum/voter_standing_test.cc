@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::quorum {
-namespace {
+namespace voter_standing_test {
 
 const DirectoryId here{Uuid{1, 1}}, elsewhere{Uuid{1, 2}};
 
@@ -31,5 +31,5 @@ TEST(VoterStanding, what_is_wrong_is_told_with_the_way_out) {
   EXPECT_NE(replaced.find(fmt::format("remove-controller --controller-id 3 --controller-directory-id {}", elsewhere)), std::string::npos) << replaced;
 }
 
-}  // namespace
+}  // namespace voter_standing_test
 }  // namespace castellan::quorum

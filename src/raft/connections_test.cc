@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::raft {
-namespace {
+namespace connections_test {
 
 constexpr NodeId one{1}, two{2};
 MonotonicTime at(int64_t ms) { return {ms * 1'000'000}; }
@@ -53,5 +53,5 @@ TEST(Connections, who_failed_is_left_alone_for_exactly_that_long) {
   EXPECT_EQ(connections.answered(9), std::nullopt);
 }
 
-}  // namespace
+}  // namespace connections_test
 }  // namespace castellan::raft

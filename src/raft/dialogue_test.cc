@@ -23,7 +23,7 @@
 #include "raft/text.h"
 
 namespace castellan::raft {
-namespace {
+namespace dialogue_test {
 
 class Dialogue {
  public:
@@ -218,5 +218,5 @@ TEST(Dialogues, go_as_they_are_written) {
   EXPECT_GT(run, 0);
 }
 
-}  // namespace
+}  // namespace dialogue_test
 }  // namespace castellan::raft

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::raft {
-namespace {
+namespace election_test {
 
 DirectoryId directory(uint64_t n) { return DirectoryId{Uuid{1, n}}; }
 Voter voter(int32_t id) { return {.key = {NodeId{id}, directory(static_cast<uint64_t>(id))}, .endpoints = {}, .kraft_version = kraft_versions}; }
@@ -101,5 +101,5 @@ TEST(VoterSet, changes_one_voter_at_a_time) {  // R224
   EXPECT_FALSE(set.with_update(moved));
 }
 
-}  // namespace
+}  // namespace election_test
 }  // namespace castellan::raft

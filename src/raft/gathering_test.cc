@@ -9,7 +9,7 @@
 #include <vector>
 
 namespace castellan::raft {
-namespace {
+namespace gathering_test {
 
 using std::chrono::milliseconds;
 
@@ -78,5 +78,5 @@ TEST(Gathering, one_that_stays_away_does_not_end_it_for_the_others) {
   EXPECT_EQ(gathering.awaited(), 15u);
 }
 
-}  // namespace
+}  // namespace gathering_test
 }  // namespace castellan::raft

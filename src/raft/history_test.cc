@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::raft {
-namespace {
+namespace history_test {
 
 constexpr Offset bootstrap{-1};
 
@@ -55,5 +55,5 @@ TEST_F(HistoryTest, a_new_beginning_keeps_what_is_in_force_there) {
   EXPECT_FALSE(history.last());
 }
 
-}  // namespace
+}  // namespace history_test
 }  // namespace castellan::raft

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::raft {
-namespace {
+namespace log_summary_test {
 
 LogPosition at(int64_t offset, int32_t epoch) { return {Offset{offset}, Epoch{epoch}}; }
 
@@ -124,5 +124,5 @@ TEST(EpochTable, replaces_what_a_new_epoch_contradicts) {  // R195
   EXPECT_EQ(table.epoch_at(Offset{9}), Epoch{4});
 }
 
-}  // namespace
+}  // namespace log_summary_test
 }  // namespace castellan::raft

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::raft {
-namespace {
+namespace progress_test {
 
 using std::chrono::seconds;
 
@@ -100,5 +100,5 @@ TEST(Progress, describes_when_each_fetched_and_was_last_caught_up) {
   for (const ReplicaDescription& voter : fixed.describe_voters(Offset{10}, at(150))) EXPECT_FALSE(voter.key.has_directory());
 }
 
-}  // namespace
+}  // namespace progress_test
 }  // namespace castellan::raft

@@ -15,7 +15,7 @@
 #include "wire/messages/vote_request.h"
 
 namespace castellan::raft {
-namespace {
+namespace rpc_test {
 
 const DirectoryId directory_1{Uuid{1, 1}}, directory_2{Uuid{1, 2}};
 
@@ -215,5 +215,5 @@ TEST(ControlRecords, are_read_back_as_they_were_written) {
   EXPECT_FALSE(scan_batches(damaged, [](const BatchSummary&) { return true; }));
 }
 
-}  // namespace
+}  // namespace rpc_test
 }  // namespace castellan::raft

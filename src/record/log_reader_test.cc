@@ -11,7 +11,7 @@
 #include "record/old_format_testing.h"
 
 namespace castellan::record {
-namespace {
+namespace log_reader_test {
 
 Bytes joined(std::initializer_list<Bytes> pieces) {
   Bytes all;
@@ -124,5 +124,5 @@ TEST(LogReader, what_a_message_holds_is_bounded) {
   EXPECT_EQ(read.error().code, ErrorCode::MESSAGE_TOO_LARGE);
 }
 
-}  // namespace
+}  // namespace log_reader_test
 }  // namespace castellan::record

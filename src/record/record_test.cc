@@ -15,7 +15,7 @@
 #include "wire/messages/leader_change_message.h"
 
 namespace castellan::record {
-namespace {
+namespace record_test {
 
 struct Copy {
   int64_t offset;
@@ -303,5 +303,5 @@ TEST(Control, keys_of_later_types_are_unknown_and_short_ones_an_error) {
   EXPECT_FALSE(parse_control_key(std::nullopt).has_value());
 }
 
-}  // namespace
+}  // namespace record_test
 }  // namespace castellan::record

@@ -9,7 +9,7 @@
 #include "record/reader.h"
 
 namespace castellan::record {
-namespace {
+namespace validate_test {
 
 constexpr WallTime now{1'000'000'000'000};
 
@@ -205,5 +205,5 @@ TEST(Validate, a_bomb_is_walked_in_bounded_memory) {
   EXPECT_EQ(outcome(bytes, {.compression = Compression::none}), ErrorCode::MESSAGE_TOO_LARGE);
 }
 
-}  // namespace
+}  // namespace validate_test
 }  // namespace castellan::record

@@ -8,7 +8,7 @@
 #include "base/byte_rate.h"
 
 namespace castellan::replication {
-namespace {
+namespace truncation_test {
 
 log::LeaderEpochCache epochs(std::vector<log::EpochEntry> entries) {
   log::LeaderEpochCache cache;
@@ -47,5 +47,5 @@ TEST(ByteRate, lets_a_pause_be_made_up_for_and_no_more) {
   EXPECT_EQ(rate.per_second(now), 0);
 }
 
-}  // namespace
+}  // namespace truncation_test
 }  // namespace castellan::replication

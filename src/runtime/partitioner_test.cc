@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::runtime {
-namespace {
+namespace partitioner_test {
 
 TEST(Partitioner, HashIsJavas) {
   EXPECT_EQ(java_string_hash(""), 0);
@@ -36,5 +36,5 @@ TEST(Partitioner, AHashWithoutPositiveCounterpartStillHasAPartition) {
   EXPECT_EQ(partition_of("a", 50), 47);
 }
 
-}  // namespace
+}  // namespace partitioner_test
 }  // namespace castellan::runtime

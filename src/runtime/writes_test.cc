@@ -6,14 +6,18 @@
 #include <gtest/gtest.h>
 
 namespace castellan::runtime {
-namespace {
+namespace writes_test {
 
 using enum ErrorCode;
 using Outcomes = std::vector<std::pair<int, ErrorCode>>;
 
 struct WritesTest : testing::Test {
-  void write(int number, std::optional<Transactional> transactional = {}) { writes.add({{Record{}}, {number}, transactional}, number, {1000}); }
-  std::vector<int> append(Result<int64_t> offset) { return writes.on_appended({writes.hand_out().value().id, std::move(offset)}); }
+  void write(int number, std::optional<Transactional> transactional = {}) {
+    writes.add({{Record{}}, {number}, transactional}, number, {1000});
+  }
+  std::vector<int> append(Result<int64_t> offset) {
+    return writes.on_appended({writes.hand_out().value().id, std::move(offset)});
+  }
   Outcomes settled(int64_t now = 0) {
     Outcomes all;
     while (auto one = writes.take_settled({now})) all.emplace_back(one->outcome, one->error);
@@ -62,5 +66,5 @@ TEST_F(WritesTest, AnOutcomeWhoseTimeIsOverIsSettledOnce) {
   EXPECT_EQ(settled(2000), (Outcomes{{2, NONE}}));
 }
 
-}  // namespace
+}  // namespace writes_test
 }  // namespace castellan::runtime

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::schemac {
-namespace {
+namespace schema_test {
 
 std::string error_of(std::string_view text) {
   auto message = parse("X.msg", text);
@@ -73,5 +73,5 @@ TEST(Schema, names_in_cpp) {
   EXPECT_EQ(snake_case("Operator"), "operator_");
 }
 
-}  // namespace
+}  // namespace schema_test
 }  // namespace castellan::schemac

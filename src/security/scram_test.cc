@@ -7,7 +7,7 @@
 #include <openssl/evp.h>
 
 namespace castellan::security {
-namespace {
+namespace scram_test {
 
 // RFC 7677, section 3: user "user", password "pencil", 4096 iterations; the keys as its authors' test vectors imply them.
 TEST(Scram, KeysProveTheExchangeOfTheRfc) {
@@ -29,5 +29,5 @@ TEST(Scram, TheLongerHashHasLongerKeys) {
   EXPECT_EQ(keys.server_key.size(), 64u);
 }
 
-}  // namespace
+}  // namespace scram_test
 }  // namespace castellan::security

@@ -13,7 +13,7 @@
 #include "record/builder.h"
 
 namespace castellan::share {
-namespace {
+namespace share_partition_test {
 
 using namespace std::chrono_literals;
 using Type = AcknowledgeType;
@@ -243,5 +243,5 @@ TEST(SharingAtRandom, NothingAcknowledgedComesAgainAndNothingIsLost) {
   }
 }
 
-}  // namespace
+}  // namespace share_partition_test
 }  // namespace castellan::share

@@ -8,7 +8,7 @@
 #include "base/prng.h"
 
 namespace castellan::share {
-namespace {
+namespace state_shard_test {
 
 using namespace std::chrono_literals;
 using enum DeliveryState;
@@ -158,5 +158,5 @@ TEST_F(ShareState, WhatIsLeftOfTheLogAlwaysGivesWhatIsInMemory) {
   EXPECT_GT(log_start, std::ssize(log) - 100);
 }
 
-}  // namespace
+}  // namespace state_shard_test
 }  // namespace castellan::share

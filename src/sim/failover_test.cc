@@ -8,7 +8,7 @@
 #include <algorithm>
 
 namespace castellan::sim {
-namespace {
+namespace failover_test {
 
 template <class Times>
 std::vector<double> sorted_times(Times of_seed, size_t of_each) {
@@ -39,5 +39,5 @@ TEST(Failover, takes_the_fetch_timeout_when_the_leader_is_only_silent) {
   EXPECT_LT(times[times.size() / 2], 2100);
 }
 
-}  // namespace
+}  // namespace failover_test
 }  // namespace castellan::sim

@@ -8,7 +8,7 @@
 #include "sim/run.h"
 
 namespace castellan::sim {
-namespace {
+namespace model_trace_test {
 
 Options quiet(uint64_t seed) {
   Options options{.seed = seed, .steps = 2};
@@ -47,5 +47,5 @@ TEST(ModelTrace, a_file_that_cannot_be_written_is_an_error) {
   EXPECT_FALSE(trace.write("/no/such/folder/TraceData.tla"));
 }
 
-}  // namespace
+}  // namespace model_trace_test
 }  // namespace castellan::sim

@@ -15,7 +15,7 @@
 #include "sim/run.h"
 
 namespace castellan::sim {
-namespace {
+namespace planted_faults_test {
 
 // A run stops at the first find, so that all of them together look at a few thousand seeds. FAULT_SEEDS looks at fewer, or more.
 uint64_t seeds_max() {
@@ -67,5 +67,5 @@ INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted
   return name;
 });
 
-}  // namespace
+}  // namespace planted_faults_test
 }  // namespace castellan::sim

@@ -8,7 +8,7 @@
 #include <algorithm>
 
 namespace castellan::sim {
-namespace {
+namespace run_test {
 
 std::string text(const Outcome& outcome) { return outcome.violation ? outcome.violation->checker + ": " + outcome.violation->what : ""; }
 
@@ -118,5 +118,5 @@ TEST(Run, what_is_left_of_a_failure_is_a_command) {
   EXPECT_EQ(replay_command(options), "castellan-sim replay 17 --profile long --without loss,voters --steps 3");
 }
 
-}  // namespace
+}  // namespace run_test
 }  // namespace castellan::sim

@@ -12,7 +12,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::store {
-namespace {
+namespace cold_reads_test {
 
 class ColdReads : public testing::Test {
  protected:
@@ -78,5 +78,5 @@ TEST_F(ColdReads, a_read_over_the_end_of_the_file_is_short_and_misses_nothing) {
   EXPECT_TRUE(reads.missing().empty());
 }
 
-}  // namespace
+}  // namespace cold_reads_test
 }  // namespace castellan::store

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::store {
-namespace {
+namespace throttled_replicas_test {
 
 TEST(ThrottledReplicas, are_named_one_by_one_or_all_together) {
   EXPECT_TRUE(names_replica("*", 3, NodeId{7}));
@@ -16,5 +16,5 @@ TEST(ThrottledReplicas, are_named_one_by_one_or_all_together) {
   EXPECT_FALSE(names_replica("3:x,37", 3, NodeId{7})) << "written by another program";
 }
 
-}  // namespace
+}  // namespace throttled_replicas_test
 }  // namespace castellan::store

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::store {
-namespace {
+namespace waiting_test {
 
 struct Probe : Waiting {
   bool try_complete() override {
@@ -83,5 +83,5 @@ TEST(Waiting, one_that_completes_may_make_others_look_at_the_same_list) {
   EXPECT_TRUE(list.empty());
 }
 
-}  // namespace
+}  // namespace waiting_test
 }  // namespace castellan::store

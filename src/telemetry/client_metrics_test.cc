@@ -11,7 +11,7 @@
 #include "wire/messages/push_telemetry_request.h"
 
 namespace castellan::telemetry {
-namespace {
+namespace client_metrics_test {
 
 using enum ErrorCode;
 using Names = std::vector<std::string>;
@@ -122,5 +122,5 @@ TEST_F(ClientMetricsTest, instances_are_forgotten_and_go_on_pushing_all_the_same
   EXPECT_TRUE(shows("instance_count 1"));
 }
 
-}  // namespace
+}  // namespace client_metrics_test
 }  // namespace castellan::telemetry

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 namespace castellan::transaction {
-namespace {
+namespace shard_test {
 
 using enum ErrorCode;
 using namespace std::chrono_literals;
@@ -204,12 +204,14 @@ TEST_F(Transactions, AProducerInItsLastEpochGoesOnAfterABumpAndAfterATimeout) {
 }
 
 TEST(TransactionRules, EndByStateEpochAndVersion) {
-  // Commit and abort with the epoch before, with this one, and with the next: . done, + begun, s state, f fenced, c later
+  // Commit and abort with the epoch before, with this one, and with the next: . done, + begun, s state, f fenced, c
+  // later
   const std::tuple<State, std::string, std::string> table[] = {
       {State::EMPTY, "ffssff", "ffs+ff"},           {State::ONGOING, "ff++ff", "ff++ff"},
       {State::PREPARE_COMMIT, "ffcsff", "csccff"},  {State::PREPARE_ABORT, "ffscff", "scccff"},
       {State::COMPLETE_COMMIT, "ff.sff", ".ss+ff"}, {State::COMPLETE_ABORT, "ffs.ff", "s.s+ff"}};
-  const std::map<ErrorCode, char> letters{{NONE, '.'}, {INVALID_TXN_STATE, 's'}, {PRODUCER_FENCED, 'f'}, {CONCURRENT_TRANSACTIONS, 'c'}};
+  const std::map<ErrorCode, char> letters{
+      {NONE, '.'}, {INVALID_TXN_STATE, 's'}, {PRODUCER_FENCED, 'f'}, {CONCURRENT_TRANSACTIONS, 'c'}};
   for (const auto& [state, old_protocol, new_protocol] : table) {
     const Transaction known{.producer = {7, 5}, .state = state};
     std::string found;
@@ -237,5 +239,5 @@ TEST(TransactionRecords, ThoseOfLaterReleasesAreSkippedAndDamagedOnesRefused) {
   EXPECT_FALSE(read(record_of({"id", Transaction{.state = State::PREPARE_EPOCH_FENCE}}, 2)));
 }
 
-}  // namespace
+}  // namespace shard_test
 }  // namespace castellan::transaction

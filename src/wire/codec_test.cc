@@ -14,7 +14,7 @@
 #include "wire/messages/describe_topic_partitions_request.h"
 
 namespace castellan::wire {
-namespace {
+namespace codec_test {
 
 template <class M>
 std::string hex(const M& message, int16_t version) {
@@ -100,5 +100,5 @@ TEST(Codec, the_api_table_knows_versions_and_header_forms) {
   EXPECT_EQ(find_message("Nothing"), nullptr);
 }
 
-}  // namespace
+}  // namespace codec_test
 }  // namespace castellan::wire

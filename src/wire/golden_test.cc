@@ -15,7 +15,7 @@
 #include "wire/json.h"
 
 namespace castellan::wire {
-namespace {
+namespace golden_test {
 
 struct Vector {
   const MessageInfo* info;
@@ -221,5 +221,5 @@ TEST(Golden, code_and_tables_say_the_same_of_flat_records) {
   EXPECT_TRUE(names.contains("PartitionRecord") && names.contains("PartitionChangeRecord"));
 }
 
-}  // namespace
+}  // namespace golden_test
 }  // namespace castellan::wire

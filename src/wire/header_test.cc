@@ -11,7 +11,7 @@
 #include "wire/messages/fetch_response.h"
 
 namespace castellan::wire {
-namespace {
+namespace header_test {
 
 Result<RequestStart> header_of(Bytes bytes) {
   Reader reader(bytes);
@@ -96,5 +96,5 @@ TEST(Header, a_response_frame_carries_file_ranges_and_borrowed_memory_in_order) 
   EXPECT_EQ(encoded_size(response, 4).value() + 8, total);
 }
 
-}  // namespace
+}  // namespace header_test
 }  // namespace castellan::wire

@@ -14,7 +14,7 @@
 #include "wire/utf8.h"
 
 namespace castellan::wire {
-namespace {
+namespace lenient_test {
 
 template <class M>
 Result<M> lenient(int16_t version, Bytes bytes) {
@@ -137,5 +137,5 @@ TEST(Utf8, malformed_parts_are_replaced_one_by_one_as_java_does) {
   EXPECT_FALSE(is_utf8(as_bytes("plain text \xff longer")));
 }
 
-}  // namespace
+}  // namespace lenient_test
 }  // namespace castellan::wire

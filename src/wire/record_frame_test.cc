@@ -9,7 +9,7 @@
 #include "wire/messages/offset_commit_value.h"
 
 namespace castellan::wire {
-namespace {
+namespace record_frame_test {
 
 TEST(RecordFrame, a_metadata_record_reads_back) {
   TopicRecord topic{.name = "t", .topic_id = Uuid{1, 2}};
@@ -50,5 +50,5 @@ TEST(RecordFrame, a_coordinator_record_reads_back) {
   EXPECT_FALSE(coordinator_number(Bytes{0}));
 }
 
-}  // namespace
+}  // namespace record_frame_test
 }  // namespace castellan::wire

@@ -17,7 +17,7 @@
 #include "record/old_format_testing.h"
 
 namespace castellan::cli {
-namespace {
+namespace dump_log_dump_log_test {
 
 // Whether the text has this part in it.
 testing::AssertionResult says(const std::string& text, std::string_view part) {
@@ -201,5 +201,5 @@ TEST(JsonText, FractionsAreWrittenAsJavaWritesThem) {
   EXPECT_EQ(text(INFINITY), "\"Infinity\"");
 }
 
-}  // namespace
+}  // namespace dump_log_dump_log_test
 }  // namespace castellan::cli

@@ -12,7 +12,7 @@
 #include "io/posix/posix_file_system.h"
 
 namespace castellan::cli {
-namespace {
+namespace quorum_quorum_test {
 
 wire::DescribeQuorumResponse three_voters() {
   wire::DescribeQuorumResponse quorum;
@@ -205,5 +205,5 @@ TEST_F(Quorum, recover_and_compare_explain_themselves) {
   EXPECT_NE(out.str().find("DIR..."), std::string::npos);
 }
 
-}  // namespace
+}  // namespace quorum_quorum_test
 }  // namespace castellan::cli

@@ -18,7 +18,7 @@
 #include "record/builder.h"
 
 namespace castellan::cli {
-namespace {
+namespace shell_shell_test {
 
 TEST(Glob, matches_one_part_of_a_path) {
   EXPECT_TRUE(glob_matches("t-*", "t-"));
@@ -158,5 +158,5 @@ TEST(MetadataShell, passes_over_what_it_cannot_read_and_says_so) {
   EXPECT_NE(output.err.find("1 records of"), std::string::npos) << output.err;
 }
 
-}  // namespace
+}  // namespace shell_shell_test
 }  // namespace castellan::cli

@@ -17,7 +17,7 @@
 #include "wire/record_frame.h"
 
 namespace castellan::cli {
-namespace {
+namespace storage_storage_test {
 
 struct FixedClock final : io::Clock {
   MonotonicTime monotonic() const override { return {}; }
@@ -339,5 +339,5 @@ TEST(Scram, every_part_is_checked) {
   }
 }
 
-}  // namespace
+}  // namespace storage_storage_test
 }  // namespace castellan::cli

@@ -7,7 +7,7 @@
 
 namespace castellan::group {
 
-namespace {
+namespace modern_protocols_test {
 
 using enum ErrorCode;
 using testing::Harness;
@@ -329,6 +329,6 @@ TEST_F(StreamsGroup, AShutdownLastsUntilAllHaveLeft) {
   expect_status(a, MISSING_CLIENT_TAGS);
 }
 
-}  // namespace
+}  // namespace modern_protocols_test
 
 }  // namespace castellan::group

@@ -8,7 +8,7 @@
 
 namespace castellan::group {
 
-namespace {
+namespace modern_random_test {
 
 using enum ErrorCode;
 using testing::Harness;
@@ -203,6 +203,6 @@ TEST_F(Assignors, SimpleLeavesNoMemberIdle) {
   }
 }
 
-}  // namespace
+}  // namespace modern_random_test
 
 }  // namespace castellan::group

@@ -13,7 +13,7 @@
 #include "base/sanitized.h"
 
 namespace castellan::raft {
-namespace {
+namespace explorer_explorer_test {
 
 using enum Bounds::Disk;
 
@@ -107,5 +107,5 @@ INSTANTIATE_TEST_SUITE_P(Explorer, PlantedFaultExplored, testing::ValuesIn(plant
   return name;
 });
 
-}  // namespace
+}  // namespace explorer_explorer_test
 }  // namespace castellan::raft
