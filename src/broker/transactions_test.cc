@@ -159,7 +159,7 @@ TEST(Transactions, OffsetsAreVerifiedLikeRecords) {
   };
   EXPECT_EQ(commit(5), NOT_COORDINATOR);
   node.create_topic("__consumer_offsets", 1);
-  EXPECT_EQ(commit(5, 7), UNKNOWN_TOPIC_OR_PARTITION);
+  EXPECT_EQ(commit(4, 7), UNKNOWN_TOPIC_OR_PARTITION);
   EXPECT_EQ(commit(3), INVALID_TXN_STATE);
   EXPECT_EQ(commit(4), TRANSACTION_ABORTABLE);
   EXPECT_EQ(commit(5), NONE);
