@@ -154,7 +154,9 @@ ErrorCode ClientMetrics::take_payload(const wire::PushTelemetryRequest& request)
     const auto plain = record::decompress(codec, request.metrics, static_cast<size_t>(push_bytes_max_));
     if (!plain) {
       unreadable_.add();
-      return ErrorCode::INVALID_RECORD;
+      // After INVALID_RECORD the Java client never pushes again (KAFKA-21076).
+      const bool is_too_large = plain.error().code == ErrorCode::MESSAGE_TOO_LARGE;
+      return is_too_large ? ErrorCode::TELEMETRY_TOO_LARGE : ErrorCode::INVALID_RECORD;
     }
     bytes = plain->size();
   }

@@ -105,7 +105,7 @@ TEST_F(ClientMetricsTest, a_push_that_is_wrong_is_refused_with_its_code) {
   for (const int8_t codec : std::vector(told.accepted_compression_types)) {
     const auto compression = static_cast<record::Compression>(codec);
     EXPECT_EQ(first_push(codec, record::compress(compression, Bytes(100))), NONE);
-    EXPECT_EQ(first_push(codec, record::compress(compression, Bytes(101))), INVALID_RECORD);
+    EXPECT_EQ(first_push(codec, record::compress(compression, Bytes(101))), TELEMETRY_TOO_LARGE);
     EXPECT_EQ(first_push(codec, Bytes(20, 0xff)), INVALID_RECORD);
   }
 }
