@@ -179,6 +179,8 @@ std::optional<State> SharePartition::take_write() {
 void SharePartition::on_written(bool succeeded) {
   CHECK(writing_, "no write is under way");
   writing_ = false;
+  // The start offset is owed still: a leader that finds none stored begins at the log's end, and skips records.
+  unwritten_ |= !succeeded;
   for (auto& [first, run] : runs_) {
     if (!run.step || !run.step->writing) continue;
     if (succeeded || !run.step->of_member) run.state = run.step->to;

@@ -73,6 +73,22 @@ TEST_F(Sharing, AFailedWriteLeavesRecordsWithTheirMemberUntilTheLockRunsOut) {
   EXPECT_EQ(fetch(), (Ranges{{4, 9, 2}}));
 }
 
+TEST_F(Sharing, TheStartOffsetIsWrittenUntilItIsStored) {
+  stored.start_offset = -1;
+  partition.keep_start_offset();
+  write(false);
+  EXPECT_FALSE(partition.all_written());
+  write();
+  EXPECT_EQ(stored.start_offset, 0);
+
+  log = {{0, 9, true}};
+  fetch();
+  write(false);
+  write();
+  EXPECT_EQ(stored.start_offset, 10);
+  EXPECT_TRUE(partition.all_written());
+}
+
 TEST_F(Sharing, WhatCompactionHasTakenHoldsNothingUp) {
   fetch();
   partition.release("a");
