@@ -22,6 +22,26 @@ namespace castellan::broker {
 
 namespace {
 
+// Each call copies and hashes the group's id, and goes through all the state of its partition.
+constexpr size_t share_key_bytes_most = 64 << 20;
+constexpr size_t calls_of_partition_most = 16;
+
+// Apache Kafka's leaders put many writes of one partition into a request. Their order does not matter, so those under
+// the same epochs become one.
+void add_share_call(share::Operation operation, share::State state, std::vector<share::State>& calls) {
+  const auto epochs = [](const share::State& one) { return std::pair(one.state_epoch, one.leader_epoch); };
+  const auto progress = [](share::State& one) { return std::tie(one.start_offset, one.delivery_complete_count); };
+  const auto same = std::ranges::find_if(calls, [&](const share::State& call) {
+    return operation == share::Operation::write ? epochs(call) == epochs(state) : call == state;
+  });
+  if (same == calls.end()) {
+    if (calls.size() <= calls_of_partition_most) calls.push_back(std::move(state));
+    return;
+  }
+  if (progress(*same) < progress(state)) progress(*same) = progress(state);
+  same->state_batches.insert(same->state_batches.end(), state.state_batches.begin(), state.state_batches.end());
+}
+
 template <class Response, class Body>
 void ask_share_states(Broker& broker, RequestPtr request, const Body& body, share::Operation operation) {
   const bool has_empty_topic =
@@ -31,8 +51,11 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
 
   std::map<Uuid, std::map<int32_t, std::vector<share::State>>> asked;
   for (const auto& topic : body.topics) {
-    for (const auto& partition : topic.partitions)
-      share::copy_state(partition, asked[topic.topic_id][partition.partition].emplace_back());
+    for (const auto& partition : topic.partitions) {
+      share::State state;
+      share::copy_state(partition, state);
+      add_share_call(operation, std::move(state), asked[topic.topic_id][partition.partition]);
+    }
   }
   struct Answer {
     RequestPtr request;
@@ -45,6 +68,7 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
   };
   const auto answer = std::make_shared<Answer>(std::move(request));
   answer->response.results.reserve(asked.size());  // replies point into it
+  size_t key_bytes = 0;
   for (auto& [topic, partitions] : asked) {
     auto& results = answer->response.results.emplace_back();
     results.topic_id = topic;
@@ -52,6 +76,12 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
     for (auto& [index, states] : partitions) {
       auto* result = &results.partitions.emplace_back();
       result->partition = index;
+      key_bytes += states.size() * (body.group_id.size() + sizeof(share::Call));
+      if (key_bytes > share_key_bytes_most || states.size() > calls_of_partition_most) {
+        result->error_code = static_cast<int16_t>(ErrorCode::INVALID_REQUEST);
+        result->error_message = "Too much for one request. Name fewer partitions, and each once.";
+        continue;
+      }
       const auto note = [answer, result](const Result<share::State>& state) {
         if (state) {
           share::copy_state(*state, *result);

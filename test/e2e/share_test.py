@@ -259,6 +259,39 @@ class OwnNodes(unittest.TestCase):
             self.assertEqual(a.told()[0]["ErrorCode"], OFFSET_NOT_AVAILABLE)
         self.assertIn("Set share.coordinator.state.topic.replication.factor", node.log_text())
 
+    def test_the_work_of_one_request_to_the_share_coordinator_is_bounded(self):
+        queue = Queue(self.node(), "bounded")
+        queue.feed(1000)
+        with queue.member() as a:
+
+            def errors(api, partitions, group="bounded"):
+                answer = ask(a, api, 1, GroupId=group, Topics=[{"TopicId": queue.topic_id, "Partitions": partitions}])
+                return [partition["ErrorCode"] for partition in answer["Results"][0]["Partitions"]]
+
+            done = [{"FirstOffset": n, "LastOffset": n, "DeliveryState": 2, "DeliveryCount": 1} for n in range(5, 999)]
+            writes = [{"StateEpoch": 1, "StartOffset": n % 3, "StateBatches": [one]} for n, one in enumerate(done)]
+            self.assertEqual(errors("WriteShareGroupState", writes), [0])
+            self.assertEqual(a.list_offset("__share_group_state", 0)[1], 2)
+            self.assertEqual(a.take(), [(2, 4, 1), (999, 999, 1)])
+            self.assertEqual(errors("WriteShareGroupState", [{"StateEpoch": n} for n in range(17)]), [INVALID_REQUEST])
+            told = errors("ReadShareGroupStateSummary", [{"Partition": n} for n in range(2200)], "g" * 32000)
+            self.assertEqual((told[0], told[-1]), (0, INVALID_REQUEST))
+
+    def test_a_stop_amid_locks_a_waiting_fetch_and_dead_letters_loses_nothing(self):
+        node = self.node()
+        queue = Queue(node, "stopped", errors_deadletterqueue_topic_name="dlq.late")
+        queue.feed(3)
+        with queue.member("a") as a, queue.member("b") as b:
+            a.take()
+            b.send_fetch(MaxWaitMs=600000, MinBytes=100000)
+            self.assertEqual(a.acknowledge((0, 1, ACCEPT, REJECT)), 0)
+            self.assertEqual(node.stop(), 0)
+        node.start()
+        with queue.member() as a:
+            self.assertEqual([acquired[:2] for acquired in a.take()], [(2, 2)])
+            queue.wait_done(2)
+            self.assertTrue(a.read_all("dlq.late", 0))
+
     def test_the_limit_of_sessions_and_the_feature(self):
         queue = Queue(self.node(group_share_max_share_sessions=1, group_share_max_size=1), "few")
         with queue.member("a") as a, queue.member("b") as b:
