@@ -155,6 +155,9 @@ void Shard::load_marker(int64_t producer_id, bool commit) {
 
 void Shard::finish_loading(Now now) {
   now_ = now;
+  // A large change of protocol takes several batches, and the log may end behind the tombstone of the old group.
+  for (const auto& [id, offsets] : state_.offsets().all())
+    if (!state_.find(id)) state_.groups_for_loading()[id] = std::make_shared<Group>(ClassicGroup(id, wall_ms()));
   std::vector<GroupPointer> too_large;
   for (const auto& [id, group] : state_.groups()) {
     take_up(group);

@@ -62,13 +62,12 @@ void Shard::join_classic(const Request& request, const wire::JoinGroupRequest& j
   const bool is_unknown_member = join.member_id.empty();
   Operation creation;
   GroupPointer group = state_.find(join.group_id);
+  // Before an empty group of another protocol goes: without a successor, its offsets would belong to none.
+  if (!as_classic(group) && !is_unknown_member)
+    return refuse_join(waiting_of(request), join.member_id, ErrorCode::UNKNOWN_MEMBER_ID);
   if (as_modern(group)) {
     remove_group(join.group_id, creation);
     group = nullptr;
-  }
-  if (!group && !is_unknown_member) {
-    write(std::move(creation), std::nullopt);
-    return refuse_join(waiting_of(request), join.member_id, ErrorCode::UNKNOWN_MEMBER_ID);
   }
   if (!group) {
     group = std::make_shared<Group>(ClassicGroup(join.group_id, wall_ms()));

@@ -2,7 +2,8 @@
 # Castellan authors
 """A directory with live consumer, share and streams groups goes to Apache Kafka and back, without a rebalance.
 
-With ALL_COMMANDS=1 Apache Kafka's tools are asked on both as well, and have to print the same.
+With ALL_COMMANDS=1 Apache Kafka's tools are asked on both as well, and have to print the same. OLDER_KAFKA names
+releases, such as 4.0.0,4.2.0, whose directories are tried too.
 """
 
 import os
@@ -67,6 +68,22 @@ class LiveGroups(unittest.TestCase):
             before = picture()
             node.restart(successor)
             self.assertEqual(picture(), before, successor)
+
+    @unittest.skipUnless(os.environ.get("OLDER_KAFKA"), "OLDER_KAFKA names no release")
+    def test_members_of_older_releases_keep_their_work(self):
+        for release in os.environ["OLDER_KAFKA"].split(","):
+            with self.subTest(release), Node(f"kafka-{release}", PROPERTIES) as node:
+                node.create_topic("t", 30)
+                kinds = KINDS if release >= "4.2" else KINDS[:1]
+                members = [Member(node, kind, kind, name) for kind in kinds for name in "ab"]
+                members.append(Member(node, "Consumer", "matching", "m", InstanceId="i", SubscribedTopicRegex="t.*"))
+                for member in members:
+                    member.version = 0 if member.kind == "Streams" else 1
+                settle(*members)
+                before = [ordered({**m.state, "MemberEpoch": None}) for m in members]
+                node.restart("castellan")
+                settle(*members)
+                self.assertEqual([ordered({**m.state, "MemberEpoch": None}) for m in members], before)
 
 
 if __name__ == "__main__":

@@ -25,6 +25,8 @@ def call(node, api, version, **fields):
 class Member:
     """`kind` is Consumer, Share or Streams; `fields` are those of its first heartbeat."""
 
+    version = 1  # of its requests
+
     def __init__(self, node, kind, group, name, **fields):
         self.node, self.kind, self.group = node, kind, group
         self.state = {"GroupId": group, "MemberId": name, "MemberEpoch": 0, "TopicPartitions": []}
@@ -37,7 +39,7 @@ class Member:
 
         def attempt():
             call(self.node, "FindCoordinator", 6, CoordinatorKeys=[self.group])
-            answer = call(self.node, f"{self.kind}GroupHeartbeat", 1, **request)
+            answer = call(self.node, f"{self.kind}GroupHeartbeat", self.version, **request)
             return answer["ErrorCode"] not in COORDINATOR_ERRORS and answer
 
         answer = wait_until(attempt, 90, f"a coordinator of {self.group}")
@@ -53,7 +55,7 @@ class Member:
         return sum(len(entry["Partitions"]) for entry in self.state["TopicPartitions"] + self.state["ActiveTasks"])
 
     def described(self):
-        return call(self.node, f"{self.kind}GroupDescribe", 1, GroupIds=[self.group])["Groups"][0]
+        return call(self.node, f"{self.kind}GroupDescribe", self.version, GroupIds=[self.group])["Groups"][0]
 
 
 def settle(*members):

@@ -124,7 +124,9 @@ Result<void> upgrade(Edit& edit, const ClassicGroup& classic) {
   }
   GroupHeader header;
   header.epoch = std::max(classic.generation(), 1);
-  header.metadata_hash = metadata_hash(edit);
+  // In a rebalance the members' assignments have gaps. Without a hash the group gets new targets, even when who joins
+  // only takes over an instance.
+  if (classic.is(ClassicState::STABLE)) header.metadata_hash = metadata_hash(edit);
   edit.set_header(header);
   edit.set_assigned(0);
   return {};

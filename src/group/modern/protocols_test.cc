@@ -120,6 +120,34 @@ TEST_F(ConsumerGroup, HasItsOwnSettingsWithinTheLimits) {
   EXPECT_EQ(b.beat(), NONE);
 }
 
+TEST_F(ConsumerGroup, KeepsItsOffsetsWhenAClassicMemberOfOldIsTurnedAway) {
+  a.beat();
+  EXPECT_EQ(h.commit_offset("g", "a", a.epoch, 7), NONE);
+  a.leave();
+  const Token refused = h.send(h.join_request("g", "of-old"), 9);
+  EXPECT_EQ(h.error(h.reply<wire::JoinGroupResponse>(refused).error_code), UNKNOWN_MEMBER_ID);
+  EXPECT_EQ(h.fetch_offset("g"), 7);
+}
+
+TEST_F(ConsumerGroup, KeepsItsOffsetsWhereverTheLogEndsInAChangeOfProtocol) {
+  h.commit_offset("g", "", -1, 7);
+  for (a.beat(); !h.log.empty(); h.log.pop_back()) {
+    Harness next;
+    h.reload_into(next);
+    EXPECT_EQ(next.fetch_offset("g"), 7) << h.log.size();
+  }
+}
+
+TEST_F(ConsumerGroup, ThatAStaticMemberMakesOfARebalancingClassicOneAssignsAll) {
+  auto join = h.join_request("g", "", "i");
+  join.protocols[0].metadata = Harness::subscription({"t"});
+  h.send(join, 9);
+  EXPECT_EQ(h.describe("g").group_state, "CompletingRebalance");
+  a.instance = "i";
+  EXPECT_EQ(a.beat(), NONE);
+  EXPECT_EQ(a.owned.size(), 4u);
+}
+
 struct Migration : ConsumerGroup {
   wire::JoinGroupRequest join = h.join_request("g");
 
