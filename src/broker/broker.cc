@@ -59,7 +59,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       transactions_(std::make_unique<coordinator::Transactions>(context_, *partitions_, *peers_, [this](auto done) { producer_ids_->next(std::move(done)); })),
       transaction_verifier_(std::make_unique<coordinator::TransactionVerifier>(context_, *partitions_, *peers_, *transactions_,
                                                                                options_.metrics ? *options_.metrics : *own_registry_)),
-      groups_(std::make_unique<coordinator::Groups>(context_, *partitions_, *share_persister_, options_.metrics ? *options_.metrics : *own_registry_)),
+      groups_(std::make_unique<coordinator::Groups>(context_, *partitions_, *peers_, *share_persister_, options_.metrics ? *options_.metrics : *own_registry_)),
       replication_(std::make_unique<replication::Replication>(context_, *partitions_, surroundings.brokers,
                                                              options_.metrics ? *options_.metrics : *own_registry_)),
       fetch_sessions_(std::make_unique<partition::FetchSessions>(

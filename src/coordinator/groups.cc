@@ -3,6 +3,9 @@
 
 #include "coordinator/groups.h"
 
+#include <spdlog/spdlog.h>
+
+#include "coordinator/group_handover.h"
 #include "coordinator/group_settings.h"
 #include "coordinator/share_persister.h"
 #include "store/context.h"
@@ -10,8 +13,9 @@
 
 namespace castellan::coordinator {
 
-Groups::Groups(store::Context& context, store::Partitions& partitions, SharePersister& persister, metrics::Registry& registry)
+Groups::Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister, metrics::Registry& registry)
     : Runtime(context, partitions, {store::offsets_topic, "offsets.topic.num.partitions", "offsets.topic.compression.codec"}),
+      peers_(peers),
       persister_(persister),
       registry_(registry) {}
 Groups::~Groups() = default;
@@ -64,6 +68,23 @@ void Groups::perform(const group::ShareStateChange& change) {
   }
 }
 
+void Groups::perform(const group::Move& move) {
+  if (move.step == group::Move::Step::DONE) {
+    return spdlog::info("moved group {} from {}-{}, where an earlier release kept it, to partition {}",
+                        move.stray->group.id(), store::offsets_topic, move.stray->from, move.stray->to);
+  }
+  hand_over(peers_, move, [this, result = move](ErrorCode error) mutable {
+    // After about three seconds, then every ten minutes.
+    if (error != ErrorCode::NONE && result.failures % 120 == 10) {
+      spdlog::warn("the offsets of group {} wait to be moved to {}-{} ({}): its leader has to run this release, "
+                   "and the group's consumers have to be stopped",
+                   result.stray->group.id(), store::offsets_topic, result.stray->to, error_name(error));
+    }
+    result.error = error;
+    step(std::move(result));
+  });
+}
+
 bool Groups::perform_actions() {
   const auto actions = coordinator_->take_actions();
   for (const auto& action : actions) {
@@ -73,6 +94,10 @@ bool Groups::perform_actions() {
     }
     if (const auto* change = std::get_if<group::ShareStateChange>(&action)) {
       perform(*change);
+      continue;
+    }
+    if (const auto* move = std::get_if<group::Move>(&action)) {
+      perform(*move);
       continue;
     }
     const auto& answer = std::get<group::ApiReply>(action);

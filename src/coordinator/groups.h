@@ -21,13 +21,14 @@ class Registry;
 
 namespace castellan::coordinator {
 
+class Peers;
 class SharePersister;
 
 class Groups : public Runtime {
  public:
   using Reply = std::function<void(const group::ApiResponseBody& response)>;
 
-  Groups(store::Context& context, store::Partitions& partitions, SharePersister& persister, metrics::Registry& registry);
+  Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister, metrics::Registry& registry);
   ~Groups() override;
 
   // `request.token` is given here. `reply` is called once, now or later; never, when the node stops before.
@@ -41,11 +42,13 @@ class Groups : public Runtime {
  private:
   void step(group::CoordinatorInput input);
   void perform(const group::ShareStateChange& change);
+  void perform(const group::Move& move);
   void on_event(runtime::Event event) override;
   runtime::Loadable* loading_shard(int32_t partition) override { return coordinator_->loading_shard(partition); }
   MonotonicTime next_deadline() const override { return coordinator_->next_deadline(); }
   bool perform_actions() override;
 
+  Peers& peers_;
   SharePersister& persister_;
   metrics::Registry& registry_;
   config::ServerConfigPtr settings_;  // that the coordinator has

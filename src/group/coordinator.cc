@@ -16,9 +16,12 @@ Coordinator::~Coordinator() = default;
 void Coordinator::step(Now now, CoordinatorInput input) {
   now_ = now;
   std::visit([&](const auto& alternative) { on(alternative); }, input);
+  move_strays();
 }
 
-MonotonicTime Coordinator::next_deadline() const { return shards_.next_deadline(); }
+MonotonicTime Coordinator::next_deadline() const {
+  return std::min(shards_.next_deadline(), moves_.empty() ? MonotonicTime::never() : moves_.begin()->first);
+}
 
 Shard* Coordinator::loading_shard(int32_t partition) { return shards_.loading(partition); }
 
@@ -35,6 +38,7 @@ void Coordinator::on(const ApiRequest& request) {
 }
 
 void Coordinator::on(const runtime::Event& event) {
+  follow_strays(event);
   shards_.step(
       now_, event, [&](const runtime::BecameLeader&) { return std::make_unique<Shard>(configuration_, metadata_, activity_, prng_.next()); },
       [&](int32_t partition, Shard& shard) { collect(partition, shard); });
@@ -95,7 +99,9 @@ void Coordinator::end(uint64_t id) {
 }
 
 void Coordinator::ask(uint64_t waiting, const ApiRequest& request, std::string_view group, size_t index, RequestBody body) {
-  ask_partition(waiting, request, partition_for(group), index, std::move(body));
+  if (!may_be_moving(group)) return ask_partition(waiting, request, partition_for(group), index, std::move(body));
+  ResponseBody error = error_response(body, request.version, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  merge(waiting_.at(waiting), index, error);
 }
 
 void Coordinator::ask_partition(uint64_t waiting, const ApiRequest& request, int32_t partition, size_t index, RequestBody body) {
@@ -115,6 +121,7 @@ void Coordinator::collect(int32_t partition, Shard& shard) {
   for (Action& action : shard.take_actions()) {
     if (auto* append = std::get_if<Append>(&action)) actions_.push_back(runtime::AppendTo{std::move(*append), partition});
     else if (auto* change = std::get_if<ShareStateChange>(&action)) actions_.push_back(std::move(*change));
+    else if (auto* move = std::get_if<Move>(&action)) on(std::move(*move));
     else on_part(std::get<Reply>(action).token, std::get<Reply>(action).response);
   }
 }
@@ -133,11 +140,11 @@ namespace {
 // Topics and partitions that were refused here come first, then what the group answered.
 template <class Response>
 void add_topics(Response& all, const wire::OffsetCommitResponse& more) {
-  const auto refused = static_cast<ptrdiff_t>(all.topics.size());
+  std::map<std::pair<std::string, Uuid>, size_t> refused;
+  for (size_t i = 0; i < all.topics.size(); ++i) refused.try_emplace({all.topics[i].name, all.topics[i].topic_id}, i);
   for (const auto& topic : more.topics) {
-    const auto end = all.topics.begin() + refused;
-    const auto same = std::find_if(all.topics.begin(), end, [&](const auto& known) { return known.name == topic.name && known.topic_id == topic.topic_id; });
-    auto& answer = same == end ? all.topics.emplace_back() : *same;
+    const auto same = refused.empty() ? refused.end() : refused.find({topic.name, topic.topic_id});
+    auto& answer = same == refused.end() ? all.topics.emplace_back() : all.topics[same->second];
     answer.name = topic.name;
     answer.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
@@ -152,10 +159,12 @@ void add_topics(wire::OffsetDeleteResponse& all, wire::OffsetDeleteResponse&& mo
     all = std::move(more);  // nothing was done: the error says it all
     return;
   }
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < all.topics.size(); ++i) places.try_emplace(all.topics[i].name, i);
   for (auto& topic : more.topics) {
-    const auto same = std::ranges::find_if(all.topics, [&](const auto& known) { return known.name == topic.name; });
-    if (same == all.topics.end()) all.topics.push_back(std::move(topic));
-    else std::ranges::move(topic.partitions, std::back_inserter(same->partitions));
+    const auto [place, is_new] = places.try_emplace(topic.name, all.topics.size());
+    if (is_new) all.topics.push_back(std::move(topic));
+    else std::ranges::move(topic.partitions, std::back_inserter(all.topics[place->second].partitions));
   }
 }
 

@@ -57,13 +57,13 @@ struct ApiRequest {
   ErrorCode refusal = ErrorCode::NONE;
 };
 
-using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, ShareStateChange, runtime::Event>;
+using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, ShareStateChange, Move, runtime::Event>;
 
 struct ApiReply {
   Token token = 0;
   ApiResponseBody response;
 };
-using CoordinatorAction = std::variant<runtime::AppendTo, ApiReply, ShareStateChange>;
+using CoordinatorAction = std::variant<runtime::AppendTo, ApiReply, ShareStateChange, Move>;
 
 class Coordinator {
  public:
@@ -109,6 +109,13 @@ class Coordinator {
   void on(const ShareStateChange& done);
   void on(const runtime::Event& event);
 
+  // strays.cc
+  void follow_strays(const runtime::Event& event);
+  void on(Move move);
+  void move_strays();
+  // Its partition is served here, but its offsets may still be in another of this node.
+  bool may_be_moving(std::string_view group) const;
+
   // One for each request, in routing.cc.
   void route(const ApiRequest& request, const wire::JoinGroupRequest& body);
   void route(const ApiRequest& request, const wire::SyncGroupRequest& body);
@@ -149,6 +156,8 @@ class Coordinator {
   Prng prng_;
   Now now_;
   runtime::Shards<Shard> shards_;
+  std::map<std::string, std::shared_ptr<const Stray>> strays_;  // in the logs of active shards
+  std::multimap<MonotonicTime, Move> moves_;                    // their next steps, by when they are due
   std::map<uint64_t, Waiting> waiting_;
   std::map<Token, Part> parts_;
   uint64_t next_waiting_ = 1;

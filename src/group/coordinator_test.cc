@@ -296,6 +296,18 @@ TEST(Coordinator, OffsetDeleteNamesUnknownTopicsAndTheGroupsErrorCountsMore) {
   EXPECT_TRUE(unknown.topics.empty());
 }
 
+TEST(Coordinator, LongListsAreNotSearchedForEachOfTheirEntries) {
+  constexpr size_t many = 50'000;
+  Node node(false);
+  wire::DeleteGroupsRequest remove;
+  auto commit = Node::commit("g", 9, "t", {}, {0});
+  const auto known = commit.topics.front();
+  commit.topics.resize(2 * many, known);
+  for (size_t i = 0; i < many; ++i) remove.groups_names.push_back(commit.topics[i].name = std::to_string(i));
+  EXPECT_EQ(node.ask<wire::DeleteGroupsResponse>(remove, 2).results.size(), many);
+  EXPECT_EQ(node.ask<wire::OffsetCommitResponse>(commit, 9).topics.size(), 2 * many);
+}
+
 TEST(Coordinator, ResultsOfALeadershipThatIsOverAreIgnored) {
   Node node;
   const int32_t partition = node.coordinator.partition_for("g");

@@ -244,8 +244,9 @@ void Coordinator::route(const ApiRequest& request, const wire::DescribeGroupsReq
 
 void Coordinator::route(const ApiRequest& request, const wire::DeleteGroupsRequest& body) {
   std::vector<std::string> names;
+  std::set<std::string_view> seen;
   for (const auto& name : body.groups_names)
-    if (std::ranges::find(names, name) == names.end()) names.push_back(name);
+    if (seen.insert(name).second) names.push_back(name);
   wire::DeleteGroupsResponse response;
   response.results.resize(names.size());
   const uint64_t waiting = begin(request, std::move(response));
@@ -254,7 +255,10 @@ void Coordinator::route(const ApiRequest& request, const wire::DeleteGroupsReque
 }
 
 void Coordinator::route(const ApiRequest& request, const wire::ListGroupsRequest& body) {
-  const uint64_t waiting = begin(request, wire::ListGroupsResponse{});
+  wire::ListGroupsResponse response;
+  if (std::ranges::any_of(strays_, [&](const auto& entry) { return may_be_moving(entry.first); }))
+    response.error_code = code_of(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  const uint64_t waiting = begin(request, std::move(response));
   std::vector<int32_t> partitions;
   for (const auto* shards : {&shards_.active(), &shards_.loading()})
     for (const auto& [partition, shard] : *shards) partitions.push_back(partition);

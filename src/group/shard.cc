@@ -82,6 +82,7 @@ void Shard::finish(Outcome& outcome, ErrorCode error) {
   if (auto* reply = std::get_if<SendReply>(&outcome)) finish_reply(*reply, error);
   else if (auto* store = std::get_if<StoreAssignment>(&outcome)) finish_assignment(*store, error);
   else if (auto* ask = std::get_if<AskShareCoordinators>(&outcome)) modern_->on_intent_recorded(ask->group, error);
+  else if (auto* move = std::get_if<Move>(&outcome)) finish_move(*move, error);
   else finish_replacement(std::get<ReplaceStaticMember>(outcome), error);
 }
 
@@ -117,6 +118,7 @@ void Shard::resign() {
   while (auto settled = writes_.take_settled(now_.monotonic)) {
     // Join and sync requests wait in their members and are answered there.
     if (auto* reply = std::get_if<SendReply>(&settled->outcome)) finish_reply(*reply, settled->error);
+    if (auto* move = std::get_if<Move>(&settled->outcome)) finish_move(*move, settled->error);
   }
   for (const auto& [id, group] : state_.groups())
     if (ClassicGroup* classic = as_classic(group)) fail_waiting(*classic, ErrorCode::NOT_COORDINATOR);

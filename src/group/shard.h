@@ -32,6 +32,7 @@
 #include "group/metadata.h"
 #include "group/record.h"
 #include "group/state.h"
+#include "group/strays.h"
 #include "runtime/timers.h"
 #include "runtime/writes.h"
 
@@ -55,7 +56,7 @@ struct TimerKey {
 
 // --- inputs
 
-using Input = std::variant<Request, Appended, CommittedUpTo, TopicsDeleted, ShareStateChange, Tick>;
+using Input = std::variant<Request, Appended, CommittedUpTo, TopicsDeleted, ShareStateChange, Move, Tick>;
 
 // --- actions
 
@@ -64,7 +65,7 @@ struct Reply {
   ResponseBody response;
 };
 
-using Action = std::variant<Append, Reply, ShareStateChange>;
+using Action = std::variant<Append, Reply, ShareStateChange, Move>;
 
 class ModernGroups;
 
@@ -76,6 +77,8 @@ class Shard : public runtime::Loadable {
 
   Result<void> load(const LoadedRecord& record, WallTime now) override;
   void load_marker(int64_t producer_id, bool commit) override;
+  // When all is read of `partition`, which is this shard's. They stay in its log.
+  std::vector<Stray> take_strays(int32_t partition, WallTime now);
   void finish_loading(Now now);
 
   void step(Now now, Input input);
@@ -115,7 +118,7 @@ class Shard : public runtime::Loadable {
   struct AskShareCoordinators {
     std::string group;
   };
-  using Outcome = std::variant<SendReply, StoreAssignment, ReplaceStaticMember, AskShareCoordinators>;
+  using Outcome = std::variant<SendReply, StoreAssignment, ReplaceStaticMember, AskShareCoordinators, Move>;
   using Writes = runtime::Writes<Change, Outcome>;
   using Operation = Writes::Operation;
 
@@ -187,6 +190,10 @@ class Shard : public runtime::Loadable {
   void on_list(const Request& request, const wire::ListGroupsRequest& list);
   void on_delete(const Request& request, const DeleteGroup& remove);
   void remove_group(const std::string& id, Operation& operation);  // its offsets stay
+
+  // strays.cc
+  void on(Move& move);
+  void finish_move(Move& move, ErrorCode error);
 
   // retention.cc
   void on_retention_check();

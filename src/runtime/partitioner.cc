@@ -59,6 +59,10 @@ int32_t partition_of(std::string_view id, int32_t partition_count) {
   return hash == INT32_MIN ? 0 : std::abs(hash) % partition_count;
 }
 
+int32_t former_partition_of(std::string_view id, int32_t partition_count) {
+  return (java_string_hash(id) & INT32_MAX) % partition_count;
+}
+
 std::u16string java_string(std::string_view text) {
   std::u16string units;
   for_each_code_unit(text, [&](uint32_t unit) { units.push_back(static_cast<char16_t>(unit)); });

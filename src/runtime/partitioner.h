@@ -17,6 +17,8 @@ int32_t java_string_hash(std::string_view text);
 
 // `partition_count` is above 0.
 int32_t partition_of(std::string_view id, int32_t partition_count);
+// Where earlier releases put a group: they cleared the sign bit. The same unless the hash is negative.
+int32_t former_partition_of(std::string_view id, int32_t partition_count);
 
 // The number of UTF-16 code units, which is what Kafka counts when it limits a string's length.
 size_t java_string_length(std::string_view text);
