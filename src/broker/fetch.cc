@@ -130,8 +130,6 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
                                                 : data.high_watermark;
   const bool from_follower = limits.replica_id >= 0;
   if (from_follower && broker.replication().holds_back(partition, NodeId{limits.replica_id})) return data;
-  // An answer holds records of one segment only, and no more will come to this one.
-  if (target.offset < limit && log.is_in_earlier_segment(target.offset, limit)) result.at_once = true;
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
   if (!read) {
@@ -141,6 +139,8 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
     broker.context().lines.complain(fmt::format("{} cannot be read at {}: {}", partition.name(), target.offset, read.error().message));
     return refuse(read.error().code);
   }
+  // An answer holds records of one segment only, and no more will come to this one. Where it has none, the reader would only spin.
+  if (read->segment_base_offset >= 0 && log.is_in_earlier_segment(target.offset, limit)) result.at_once = true;
   if (limits.read_committed && read->length > 0) {
     auto aborted = log.aborted_transactions(target.offset, *read);
     if (!aborted) return refuse(aborted.error().code);

@@ -251,6 +251,9 @@ class Log {
 
   // --- damage
   const std::vector<DamagedRange>& damaged_ranges() const { return damaged_; }
+  // After a power cut, segments that were not synced may not fit together: one lacks its end, or has records back that were cut off,
+  // while the next is there. Compaction and a change of leader look the same, so nothing is dropped: a follower copies anew from here.
+  std::optional<int64_t> take_doubtful_offset() { return std::exchange(doubtful_from_, std::nullopt); }
   // The next piece, about max_bytes, that this process has neither written nor checked; nothing when all is checked (log/verify.h).
   std::optional<VerifyTask> begin_verify(uint64_t max_bytes);
   Result<void> finish_verify(VerifyTask& task);
@@ -307,6 +310,7 @@ class Log {
   int64_t recovery_point_ = 0;
   int64_t last_flush_ms_ = 0;
   std::vector<DamagedRange> damaged_;
+  std::optional<int64_t> doubtful_from_;
   std::vector<Notice> notices_;
   std::deque<PendingRemoval> removals_;
   std::vector<BatchPlace> batches_;                         // of the append at hand

@@ -180,6 +180,8 @@ class Recovery {
       if (options_.on_damage == OnDamage::cut && !scanner.bad().empty()) break;
       if (!batch) break;
       TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
+      const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
+      if (scanner.position() == 0 && epoch_before >= 0 && epoch_before != scanned_epoch_) doubt_seam(at->first, at->first);
       segment.verified().add(scanner.position(), scanner.end_position());
       note_epoch(*batch);
       replay(*batch, &aborted);
@@ -202,6 +204,7 @@ class Recovery {
       TRY_VOID(settle(at, scanner.bad(), next_offset));
     } else {
       const int64_t next_base = std::next(at)->first;
+      if (next_offset != next_base || !scanner.bad().empty()) doubt_seam(next_offset, next_base);
       if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact)
         log_.notice(Notice::Level::warning, fmt::format("offsets {} to {} are missing behind the end of {}: it was not synced when the machine stopped", next_offset,
                                                         next_base - 1, segment.path()));
@@ -209,6 +212,12 @@ class Recovery {
       bad_.insert(bad_.end(), scanner.bad().begin(), scanner.bad().end());
     }
     return true;
+  }
+
+  // From the last batch before it: a cut there takes all behind it, and the leader checks what is left by its epoch.
+  void doubt_seam(int64_t end, int64_t next_base) {
+    if (log_.doubtful_from_ || next_base <= options_.recovery_point) return;
+    log_.doubtful_from_ = std::max({end - 1, options_.log_start_offset, log_.segments_.begin()->first});
   }
 
   // The end of the last segment is known: bad bytes there are a tear or damage.
@@ -362,6 +371,7 @@ class Recovery {
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;
+  int32_t scanned_epoch_ = -1;  // of the last batch
   int64_t producers_at_ = 0;
   std::vector<int64_t> damage_;  // the segment of each of bad_
   std::vector<BadBytes> bad_;

@@ -41,6 +41,7 @@ void Replication::on_image() {
 void Replication::on_new_leader(Partition& partition) {
   const PartitionId id = partition.id();
   unfollow(id);
+  if (!partition.offline() && partition.leads()) partition.log()->take_doubtful_offset();  // its log is the measure now
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
   if (planted(Fault::replica_cut_to_high_watermark)) {
     (void)partition.log()->truncate_to(partition.log()->high_watermark());
@@ -67,15 +68,16 @@ void Replication::unfollow(const PartitionId& id) {
   followed_.erase(followed);
 }
 
-// Records that a bad disk has spoilt are copied anew. Only while nobody counts on this replica: one that is in sync may
-// have to lead next.
+// Records that a bad disk or a power cut has spoilt are copied anew. Only while nobody counts on this replica: one that
+// is in sync may have to lead next.
 void Replication::heal(Partition& partition) {
   const auto& damaged = partition.log()->damaged_ranges();
-  if (damaged.empty() || image::contains(partition.metadata().isr(), context_.node_id)) return;
-  int64_t from = INT64_MAX;
+  const auto doubtful = partition.log()->take_doubtful_offset();
+  if ((damaged.empty() && !doubtful) || image::contains(partition.metadata().isr(), context_.node_id)) return;
+  int64_t from = doubtful.value_or(INT64_MAX);
   for (const auto& range : damaged) from = std::min(from, range.first_offset);
-  spdlog::warn("{} is damaged from offset {} on: copied anew from broker {}", partition.name(), from,
-               partition.leader());
+  spdlog::warn("{} {} from offset {} on: copied anew from broker {}", partition.name(),
+               damaged.empty() ? "may be incomplete" : "is damaged", from, partition.leader());
   if (auto cut = partition.log()->truncate_to(from); !cut) return partitions_.on_storage_error(partition, cut.error());
   partitions_.after_truncation(partition);
 }

@@ -59,6 +59,15 @@ TEST(Run, seeds_of_replicas_that_failed_stay_clean) {
   }
 }
 
+TEST(Run, seeds_of_transactions_that_failed_stay_clean) {
+  for (const uint64_t seed : std::initializer_list<uint64_t>{
+           14451,  // a power cut took a segment's end and left the next one, and the replica came into the ISR with that hole
+           29510,  // a power cut brought back records that were cut off, before a segment that began where they do
+       }) {
+    EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::transactions})), "") << seed;
+  }
+}
+
 // Each found a fault once.
 TEST(Run, seeds_that_failed_stay_clean) {
   for (const uint64_t seed : std::initializer_list<uint64_t>{
