@@ -19,9 +19,11 @@ void ask_groups(Broker& broker, RequestPtr request, group::ApiRequestBody body) 
   input.client_host = "/" + request->client_host();
   input.body = std::move(body);
   broker.groups().handle(std::move(input), [request = std::move(request)](const group::ApiResponseBody& answer) {
-    std::visit([&](const auto& response) {
-      if constexpr (requires { response.info(); }) reply(*request, response);
-    }, answer);
+    std::visit(
+        [&](const auto& response) {
+          if constexpr (requires { response.info(); }) reply(*request, response);
+        },
+        answer);
   });
 }
 

@@ -13,8 +13,10 @@
 
 namespace castellan::coordinator {
 
-Groups::Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister, metrics::Registry& registry)
-    : Runtime(context, partitions, {store::offsets_topic, "offsets.topic.num.partitions", "offsets.topic.compression.codec"}),
+Groups::Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister,
+               metrics::Registry& registry)
+    : Runtime(context, partitions,
+              {store::offsets_topic, "offsets.topic.num.partitions", "offsets.topic.compression.codec"}),
       peers_(peers),
       persister_(persister),
       registry_(registry) {}
@@ -33,9 +35,10 @@ void Groups::configure() {
 void Groups::on_image(const image::Image* before, const image::Image& after) {
   if (!before) return;
   group::TopicsDeleted deleted;
-  diff(before->topics.by_id, after.topics.by_id, [&](const TopicId& id, const image::Topic* old, const image::Topic* now) {
-    if (old && !now) deleted.topics.push_back({old->name, id.value});
-  });
+  diff(before->topics.by_id, after.topics.by_id,
+       [&](const TopicId& id, const image::Topic* old, const image::Topic* now) {
+         if (old && !now) deleted.topics.push_back({old->name, id.value});
+       });
   if (!deleted.topics.empty()) step(std::move(deleted));
 }
 
@@ -63,7 +66,8 @@ void Groups::perform(const group::ShareStateChange& change) {
         if (--*missing == 0) step(std::move(*result));
       };
       if (change.deletes) persister_.remove({change.group, TopicId{topic}, index}, done);
-      else persister_.initialize({change.group, TopicId{topic}, index}, change.state_epoch, partition.start_offset, done);
+      else
+        persister_.initialize({change.group, TopicId{topic}, index}, change.state_epoch, partition.start_offset, done);
     }
   }
 }
@@ -76,9 +80,10 @@ void Groups::perform(const group::Move& move) {
   hand_over(peers_, move, [this, result = move](ErrorCode error) mutable {
     // After about three seconds, then every ten minutes.
     if (error != ErrorCode::NONE && result.failures % 120 == 10) {
-      spdlog::warn("the offsets of group {} wait to be moved to {}-{} ({}): its leader has to run this release, "
-                   "and the group's consumers have to be stopped",
-                   result.stray->group.id(), store::offsets_topic, result.stray->to, error_name(error));
+      spdlog::warn(
+          "the offsets of group {} wait to be moved to {}-{} ({}): its leader has to run this release, "
+          "and the group's consumers have to be stopped",
+          result.stray->group.id(), store::offsets_topic, result.stray->to, error_name(error));
     }
     result.error = error;
     step(std::move(result));

@@ -28,7 +28,8 @@ class Groups : public Runtime {
  public:
   using Reply = std::function<void(const group::ApiResponseBody& response)>;
 
-  Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister, metrics::Registry& registry);
+  Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister,
+         metrics::Registry& registry);
   ~Groups() override;
 
   // `request.token` is given here. `reply` is called once, now or later; never, when the node stops before.

@@ -25,7 +25,8 @@ Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> 
   const WallTime now = context_.now().wall;
   auto offset = [&]() -> Result<int64_t> {
     TRY_VOID(seal(partition));
-    TRY(const auto appended, partition.log()->append_as_leader(batches, partition.leader_epoch(), now, log::AppendOrigin::coordinator));
+    TRY(const auto appended,
+        partition.log()->append_as_leader(batches, partition.leader_epoch(), now, log::AppendOrigin::coordinator));
     return appended.first_offset;
   }();
   if (!offset && offset.error().code == ErrorCode::KAFKA_STORAGE_ERROR) on_storage_error(partition, offset.error());

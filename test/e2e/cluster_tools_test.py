@@ -38,8 +38,8 @@ class Tools(unittest.TestCase):
             self.assertEqual((row.split()[0], row.split()[-1]), ("1", kind))
             versions = self.run_tool("cluster", "api-versions", *connection)
             self.assertIn("\tApiVersions(18): 0 to 5 [usable: 5],\n", versions)
-            # What is not there yet, and what is a broker's only.
-            self.assertIn("(28): UNSUPPORTED" if kind == "broker" else "Produce(0): UNSUPPORTED", versions)
+            # What is offered only with a subscription to client metrics, and what is a broker's only.
+            self.assertIn("(71): UNSUPPORTED" if kind == "broker" else "Produce(0): UNSUPPORTED", versions)
 
     def test_a_node_that_is_not_there_cannot_be_taken_out(self):
         _, controller = connections.values()
