@@ -44,6 +44,25 @@ std::map<std::string, int> keys_in(TestBroker& test) {
   return keys;
 }
 
+TEST(Compaction, drops_markers_without_new_records_where_nothing_is_to_be_retained) {
+  for (const std::string retention : {"0", "1"}) {
+    TestBroker test;
+    test.start();
+    test.create_topic("t", 1, {{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"delete.retention.ms", retention}});
+    auto& partitions = test.broker->partitions();
+    auto& partition = *partitions.find("t", 0).partition;
+    record::BatchBuilder builder({.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+    builder.append(test.clock.wall().milliseconds, as_bytes("aborted"), as_bytes("x"));
+    Bytes batch = builder.finish();
+    TestBroker::must(partitions.append_own(partition, batch));
+    TestBroker::must(partitions.append_marker(partition, 7, 1, {}, 2));
+    test.clock.advance(std::chrono::milliseconds(5));
+    produce(test, "a", "x");
+    test.pass(std::chrono::seconds(16));
+    EXPECT_EQ(keys_in(test).size(), retention == "0" ? 1u : 2u) << "a, and the key of the marker";
+  }
+}
+
 TEST(Compaction, keeps_the_last_of_each_key_and_remembers_how_far_it_came) {
   TestBroker test;
   test.start();

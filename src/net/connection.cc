@@ -276,6 +276,12 @@ Request::~Request() {
 
 const ConnectionInfo& Request::info() const { return connection_->info(); }
 
+std::function<void()> Request::closer() const {
+  return [weak = std::weak_ptr(connection_)] {
+    if (const auto connection = weak.lock(); connection && connection->may_be_idle()) connection->close({});
+  };
+}
+
 void Request::mute(Duration time) {
   CHECK(connection_, "a request was answered twice");
   connection_->mute_until(connection_->now() + time);

@@ -16,6 +16,7 @@
 
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -58,6 +59,9 @@ class Request {
 
   // The client has gone beyond a quota: behind the answer to this request nothing of the connection is read before so long is over.
   void mute(Duration time);
+
+  // Closes the connection at some later time, unless it has ended or has a request in work then.
+  std::function<void()> closer() const;
 
   // Exactly one of these, once. `response` is a whole frame, its size first (wire::encode_response).
   void respond(wire::OutputChain response);

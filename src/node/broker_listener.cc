@@ -29,6 +29,9 @@ class NetRequest : public broker::Request {
 
 }  // namespace
 
-void BrokerListener::on_request(net::Request request) { broker_.handle(std::make_shared<NetRequest>(std::move(request))); }
+void BrokerListener::on_request(net::Request request) {
+  stalled_.on_request(request);
+  broker_.handle(std::make_shared<NetRequest>(std::move(request)));
+}
 
 }  // namespace castellan::node

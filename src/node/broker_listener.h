@@ -7,17 +7,22 @@
 
 #include "broker/broker.h"
 #include "net/request.h"
+#include "node/stalled_producers.h"
 
 namespace castellan::node {
 
 class BrokerListener : public net::RequestSink {
  public:
-  explicit BrokerListener(broker::Broker& broker) : broker_(broker) {}
+  explicit BrokerListener(broker::Broker& broker) : broker_(broker), stalled_(broker) {}
   void on_request(net::Request request) override;
-  void on_closed(const net::ConnectionInfo& info) override { broker_.on_closed(info.number); }
+  void on_closed(const net::ConnectionInfo& info) override {
+    stalled_.on_closed(info.number);
+    broker_.on_closed(info.number);
+  }
 
  private:
   broker::Broker& broker_;
+  StalledProducers stalled_;
 };
 
 }  // namespace castellan::node

@@ -75,6 +75,15 @@ void Compaction::clean_dirtiest() {
 
 namespace {
 
+// One takes its transaction's last record, one gives it a horizon, one takes it.
+constexpr int rounds_of_a_marker = 3;
+
+// Where delete.retention.ms leaves nothing to wait for, those rounds do not wait for new records either.
+bool drops_markers_at_once(const log::Log& log) {
+  return log.config().delete_retention_ms == 0 &&
+         std::ranges::any_of(log.producers().all(), [](const auto& producer) { return producer.second.coordinator_epoch >= 0; });
+}
+
 // Waits until so many bytes may have been read and written at `rate` per second; none when the rate is without bound. A change of
 // the setting counts from the next log on.
 log::CleanTask::Pace pace_of(double rate, const io::Clock& clock, const std::atomic<bool>* cancelled) {
@@ -88,7 +97,7 @@ log::CleanTask::Pace pace_of(double rate, const io::Clock& clock, const std::ato
 
 }  // namespace
 
-void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate) {
+void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate, int round) {
   auto begun = partition.log()->begin_clean(candidate, context_.now().wall);
   if (!begun) {
     spdlog::error("{} is not compacted: {}", partition.name(), begun.error().message);
@@ -99,17 +108,17 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
   const auto memory = static_cast<size_t>(context_.server().values.integer("log.cleaner.dedupe.buffer.size"));
   const double load = context_.server().values.real("log.cleaner.io.buffer.load.factor");
   const double rate = context_.server().values.real("log.cleaner.io.max.bytes.per.second");
-  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory, load, rate,
+  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory, load, rate, round,
                                       id = partition.id(), folder = partition.log()->directory()]() mutable {
     log::OffsetMap map(memory, load);
     auto result = std::make_shared<Result<void>>(task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get())));
-    loop.post([this, cancelled, task = std::move(task), result, id, folder] {
-      if (!*cancelled) finish(id, folder, *task, *result);
+    loop.post([this, cancelled, task = std::move(task), result, id, folder, round] {
+      if (!*cancelled) finish(id, folder, *task, *result, round);
     });
   });
 }
 
-void Compaction::finish(PartitionId id, const std::string& folder, log::CleanTask& task, const Result<void>& result) {
+void Compaction::finish(PartitionId id, const std::string& folder, log::CleanTask& task, const Result<void>& result, int round) {
   auto* partition = partitions_.hosted(id);
   // One that has moved to another log directory since is another log.
   if (!partition || partition->offline() || partition->log()->directory() != folder) return look();
@@ -130,6 +139,8 @@ void Compaction::finish(PartitionId id, const std::string& folder, log::CleanTas
     directory->state->cleaned[partition->topic_partition()] = stats->end_offset;
     if (auto written = directory->state->write_cleaned(); !written) partitions_.fail_directory(*directory, written.error());
   }
+  if (!partition->offline() && round < rounds_of_a_marker && drops_markers_at_once(*partition->log()))
+    return clean(*partition, {.first_dirty_offset = stats->end_offset, .first_uncleanable_offset = stats->end_offset}, round + 1);
   look();
 }
 

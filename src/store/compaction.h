@@ -41,8 +41,8 @@ class Compaction {
   // Nothing: it is not to be compacted.
   std::optional<Result<log::CleanCandidate>> candidate(Partition& partition);
   void clean_dirtiest();
-  void clean(Partition& partition, const log::CleanCandidate& candidate);
-  void finish(PartitionId id, const std::string& folder, log::CleanTask& task, const Result<void>& result);
+  void clean(Partition& partition, const log::CleanCandidate& candidate, int round = 1);
+  void finish(PartitionId id, const std::string& folder, log::CleanTask& task, const Result<void>& result, int round);
 
   Context& context_;
   Partitions& partitions_;
