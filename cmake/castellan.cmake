@@ -10,6 +10,7 @@ set(CASTELLAN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or th
 # What a header costs is paid once for so many files of a folder: the build takes a third of the time. 0 compiles each file alone,
 # which an editor's tools and a check for missing includes want.
 set(CASTELLAN_FILES_AT_ONCE 16 CACHE STRING "files of one folder that are compiled together; 0: none")
+option(CASTELLAN_BUILD_SOON "leave out the passes of gcc's -O1 that cost more time than they win" OFF)
 
 # Files that include so many of LIST's each, in their place. They name them as includes do, not by this checkout's path: so
 # checkouts can share a compiler cache, and a failed CHECK names src/FOLDER/FILE.
@@ -61,6 +62,18 @@ add_library(castellan_flags INTERFACE)
 target_compile_options(castellan_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wno-invalid-offsetof -Werror=return-type -Werror=switch
   -fno-omit-frame-pointer -msse4.2)
 target_include_directories(castellan_flags INTERFACE ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # gcc collects its garbage from 128 MB on, and finds little: that is a tenth of its time. scripts/build counts on 2 GB a job.
+  target_compile_options(castellan_flags INTERFACE --param=ggc-min-heapsize=1000000)
+  if(CASTELLAN_BUILD_SOON)
+    # Nearly all that -O1 wins in this code is won by inlining. Without these a file takes a quarter less.
+    set(PASSES tree-pta ipa-modref ipa-pure-const ipa-reference tree-dominator-opts tree-loop-optimize move-loop-invariants dse tree-dse
+        forward-propagate tree-sink tree-reassoc tree-bit-ccp cprop-registers shrink-wrap)
+    list(TRANSFORM PASSES PREPEND -fno-)
+    # Without them these warnings guess badly. The release preset has them.
+    target_compile_options(castellan_flags INTERFACE ${PASSES} -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow)
+  endif()
+endif()
 if(CASTELLAN_SANITIZE)
   target_compile_options(castellan_flags INTERFACE -fsanitize=${CASTELLAN_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(castellan_flags INTERFACE -fsanitize=${CASTELLAN_SANITIZE})
@@ -74,13 +87,20 @@ if(CASTELLAN_FUZZ)
 endif()
 
 function(castellan_library NAME)
-  cmake_parse_arguments(A "" "" "DEPS;LINK;EXCLUDE;APART" ${ARGN})
+  cmake_parse_arguments(A "" "" "DEPS;LINK;EXCLUDE;APART;FOR_TESTS" ${ARGN})
   file(GLOB SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${NAME}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/${NAME}/*/*.cc)
   set(TESTS ${SOURCES})
   list(FILTER TESTS INCLUDE REGEX "(_test|/test_[a-z_]+)\\.cc$")
   list(FILTER SOURCES EXCLUDE REGEX "(_test|/test_[a-z_]+)\\.cc$")
   foreach(FILE ${A_EXCLUDE})
     list(REMOVE_ITEM SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/${NAME}/${FILE})
+  endforeach()
+  set(FOR_TESTS)   # what only the tests use, but with the flags of the library, as it has much to do: files, or subfolders
+  foreach(PART ${A_FOR_TESTS})
+    set(INSIDE ${SOURCES})
+    list(FILTER INSIDE INCLUDE REGEX "/${NAME}/${PART}(/[^/]*)?$")
+    list(REMOVE_ITEM SOURCES ${INSIDE})
+    list(APPEND FOR_TESTS ${INSIDE})
   endforeach()
   if(SOURCES)
     set(GROUPS)
@@ -116,6 +136,13 @@ function(castellan_library NAME)
       target_precompile_headers(${NAME}_test REUSE_FROM base_test)
     endif()
     target_link_libraries(${NAME}_test PRIVATE castellan_${NAME} GTest::gtest GTest::gtest_main Threads::Threads)
+    if(FOR_TESTS)
+      castellan_compile_together(${NAME}_for_tests FOR_TESTS)
+      add_library(castellan_${NAME}_for_tests OBJECT ${FOR_TESTS})
+      target_precompile_headers(castellan_${NAME}_for_tests REUSE_FROM castellan_base)
+      target_link_libraries(castellan_${NAME}_for_tests PRIVATE castellan_${NAME})
+      target_link_libraries(${NAME}_test PRIVATE castellan_${NAME}_for_tests)
+    endif()
     set_property(GLOBAL APPEND PROPERTY CASTELLAN_TESTS ${NAME}_test)
   endif()
 endfunction()

@@ -25,3 +25,8 @@
 #include <vector>
 
 #include <fmt/format.h>
+
+// fmt 9 has all its formatting compiled again in each file that calls format_to, or logs. base/precompiled.cc has it once.
+#if FMT_VERSION / 10000 == 9
+extern template void fmt::detail::vformat_to(fmt::detail::buffer<char>&, fmt::string_view, fmt::format_args, fmt::detail::locale_ref);
+#endif
