@@ -89,12 +89,16 @@ Broker::Broker(Surroundings surroundings, Options options)
   partitions_->on_committed = [this](Partition& partition) {
     for (auto* coordinator : coordinators_) coordinator->on_committed(partition);
   };
-  partitions_->on_directory_failed = [this] { lifecycle_->hurry(); };
+  partitions_->on_directory_failed = [this](const std::string& path) { lifecycle_->on_directory_failed(path); };
   partitions_->on_removed = [this, others = partitions_->on_removed](const PartitionId& id) {
     moves_->on_removed(id);
+    compaction_->try_again(id);
     others(id);
   };
-  partitions_->on_truncated = [this](Partition& partition) { moves_->on_truncated(partition); };
+  partitions_->on_truncated = [this](Partition& partition) {
+    moves_->on_truncated(partition);
+    compaction_->try_again(partition.id());
+  };
   partitions_->on_rolled = [this](Partition& partition) { maintenance_->flush(partition); };
 }
 

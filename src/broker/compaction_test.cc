@@ -178,6 +178,19 @@ TEST(Compaction, takes_a_segment_that_was_cut_under_it_for_no_damage) {
   due.expect_compacted_and_whole();
 }
 
+TEST(Compaction, comes_back_to_a_log_whose_damage_was_cut_off) {
+  DueLog due;
+  const std::string segment = "/data/t-0/00000000000000000003.log";
+  Bytes bytes = *due.test.files->read_file(segment);
+  bytes.back() ^= 1;
+  TestBroker::must((*due.test.files->open(segment, io::OpenMode::read_write))->write_at(0, bytes));
+  due.test.pass(std::chrono::seconds(16));
+  ASSERT_EQ(due.partition().log()->segments().size(), 10u) << "it is left alone";
+  due.cut_to(3);
+  due.fill();
+  due.expect_compacted_and_whole();
+}
+
 TEST(Compaction, swaps_nothing_in_whose_files_somebody_has_removed) {
   DueLog due;
   due.test.workers.meanwhile = [&] { TestBroker::must(due.test.files->remove("/data/t-0/00000000000000000000.log.cleaned")); };

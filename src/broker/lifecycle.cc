@@ -73,6 +73,19 @@ void Lifecycle::hurry() {
   }
 }
 
+void Lifecycle::on_directory_failed(const std::string& path) {
+  if (state_ == State::idle) return;  // the registration will not name it
+  const size_t offline = broker_.partitions().directories().offline_ids().size();
+  const auto patience = broker_.server().milliseconds("log.dir.failure.timeout.ms");
+  broker_.deadlines().add(broker_.now().monotonic + patience, [this, offline, path] {
+    if (offline_told_ >= offline || state_ == State::leaving || state_ == State::left) return;
+    failed_(fmt::format("no controller has heard within log.dir.failure.timeout.ms that log directory {} has failed; broker {} ends, so that "
+                        "others lead its partitions",
+                        path, broker_.node_id()));
+  });
+  hurry();
+}
+
 void Lifecycle::register_broker() {
   if (in_flight_) return;
   auto& directories = broker_.partitions().directories();
@@ -146,6 +159,7 @@ void Lifecycle::heartbeat() {
   request.want_fence = state_ == State::catching_up;
   request.want_shut_down = state_ == State::leaving;
   for (const auto& id : directories.offline_ids()) request.offline_log_dirs.push_back(id.value);
+  offline_sent_ = request.offline_log_dirs.size();
   int16_t version = heartbeat_version;
   if (broker_.image().features.version_or_minimum().cordoned_log_dirs_supported()) {
     version = heartbeat_version_with_cordoned_directories;
@@ -189,6 +203,7 @@ void Lifecycle::on_heartbeat(int16_t version, Result<Bytes> answer) {
   }
   attempts_ = 0;
   last_refusal_.clear();
+  offline_told_ = offline_sent_;
   fenced_ = response->is_fenced;
   if (state_ == State::running && fenced_) {
     spdlog::warn("broker {} was fenced: the controller had not heard of it in time", broker_.node_id());
@@ -264,6 +279,7 @@ std::string Lifecycle::not_ready_because() const {
 void Lifecycle::leave(std::function<void()> done, Duration patience) {
   left_ = std::move(done);
   if (state_ == State::idle || state_ == State::registering) return finish_leaving();  // nothing to leave
+  if (!broker_.server().values.boolean("controlled.shutdown.enable")) return finish_leaving();
   state_ = State::leaving;
   patience_ = broker_.deadlines().add(broker_.now().monotonic + patience, [this] {
     spdlog::warn("the controller has not let broker {} go; stopping all the same", broker_.node_id());

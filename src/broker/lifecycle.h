@@ -30,13 +30,15 @@ class Lifecycle {
  public:
   explicit Lifecycle(Broker& broker) : broker_(broker) {}
 
-  // `ready` is called once, when the broker is unfenced; `failed` when it could not register in time.
+  // `ready` is called once, when the broker is unfenced; `failed` when it could not register, or tell of a failed directory, in time.
   void start(std::function<void()> ready, std::function<void(std::string)> failed);
   // A newer image is applied: its logs are open.
   void on_image();
-  // Something that the controller should hear of at once: a directory went offline.
+  // Something has changed that the controller should hear of at once.
   void hurry();
-  // Calls back once, when the controller has let go or `patience` has passed.
+  // Until the controller knows, this broker leads partitions that it cannot serve. So it ends after log.dir.failure.timeout.ms.
+  void on_directory_failed(const std::string& path);
+  // Calls back once, when the controller has let go or `patience` has passed; at once without controlled.shutdown.enable.
   void leave(std::function<void()> done, Duration patience);
 
   bool running() const { return state_ == State::running; }
@@ -66,6 +68,8 @@ class Lifecycle {
   bool hurry_ = false;
   bool fenced_ = false;
   int attempts_ = 0;
+  size_t offline_sent_ = 0;  // directories, in the last heartbeat; none comes back while the broker runs
+  size_t offline_told_ = 0;  // in the last one that was answered
   MonotonicTime register_by_;
   Deadlines::Id next_{};
   Deadlines::Id patience_{};

@@ -13,6 +13,7 @@
 #include "wire/messages/broker_registration_request.h"
 #include "wire/messages/broker_registration_response.h"
 #include "wire/messages/feature_level_record.h"
+#include "wire/messages/unregister_broker_record.h"
 
 namespace castellan::broker {
 namespace lifecycle_test {
@@ -185,6 +186,84 @@ TEST(Lifecycle, a_directory_that_fails_is_told_to_the_controller_at_once) {
   auto beat = wire::decode_exactly<wire::BrokerHeartbeatRequest>(test.controller.requests.back().api_version, test.controller.requests.back().body);
   EXPECT_EQ(beat->offline_log_dirs, (std::vector<Uuid>{Uuid{9, 0x8000000000000009}}));
   EXPECT_EQ(test.failure, "");
+}
+
+// Three log directories, and a controller that the test can silence.
+struct FailingDirectories {
+  FailingDirectories() {
+    for (const uint64_t number : {2, 3}) {
+      const log::MetaProperties meta{.version = 1, .cluster_id = "cluster", .node_id = 1, .directory_id = Uuid{number, 0x8000000000000009}};
+      TestBroker::must(log::write_meta_properties(*test.files, fmt::format("/disk{}", number), meta, test.clock.wall()));
+    }
+    test.start();
+    test.controller.on_call = [this, usual = test.controller.on_call](const io::ControllerRequest& request) -> Result<Bytes> {
+      if (silent) return fail(ErrorCode::NETWORK_EXCEPTION, "gone");
+      return usual(request);
+    };
+  }
+  void burn(const std::string& path) {
+    auto& partitions = test.broker->partitions();
+    partitions.fail_directory(*partitions.directories().by_path(path), {ErrorCode::KAFKA_STORAGE_ERROR, "it burns"});
+    test.loop.run();
+  }
+  void pass_seconds(int seconds) {
+    for (int i = 0; i < seconds; ++i) test.pass(std::chrono::seconds(1));
+  }
+
+  TestBroker test{config::ConfigMap{{"log.dirs", "/data,/disk2,/disk3"}, {"log.dir.failure.timeout.ms", "5000"}}};
+  bool silent = false;
+};
+
+TEST(Lifecycle, a_failed_directory_of_which_no_controller_hears_ends_the_broker) {
+  FailingDirectories broker;
+  broker.burn("/disk2");
+  broker.silent = true;
+  broker.pass_seconds(2);
+  broker.burn("/disk3");
+  broker.pass_seconds(4);
+  EXPECT_EQ(broker.test.failure, "") << "the first was told, the second has a second left";
+  broker.pass_seconds(2);
+  EXPECT_TRUE(broker.test.failure.contains("log.dir.failure.timeout.ms that log directory /disk3 has failed")) << broker.test.failure;
+}
+
+TEST(Lifecycle, a_failed_directory_that_is_told_late_but_in_time_ends_nothing) {
+  FailingDirectories broker;
+  broker.silent = true;
+  broker.burn("/disk2");
+  broker.pass_seconds(3);
+  broker.silent = false;
+  broker.pass_seconds(10);
+  EXPECT_EQ(broker.test.failure, "");
+}
+
+TEST(Lifecycle, without_a_controlled_shutdown_a_broker_asks_nobody_and_still_closes_its_logs) {
+  TestBroker test(config::ConfigMap{{"controlled.shutdown.enable", "false"}});
+  test.start();
+  const int before = count(test, heartbeat);
+  bool done = false;
+  test.broker->begin_shutdown([&] { done = true; });
+  test.loop.run();
+  EXPECT_TRUE(done);
+  EXPECT_EQ(count(test, heartbeat), before);
+  EXPECT_TRUE(test.files->exists("/data/.kafka_cleanshutdown"));
+}
+
+TEST(Lifecycle, a_broker_that_is_unregistered_stays_out_whether_it_was_fenced_or_not) {
+  for (const bool fenced : {false, true}) {
+    TestBroker test;
+    test.start();
+    wire::BrokerHeartbeatResponse answer{.is_caught_up = true, .is_fenced = fenced};
+    test.controller.on_call = [&, usual = test.controller.on_call](const io::ControllerRequest& request) {
+      return request.api_key == heartbeat ? encoded(answer, request) : usual(request);
+    };
+    test.pass(std::chrono::seconds(2));
+    ASSERT_EQ(test.broker->not_ready_because().contains("fenced"), fenced);
+    answer.error_code = static_cast<int16_t>(ErrorCode::BROKER_ID_NOT_REGISTERED);
+    test.apply(wire::UnregisterBrokerRecord{.broker_id = 1, .broker_epoch = 10}, 0);
+    test.publish();
+    for (int i = 0; i < 30; ++i) test.pass(std::chrono::seconds(1));
+    EXPECT_EQ(count(test, registration), 1) << "fenced: " << fenced;
+  }
 }
 
 // Until they have, the controller does not let it go.

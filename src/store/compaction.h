@@ -34,6 +34,8 @@ class Compaction {
   void start();
   // The task that runs ends soon, without a result.
   void stop();
+  // The partition's log was cut, or is gone: so may be the damage that kept it from being compacted.
+  void try_again(const PartitionId& id) { uncleanable_.erase(id); }
 
  private:
   void look();
@@ -48,7 +50,7 @@ class Compaction {
   Partitions& partitions_;
   Maintenance& maintenance_;
   std::shared_ptr<std::atomic<bool>> cancelled_ = std::make_shared<std::atomic<bool>>(false);
-  std::set<PartitionId> uncleanable_;  // damaged: said once, left alone until the next start
+  std::set<PartitionId> uncleanable_;  // damaged: said once, left alone until try_again
 };
 
 }  // namespace castellan::store

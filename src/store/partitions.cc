@@ -288,7 +288,7 @@ void Partitions::give_directory_up(LogDirectories::Directory& directory, const E
     CHECK(on_all_directories_failed, "every log directory has failed, the last one with {}", error.message);
     return on_all_directories_failed(fmt::format("every log directory has failed, the last one {}: {}", directory.path, error.message));
   }
-  if (on_directory_failed) on_directory_failed();
+  if (on_directory_failed) on_directory_failed(directory.path);
 }
 
 void Partitions::release_files() {

@@ -141,7 +141,7 @@ class Partitions {
   // The leader wants another ISR: the controller must be asked.
   std::function<void(Partition& partition, partition::AlterPartition wanted)> on_isr_wanted;
   // A log directory went offline: the controller should hear of it soon.
-  std::function<void()> on_directory_failed;
+  std::function<void(const std::string& path)> on_directory_failed;
   // Its log was cut at the end.
   std::function<void(Partition& partition)> on_truncated;
   // A segment was rolled: it is to be synced now.
