@@ -47,7 +47,7 @@ void Metrics::update(Broker& broker) {
     if (partition->leads()) {
       ++leaders;
       under_min_isr += partition->under_min_isr();
-      at_min_isr += partition->state().isr().size() == static_cast<size_t>(partition->config().min_insync_replicas);
+      at_min_isr += partition->state().isr().size() == static_cast<size_t>(partition->state().min_isr());
       under_replicated += partition->under_replicated();
       reassigning += partition->metadata().is_reassigning();
     }

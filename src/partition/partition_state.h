@@ -136,9 +136,10 @@ class PartitionState {
   ErrorCode check_append() const;
   // After it, for the records below `end`: none while they are not committed, then NONE or NOT_ENOUGH_REPLICAS_AFTER_APPEND.
   std::optional<ErrorCode> check_replicated(int64_t end) const;
+  // min.insync.replicas, or the number of replicas where that is less.
+  int32_t min_isr() const;
 
  private:
-  int32_t min_isr() const;
   bool in_isr(NodeId replica) const;
   bool is_eligible(NodeId replica) const;
   bool is_caught_up(const FollowerProgress& follower, MonotonicTime now) const;

@@ -26,7 +26,7 @@ def says(node, part):
 
 class ObservabilityTest(unittest.TestCase):
     def test_a_node_counts_what_it_does_under_kafkas_names(self):
-        node = watched(Node(start=False))
+        node = watched(Node(start=False, properties={"min.insync.replicas": 2}))
         with node:
             node.format()
             node.start()
@@ -51,6 +51,7 @@ class ObservabilityTest(unittest.TestCase):
                 "kafka_server_raftmetrics_number_of_voters": 1,
                 "kafka_server_replicamanager_partitioncount": 3,
                 "kafka_server_replicamanager_leadercount": 3,
+                "kafka_server_replicamanager_atminisrpartitioncount": 3,  # one replica is all that they can have
                 "kafka_server_replicamanager_offlinereplicacount": 0,
                 "kafka_log_logmanager_offlinelogdirectorycount": 0,
                 "kafka_server_kafkaserver_brokerstate": 3,
