@@ -178,6 +178,32 @@ TEST(Compaction, takes_a_segment_that_was_cut_under_it_for_no_damage) {
   due.expect_compacted_and_whole();
 }
 
+TEST(Compaction, does_not_take_for_compacted_what_was_copied_after_a_cut) {
+  DueLog due;
+  due.expect_compacted_and_whole();
+  due.cut_to(0);
+  produce(due.test, "b", "x");
+  produce(due.test, "b", "y");
+  due.fill();  // beyond the checkpoint again, before the next look
+  due.expect_compacted_and_whole();
+  EXPECT_EQ(keys_in(due.test).at("b"), 1);
+}
+
+TEST(Compaction, does_not_take_for_compacted_what_is_written_where_a_crash_took_the_end) {
+  DueLog due;
+  due.expect_compacted_and_whole();
+  TestBroker::must(due.partition().log()->truncate_to(0));  // nobody hears of it
+  TestBroker next({}, due.test.files);
+  next.image = due.test.image;
+  next.start();
+  for (int i = 0; i < 10; ++i) {
+    produce(next, "a", "x");
+    next.clock.advance(std::chrono::milliseconds(5));
+  }
+  next.pass(std::chrono::seconds(16));
+  EXPECT_EQ(keys_in(next).at("a"), 2);
+}
+
 TEST(Compaction, comes_back_to_a_log_whose_damage_was_cut_off) {
   DueLog due;
   const std::string segment = "/data/t-0/00000000000000000003.log";

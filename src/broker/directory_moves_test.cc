@@ -160,6 +160,34 @@ TEST_F(DirectoryMoves, of_which_only_the_copy_is_left_end_with_it_where_the_meta
   EXPECT_EQ(values(), (Values{"a", "b"}));
 }
 
+TEST_F(DirectoryMoves, leave_a_leader_without_records_its_epoch) {
+  begin();
+  test_->create_topic("empty", 1);
+  auto& empty = *test_->broker->partitions().find("empty", 0).partition;
+  const std::string to = empty.directory() == "/one" ? "/two" : "/one";
+  EXPECT_EQ(move("empty", to), ErrorCode::NONE);
+  ASSERT_EQ(empty.directory(), to);
+  EXPECT_EQ(empty.log()->leader_epochs().latest().transform([](auto entry) { return entry.epoch; }), 0);
+}
+
+TEST_F(DirectoryMoves, of_a_replica_that_is_not_here_yet_say_where_it_is_made) {
+  begin();
+  const auto assign = [&, topic = partition().id().topic](int32_t broker) {
+    wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = topic.value};
+    change.leader = broker;
+    change.replicas = change.isr = std::vector{broker};
+    change.directories.emplace({directory_unassigned.value});
+    test_->apply(change, 1);
+    test_->publish();
+  };
+  for (const std::string wanted : {"/two", "/one"}) {
+    assign(2);
+    EXPECT_EQ(move("t", wanted), ErrorCode::REPLICA_NOT_AVAILABLE);
+    assign(1);
+    EXPECT_EQ(partition().directory(), wanted);
+  }
+}
+
 TEST_F(DirectoryMoves, are_refused_by_what_is_wrong) {
   begin();
   EXPECT_EQ(move("t", "/three"), ErrorCode::LOG_DIR_NOT_FOUND);

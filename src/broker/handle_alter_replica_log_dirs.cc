@@ -17,9 +17,12 @@ namespace {
 
 ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index, const std::string& directory) {
   if (!broker.partitions().directories().by_path(directory)) return ErrorCode::LOG_DIR_NOT_FOUND;
+  if (auto* partition = broker.partitions().find(topic, index).partition)
+    return broker.moves().begin(*partition, directory);
+  // A reassignment asks before the replica is here. Were it made elsewhere, it would be copied twice.
   if (!broker.image().topics.partition(topic, index)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-  auto* partition = broker.partitions().find(topic, index).partition;
-  return partition ? broker.moves().begin(*partition, directory) : ErrorCode::REPLICA_NOT_AVAILABLE;
+  broker.partitions().prefer_directory({topic, index}, directory);
+  return ErrorCode::REPLICA_NOT_AVAILABLE;
 }
 
 }  // namespace

@@ -10,8 +10,6 @@
 #include "store/partitions.h"
 #include "wire/messages/broker_heartbeat_request.h"
 #include "wire/messages/broker_heartbeat_response.h"
-#include "wire/messages/broker_registration_request.h"
-#include "wire/messages/broker_registration_response.h"
 
 namespace castellan::broker {
 
@@ -19,7 +17,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr int16_t registration_version = 4;
 // Controllers that are too old for the second one have no metadata.version that supports what it says.
 constexpr int16_t heartbeat_version = 1;
 constexpr int16_t heartbeat_version_with_cordoned_directories = 2;
@@ -28,30 +25,22 @@ constexpr int16_t heartbeat_version_with_cordoned_directories = 2;
 constexpr milliseconds retry_first{20};
 constexpr milliseconds retry_most{1000};
 
-Duration retry_delay(int attempts) { return std::min<Duration>(retry_first * (1 << std::min(attempts, 6)), retry_most); }
+}  // namespace
 
-template <class M>
-io::ControllerRequest to_controller(const M& body, int16_t version) {
-  auto encoded = wire::encode_to_bytes(body, version);
+void Lifecycle::ask(const wire::MessageInfo& info, const void* request, int16_t version, std::function<void(Result<Bytes>)> answered) {
+  wire::Writer writer;
+  const auto encoded = wire::encode_message(info, request, version, writer);
   CHECK(encoded.has_value(), "{}", encoded.error().message);
-  return {.api_key = M::info().key, .api_version = version, .body = std::move(*encoded), .principal = {}, .client_host = {}, .client_id = {}};
+  in_flight_ = true;
+  broker_.context().controller.call({.api_key = info.key, .api_version = version, .body = writer.take_bytes()}, std::move(answered));
 }
 
-}  // namespace
+void Lifecycle::retry() { again_in(std::min<Duration>(retry_first * (1 << std::min(attempts_++, 6)), retry_most)); }
 
 void Lifecycle::start(std::function<void()> ready, std::function<void(std::string)> failed) {
   ready_ = std::move(ready);
   failed_ = std::move(failed);
   register_as(broker_.options().incarnation);
-}
-
-void Lifecycle::register_as(IncarnationId incarnation) {
-  incarnation_ = incarnation;
-  broker_.context().broker_epoch = -1;
-  broker_.deadlines().cancel(next_);
-  state_ = State::registering;
-  register_by_ = broker_.now().monotonic + broker_.server().milliseconds("initial.broker.registration.timeout.ms");
-  register_broker();
 }
 
 void Lifecycle::again_in(Duration delay) {
@@ -86,65 +75,6 @@ void Lifecycle::on_directory_failed(const std::string& path) {
   hurry();
 }
 
-void Lifecycle::register_broker() {
-  if (in_flight_) return;
-  auto& directories = broker_.partitions().directories();
-  wire::BrokerRegistrationRequest request;
-  request.broker_id = broker_.node_id().value;
-  request.cluster_id = broker_.options().cluster_id;
-  request.incarnation_id = incarnation_.value;
-  for (const auto& listener : broker_.options().advertised_listeners) {
-    auto& to = request.listeners.emplace_back();
-    to.name = listener.name;
-    to.host = listener.host;
-    to.port = listener.port;
-    to.security_protocol = static_cast<int16_t>(listener.protocol);
-  }
-  for (const auto& feature : image::features()) {
-    if (feature.name == image::metadata_version_feature) continue;
-    auto& to = request.features.emplace_back();
-    to.name = feature.name;
-    to.min_supported_version = feature.level_min();
-    to.max_supported_version = feature.latest_production;
-  }
-  auto& version = request.features.emplace_back();
-  version.name = image::metadata_version_feature;
-  version.min_supported_version = image::MetadataVersion::level_min;
-  version.max_supported_version = image::MetadataVersion::level_latest_production;
-  request.rack = broker_.static_server().rack;
-  for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
-  request.previous_broker_epoch = incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
-  in_flight_ = true;
-  broker_.context().controller.call(to_controller(request, registration_version), [this](Result<Bytes> answer) { on_registered(std::move(answer)); });
-}
-
-void Lifecycle::on_registered(Result<Bytes> answer) {
-  in_flight_ = false;
-  std::string refusal;
-  if (!answer) {
-    refusal = answer.error().message;
-  } else if (auto response = wire::decode_exactly<wire::BrokerRegistrationResponse>(registration_version, *answer, wire::DecodeMode::LENIENT); !response) {
-    refusal = response.error().message;
-  } else if (response->error_code != 0) {
-    refusal = error_name(static_cast<ErrorCode>(response->error_code));
-  } else {
-    broker_.context().broker_epoch = response->broker_epoch;
-    attempts_ = 0;
-    last_refusal_.clear();
-    if (state_ == State::registering) state_ = State::catching_up;
-    spdlog::info("broker {} registered with epoch {}", broker_.node_id(), broker_.context().broker_epoch);
-    return heartbeat();
-  }
-  if (state_ != State::registering) return;
-  // At a start the controller of this very node is not elected yet.
-  const bool too_early = !answer && answer.error().code == ErrorCode::NOT_CONTROLLER && attempts_ < 6;
-  if (!too_early && std::exchange(last_refusal_, refusal) != refusal) spdlog::warn("broker {} is not registered yet: {}", broker_.node_id(), refusal);
-  if (!was_ready_ && broker_.now().monotonic > register_by_) {
-    return failed_(fmt::format("broker {} could not register within initial.broker.registration.timeout.ms: {}", broker_.node_id(), refusal));
-  }
-  again_in(retry_delay(attempts_++));
-}
-
 void Lifecycle::heartbeat() {
   if (in_flight_) {
     hurry_ = true;
@@ -169,8 +99,7 @@ void Lifecycle::heartbeat() {
       for (const auto& id : directories.cordoned_ids()) request.cordoned_log_dirs->push_back(id.value);
     }
   }
-  in_flight_ = true;
-  broker_.context().controller.call(to_controller(request, version), [this, version](Result<Bytes> answer) { on_heartbeat(version, std::move(answer)); });
+  ask(request.info(), &request, version, [this, version](Result<Bytes> answer) { on_heartbeat(version, std::move(answer)); });
 }
 
 void Lifecycle::on_heartbeat(int16_t version, Result<Bytes> answer) {
@@ -185,7 +114,7 @@ void Lifecycle::on_heartbeat(int16_t version, Result<Bytes> answer) {
     const bool unregistered = error == ErrorCode::BROKER_ID_NOT_REGISTERED && was_ready_ && (state_ == State::running || state_ == State::unfencing);
     const bool named = broker_.image().cluster.broker(broker_.node_id()) != nullptr;
     constexpr int attempts_until_memory_counts = 10;
-    if (unregistered && named && attempts_ < attempts_until_memory_counts) return again_in(retry_delay(attempts_++));
+    if (unregistered && named && attempts_ < attempts_until_memory_counts) return retry();
     if (unregistered && !named) {
       if (std::exchange(last_refusal_, "broker was unregistered") != "broker was unregistered") {
         spdlog::warn("broker {} was unregistered; it takes part again after a restart", broker_.node_id());
@@ -199,11 +128,12 @@ void Lifecycle::on_heartbeat(int16_t version, Result<Bytes> answer) {
       return register_broker();
     }
     if (state_ == State::unfencing || state_ == State::catching_up) last_refusal_ = error_name(error);
-    return again_in(retry_delay(attempts_++));
+    return retry();
   }
   attempts_ = 0;
   last_refusal_.clear();
-  offline_told_ = offline_sent_;
+  // Controllers pass over directories that the metadata does not have. That matters only where another broker could lead.
+  if (directories_known() || broker_.image().cluster.brokers.size() < 2) offline_told_ = offline_sent_;
   fenced_ = response->is_fenced;
   if (state_ == State::running && fenced_) {
     spdlog::warn("broker {} was fenced: the controller had not heard of it in time", broker_.node_id());
@@ -216,6 +146,7 @@ void Lifecycle::on_heartbeat(int16_t version, Result<Bytes> answer) {
     if (!std::exchange(was_ready_, true)) ready_();
   }
   if (state_ == State::catching_up) return on_image();
+  if (state_ == State::running && registration_lacks_directories()) return register_broker();
   if (std::exchange(hurry_, false)) return heartbeat();
   again_in(state_ == State::running ? Duration(broker_.server().milliseconds("broker.heartbeat.interval.ms")) : Duration(retry_first));
 }

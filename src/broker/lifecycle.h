@@ -22,6 +22,10 @@
 #include "base/ids.h"
 #include "base/result.h"
 
+namespace castellan::wire {
+struct MessageInfo;
+}
+
 namespace castellan::broker {
 
 class Broker;
@@ -52,12 +56,21 @@ class Lifecycle {
  private:
   enum class State { idle, registering, catching_up, unfencing, running, leaving, left };
 
+  // --- lifecycle_registration.cc
   void register_as(IncarnationId incarnation);
   void register_broker();
   void on_registered(Result<Bytes> answer);
+  // The metadata has this broker's log directories.
+  bool directories_known() const;
+  // It was made under a metadata.version before 3.7-IV2, which has been raised since.
+  bool registration_lacks_directories() const;
+
+  void ask(const wire::MessageInfo& info, const void* request, int16_t version, std::function<void(Result<Bytes>)> answered);
   void heartbeat();
   void on_heartbeat(int16_t version, Result<Bytes> answer);
   void again_in(Duration delay);
+  // Later with each attempt.
+  void retry();
   void finish_leaving();
 
   Broker& broker_;
@@ -67,6 +80,7 @@ class Lifecycle {
   bool was_ready_ = false;
   bool hurry_ = false;
   bool fenced_ = false;
+  bool registered_again_ = false;  // while it ran; the metadata shows that a moment later
   int attempts_ = 0;
   size_t offline_sent_ = 0;  // directories, in the last heartbeat; none comes back while the broker runs
   size_t offline_told_ = 0;  // in the last one that was answered

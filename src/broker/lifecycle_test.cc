@@ -236,6 +236,44 @@ TEST(Lifecycle, a_failed_directory_that_is_told_late_but_in_time_ends_nothing) {
   EXPECT_EQ(broker.test.failure, "");
 }
 
+// As a controller has it below metadata.version 3.7-IV2.
+void forget_directories(TestBroker& test) {
+  const Uuid incarnation = test.broker->options().incarnation.value;
+  test.apply(wire::RegisterBrokerRecord{.broker_id = 1, .incarnation_id = incarnation, .broker_epoch = 10, .fenced = false}, 2);
+  test.publish();
+}
+
+TEST(Lifecycle, a_failed_directory_that_the_metadata_does_not_have_ends_a_broker_that_is_not_alone) {
+  for (const bool alone : {true, false}) {
+    FailingDirectories broker;
+    if (!alone) broker.test.apply(wire::RegisterBrokerRecord{.broker_id = 2, .broker_epoch = 20, .fenced = false}, 2);
+    forget_directories(broker.test);
+    broker.burn("/disk2");
+    broker.pass_seconds(6);
+    EXPECT_EQ(broker.test.failure.empty(), alone);
+  }
+}
+
+TEST(Lifecycle, tells_its_directories_when_the_metadata_version_begins_to_have_them) {
+  TestBroker test;
+  test.apply(wire::FeatureLevelRecord{.name = "metadata.version", .feature_level = 16}, 0);
+  test.start();
+  forget_directories(test);
+  test.create_topic("t", 1);
+  test.pass(std::chrono::seconds(2));
+  ASSERT_EQ(count(test, registration), 1);
+  test.controller.on_call = [&, usual = test.controller.on_call](const io::ControllerRequest& request) -> Result<Bytes> {
+    if (request.api_key == registration && count(test, registration) == 2) return fail(ErrorCode::NETWORK_EXCEPTION, "gone");
+    return usual(request);
+  };
+  test.apply(wire::FeatureLevelRecord{.name = "metadata.version", .feature_level = 17}, 0);
+  test.publish();
+  for (int i = 0; i < 5; ++i) test.pass(std::chrono::seconds(2));
+  EXPECT_EQ(count(test, registration), 3) << "until it is answered, and no longer";
+  EXPECT_GT(count(test, static_cast<int16_t>(wire::ApiKey::ASSIGN_REPLICAS_TO_DIRS)), 0);
+  EXPECT_EQ(test.broker->not_ready_because(), "");
+}
+
 TEST(Lifecycle, without_a_controlled_shutdown_a_broker_asks_nobody_and_still_closes_its_logs) {
   TestBroker test(config::ConfigMap{{"controlled.shutdown.enable", "false"}});
   test.start();

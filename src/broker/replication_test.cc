@@ -77,6 +77,17 @@ TEST(Replication, a_leader_of_a_moment_without_records_follows_the_next_one) {
   EXPECT_EQ(cluster.values(2, "t"), (Values{"a", "b"}));
 }
 
+TEST(Replication, a_follower_that_is_told_out_of_range_for_an_offset_in_range_asks_again_without_haste) {
+  TestCluster cluster(2);
+  cluster.create_topic("t", {1, 2});
+  EXPECT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
+  ASSERT_TRUE(cluster.partition(1, "t").log()->truncate_fully_and_start_at(1).has_value());  // it knows no epoch now
+  for (int i = 0; i < 4; ++i) cluster.pass(milliseconds(500));  // with haste the loop would never be idle
+  EXPECT_EQ(cluster.produce(1, "t", "b", 1), ErrorCode::NONE);
+  for (int i = 0; i < 4; ++i) cluster.pass(milliseconds(500));
+  EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 2);
+}
+
 TEST(Replication, too_few_replicas_in_sync_refuse_records_for_all) {
   TestCluster cluster(3);
   cluster.create_topic("t", {1, 2, 3}, {{"min.insync.replicas", "2"}});

@@ -190,13 +190,14 @@ void Fetcher::find_place(const PartitionId& id) {
 void Fetcher::begin_at_leaders_start(const PartitionId& id) {
   ask_offset(*partitions_.hosted(id), earliest, [this, id](Partition& there, int64_t leader_start) {
     log::Log& log = *there.log();
-    if (leader_start > log.log_end_offset()) {
-      spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
-                   there.name(), leader_, leader_start, log.log_end_offset());
-      if (auto done = log.truncate_fully_and_start_at(leader_start); !done)
-        return partitions_.on_storage_error(there, done.error());
-      partitions_.after_truncation(there);
-    }
+    // The same fetch may get the same answer.
+    if (leader_start <= log.log_end_offset())
+      return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});
+    spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
+                 there.name(), leader_, leader_start, log.log_end_offset());
+    if (auto done = log.truncate_fully_and_start_at(leader_start); !done)
+      return partitions_.on_storage_error(there, done.error());
+    partitions_.after_truncation(there);
     fresh_.insert(id);
     send_soon();
   });

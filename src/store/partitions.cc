@@ -82,6 +82,15 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   });
   std::ranges::move(updates, std::back_inserter(work_));
   if (!before->cluster.brokers.same_version(after->cluster.brokers)) work_.push_back([this] { on_brokers_changed(); });
+  if (!before->features.version_or_minimum().directory_assignment_supported() &&
+      after->features.version_or_minimum().directory_assignment_supported()) {
+    work_.push_back([this] {
+      for (const auto& [id, partition] : partitions_) {
+        if (partition->offline()) step_back(*partition);
+        else report(*partition, directories_.by_path(partition->directory())->id);
+      }
+    });
+  }
   if (!before->configs.resources.same_version(after->configs.resources)) {
     work_.push_back([this, before, after] {
       diff(before->configs.resources, after->configs.resources, [&](const image::ConfigResource& resource, const image::ConfigSettings*, const image::ConfigSettings*) {
@@ -176,18 +185,20 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
   const bool new_epoch = epoch_before != partition.leader_epoch();
-  if (auto* log = partition.log(); log && leads) {
-    const auto latest = log->leader_epochs().latest();
-    if (!latest || latest->epoch < partition.leader_epoch()) {
-      if (auto started = log->start_leader_epoch(partition.leader_epoch()); !started) on_storage_error(partition, started.error());
-    }
-  }
+  start_leader_epoch(partition);
   act(partition, std::move(effects));
   if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch))) on_leadership(partition, leads);
   // What is damaged can be copied anew as soon as this replica is out of the ISR.
   const bool damaged = !leads && partition.log() && !partition.log()->damaged_ranges().empty();
   if (on_new_leader && (new_epoch || leader_before != partition.leader() || damaged)) on_new_leader(partition);
   partition.waiting.look();
+}
+
+void Partitions::start_leader_epoch(Partition& partition) {
+  auto* log = partition.log();
+  if (!log || !partition.leads()) return;
+  if (const auto latest = log->leader_epochs().latest(); latest && latest->epoch >= partition.leader_epoch()) return;
+  if (auto started = log->start_leader_epoch(partition.leader_epoch()); !started) on_storage_error(partition, started.error());
 }
 
 void Partitions::on_brokers_changed() {
@@ -239,7 +250,8 @@ Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::
   sync_renamed();
   ++directory.partitions;
   partition.set_log(std::move(log), directory.path);
-  assignments_.report(partition.id(), directory.id);
+  report(partition, directory.id);
+  start_leader_epoch(partition);  // the copy knows only the epochs of its batches
   partition.waiting.look();
   return {};
 }
@@ -249,46 +261,6 @@ void Partitions::store_log_start(Partition& partition, LogStarts::Stored stored)
     if (auto* there = result ? still_with(id) : nullptr) there->set_stored_log_start(start);
     stored(result);
   });
-}
-
-void Partitions::on_storage_error(Partition& partition, const Error& error) {
-  auto* directory = directories_.by_path(partition.directory());
-  if (!directory || !directory->online()) return;
-  // In-sync replicas elsewhere take over as soon as this node has left, and need nobody to make room first.
-  const bool others_can_lead = partition.leads() && partition.state().isr().size() > 1;
-  if (!others_can_lead || !io::is_no_space(error)) fail_directory(*directory, error);
-  else give_directory_up(*directory, error);
-  if (!directory->online() || !partition.log() || !partition.log()->failed()) return;
-  take_offline(partition, partition.log()->failed()->message);
-  step_back(partition);
-}
-
-void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
-  if (!directory.online()) return;
-  if (io::is_too_many_open_files(error)) {  // what failed is asked for again
-    release_files();
-    return context_.lines.complain(fmt::format("{}. Raise the limit of open files (ulimit -n, LimitNOFILE)", error.message));
-  }
-  if (io::is_no_space(error) && directories_.online_ids().size() == 1) {
-    return context_.lines.complain(
-        fmt::format("{}. The node serves what it has and refuses what it has no room for: delete topics or records, or "
-                    "enlarge the disk of {}",
-                    error.message, directory.path));
-  }
-  give_directory_up(directory, error);
-}
-
-void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
-  directories_.set_offline(directory, error.message);
-  for (auto& [id, partition] : partitions_) {
-    if (partition->directory() != directory.path || partition->offline()) continue;
-    take_offline(*partition, fmt::format("log directory {} is offline: {}", directory.path, error.message));
-  }
-  if (!directories_.roomiest()) {
-    CHECK(on_all_directories_failed, "every log directory has failed, the last one with {}", error.message);
-    return on_all_directories_failed(fmt::format("every log directory has failed, the last one {}: {}", directory.path, error.message));
-  }
-  if (on_directory_failed) on_directory_failed(directory.path);
 }
 
 void Partitions::release_files() {

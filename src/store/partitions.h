@@ -120,6 +120,8 @@ class Partitions {
   // they need.
   void release_files();
 
+  // Where to make the folder of a replica that this broker does not have yet. Not kept over a restart.
+  void prefer_directory(log::TopicPartition name, std::string path);
   // The partition lies in another directory now, with the same records; the old folder goes.
   Result<void> replace_log(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
 
@@ -167,6 +169,10 @@ class Partitions {
   // The folder is renamed and kept.
   void set_aside(LogDirectories::Directory& directory, const log::PartitionFolder& folder, const std::string& why);
   void apply_metadata(Partition& partition, const image::Partition& metadata);
+  // Where it leads, and its log does not know the epoch yet.
+  void start_leader_epoch(Partition& partition);
+  // Of a log that has lost its end: what is copied there next has not been compacted.
+  void lower_cleaner_checkpoint(Partition& partition);
   void on_brokers_changed();
   void apply_config(Partition& partition);
   void take_offline(Partition& partition, std::string reason);
@@ -206,6 +212,7 @@ class Partitions {
   bool all_opened_ = false;  // those that the first image gave
   bool eligible_in_error_ = false;
   std::map<log::TopicPartition, std::string> unfinished_moves_;
+  std::map<log::TopicPartition, std::string> preferred_directories_;
   std::set<std::string> renamed_in_;  // directories to sync
 };
 

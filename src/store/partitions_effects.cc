@@ -74,9 +74,21 @@ void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark
 }
 
 void Partitions::after_truncation(Partition& partition) {
+  lower_cleaner_checkpoint(partition);
   if (on_truncated) on_truncated(partition);
   act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
   partition.waiting.look();
+}
+
+void Partitions::lower_cleaner_checkpoint(Partition& partition) {
+  auto& state = *directories_.by_path(partition.directory())->state;
+  const auto checkpoint = state.cleaned.find(partition.topic_partition());
+  if (checkpoint == state.cleaned.end()) return;
+  const int64_t active = partition.log()->segments().back().base_offset;
+  if (checkpoint->second <= active) return;
+  checkpoint->second = active;
+  // A disk that is broken fails the next append, too.
+  if (auto written = state.write_cleaned(); !written) context_.lines.complain(written.error().message);
 }
 
 void Partitions::note_damage(Partition& partition) {

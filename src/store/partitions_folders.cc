@@ -46,6 +46,7 @@ void Partitions::open(Partition& partition, LogDirectories::Directory& directory
   if (!opened) return refuse(partition, opened.error().message);
   partition.set_log(std::move(*opened), directory.path);
   note_damage(partition);
+  lower_cleaner_checkpoint(partition);
   if (options.clean_shutdown) note_loss(partition, metadata, partition.log()->log_end_offset(), options.recovery_point);
   if (metadata.directory_of(context_.node_id) != directory.id) report(partition, directory.id);
 }
@@ -147,6 +148,10 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
   }
   if (directory && !directory->online())
     return refuse(partition, fmt::format("log directory {} is offline", directory->path));
+  if (const auto preferred = preferred_directories_.extract(name); preferred && !directory) {
+    auto* wanted = directories_.by_path(preferred.mapped());
+    if (wanted->online() && !directories_.is_cordoned(*wanted)) directory = wanted;
+  }
   if (!directory) directory = directories_.roomiest();
   if (!directory) return refuse(partition, "no log directory is left");
   directory->state->forget(name);  // what a checkpoint still says is of an earlier one of that name
@@ -167,6 +172,12 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
         .high_watermark = -1,
         .on_damage = {},
         .now = context_.now().wall});
+}
+
+void Partitions::prefer_directory(log::TopicPartition name, std::string path) {
+  constexpr size_t remembered = 100'000;  // of wishes that may never come true
+  if (preferred_directories_.size() >= remembered) preferred_directories_.clear();
+  preferred_directories_[std::move(name)] = std::move(path);
 }
 
 void Partitions::remove_folder_later(std::string path, int64_t delay_ms) {

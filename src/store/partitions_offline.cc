@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A replica that cannot serve, or has lost records, in a directory that is well. The controller sees a healthy broker
-// and would let it lead: the partition would stand still, or the other replicas would cut their logs to fit. So it is
-// told, in the two ways that every controller understands:
+// Replicas that cannot serve. Of a directory that has failed the heartbeats tell. Where a replica is offline, or has
+// lost records, in a directory that is well, the controller sees a healthy broker and would let it lead: the partition
+// would stand still, or the other replicas would cut their logs to fit. So it is told, in the two ways that every
+// controller understands:
 //
 //   offline                    the replica's directory is reported as lost (KIP-858): it is not elected
 //   eligible, and lacks some   the broker registers anew, as after a crash (KIP-966): it is not eligible any more
@@ -17,6 +18,48 @@
 #include "store/partitions.h"
 
 namespace castellan::store {
+
+void Partitions::on_storage_error(Partition& partition, const Error& error) {
+  auto* directory = directories_.by_path(partition.directory());
+  if (!directory || !directory->online()) return;
+  // In-sync replicas elsewhere take over as soon as this node has left, and need nobody to make room first.
+  const bool others_can_lead = partition.leads() && partition.state().isr().size() > 1;
+  if (!others_can_lead || !io::is_no_space(error)) fail_directory(*directory, error);
+  else give_directory_up(*directory, error);
+  if (!directory->online() || !partition.log() || !partition.log()->failed()) return;
+  take_offline(partition, partition.log()->failed()->message);
+  step_back(partition);
+}
+
+void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
+  if (!directory.online()) return;
+  if (io::is_too_many_open_files(error)) {  // what failed is asked for again
+    release_files();
+    return context_.lines.complain(
+        fmt::format("{}. Raise the limit of open files (ulimit -n, LimitNOFILE)", error.message));
+  }
+  if (io::is_no_space(error) && directories_.online_ids().size() == 1) {
+    return context_.lines.complain(
+        fmt::format("{}. The node serves what it has and refuses what it has no room for: delete topics or records, or "
+                    "enlarge the disk of {}",
+                    error.message, directory.path));
+  }
+  give_directory_up(directory, error);
+}
+
+void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
+  directories_.set_offline(directory, error.message);
+  for (auto& [id, partition] : partitions_) {
+    if (partition->directory() != directory.path || partition->offline()) continue;
+    take_offline(*partition, fmt::format("log directory {} is offline: {}", directory.path, error.message));
+  }
+  if (!directories_.roomiest()) {
+    CHECK(on_all_directories_failed, "every log directory has failed, the last one with {}", error.message);
+    return on_all_directories_failed(
+        fmt::format("every log directory has failed, the last one {}: {}", directory.path, error.message));
+  }
+  if (on_directory_failed) on_directory_failed(directory.path);
+}
 
 void Partitions::refuse(Partition& partition, std::string reason) {
   spdlog::error("{} is offline: {}", partition.name(), reason);

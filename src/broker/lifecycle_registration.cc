@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The part of Lifecycle that registers the broker.
+
+#include <spdlog/spdlog.h>
+
+#include "broker/broker.h"
+#include "broker/lifecycle.h"
+#include "image/image.h"
+#include "store/partitions.h"
+#include "wire/messages/broker_registration_request.h"
+#include "wire/messages/broker_registration_response.h"
+
+namespace castellan::broker {
+
+namespace {
+
+constexpr int16_t registration_version = 4;
+
+}  // namespace
+
+bool Lifecycle::directories_known() const {
+  const auto* self = broker_.image().cluster.broker(broker_.node_id());
+  return self && !self->log_dirs.empty();
+}
+
+bool Lifecycle::registration_lacks_directories() const {
+  return !registered_again_ && broker_.image().features.version_or_minimum().directory_assignment_supported() &&
+         broker_.image().cluster.broker(broker_.node_id()) && !directories_known();
+}
+
+void Lifecycle::register_as(IncarnationId incarnation) {
+  incarnation_ = incarnation;
+  broker_.context().broker_epoch = -1;
+  broker_.deadlines().cancel(next_);
+  state_ = State::registering;
+  register_by_ = broker_.now().monotonic + broker_.server().milliseconds("initial.broker.registration.timeout.ms");
+  register_broker();
+}
+
+void Lifecycle::register_broker() {
+  if (in_flight_) return;
+  auto& directories = broker_.partitions().directories();
+  wire::BrokerRegistrationRequest request;
+  request.broker_id = broker_.node_id().value;
+  request.cluster_id = broker_.options().cluster_id;
+  request.incarnation_id = incarnation_.value;
+  for (const auto& listener : broker_.options().advertised_listeners) {
+    auto& to = request.listeners.emplace_back();
+    to.name = listener.name;
+    to.host = listener.host;
+    to.port = listener.port;
+    to.security_protocol = static_cast<int16_t>(listener.protocol);
+  }
+  for (const auto& feature : image::features()) {
+    if (feature.name == image::metadata_version_feature) continue;
+    auto& to = request.features.emplace_back();
+    to.name = feature.name;
+    to.min_supported_version = feature.level_min();
+    to.max_supported_version = feature.latest_production;
+  }
+  auto& version = request.features.emplace_back();
+  version.name = image::metadata_version_feature;
+  version.min_supported_version = image::MetadataVersion::level_min;
+  version.max_supported_version = image::MetadataVersion::level_latest_production;
+  request.rack = broker_.static_server().rack;
+  for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
+  request.previous_broker_epoch =
+      incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
+  ask(request.info(), &request, registration_version,
+      [this](Result<Bytes> answer) { on_registered(std::move(answer)); });
+}
+
+void Lifecycle::on_registered(Result<Bytes> answer) {
+  in_flight_ = false;
+  if (state_ == State::left) return;
+  std::string refusal;
+  if (!answer) {
+    refusal = answer.error().message;
+  } else if (auto response = wire::decode_exactly<wire::BrokerRegistrationResponse>(registration_version, *answer,
+                                                                                    wire::DecodeMode::LENIENT);
+             !response) {
+    refusal = response.error().message;
+  } else if (response->error_code != 0) {
+    refusal = error_name(static_cast<ErrorCode>(response->error_code));
+  } else {
+    broker_.context().broker_epoch = response->broker_epoch;
+    attempts_ = 0;
+    last_refusal_.clear();
+    registered_again_ = state_ != State::registering;
+    if (state_ == State::registering) state_ = State::catching_up;
+    spdlog::info("broker {} registered with epoch {}", broker_.node_id(), broker_.context().broker_epoch);
+    return heartbeat();
+  }
+  if (state_ != State::registering) return retry();  // with a heartbeat
+  // At a start the controller of this very node is not elected yet.
+  const bool too_early = !answer && answer.error().code == ErrorCode::NOT_CONTROLLER && attempts_ < 6;
+  if (!too_early && std::exchange(last_refusal_, refusal) != refusal)
+    spdlog::warn("broker {} is not registered yet: {}", broker_.node_id(), refusal);
+  if (!was_ready_ && broker_.now().monotonic > register_by_) {
+    return failed_(fmt::format("broker {} could not register within initial.broker.registration.timeout.ms: {}",
+                               broker_.node_id(), refusal));
+  }
+  retry();
+}
+
+}  // namespace castellan::broker
