@@ -63,7 +63,8 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
       const auto* topic = after->topics.topic(key.topic);
       const auto* metadata = topic->partition(key.partition);
       if (!image::contains(metadata->replicas(), self)) continue;
-      work_.push_back([this, after, topic, index = key.partition, metadata] { update(*topic, index, *metadata, true); });
+      work_.push_back(
+          [this, after, topic, index = key.partition, metadata] { update(*topic, index, *metadata, true); });
     }
     work_.push_back([this] {
       forget_departed();
@@ -73,13 +74,16 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   }
   // What goes goes first: a topic that was made again has the same folders.
   std::vector<std::function<void()>> updates;
-  diff_partitions(before->topics, after->topics, [&](const image::Topic& topic, const image::PartitionKey& key, const image::Partition*, const image::Partition* now) {
-    if (now && image::contains(now->replicas(), self)) {
-      updates.push_back([this, after, &topic, index = key.partition, now] { update(topic, index, *now, false); });
-    } else {
-      work_.push_back([this, id = PartitionId{key.topic, key.partition}] { remove(id); });
-    }
-  });
+  diff_partitions(
+      before->topics, after->topics,
+      [&](const image::Topic& topic, const image::PartitionKey& key, const image::Partition*,
+          const image::Partition* now) {
+        if (now && image::contains(now->replicas(), self)) {
+          updates.push_back([this, after, &topic, index = key.partition, now] { update(topic, index, *now, false); });
+        } else {
+          work_.push_back([this, id = PartitionId{key.topic, key.partition}] { remove(id); });
+        }
+      });
   std::ranges::move(updates, std::back_inserter(work_));
   if (!before->cluster.brokers.same_version(after->cluster.brokers)) work_.push_back([this] { on_brokers_changed(); });
   if (!before->features.version_or_minimum().directory_assignment_supported() &&
@@ -92,15 +96,16 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
     });
   }
   if (!before->configs.resources.same_version(after->configs.resources)) {
-    work_.push_back([this, before, after] {
-      diff(before->configs.resources, after->configs.resources, [&](const image::ConfigResource& resource, const image::ConfigSettings*, const image::ConfigSettings*) {
-        if (resource.type != static_cast<int8_t>(config::ResourceType::TOPIC)) return;
-        const auto* topic = after->topics.by_name(resource.name);
-        if (!topic) return;
-        for (const auto& [index, metadata] : topic->partitions) {
-          if (auto* partition = hosted({topic->id, index})) apply_config(*partition);
-        }
-      });
+    work_.push_back([this, before = std::move(before), after] {
+      diff(before->configs.resources, after->configs.resources,
+           [&](const image::ConfigResource& resource, const image::ConfigSettings*, const image::ConfigSettings*) {
+             if (resource.type != static_cast<int8_t>(config::ResourceType::TOPIC)) return;
+             const auto* topic = after->topics.by_name(resource.name);
+             if (!topic) return;
+             for (const auto& [index, metadata] : topic->partitions) {
+               if (auto* partition = hosted({topic->id, index})) apply_config(*partition);
+             }
+           });
     });
   }
   work_on();
@@ -153,7 +158,8 @@ void Partitions::apply_config(Partition& partition) {
     return step_back(partition);
   }
   // min.insync.replicas may be another one.
-  if (partition.leads()) act(partition, partition.set_metadata(context_.now().monotonic, partition.metadata(), context_.image().cluster));
+  if (partition.leads())
+    act(partition, partition.set_metadata(context_.now().monotonic, partition.metadata(), context_.image().cluster));
 }
 
 void Partitions::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
@@ -161,7 +167,8 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   auto& slot = partitions_[id];
   const bool fresh = !slot;
   if (fresh) {
-    slot = std::make_unique<Partition>(id, topic.name, context_.node_id, context_.server().milliseconds("replica.lag.time.max.ms"));
+    slot = std::make_unique<Partition>(id, topic.name, context_.node_id,
+                                       context_.server().milliseconds("replica.lag.time.max.ms"));
     by_id_.emplace(id, slot.get());
     apply_config(*slot);
     open_or_create(*slot, metadata, old);
@@ -187,7 +194,8 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   const bool new_epoch = epoch_before != partition.leader_epoch();
   start_leader_epoch(partition);
   act(partition, std::move(effects));
-  if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch))) on_leadership(partition, leads);
+  if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch)))
+    on_leadership(partition, leads);
   // What is damaged can be copied anew as soon as this replica is out of the ISR.
   const bool damaged = !leads && partition.log() && !partition.log()->damaged_ranges().empty();
   if (on_new_leader && (new_epoch || leader_before != partition.leader() || damaged)) on_new_leader(partition);
@@ -198,7 +206,8 @@ void Partitions::start_leader_epoch(Partition& partition) {
   auto* log = partition.log();
   if (!log || !partition.leads()) return;
   if (const auto latest = log->leader_epochs().latest(); latest && latest->epoch >= partition.leader_epoch()) return;
-  if (auto started = log->start_leader_epoch(partition.leader_epoch()); !started) on_storage_error(partition, started.error());
+  if (auto started = log->start_leader_epoch(partition.leader_epoch()); !started)
+    on_storage_error(partition, started.error());
 }
 
 void Partitions::on_brokers_changed() {
@@ -233,19 +242,22 @@ void Partitions::delete_log(Partition& partition, std::unique_ptr<log::Log> log)
   --directory->partitions;
   directory->state->forget(partition.topic_partition());
   const auto& id = partition.id();
-  if (auto forgotten = directory->state->forget_made(id.topic, id.index); !forgotten) spdlog::warn("{}", forgotten.error().message);
+  if (auto forgotten = directory->state->forget_made(id.topic, id.index); !forgotten)
+    spdlog::warn("{}", forgotten.error().message);
   auto renamed = log->rename_for_deletion(context_.prng.uuid());
   if (!renamed) {
     spdlog::error("{} is deleted, but its folder could not be renamed: {}", partition.name(), renamed.error().message);
     return;
   }
-  spdlog::info("{} is deleted from {}; its folder is {} until its files are removed", partition.name(), directory->path, *renamed);
+  spdlog::info("{} is deleted from {}; its folder is {} until its files are removed", partition.name(), directory->path,
+               *renamed);
   log.reset();
   renamed_in_.insert(directory->path);
   remove_folder_later(*renamed, partition.config().file_delete_delay_ms);
 }
 
-Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
+Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::Log> log,
+                                     LogDirectories::Directory& directory) {
   delete_log(partition, partition.take_log());
   sync_renamed();
   ++directory.partitions;
@@ -257,7 +269,8 @@ Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::
 }
 
 void Partitions::store_log_start(Partition& partition, LogStarts::Stored stored) {
-  log_starts_.store(partition, [this, id = partition.log_id(), start = partition.log()->log_start_offset(), stored = std::move(stored)](const Result<void>& result) {
+  log_starts_.store(partition, [this, id = partition.log_id(), start = partition.log()->log_start_offset(),
+                                stored = std::move(stored)](const Result<void>& result) {
     if (auto* there = result ? still_with(id) : nullptr) there->set_stored_log_start(start);
     stored(result);
   });
