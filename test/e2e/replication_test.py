@@ -27,23 +27,56 @@ from lib.paths import ROOT, castellan_binary, need_program  # noqa: E402
 KILLS = int(os.environ.get("KILLS", 6))
 
 
+def active_controller(cluster):
+    def leader_id(connection):
+        topics = [{"TopicName": "__cluster_metadata", "Partitions": [{}]}]
+        return ask(connection, "DescribeQuorum", 0, Topics=topics)["Topics"][0]["Partitions"][0]["LeaderId"]
+
+    return cluster.node(cluster.ask(leader_id))
+
+
+def hand_to_active_controller(cluster, topic):
+    """Returns that node, when it leads the topic's partition."""
+    active = active_controller(cluster)
+    replicas = [active.node_id, *(node.node_id for node in cluster.nodes if node is not active)]
+    order = [{"Name": topic, "Partitions": [{"PartitionIndex": 0, "Replicas": replicas}]}]
+
+    def leads():
+        with active.connect() as connection:
+            ask(connection, "AlterPartitionReassignments", 0, Topics=order)
+            ask(connection, "ElectLeaders", 2, TopicPartitions=[{"Topic": topic, "Partitions": [0]}])
+        return cluster.leader(topic) is active
+
+    wait_until(leads, 60, f"node {active.node_id} leads {topic}")
+    return active
+
+
 class Replication(unittest.TestCase):
     def test_leaders_are_killed_and_no_acknowledged_record_is_lost(self):
+        self.kill_again_and_again("leaders", Cluster.leader)
+
+    def test_nor_when_the_active_controller_dies_with_them(self):
+        self.kill_again_and_again("leaders that were the active controller", hand_to_active_controller)
+
+    def kill_again_and_again(self, what, pick):
         with Cluster() as cluster:
             cluster.create("t")
             writer = Writer(cluster, "t").start()
             gaps = []
             for _ in range(KILLS):
                 cluster.wait_in_sync("t")
-                leader = cluster.leader("t")
+                leader = pick(cluster, "t")
+                writer.wait_for_next()  # it knows that leader
+                begun = time.monotonic()
                 leader.kill()
-                gaps.append(writer.wait_for_next())
+                dying = time.monotonic() - begun
+                gaps.append(dying + writer.wait_for_next())
                 leader.start()
             cluster.wait_in_sync("t")
             writer.stop()
             records = writer.check()
             print(
-                f"{KILLS} leaders killed, {records} records; the next acknowledged write after "
+                f"{KILLS} {what} killed, {records} records; the next acknowledged write after "
                 f"{statistics.median(gaps) * 1000:.0f} ms (median), {max(gaps) * 1000:.0f} ms (worst)",
                 flush=True,
             )
@@ -58,12 +91,8 @@ class Replication(unittest.TestCase):
             with node.connect(timeout=60) as connection:
                 return connection.create_topic(f"by-{node.node_id}", timeout_ms=600000)
 
-        def active(connection):
-            topics = [{"TopicName": "__cluster_metadata", "Partitions": [{}]}]
-            return ask(connection, "DescribeQuorum", 0, Topics=topics)["Topics"][0]["Partitions"][0]["LeaderId"]
-
         with Cluster(properties={"request.timeout.ms": "600000"}) as cluster, ThreadPoolExecutor() as pool:
-            silent = cluster.node(cluster.ask(active))
+            silent = active_controller(cluster)
             silent.process.send_signal(signal.SIGSTOP)
             errors = pool.map(create_by, [node for node in cluster.nodes if node is not silent])
             self.assertEqual(list(errors), [0, 0])
