@@ -138,10 +138,11 @@ struct DueLog {
     id = test.create_topic("t", 1, {{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
     fill();
   }
-  void fill() {
+  void fill() { fill(test); }
+  static void fill(TestBroker& broker) {
     for (int i = 0; i < 10; ++i) {
-      produce(test, "a", "x");
-      test.clock.advance(std::chrono::milliseconds(5));
+      produce(broker, "a", "x");
+      broker.clock.advance(std::chrono::milliseconds(5));
     }
   }
   store::Partition& partition() { return *test.broker->partitions().find("t", 0).partition; }
@@ -196,10 +197,7 @@ TEST(Compaction, does_not_take_for_compacted_what_is_written_where_a_crash_took_
   TestBroker next({}, due.test.files);
   next.image = due.test.image;
   next.start();
-  for (int i = 0; i < 10; ++i) {
-    produce(next, "a", "x");
-    next.clock.advance(std::chrono::milliseconds(5));
-  }
+  DueLog::fill(next);
   next.pass(std::chrono::seconds(16));
   EXPECT_EQ(keys_in(next).at("a"), 2);
 }

@@ -42,20 +42,13 @@ void Doubt::ask(int attempt) {
   wire::AllocateProducerIdsRequest request;
   request.broker_id = broker_.node_id().value;
   request.broker_epoch = broker_.context().broker_epoch;
-  auto body = wire::encode_to_bytes(request, 0);
-  CHECK(body.has_value(), "{}", body.error().message);
-  broker_.context().controller.call({.api_key = wire::AllocateProducerIdsRequest::info().key,
-                                     .api_version = 0,
-                                     .body = std::move(*body),
-                                     .principal = {},
-                                     .client_host = {},
-                                     .client_id = {},
-                                     .after_metadata = true},
-                                    [this, attempt](const Result<Bytes>& answer) {
-                                      if (answer || attempt >= attempts_most) return end();
-                                      broker_.deadlines().add(broker_.now().monotonic + retry,
-                                                              [this, attempt] { ask(attempt + 1); });
-                                    });
+  broker_.context().controller.ask<wire::AllocateProducerIdsResponse>(
+      request, 0,
+      [this, attempt](const auto& response) {
+        if (response || attempt >= attempts_most) return end();
+        broker_.deadlines().add(broker_.now().monotonic + retry, [this, attempt] { ask(attempt + 1); });
+      },
+      {.after_metadata = true});
 }
 
 void Doubt::end() {

@@ -27,14 +27,6 @@ constexpr milliseconds retry_most{1000};
 
 }  // namespace
 
-void Lifecycle::ask(const wire::MessageInfo& info, const void* request, int16_t version, std::function<void(Result<Bytes>)> answered) {
-  wire::Writer writer;
-  const auto encoded = wire::encode_message(info, request, version, writer);
-  CHECK(encoded.has_value(), "{}", encoded.error().message);
-  in_flight_ = true;
-  broker_.context().controller.call({.api_key = info.key, .api_version = version, .body = writer.take_bytes()}, std::move(answered));
-}
-
 void Lifecycle::retry() { again_in(std::min<Duration>(retry_first * (1 << std::min(attempts_++, 6)), retry_most)); }
 
 void Lifecycle::start(std::function<void()> ready, std::function<void(std::string)> failed) {
@@ -99,14 +91,13 @@ void Lifecycle::heartbeat() {
       for (const auto& id : directories.cordoned_ids()) request.cordoned_log_dirs->push_back(id.value);
     }
   }
-  ask(request.info(), &request, version, [this, version](Result<Bytes> answer) { on_heartbeat(version, std::move(answer)); });
+  in_flight_ = true;
+  broker_.context().controller.ask<wire::BrokerHeartbeatResponse>(request, version, [this](const auto& response) { on_heartbeat(response); });
 }
 
-void Lifecycle::on_heartbeat(int16_t version, Result<Bytes> answer) {
+void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& response) {
   in_flight_ = false;
   if (state_ == State::left) return;
-  auto response = answer ? wire::decode_exactly<wire::BrokerHeartbeatResponse>(version, *answer, wire::DecodeMode::LENIENT)
-                         : unexpected(answer.error());
   const auto error = response ? static_cast<ErrorCode>(response->error_code) : response.error().code;
   if (error != ErrorCode::NONE) {
     // Somebody has taken it out of the cluster: it comes back when it is started again, not by itself. Where the metadata goes on naming it, the

@@ -17,13 +17,13 @@
 #include <functional>
 #include <string>
 
-#include "base/bytes.h"
 #include "base/deadlines.h"
 #include "base/ids.h"
 #include "base/result.h"
 
 namespace castellan::wire {
-struct MessageInfo;
+struct BrokerHeartbeatResponse;
+struct BrokerRegistrationResponse;
 }
 
 namespace castellan::broker {
@@ -59,15 +59,14 @@ class Lifecycle {
   // --- lifecycle_registration.cc
   void register_as(IncarnationId incarnation);
   void register_broker();
-  void on_registered(Result<Bytes> answer);
+  void on_registered(const Result<wire::BrokerRegistrationResponse>& response);
   // The metadata has this broker's log directories.
   bool directories_known() const;
   // It was made under a metadata.version before 3.7-IV2, which has been raised since.
   bool registration_lacks_directories() const;
 
-  void ask(const wire::MessageInfo& info, const void* request, int16_t version, std::function<void(Result<Bytes>)> answered);
   void heartbeat();
-  void on_heartbeat(int16_t version, Result<Bytes> answer);
+  void on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& response);
   void again_in(Duration delay);
   // Later with each attempt.
   void retry();

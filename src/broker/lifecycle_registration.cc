@@ -68,19 +68,16 @@ void Lifecycle::register_broker() {
   for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
   request.previous_broker_epoch =
       incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
-  ask(request.info(), &request, registration_version,
-      [this](Result<Bytes> answer) { on_registered(std::move(answer)); });
+  in_flight_ = true;
+  broker_.context().controller.ask<wire::BrokerRegistrationResponse>(
+      request, registration_version, [this](const auto& response) { on_registered(response); });
 }
 
-void Lifecycle::on_registered(Result<Bytes> answer) {
+void Lifecycle::on_registered(const Result<wire::BrokerRegistrationResponse>& response) {
   in_flight_ = false;
   if (state_ == State::left) return;
   std::string refusal;
-  if (!answer) {
-    refusal = answer.error().message;
-  } else if (auto response = wire::decode_exactly<wire::BrokerRegistrationResponse>(registration_version, *answer,
-                                                                                    wire::DecodeMode::LENIENT);
-             !response) {
+  if (!response) {
     refusal = response.error().message;
   } else if (response->error_code != 0) {
     refusal = error_name(static_cast<ErrorCode>(response->error_code));
@@ -95,7 +92,7 @@ void Lifecycle::on_registered(Result<Bytes> answer) {
   }
   if (state_ != State::registering) return retry();  // with a heartbeat
   // At a start the controller of this very node is not elected yet.
-  const bool too_early = !answer && answer.error().code == ErrorCode::NOT_CONTROLLER && attempts_ < 6;
+  const bool too_early = !response && response.error().code == ErrorCode::NOT_CONTROLLER && attempts_ < 6;
   if (!too_early && std::exchange(last_refusal_, refusal) != refusal)
     spdlog::warn("broker {} is not registered yet: {}", broker_.node_id(), refusal);
   if (!was_ready_ && broker_.now().monotonic > register_by_) {

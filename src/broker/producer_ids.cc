@@ -41,19 +41,13 @@ void ProducerIds::ask() {
   wire::AllocateProducerIdsRequest body;
   body.broker_id = broker_.node_id().value;
   body.broker_epoch = broker_.context().broker_epoch;
-  auto encoded = wire::encode_to_bytes(body, 0);
-  CHECK(encoded.has_value(), "{}", encoded.error().message);
-  broker_.context().controller.call({.api_key = wire::AllocateProducerIdsRequest::info().key, .api_version = 0, .body = std::move(*encoded),
-                                          .principal = {}, .client_host = {}, .client_id = {}},
-                                         [this](Result<Bytes> answer) { on_answer(std::move(answer)); });
+  broker_.context().controller.ask<wire::AllocateProducerIdsResponse>(body, 0, [this](const auto& response) { on_answer(response); });
 }
 
-void ProducerIds::on_answer(Result<Bytes> answer) {
+void ProducerIds::on_answer(const Result<wire::AllocateProducerIdsResponse>& response) {
   asking_ = false;
   std::string reason;
-  if (!answer) {
-    reason = answer.error().message;
-  } else if (auto response = wire::decode_exactly<wire::AllocateProducerIdsResponse>(0, *answer, wire::DecodeMode::LENIENT); !response) {
+  if (!response) {
     reason = response.error().message;
   } else if (response->error_code != 0) {
     reason = error_name(static_cast<ErrorCode>(response->error_code));

@@ -11,8 +11,11 @@
 #include <deque>
 #include <functional>
 
-#include "base/bytes.h"
 #include "base/result.h"
+
+namespace castellan::wire {
+struct AllocateProducerIdsResponse;
+}
 
 namespace castellan::broker {
 
@@ -33,7 +36,7 @@ class ProducerIds {
     int64_t end = 0;
   };
   void ask();
-  void on_answer(Result<Bytes> answer);
+  void on_answer(const Result<wire::AllocateProducerIdsResponse>& response);
   void serve();
 
   Broker& broker_;

@@ -137,22 +137,17 @@ void TopicCreation::create(const Request* client, std::vector<Topic> topics) {
   wire::CreateTopicsRequest body;
   body.timeout_ms = static_cast<int32_t>(broker_.server().values.integer("request.timeout.ms"));
   body.topics = std::move(topics);
-  io::ControllerRequest request{.api_key = wire::CreateTopicsRequest::info().key, .api_version = create_topics_version, .after_metadata = true};
+  io::ControllerRequest how{.after_metadata = true};
   if (client) {
-    request.principal = client->principal();
-    request.client_host = client->client_host();
-    request.client_id = client->start().client_id;
-    request.by_token = client->by_token();
+    how.principal = client->principal();
+    how.client_host = client->client_host();
+    how.client_id = client->start().client_id;
+    how.by_token = client->by_token();
   }
-  auto encoded = wire::encode_to_bytes(body, create_topics_version);
-  CHECK(encoded.has_value(), "{}", encoded.error().message);
-  request.body = std::move(*encoded);
-  broker_.context().controller.call(std::move(request), [this, names = std::move(names)](const Result<Bytes>& answer) {
-    const auto response =
-        answer ? wire::decode_exactly<wire::CreateTopicsResponse>(create_topics_version, *answer, wire::DecodeMode::LENIENT) : unexpected(answer.error());
+  auto answered = [this, names = std::move(names)](const Result<wire::CreateTopicsResponse>& response) {
     for (const std::string& name : names) {
       under_way_.erase(name);
-      if (!response) complain(name, (answer ? "the controller's answer cannot be read: " : "") + response.error().message);
+      if (!response) complain(name, response.error().message);
     }
     if (!response) return;
     for (const auto& topic : response->topics) {
@@ -161,7 +156,8 @@ void TopicCreation::create(const Request* client, std::vector<Topic> topics) {
       if (error == ErrorCode::NONE || error == ErrorCode::TOPIC_ALREADY_EXISTS) complaints_.erase(topic.name);
       else complain(topic.name, fmt::format("{}: {}{}", error_name(error), topic.error_message.value_or(""), setting));
     }
-  });
+  };
+  broker_.context().controller.ask<wire::CreateTopicsResponse>(body, create_topics_version, std::move(answered), std::move(how));
 }
 
 }  // namespace castellan::broker

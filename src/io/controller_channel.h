@@ -9,7 +9,9 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/result.h"
+#include "wire/codec.h"
 #include "wire/tables.h"
 
 namespace castellan::io {
@@ -36,6 +38,23 @@ class ControllerChannel {
   // Answers on the caller's loop, never from inside call. NOT_CONTROLLER, NETWORK_EXCEPTION or REQUEST_TIMED_OUT when
   // there is no answer.
   virtual void call(ControllerRequest request, Callback done) = 0;
+  // `call` for a message that this node has made itself, so `version` must be able to carry it. An answer that cannot
+  // be read is an error like a missing one. `how` says on whose behalf, and whether the answer waits for the metadata.
+  template <class Response, class Request>
+  void ask(const Request& request, int16_t version, std::function<void(const Result<Response>&)> done,
+           ControllerRequest how = {}) {
+    auto body = wire::encode_to_bytes(request, version);
+    CHECK(body.has_value(), "{}", body.error().message);
+    how.api_key = Request::info().key;
+    how.api_version = version;
+    how.body = std::move(*body);
+    call(std::move(how), [version, done = std::move(done)](const Result<Bytes>& answer) {
+      if (!answer) return done(unexpected(answer.error()));
+      const auto response = wire::decode_exactly<Response>(version, *answer, wire::DecodeMode::LENIENT);
+      if (response) return done(response);
+      done(fail(response.error().code, "the controller's answer cannot be read: {}", response.error().message));
+    });
+  }
   // Those of `own` that the active controller serves too, as far as that is known: it may be none.
   virtual wire::VersionRange versions(int16_t /*api_key*/, wire::VersionRange own) const { return own; }
 };

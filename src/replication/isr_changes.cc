@@ -8,7 +8,6 @@
 #include "replication/metrics.h"
 #include "store/context.h"
 #include "store/partitions.h"
-#include "wire/codec.h"
 #include "wire/messages/alter_partition_request.h"
 #include "wire/messages/alter_partition_response.h"
 
@@ -63,22 +62,13 @@ void IsrChanges::send() {
   auto request = request_of(sent);
   request.broker_id = context_.node_id.value;
   request.broker_epoch = context_.broker_epoch;
-  auto body = wire::encode_to_bytes(request, alter_partition_version);
-  CHECK(body.has_value(), "{}", body.error().message);
   busy_ = true;
-  context_.controller.call({.api_key = wire::AlterPartitionRequest::info().key,
-                            .api_version = alter_partition_version,
-                            .body = std::move(*body),
-                            .principal = {},
-                            .client_host = {},
-                            .client_id = {}},
-                           [this, sent = std::move(sent)](const Result<Bytes>& answer) { on_answer(sent, answer); });
+  context_.controller.ask<wire::AlterPartitionResponse>(
+      request, alter_partition_version,
+      [this, sent = std::move(sent)](const auto& response) { on_answer(sent, response); });
 }
 
-void IsrChanges::on_answer(const Sent& sent, const Result<Bytes>& answer) {
-  const auto response = answer ? wire::decode_exactly<wire::AlterPartitionResponse>(alter_partition_version, *answer,
-                                                                                    wire::DecodeMode::LENIENT)
-                               : unexpected(answer.error());
+void IsrChanges::on_answer(const Sent& sent, const Result<wire::AlterPartitionResponse>& response) {
   if (!response || response->error_code != 0) {
     // No controller, or one that does not know this broker's epoch yet: what is asked for stays the same.
     for (const auto& [id, wanted] : sent) waiting_.try_emplace(id, wanted);

@@ -10,10 +10,13 @@
 
 #include <map>
 
-#include "base/bytes.h"
 #include "base/result.h"
 #include "partition/partition_state.h"
 #include "store/partition.h"
+
+namespace castellan::wire {
+struct AlterPartitionResponse;
+}
 
 namespace castellan::store {
 struct Context;
@@ -39,7 +42,7 @@ class IsrChanges {
   void send_soon();
   void send_in(Duration delay);
   void send();
-  void on_answer(const Sent& sent, const Result<Bytes>& answer);
+  void on_answer(const Sent& sent, const Result<wire::AlterPartitionResponse>& response);
   void on_result(const store::PartitionId& id, const partition::AlterPartition& asked,
                  const partition::AlterPartitionResult& result);
 

@@ -6,7 +6,6 @@
 #include <spdlog/spdlog.h>
 
 #include "store/context.h"
-#include "wire/codec.h"
 #include "wire/messages/assign_replicas_to_dirs_request.h"
 #include "wire/messages/assign_replicas_to_dirs_response.h"
 
@@ -61,17 +60,12 @@ void DirectoryAssignments::send() {
   auto request = request_of(sent);
   request.broker_id = context_.node_id.value;
   request.broker_epoch = context_.broker_epoch;
-  auto encoded = wire::encode_to_bytes(request, 0);
-  CHECK(encoded.has_value(), "{}", encoded.error().message);
   scheduled_ = true;  // one request at a time
-  context_.controller.call({.api_key = wire::AssignReplicasToDirsRequest::info().key, .api_version = 0, .body = std::move(*encoded),
-                                          .principal = {}, .client_host = {}, .client_id = {}},
-                                         [this, sent](Result<Bytes> answer) { on_answer(sent, std::move(answer)); });
+  context_.controller.ask<wire::AssignReplicasToDirsResponse>(request, 0, [this, sent](const auto& response) { on_answer(sent, response); });
 }
 
-void DirectoryAssignments::on_answer(const std::map<PartitionId, DirectoryId>& sent, Result<Bytes> answer) {
+void DirectoryAssignments::on_answer(const std::map<PartitionId, DirectoryId>& sent, const Result<wire::AssignReplicasToDirsResponse>& response) {
   scheduled_ = false;
-  auto response = answer ? wire::decode_exactly<wire::AssignReplicasToDirsResponse>(0, *answer, wire::DecodeMode::LENIENT) : unexpected(answer.error());
   if (!response || response->error_code != 0) {
     for (const auto& [partition, directory] : sent) waiting_.emplace(partition, directory);  // what was reported since counts more
     backoff_ = std::clamp(backoff_ * 2, backoff_first, backoff_most);

@@ -11,9 +11,12 @@
 #include <chrono>
 #include <map>
 
-#include "base/bytes.h"
 #include "base/result.h"
 #include "store/partition.h"
+
+namespace castellan::wire {
+struct AssignReplicasToDirsResponse;
+}
 
 namespace castellan::store {
 
@@ -30,7 +33,7 @@ class DirectoryAssignments {
  private:
   void send_in(std::chrono::milliseconds delay);
   void send();
-  void on_answer(const std::map<PartitionId, DirectoryId>& sent, Result<Bytes> answer);
+  void on_answer(const std::map<PartitionId, DirectoryId>& sent, const Result<wire::AssignReplicasToDirsResponse>& response);
 
   Context& context_;
   std::map<PartitionId, DirectoryId> waiting_;
