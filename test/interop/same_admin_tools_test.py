@@ -50,8 +50,9 @@ REPLACED = [
     (r"(SCRAM-SHA-512=\S+), (SCRAM-SHA-256=\S+)", r"\2, \1"),  # Apache Kafka's brokers have them in any order
 ]
 # A new replica leads by an unclean election. Our broker at once tells the controller that it has recovered, which ends
-# the reassignment; Apache Kafka's tells it with the next change of the replicas in sync.
-RECOVERING = r"\tIsr: (\d+)\tAdding Replicas: \1\t"
+# the reassignment; Apache Kafka's tells it with the next change of the replicas in sync. A description is made of two
+# answers: where the end comes between them, it has the old replicas and no reassignment.
+RECOVERING = r"\tIsr: (\d+)\tAdding Replicas: \1\t|orphan\tPartition: 0\tLeader: 102\tReplicas: 102,103\t"
 STACK_TRACE = r"(?ms)^(Error(?: while executing ACL command)?: [^\n]*\n)(?:java\.|org\.|com\.|jopt|Caused by).*"
 # Their order comes of addresses in memory, of chance, or of ports.
 IN_ANY_ORDER = {"kafka-acls", "kafka-broker-api-versions", "kafka-delete-records", "kafka-streams-groups"}
