@@ -96,9 +96,11 @@ class BatchDump {
     const uint64_t end = std::min<uint64_t>(file.size(), static_cast<uint64_t>(std::max(settings_.max_bytes, 0)));
     bool whole = true;
     const bool into_file = output_goes_to_a_file();
+    // Named, because gcc 12 with -fsanitize=vptr reads a wild pointer where a ?: of streams is tested in place.
+    const std::ostream& shown = settings_.json ? *settings_.json : out_;
     Progress progress;
     for (uint64_t position = 0;;) {
-      if (!(settings_.json ? *settings_.json : out_)) return whole;  // nobody would see the rest
+      if (!shown) return whole;  // nobody would see the rest
       if (into_file && progress.due()) progress.show(fmt::format("{} of {} MiB of {}", position >> 20, end >> 20, path_));
       const auto batch = file.at(position, end);
       if (!batch && batch.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(batch.error());
