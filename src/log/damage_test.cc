@@ -189,18 +189,6 @@ TEST_F(DamageTest, damage_at_the_end_below_the_recovery_point_is_no_tear) {
   EXPECT_EQ(log->read(70, 1000, 71, true)->length > 0, true);
 }
 
-TEST_F(DamageTest, with_other_replicas_the_log_is_cut_at_the_damage) {
-  flip(file(1), 70);
-  unclean();
-  bench_.options.on_damage = OnDamage::cut;
-  auto log = bench_.open();
-  EXPECT_EQ(log->log_end_offset(), segments_[1].base_offset);
-  EXPECT_EQ(bench_.read_all(*log).size(), static_cast<size_t>(segments_[1].base_offset / 2));
-  EXPECT_TRUE(log->damaged_ranges().empty());
-  EXPECT_EQ(log->segments().size(), 2u);
-  EXPECT_EQ(log->producers().find(6)->last_sequence(), segments_[1].base_offset - 1);
-}
-
 TEST_F(DamageTest, everything_is_checked_in_slices_before_anybody_asks) {
   flip(file(2), 75);
   auto log = bench_.open();

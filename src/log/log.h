@@ -45,12 +45,6 @@ struct CleanCandidate;
 struct CleanStats;
 struct BatchPlace;
 
-// What to do with damage in the middle of a log that must be scanned.
-enum class OnDamage {
-  keep,  // sole replica: nothing behind it is dropped, the damaged range is known
-  cut,   // other replicas have it: cut there, fetch anew
-};
-
 struct OpenOptions {
   // The clean marker was there: nothing is scanned but the end of the last segment.
   bool clean_shutdown = false;
@@ -60,7 +54,6 @@ struct OpenOptions {
   int64_t log_start_offset = 0;
   // Of replication-offset-checkpoint; -1 when unknown (then the log start). Clipped to what is there.
   int64_t high_watermark = -1;
-  OnDamage on_damage = OnDamage::keep;
   // Offsets below were given out, and no other replica has them: if the files end before, the log goes on here. 0: nothing is known.
   int64_t known_end = 0;
   WallTime now;
@@ -148,7 +141,8 @@ class FlushTask {
 
 class Log {
  public:
-  // Opens the folder, made when absent. Leftovers of a crash are put right first (.deleted, .cleaned, .swap).
+  // Opens the folder, made when absent. Leftovers of a crash are put right first (.deleted, .cleaned, .swap). Damage in the middle is kept
+  // and named (damaged_ranges), whoever else has the records: this replica may be asked to lead.
   static Result<std::unique_ptr<Log>> open(io::FileSystem& files, std::string directory, const LogConfig& config, const OpenOptions& options);
   ~Log();
   Log(const Log&) = delete;

@@ -161,14 +161,11 @@ class Recovery {
     auto first = log_.segment_holding(std::min(options_.recovery_point, scan_from_));
     if (first == log_.segments_.end()) first = std::prev(log_.segments_.end());
     TRY_VOID(replay_up_to(first));
-    for (auto segment = first; segment != log_.segments_.end(); ++segment) {
-      TRY(const bool go_on, scan(segment));
-      if (!go_on) break;
-    }
+    for (auto segment = first; segment != log_.segments_.end(); ++segment) TRY_VOID(scan(segment));
     return {};
   }
 
-  Result<bool> scan(Log::SegmentMap::iterator at) {
+  Result<void> scan(Log::SegmentMap::iterator at) {
     Segment& segment = *at->second;
     TRY(const auto file, segment.file());
     TRY_VOID(segment.begin_rebuild());
@@ -177,7 +174,6 @@ class Recovery {
     int64_t next_offset = at->first;
     while (true) {
       TRY(const auto batch, scanner.next());
-      if (options_.on_damage == OnDamage::cut && !scanner.bad().empty()) break;
       if (!batch) break;
       TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
       const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
@@ -192,14 +188,6 @@ class Recovery {
     const bool is_last = std::next(at) == log_.segments_.end();
     if (!is_last) TRY_VOID(segment.seal());
     log_.log_end_offset_ = next_offset;
-    if (options_.on_damage == OnDamage::cut && !scanner.bad().empty()) {
-      const BadBytes& bad = scanner.bad().front();
-      log_.notice(Notice::Level::warning, fmt::format("{} is damaged at byte {} ({}): cut there from offset {} on, {} later segments are removed; the other replicas have it",
-                                                      segment.path(), bad.position, bad.reason, next_offset, std::distance(std::next(at), log_.segments_.end())));
-      TRY_VOID(log_.remove_segments(std::next(at), log_.segments_.end(), options_.now, true));
-      TRY_VOID(segment.truncate(bad.position, next_offset));
-      return false;
-    }
     if (is_last) {
       TRY_VOID(settle(at, scanner.bad(), next_offset));
     } else {
@@ -211,7 +199,7 @@ class Recovery {
       damage_.insert(damage_.end(), scanner.bad().size(), at->first);
       bad_.insert(bad_.end(), scanner.bad().begin(), scanner.bad().end());
     }
-    return true;
+    return {};
   }
 
   // From the last batch before it: a cut there takes all behind it, and the leader checks what is left by its epoch.

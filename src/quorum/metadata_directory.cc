@@ -126,7 +126,7 @@ class Opening {
   }
 
   Result<void> open_files() {
-    auto opened = log::Log::open(files_, result_.folder, options_.log, {.on_damage = log::OnDamage::keep, .now = options_.now});
+    auto opened = log::Log::open(files_, result_.folder, options_.log, {.now = options_.now});
     if (!opened) return unexpected(opened.error());
     result_.log = std::move(*opened);
     for (Notice& line : result_.log->take_notices()) result_.notices.push_back(std::move(line));

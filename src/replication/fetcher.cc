@@ -174,7 +174,7 @@ void Fetcher::on_no_answer(const Error& error) {
   const auto delay = std::min<Duration>(retry_first * (1 << std::min(failures_, 10)), longest);
   // The first time, and then ever more rarely.
   if (++failures_; std::has_single_bit(static_cast<unsigned>(failures_))) {
-    context_.lines.complain(
+    context_.lines.warn(
         fmt::format("partitions cannot be copied from broker {} at present: {}", leader_, error.message));
   }
   context_.deadlines.add(context_.now().monotonic + delay, [weak = weak_from_this()] {

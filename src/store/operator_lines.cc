@@ -14,6 +14,11 @@ void OperatorLines::complain(std::string line) {
     spdlog::error("{}", admitted);
 }
 
+void OperatorLines::warn(std::string line) {
+  if (auto admitted = complaints_.admit(clock_.monotonic(), std::move(line)); !admitted.empty())
+    spdlog::warn("{}", admitted);
+}
+
 void OperatorLines::print(const std::vector<log::Notice>& notices) {
   for (const auto& notice : notices) {
     if (notice.level == log::Notice::Level::error) {

@@ -28,9 +28,6 @@ Result<void> prepare_folder(io::FileSystem& files, const std::string& folder, To
 log::OpenOptions Partitions::open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                           const image::Partition& metadata) const {
   auto options = directory.state->open_options(partition.topic_partition(), context_.now().wall);
-  // Damage is kept and named, whoever else has the records: this replica may be asked to lead. As a follower it copies
-  // them anew.
-  options.on_damage = log::OnDamage::keep;
   // Only with no other replica: what a follower lacks at its end it fetches, and a gap there would part it from its
   // leader.
   if (metadata.replicas().size() <= 1) options.known_end = std::max(options.recovery_point, options.high_watermark);
@@ -170,7 +167,6 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
         .recovery_point = 0,
         .log_start_offset = 0,
         .high_watermark = -1,
-        .on_damage = {},
         .now = context_.now().wall});
 }
 

@@ -119,6 +119,8 @@ class Replication(unittest.TestCase):
             writer.wait_for_next()
             writer.stop()
             writer.check()
+            errors = [line for node in cluster.nodes for line in node.log_text().splitlines() if "] error " in line]
+            self.assertEqual(errors, [], "a planned restart wakes no operator")
 
     def test_make_cluster_starts_three_nodes_that_replicate(self):
         need_program("kcat")
