@@ -14,7 +14,8 @@ from lib import kafka_tools
 from lib.cluster import Cluster, Writer
 
 RECORDS, SIZE, PARTITIONS = int(os.environ.get("BENCH_RECORDS", "300000")), 1000, 1000
-RATE = 2000  # records a second, of which each waits for nobody but the replicas
+RATE = 2000  # records a second, by a producer with the default settings
+WARM_SECONDS, STEADY_SECONDS = 10, 10
 IDLE_SECONDS, IDLE_PERCENT = 20, 1
 
 
@@ -22,10 +23,10 @@ def cpu_seconds(cluster: Cluster) -> float:
     return sum(node.cpu_seconds() for node in cluster.nodes)
 
 
-def produce(cluster: Cluster, records: int, rate: int) -> str:
+def produce(cluster: Cluster, records: int, rate: int, *options: object) -> str:
     return kafka_tools.performance(
         *("kafka-producer-perf-test", "--topic", "bench", "--num-records", records, "--record-size", SIZE),
-        *("--throughput", rate, "--command-property", f"bootstrap.servers={cluster.bootstrap}", "acks=all"),
+        *("--throughput", rate, *options, "--command-property", f"bootstrap.servers={cluster.bootstrap}", "acks=all"),
         *("batch.size=65536", "linger.ms=5") if rate < 0 else (),
     )
 
@@ -40,11 +41,21 @@ def measure_throughput(figures: Figures, running: dict[str, Cluster]) -> None:
 
 
 def measure_latency(figures: Figures, running: dict[str, Cluster]) -> None:
+    """The tool's clock runs while its first send loads classes, for a second or so. Then it sends what it owes as fast
+    as interpreted code can, and those records are the slowest of the run. The rate is fixed only afterwards."""
+    warm, steady = RATE * WARM_SECONDS, RATE * STEADY_SECONDS
     for _ in range(rounds(3)):
         for kind, cluster in running.items():
-            percentile = re.search(r"(\d+) ms 99th", produce(cluster, RATE * 10, RATE))
-            assert percentile, "the tool names no 99th percentile"
-            figures.add(f"p99 at {RATE} records/s", kind, max(int(percentile[1]), 1))
+            said = produce(cluster, warm + steady, RATE, "--warmup-records", warm)
+            figures.add(f"p99 at {RATE} records/s", kind, p99_of(f"{steady} steady state records", said))
+            figures.add("p99 with the client's start", kind, p99_of(f"{warm + steady} records", said))
+
+
+def p99_of(records: str, said: str) -> int:
+    """In milliseconds, from the tool's summary of those records."""
+    found = re.search(rf"^{records} sent, .* (\d+) ms 99th", said, re.MULTILINE)
+    assert found, f"the tool names no 99th percentile of {records}: {said}"
+    return max(int(found[1]), 1)
 
 
 def measure_failover(figures: Figures, running: dict[str, Cluster]) -> None:
@@ -98,11 +109,11 @@ def main() -> None:
     finally:
         for cluster in running.values():
             cluster.__exit__()
-    units = dict(zip(figures.order, ("MB/CPU s", "ms", "ms", "ms", "% a core"), strict=True))
-    better = dict(zip(figures.order, ("more", "less", "less", "less", "less"), strict=True))
-    idle = figures.median(figures.order[4], "castellan") if "castellan" in KINDS else 0
+    units = dict(zip(figures.order, ("MB/CPU s", "ms", "ms", "ms", "ms", "% a core"), strict=True))
+    better = dict(zip(figures.order, ("more", "less", "less", "less", "less", "less"), strict=True))
+    idle = figures.median(figures.order[5], "castellan") if "castellan" in KINDS else 0
     print(f"\n  an idle node of ours takes {idle:.2f} % of a core (aim {IDLE_PERCENT})", flush=True)
-    figures.report(units, better, dict(zip(figures.order[:3], (2.5, 2, 45), strict=True)))
+    figures.report(units, better, {figures.order[0]: 2.5, figures.order[1]: 2, figures.order[3]: 45})
     if idle > IDLE_PERCENT:
         sys.exit(1)
 
