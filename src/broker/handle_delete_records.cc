@@ -110,6 +110,10 @@ void handle_delete_records(Broker& broker, RequestPtr request, wire::DeleteRecor
   for (size_t i = 0; i < waiting->deletions.size(); ++i) {
     if (waiting->deletions[i].done) continue;
     auto& partition = *broker.partitions().hosted(waiting->deletions[i].id);
+    if (partition.offline()) {  // its directory has failed under another partition of this request
+      waiting->deletions[i].end(ErrorCode::KAFKA_STORAGE_ERROR);
+      continue;
+    }
     waiting->watch(partition.waiting);
     broker.partitions().store_log_start(partition, [waiting, i](const Result<void>& stored) {
       if (waiting->done()) return;

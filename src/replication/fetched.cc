@@ -78,6 +78,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   const auto taken = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0
                          ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
                          : append(partition, data);
+  if (partition.offline()) return;  // and `followed` is gone
   if (taken) {
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
@@ -105,6 +106,7 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data) {
     TRY_VOID(partitions_.flush_if_due(partition, context_.now().wall));  // before the next fetch says that it is here
   }
   partitions_.after_fetch(partition, data.high_watermark);
+  if (partition.offline()) return {};
   const int64_t start = std::min(data.log_start_offset, log.high_watermark());
   if (start <= log.log_start_offset()) return {};
   TRY_VOID(log.advance_log_start(start));

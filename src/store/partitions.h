@@ -96,6 +96,7 @@ class Partitions {
   // A follower's log was cut.
   void after_truncation(Partition& partition);
   // Does what the partition's state says that follows from a change of it. True when those who wait have had a look.
+  // They may meet a disk that fails: after this and the three above, the partition may be offline and without a log.
   bool act(Partition& partition, partition::Effects effects);
 
   // The disk failed under this partition: its whole directory goes offline. For what fail_directory lets pass it stays,
@@ -151,6 +152,7 @@ class Partitions {
 
  private:
   void give_directory_up(LogDirectories::Directory& directory, const Error& error);
+  void tell_if_rolled(Partition& partition);
   // False when one was not closed cleanly.
   bool close_logs(std::span<Partition*> partitions);
   void work_on();

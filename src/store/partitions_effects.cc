@@ -59,10 +59,14 @@ Result<void> Partitions::flush_if_due(Partition& partition, WallTime now) {
   return flushed;
 }
 
+void Partitions::tell_if_rolled(Partition& partition) {
+  if (on_rolled && partition.log() && partition.log()->has_unsynced_sealed_segment()) on_rolled(partition);
+}
+
 void Partitions::after_append(Partition& partition) {
   const bool told =
       act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
-  if (on_rolled && partition.log()->has_unsynced_sealed_segment()) on_rolled(partition);
+  tell_if_rolled(partition);
   if (!told) partition.waiting.look();  // followers wait for the log's end, not for the high watermark
 }
 
@@ -70,7 +74,7 @@ void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark
   auto effects = partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset());
   effects.add(partition.state().on_leader_high_watermark(leader_high_watermark));
   act(partition, std::move(effects));
-  if (on_rolled && partition.log()->has_unsynced_sealed_segment()) on_rolled(partition);
+  tell_if_rolled(partition);
 }
 
 void Partitions::after_truncation(Partition& partition) {

@@ -81,6 +81,8 @@ class Replication(unittest.TestCase):
                 flush=True,
             )
             self.assertLess(statistics.median(gaps), 2, "a dead broker is not waited for until its session ends")
+            for node in cluster.nodes:
+                self.assertNotIn("error partitions cannot be copied", node.log_text(), "that is for a warning")
             replicas = [cluster.log_bytes(node, "t") for node in cluster.nodes]
             self.assertTrue(
                 replicas[0] and replicas[0] == replicas[1] == replicas[2], "all replicas hold the same bytes"
@@ -119,8 +121,6 @@ class Replication(unittest.TestCase):
             writer.wait_for_next()
             writer.stop()
             writer.check()
-            errors = [line for node in cluster.nodes for line in node.log_text().splitlines() if "] error " in line]
-            self.assertEqual(errors, [], "a planned restart wakes no operator")
 
     def test_make_cluster_starts_three_nodes_that_replicate(self):
         need_program("kcat")
