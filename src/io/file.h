@@ -7,8 +7,8 @@
 // Paths are plain strings. Every error names the path, and its code is KAFKA_STORAGE_ERROR; not_found and no_space tell
 // two cases apart that callers treat differently.
 //
-// Threads: a FileSystem may be used from any thread; a File by one thread at a time, except that read_at, sync and
-// native_handle may run beside one writer.
+// Threads: a FileSystem may be used from any thread; a File by one thread at a time, except that read_at, sync,
+// start_write_back and native_handle may run beside one writer.
 
 #pragma once
 
@@ -35,6 +35,9 @@ class File : public std::enable_shared_from_this<File> {
   virtual Result<void> truncate(uint64_t size) = 0;
   // Content, and the size it needs, are on disk when this returns (fdatasync).
   virtual Result<void> sync() = 0;
+  // Has the system begin to write that range to the disk, and waits only for room in the disk's queue. A hint: it promises nothing, and
+  // what fails is told by the next sync.
+  virtual void start_write_back(uint64_t /*position*/, uint64_t /*length*/) const {}
   // Forgets what the system has in memory of the file from `position` on, or from a little before: the next reads say what the disk has. After a
   // sync that failed, the two may differ, and a later sync that succeeds says nothing about it. What is not written yet stays.
   virtual void forget_cached(uint64_t position) const = 0;

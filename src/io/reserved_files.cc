@@ -40,6 +40,9 @@ class ReservedFiles::ReservedFile final : public File {
   Result<void> sync() override {
     return files_.with_reserve(path(), [&] { return below_->sync(); });
   }
+  void start_write_back(uint64_t position, uint64_t length) const override {
+    below_->start_write_back(position, length);
+  }
   void forget_cached(uint64_t position) const override { below_->forget_cached(position); }
   Result<uint64_t> size() const override { return below_->size(); }
   int native_handle() const override { return below_->native_handle(); }

@@ -103,6 +103,10 @@ struct FetchData {
   Result<Bytes> load() const;
 };
 
+// Segments go to the disk in pieces of this size (Log::take_filled_piece). A multiple of the largest pages of the page cache, so that no
+// append touches a page that is on its way.
+inline constexpr uint32_t filled_piece_bytes = 4 << 20;
+
 struct TimestampOffset {
   int64_t timestamp = -1;
   int64_t offset = -1;
@@ -198,6 +202,8 @@ class Log {
   // No start finds the log beginning before it.
   int64_t first_segment_offset() const { return segments_.begin()->first; }
   bool has_unsynced_sealed_segment() const { return recovery_point_ < segments_.rbegin()->first; }
+  // The next piece of the active segment that appends have filled, each once; without a file when there is none.
+  FetchData take_filled_piece();
   // flush.messages or flush.ms say that it is time.
   bool flush_due(WallTime now);
   // Clean close: everything synced, the producers' snapshot written, indexes trimmed. After it only the destructor. In two steps for who

@@ -58,6 +58,14 @@ Result<void> Log::flush() {
   return {};
 }
 
+FetchData Log::take_filled_piece() {
+  Segment& segment = active();
+  const auto position = segment.take_filled(filled_piece_bytes);
+  if (!position) return {};
+  // One that cannot be opened fails the next append.
+  return {.file = segment.file().value_or(nullptr), .position = *position, .length = filled_piece_bytes, .segment_base_offset = segment.base_offset()};
+}
+
 bool Log::flush_due(WallTime now) {
   if (log_end_offset_ <= recovery_point_) {
     last_flush_ms_ = now.milliseconds;

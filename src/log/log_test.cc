@@ -249,5 +249,33 @@ TEST_F(LogTest, every_crash_leaves_a_prefix_with_what_was_flushed) {
   }
 }
 
+TEST_F(LogTest, each_piece_that_appends_fill_is_given_once) {
+  auto log = bench_.open();
+  // Appends so many MiB and a little more, as one batch; answers the numbers of the pieces that there are then.
+  const auto filled_by = [&](size_t mebibytes) {
+    record::BatchBuilder builder({});
+    builder.append(1000, as_bytes("key"), Bytes(mebibytes << 20));
+    Bytes batch = builder.finish();
+    EXPECT_TRUE(log->append_as_leader(batch, 0, WallTime{1000}));
+    std::vector<uint64_t> numbers;
+    for (auto piece = log->take_filled_piece(); piece.file; piece = log->take_filled_piece()) numbers.push_back(piece.position / piece.length);
+    return numbers;
+  };
+  using Numbers = std::vector<uint64_t>;
+  EXPECT_EQ(filled_by(3), Numbers{});
+  EXPECT_EQ(filled_by(6), (Numbers{0, 1}));
+  EXPECT_EQ(filled_by(1), Numbers{});
+
+  ASSERT_TRUE(log->truncate_to(1));
+  EXPECT_EQ(filled_by(2), Numbers{0}) << "what is cut is filled anew";
+
+  ASSERT_TRUE(log->close());
+  log = bench_.open();
+  EXPECT_EQ(filled_by(3), Numbers{1}) << "not what an earlier process has filled";
+
+  ASSERT_TRUE(log->roll(WallTime{1000}));
+  EXPECT_EQ(filled_by(4), Numbers{0});
+}
+
 }  // namespace log_test
 }  // namespace castellan::log

@@ -38,6 +38,7 @@ Result<std::shared_ptr<Segment>> Segment::open(io::FileSystem& files, std::strin
   // Closed again until it is read or written: of old segments, and of partitions that nobody uses, there may be more than a process may have open.
   TRY(const auto file, files.open(segment->path_, create ? io::OpenMode::create : io::OpenMode::read_write));
   TRY(segment->size_, file->size());
+  segment->taken_ = segment->size_;
   if (segment->size_ == 0) segment->largest_known_ = segment->indexes_checked_ = true;
   return segment;
 }
@@ -74,6 +75,13 @@ Result<void> Segment::append(BytesView bytes, std::span<const BatchPlace> batche
   }
   verified_.add(size_ - bytes.size(), size_);
   return {};
+}
+
+std::optional<uint64_t> Segment::take_filled(uint64_t piece_bytes) {
+  const uint64_t begin = taken_ / piece_bytes * piece_bytes;
+  if (begin + piece_bytes > size_) return std::nullopt;
+  taken_ = begin + piece_bytes;
+  return begin;
 }
 
 Result<void> Segment::begin_rebuild() {
@@ -183,6 +191,7 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   TRY_VOID(time_index_.truncate_to(offset));
   TRY_VOID(log->truncate(position));
   size_ = position;
+  taken_ = std::min(taken_, position);
   verified_.truncate(position);
   recent_.clear();
   recent_next_ = 0;

@@ -62,6 +62,8 @@ class Segment {
   // `batches` lie back to back in `bytes`. On failure nothing was appended, or the error says that the file could not be put right (then
   // broken() is set).
   Result<void> append(BytesView bytes, std::span<const BatchPlace> batches, int32_t index_interval_bytes);
+  // Where the next whole piece of that size begins which was not taken yet; what the file had when it was opened counts as taken.
+  std::optional<uint64_t> take_filled(uint64_t piece_bytes);
   bool broken() const { return broken_; }
   Result<bool> indexes_full(int32_t segment_index_bytes);
   // Timestamp that its age counts from: of its first batch, or of its making.
@@ -129,6 +131,7 @@ class Segment {
   std::string path_;
   int64_t created_ms_;
   uint64_t size_ = 0;
+  uint64_t taken_ = 0;  // by take_filled, from the file's start
   int64_t limit_offset_ = INT64_MAX;
   std::shared_ptr<io::File> file_;
   OffsetIndex offset_index_;

@@ -24,6 +24,7 @@
 #include "store/log_starts.h"
 #include "store/new_folders.h"
 #include "store/partition.h"
+#include "store/write_back.h"
 
 namespace castellan::image {
 struct Image;
@@ -42,12 +43,14 @@ class Partitions {
         directories_(context),
         assignments_(context),
         log_starts_(context, directories_),
-        new_folders_(context, directories_) {
+        new_folders_(context, directories_),
+        write_back_(context) {
     new_folders_.on_failed = [this](auto& directory, const Error& error) { fail_directory(directory, error); };
   }
 
   Result<void> open_directories() { return directories_.open(); }
   LogDirectories& directories() { return directories_; }
+  WriteBack& write_back() { return write_back_; }
 
   // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
   // `done` is called when all is as `after` says. Not to be called again before that.
@@ -204,6 +207,7 @@ class Partitions {
   DirectoryAssignments assignments_;
   LogStarts log_starts_;
   NewFolders new_folders_;
+  WriteBack write_back_;
   std::map<PartitionId, std::unique_ptr<Partition>> partitions_;
   std::unordered_map<PartitionId, Partition*> by_id_;  // a follower's every fetch looks up all that it follows
   std::vector<std::unique_ptr<log::Log>> retired_logs_;

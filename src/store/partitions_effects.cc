@@ -64,6 +64,7 @@ void Partitions::tell_if_rolled(Partition& partition) {
 }
 
 void Partitions::after_append(Partition& partition) {
+  write_back_.after_append(*partition.log());
   const bool told =
       act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
   tell_if_rolled(partition);
@@ -71,6 +72,7 @@ void Partitions::after_append(Partition& partition) {
 }
 
 void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark) {
+  write_back_.after_append(*partition.log());
   auto effects = partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset());
   effects.add(partition.state().on_leader_high_watermark(leader_high_watermark));
   act(partition, std::move(effects));

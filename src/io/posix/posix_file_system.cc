@@ -121,6 +121,11 @@ class PosixFile final : public File {
     return {};
   }
 
+  void start_write_back(uint64_t position, uint64_t length) const override {
+    // Without the flags that wait: those would take a failed write's error away from the next fdatasync.
+    ::sync_file_range(fd_.get(), static_cast<off_t>(position), static_cast<off_t>(length), SYNC_FILE_RANGE_WRITE);
+  }
+
   void forget_cached(uint64_t position) const override {
     // Memory is let go in whole pages, and those may be large.
     constexpr uint64_t page_most = 2 << 20;
