@@ -111,6 +111,7 @@ void Runtime::on_leadership(Partition& partition, bool leads) {
   loading_.erase(index);
   if (!leads || partition.offline()) return tell(runtime::Resigned{index});
   tell(runtime::BecameLeader{index, partition.leader_epoch()});
+  if (partition.offline()) return;  // the answers to those who waited have let other requests in
   loading_[index] = {partition.leader_epoch(), partition.log()->log_start_offset()};
   load_slice(index);
 }

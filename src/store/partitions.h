@@ -99,7 +99,8 @@ class Partitions {
   // A follower's log was cut.
   void after_truncation(Partition& partition);
   // Does what the partition's state says that follows from a change of it. True when those who wait have had a look.
-  // They may meet a disk that fails: after this and the three above, the partition may be offline and without a log.
+  // They, or the requests that their answers let in, may meet a disk that fails: after this and the three above, the
+  // partition may be offline and without a log.
   bool act(Partition& partition, partition::Effects effects);
 
   // The disk failed under this partition: its whole directory goes offline. For what fail_directory lets pass it stays,

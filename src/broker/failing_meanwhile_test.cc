@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A change of a log wakes the fetches that wait for it. One of them may meet a disk that fails, and the whole directory
-// is offline before the change is through: that costs the directory, and not the process.
+// A change of a log wakes the fetches that wait for it, and an answer lets its connection's next request in. Either may
+// meet a disk that fails, and the whole directory is offline before the change is through: that is no crash.
 
 #include <gtest/gtest.h>
 
 #include "broker/test_cluster.h"
+#include "coordinator/groups.h"
+#include "store/topic_names.h"
 #include "wire/messages/delete_records_request.h"
 #include "wire/messages/delete_records_response.h"
 
 namespace castellan::broker {
-namespace failing_reader_test {
+namespace failing_meanwhile_test {
 
 class FailingReader : public testing::Test {
  protected:
@@ -71,5 +73,42 @@ TEST_F(FailingReader, between_two_partitions_of_a_deletion) {
   EXPECT_EQ(static_cast<ErrorCode>(answer.topics.at(1).partitions.at(0).error_code), ErrorCode::KAFKA_STORAGE_ERROR);
 }
 
-}  // namespace failing_reader_test
+// As on a connection with another request behind this one.
+struct FollowedRequest final : TestRequest {
+  using TestRequest::TestRequest;
+  void send(wire::OutputChain frame) override {
+    TestRequest::send(std::move(frame));
+    next();
+  }
+  std::function<void()> next;
+};
+
+TEST(FailingNextRequest, under_a_coordinator_that_begins_a_new_epoch) {
+  TestCluster cluster(2);
+  cluster.may_end = true;
+  const std::string offsets(store::offsets_topic);
+  cluster.create_topic("t", {1});
+  cluster.create_topic(offsets, {1, 2});
+  cluster.pass(std::chrono::seconds(1));
+  cluster.cut_off(2);
+
+  wire::OffsetCommitRequest commit;
+  commit.group_id = "g";
+  commit.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .committed_offset = 1}}});
+  const auto waiting = std::make_shared<FollowedRequest>(wire::OffsetCommitRequest::info(), &commit, 8);
+  waiting->next = [&] {
+    cluster.disk(1).fail_when([](auto /*operation*/, const std::string& /*path*/) { return std::optional(EIO); });
+    const Bytes batch = batch_of({"a"});
+    const auto records = produce("t", 0, batch);
+    cluster.at(1).handle(std::make_shared<TestRequest>(wire::ProduceRequest::info(), &records, 9));
+    EXPECT_TRUE(cluster.partition(1, offsets).offline());
+  };
+  cluster.at(1).handle(waiting);
+  ASSERT_FALSE(waiting->answered());
+
+  cluster.elect(offsets, 1, {1, 2});
+  EXPECT_TRUE(waiting->answered());
+}
+
+}  // namespace failing_meanwhile_test
 }  // namespace castellan::broker
