@@ -139,6 +139,23 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {stable_offset_of_newest, "stable-offset-of-newest", "The last stable offset is that of the newest open transaction, not of the oldest."},
     {aborted_index_ends_early, "aborted-index-ends-early", "An entry of the transaction index says that nothing was open before its marker."},
     {open_transactions_not_saved, "open-transactions-not-saved", "A producer snapshot lacks the open transactions."},
+
+    {failed_append_kept, "failed-append-kept", "An append whose index entry cannot be written leaves its batch in the segment."},
+    {aborted_entry_dropped, "aborted-entry-dropped", "An entry of the transaction index that finds no space is never written, and the shutdown counts as clean."},
+    {retention_needs_space, "retention-needs-space", "Retention deletes nothing while it cannot write a file."},
+    {offline_log_not_reopened, "offline-log-not-reopened", "A log that could not be opened, or needs recovery, stays offline until a restart."},
+    {offline_replica_not_deleted, "offline-replica-not-deleted", "The files of an offline replica stay when its topic is deleted."},
+    {compaction_without_backoff, "compaction-without-backoff", "A compaction that failed for lack of space starts again at once."},
+    {compaction_ends_on_shortage, "compaction-ends-on-shortage", "A log is never compacted again after one failure for lack of file descriptors."},
+    {failed_flush_not_retried, "failed-flush-not-retried", "Records whose flush failed are never flushed again, and never committed."},
+    {failed_sync_trusted, "failed-sync-trusted", "A sync that follows a failed one counts for the same bytes."},
+    {completion_reenters, "completion-reenters", "A response runs the next request of its connection inside the handler that sent it."},
+    {repair_truncates_first, "repair-truncates-first", "A follower truncates its log at the damage before it has the replacement."},
+    {damaged_replica_leads, "damaged-replica-leads", "A damaged replica keeps its leadership and its place in the ISR beside an intact one."},
+    {empty_epoch_kept, "empty-epoch-kept", "Recovery keeps an epoch without records where a later epoch starts at the same offset."},
+    {markers_dropped_at_once, "markers-dropped-at-once", "With delete.retention.ms=0 the cleaner removes a transaction marker without waiting for new records."},
+    {silence_taken_for_pause, "silence-taken-for-pause", "A heartbeat without a response is taken for a pause of the broker, which then accepts no records."},
+    {join_protocol_unchecked, "join-protocol-unchecked", "A member joins a classic group by the protocols of a change that may be rolled back."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -151,6 +151,23 @@ enum class Fault : uint8_t {
   stable_offset_of_newest,
   aborted_index_ends_early,
   open_transactions_not_saved,
+  // Storage and the event loop
+  failed_append_kept,
+  aborted_entry_dropped,
+  retention_needs_space,
+  offline_log_not_reopened,
+  offline_replica_not_deleted,
+  compaction_without_backoff,
+  compaction_ends_on_shortage,
+  failed_flush_not_retried,
+  failed_sync_trusted,
+  completion_reenters,
+  repair_truncates_first,
+  damaged_replica_leads,
+  empty_epoch_kept,
+  markers_dropped_at_once,
+  silence_taken_for_pause,
+  join_protocol_unchecked,
   count_,
 };
 
@@ -161,7 +178,9 @@ struct PlantedFault {
 
   // Made by brokers, not by the quorum: another kind of world has them (sim/replicas/).
   bool of_replicas() const { return fault > Fault::broker_epoch_reused; }
-  bool of_transactions() const { return fault >= Fault::markers_before_commit; }
+  bool of_transactions() const { return fault >= Fault::markers_before_commit && !of_cluster(); }
+  // These need failing disks, background work or groups beside replication.
+  bool of_cluster() const { return fault >= Fault::failed_append_kept; }
 };
 
 // All but `none`.

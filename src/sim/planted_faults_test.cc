@@ -32,6 +32,12 @@ uint64_t seed_on_page(const PlantedFault& fault) {
   return 1;
 }
 
+std::vector<PlantedFault> simulated_faults() {
+  std::vector<PlantedFault> faults;
+  std::ranges::copy_if(planted_faults(), std::back_inserter(faults), [](const PlantedFault& fault) { return !fault.of_cluster(); });
+  return faults;
+}
+
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
@@ -57,11 +63,11 @@ TEST(PlantedFaults, are_all_on_their_page) {
     if (!line.starts_with("| ") || line.starts_with("| Name ")) continue;
     rows.emplace(line, 0, line.find(" | ", line.find(" | ") + 1));  // without what found it
   }
-  for (const PlantedFault& fault : planted_faults()) expected.insert(fmt::format("| {} | {}", fault.name, fault.sentence));
+  for (const PlantedFault& fault : simulated_faults()) expected.insert(fmt::format("| {} | {}", fault.name, fault.sentence));
   EXPECT_EQ(rows, expected);
 }
 
-INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults().begin(), planted_faults().end()), [](const auto& info) {
+INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(simulated_faults()), [](const auto& info) {
   std::string name(info.param.name);
   std::ranges::replace(name, '-', '_');
   return name;
