@@ -3,6 +3,8 @@
 
 #include "partition/leader_session.h"
 
+#include <algorithm>
+
 #include "wire/messages/fetch_request.h"
 
 namespace castellan::partition {
@@ -10,6 +12,7 @@ namespace castellan::partition {
 void LeaderSession::set(const FollowedKey& key, const FetchPosition& position) {
   const auto [entry, is_new] = positions_.try_emplace(key, position);
   if (!is_new && entry->second == position) return;
+  if (position.offset > entry->second.offset) last_served_[key] = requests_;
   entry->second = position;
   changed_.insert(key);
   forgotten_.erase(key);
@@ -17,6 +20,7 @@ void LeaderSession::set(const FollowedKey& key, const FetchPosition& position) {
 
 void LeaderSession::remove(const FollowedKey& key) {
   if (positions_.erase(key) == 0) return;
+  last_served_.erase(key);
   changed_.erase(key);
   forgotten_.insert(key);
 }
@@ -42,8 +46,17 @@ void LeaderSession::fill(wire::FetchRequest& request) {
     to.partition_max_bytes = position.max_bytes;
     to.replica_directory_id = position.directory;
   };
+  ++requests_;
   if (anew) {
-    for (const auto& [key, position] : positions_) name(key, position);
+    // The leader fills its response in this order, and without a session it cannot rotate the partitions itself.
+    std::vector<std::pair<uint64_t, FollowedKey>> order;
+    order.reserve(positions_.size());
+    for (const auto& [key, position] : positions_) {
+      const auto served = last_served_.find(key);
+      order.emplace_back(served == last_served_.end() ? 0 : served->second, key);
+    }
+    std::ranges::sort(order);
+    for (const auto& [served, key] : order) name(key, positions_.at(key));
   } else {
     for (const auto& key : changed_) name(key, positions_.at(key));
     for (const auto& key : forgotten_) {

@@ -64,6 +64,8 @@ class LeaderSession {
   static constexpr int32_t epoch_of_a_new_session = 0;
 
   std::map<FollowedKey, FetchPosition> positions_;
+  std::map<FollowedKey, uint64_t> last_served_;  // the number of the last request that brought records
+  uint64_t requests_ = 0;
   std::set<FollowedKey> changed_;    // since the last request
   std::set<FollowedKey> forgotten_;  // the leader still has them
   int32_t session_id_ = 0;

@@ -82,5 +82,18 @@ TEST(LeaderSession, does_not_count_an_answer_for_what_is_asked_for_otherwise_by_
   EXPECT_EQ(session.asked(first), nullptr) << "it went and came back meanwhile";
 }
 
+TEST(LeaderSession, without_a_session_partitions_that_got_records_go_last) {
+  LeaderSession session;
+  session.set(first, {.offset = 5});
+  session.set(second, {.offset = 7});
+  EXPECT_EQ(next(session), "0/0 0@5 1@7");
+  session.on_answer(ErrorCode::NONE, 0);
+  session.set(first, {.offset = 6});
+  EXPECT_EQ(next(session), "0/0 1@7 0@6");
+  session.on_answer(ErrorCode::NONE, 0);
+  session.set(second, {.offset = 8});
+  EXPECT_EQ(next(session), "0/0 0@6 1@8");
+}
+
 }  // namespace leader_session_test
 }  // namespace castellan::partition
