@@ -83,7 +83,8 @@ ErrorCode answer(Partition& partition, int64_t timestamp, int32_t replica_id, in
     default: {
       auto found = timestamp == max_timestamp ? log.offset_of_max_timestamp() : log.offset_for_timestamp(timestamp, end);
       if (!found) return found.error().code;
-      if (unsure && (!*found || (*found)->offset >= end)) return not_available;
+      if (*found && (*found)->offset >= end) found->reset();
+      if (unsure && !*found) return not_available;
       fill(response, found->value_or(log::TimestampOffset{}));
       return ErrorCode::NONE;
     }

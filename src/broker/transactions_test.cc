@@ -12,6 +12,8 @@
 #include "wire/messages/end_txn_response.h"
 #include "wire/messages/init_producer_id_request.h"
 #include "wire/messages/init_producer_id_response.h"
+#include "wire/messages/list_offsets_request.h"
+#include "wire/messages/list_offsets_response.h"
 #include "wire/messages/list_transactions_request.h"
 #include "wire/messages/list_transactions_response.h"
 #include "wire/messages/txn_offset_commit_request.h"
@@ -193,6 +195,21 @@ TEST(Transactions, AreListedByEachFilter) {
   EXPECT_EQ(list({.state_filters = {"Odd"}}).unknown_state_filters.at(0), "Odd");
   EXPECT_EQ(ErrorCode{list({.transactional_id_pattern = "("}).error_code}, INVALID_REGULAR_EXPRESSION);
   EXPECT_EQ(ErrorCode{node.described("other").error_code}, TRANSACTIONAL_ID_NOT_FOUND);
+}
+
+TEST(Transactions, TheLargestTimestampIsNotListedBeforeItsRecordIsVisible) {
+  Transacting node;
+  ASSERT_EQ(node.write(node.records(0), 12), NONE);
+  node.produce("t", 1'700'000'000'500);
+  const auto listed = [&](int8_t isolation) {
+    wire::ListOffsetsRequest request{.replica_id = -1, .isolation_level = isolation};
+    request.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .timestamp = -3}}});
+    return node.call<wire::ListOffsetsResponse>(request, 7).topics.at(0).partitions.at(0).offset;
+  };
+  EXPECT_EQ(listed(0), 1);
+  EXPECT_EQ(listed(1), -1);
+  ASSERT_EQ(node.end(5), NONE);
+  EXPECT_EQ(listed(1), 1);
 }
 
 }  // namespace transactions_test
