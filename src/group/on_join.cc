@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/planted_fault.h"
 #include "group/shard.h"
 
 namespace castellan::group {
@@ -200,6 +201,9 @@ void Shard::finish_replacement(ReplaceStaticMember& replace, ErrorCode error) {
   ClassicMember* member = classic.member(replace.new_id);
   const bool waits = member && member->join && member->join->token == replace.waiting.token;
   if (!waits) return;  // it left, or a later request took its place
+  // A rebalance has begun meanwhile, and the members may no longer share the old protocol. The request is part of that
+  // rebalance, which also stores the new member id.
+  if (!classic.is(ClassicState::STABLE) && !planted(Fault::join_protocol_unchecked)) return;
   member->join.reset();
   if (error != ErrorCode::NONE) {
     wire::JoinGroupResponse response = current_generation(classic, "", false);
@@ -213,6 +217,7 @@ void Shard::finish_replacement(ReplaceStaticMember& replace, ErrorCode error) {
     schedule_heartbeat(classic, restored);
     return;
   }
+  schedule_heartbeat(classic, *member);  // the timer may have run out while the request waited
   const bool may_skip = replace.waiting.version >= version_skips_assignment;
   const bool is_leader = classic.is_leader(replace.new_id);
   wire::JoinGroupResponse response = current_generation(classic, replace.new_id, may_skip && is_leader);

@@ -65,6 +65,34 @@ TEST(StaticMember, FailedAppendGivesTheOldMemberItsPlaceBack) {
   EXPECT_EQ(s.h.heartbeat("g", s.member, 1, "inst"), ErrorCode::NONE);
 }
 
+TEST(StaticMember, RestartJoinsARebalanceThatBeginsBeforeItsWriteEnds) {
+  for (const bool write_fails : {false, true}) {
+    Harness h(Harness::without_delay());
+    const auto join = [&](const std::string& instance, const std::string& member, const std::vector<std::string>& protocols) {
+      auto request = h.join_request("g", member, instance);
+      request.protocols.clear();
+      for (const auto& name : protocols) request.protocols.push_back(Harness::protocol(name, "sub"));
+      return h.send(request, 9);
+    };
+    const std::vector<std::string> both{"range", "sticky"};
+    const std::string leader = h.reply<JoinResponse>(join("leader", "", both)).member_id;
+    const Token second = join("second", "", both);
+    join("leader", leader, both);
+    h.sync("g", leader, 2, {}, "leader");
+    ASSERT_EQ(h.describe("g").group_state, "Stable");
+
+    h.appends_at_once = false;
+    const Token restarted = join("leader", "", both);
+    join("third", "", {"sticky"});
+    if (write_fails) h.fail_next(ErrorCode::NOT_ENOUGH_REPLICAS);
+    else h.write_next(), h.perform();
+    EXPECT_FALSE(h.is_answered(restarted));
+    join("second", h.reply<JoinResponse>(second).member_id, both);
+    EXPECT_EQ(h.reply<JoinResponse>(restarted).protocol_name, "sticky");
+    EXPECT_EQ(h.reply<JoinResponse>(restarted).members.size(), 3u);
+  }
+}
+
 TEST(StaticMember, WaitingRequestsOfTheReplacedMemberAreFenced) {
   Static s;
   const auto b = s.h.begin_join("g", "b");
