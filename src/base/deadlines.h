@@ -34,17 +34,15 @@ class Deadlines {
   // Harmless when it has run already.
   void cancel(const Id& id) { entries_.erase(id); }
 
+  // Removes the earliest action that is due. Empty when none is: the loop is then told when to wake up next.
+  std::function<void()> take_due(MonotonicTime now) {
+    if (next() <= now && !entries_.empty()) return std::move(entries_.extract(entries_.begin()).mapped());
+    announced_ = next();
+    if (!entries_.empty() && on_earlier) on_earlier(announced_);
+    return nullptr;
+  }
   void run_due(MonotonicTime now) {
-    announced_ = MonotonicTime::never();
-    while (!entries_.empty() && entries_.begin()->first.first <= now) {
-      auto action = std::move(entries_.begin()->second);
-      entries_.erase(entries_.begin());
-      action();
-    }
-    if (!entries_.empty() && entries_.begin()->first.first < announced_ && on_earlier) {
-      announced_ = entries_.begin()->first.first;
-      on_earlier(announced_);
-    }
+    while (const auto action = take_due(now)) action();
   }
   MonotonicTime next() const { return entries_.empty() ? MonotonicTime::never() : entries_.begin()->first.first; }
   size_t size() const { return entries_.size(); }

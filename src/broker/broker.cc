@@ -87,7 +87,11 @@ Broker::Broker(Surroundings surroundings, Options options)
     for (auto* coordinator : coordinators_) coordinator->on_leadership(partition, leads);
   };
   partitions_->on_committed = [this](Partition& partition) {
-    for (auto* coordinator : coordinators_) coordinator->on_committed(partition);
+    context_.loop.defer([this, id = partition.log_id()] {
+      const Partition* committed = stopped_ ? nullptr : partitions_->still_with(id);
+      if (!committed) return;
+      for (auto* coordinator : coordinators_) coordinator->on_committed(*committed);
+    });
   };
   partitions_->on_directory_failed = [this](const std::string& path) { lifecycle_->on_directory_failed(path); };
   partitions_->on_removed = [this, others = partitions_->on_removed](const PartitionId& id) {
@@ -214,13 +218,25 @@ void Broker::handle(RequestPtr request) {
 void Broker::on_closed(uint64_t connection) {
   quotas_->on_closed(connection);
   client_metrics_->on_closed(connection);
-  if (!stopped_) queues_->on_closed(connection);
+  // A connection may close while a response is being sent.
+  context_.loop.defer([this, connection] {
+    if (!stopped_) queues_->on_closed(connection);
+  });
 }
 
 void Broker::tick() {
   if (stopped_) return;
-  doubt_->on_turn();
-  context_.deadlines.run_due(now().monotonic);
+  doubt_->on_tick();
+  run_timer(now().monotonic);
+}
+
+// One at a time, so that the loop can serve clients between them.
+void Broker::run_timer(MonotonicTime due_by) {
+  const auto action = stopped_ ? nullptr : context_.deadlines.take_due(due_by);
+  if (!action) return;
+  context_.loop.run_timed(action);
+  if (context_.deadlines.next() > due_by) return run_timer(due_by);  // only sets the alarm
+  context_.loop.defer([this, due_by] { run_timer(due_by); });
 }
 
 void Broker::update_metrics() {

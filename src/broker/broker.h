@@ -173,6 +173,7 @@ class Broker {
   // True when this broker's effective settings changed.
   bool apply_dynamic_settings(const image::Image& before);
   void apply_subscriptions();
+  void run_timer(MonotonicTime due_by);
   void on_applied(const std::function<void()>& applied);
 
   Options options_;

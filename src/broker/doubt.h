@@ -7,14 +7,15 @@
 //
 //   if (doubt.holds(request)) return;    // it is handled again when that is over
 //
-// Without a controller the broker goes on as it was: nobody else can have got its partitions then. Owner: Broker. One
-// loop.
+// If no controller responds within three seconds, the broker continues as it was: without a controller no other broker
+// can have taken over its partitions. Owner: Broker. One loop.
 
 #pragma once
 
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/deadlines.h"
 #include "base/result.h"
 #include "broker/request.h"
 
@@ -26,19 +27,24 @@ class Doubt {
  public:
   explicit Doubt(Broker& broker) : broker_(broker) {}
 
-  // Each turn of the loop that the broker sees; there is one for each heartbeat at least.
+  // Each request that the broker sees.
   void on_turn();
+  // Each alarm of the loop. Sets the next one, so that a quiet broker is not mistaken for a paused one.
+  void on_tick();
   bool holds(const RequestPtr& request);
   // Answers that say that records are safe wait too.
   bool doubts() const { return doubts_; }
 
  private:
-  void ask(int attempt);
+  void ask();
   void end();
 
   Broker& broker_;
   MonotonicTime last_turn_ = MonotonicTime::never();
   bool doubts_ = false;
+  uint64_t pauses_ = 0;  // a response to a request from before the latest pause proves nothing
+  Deadlines::Id next_tick_{};
+  Deadlines::Id timeout_{};
   std::vector<RequestPtr> held_;
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A change of a log wakes the fetches that wait for it, and an answer lets its connection's next request in. Either may
-// meet a disk that fails, and the whole directory is offline before the change is through: that is no crash.
+// A change of a log wakes the fetches that wait for it. They run after the change is complete, so a disk that fails
+// under them cannot take a log away from the code that changes it.
 
 #include <gtest/gtest.h>
 
@@ -73,19 +73,25 @@ TEST_F(FailingReader, between_two_partitions_of_a_deletion) {
   EXPECT_EQ(static_cast<ErrorCode>(answer.topics.at(1).partitions.at(0).error_code), ErrorCode::KAFKA_STORAGE_ERROR);
 }
 
-// As on a connection with another request behind this one.
-struct FollowedRequest final : TestRequest {
-  using TestRequest::TestRequest;
-  void send(wire::OutputChain frame) override {
-    TestRequest::send(std::move(frame));
-    next();
-  }
-  std::function<void()> next;
-};
+TEST(Completions, do_not_run_inside_the_request_that_causes_them) {
+  TestCluster cluster(1);
+  cluster.create_topic("t", {1});
+  ASSERT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
+  const auto next = fetch("t", 0, 1);
+  const auto reader = std::make_shared<TestRequest>(wire::FetchRequest::info(), &next, 12);
+  cluster.at(1).handle(reader);
+  const Bytes batch = batch_of({"b"});
+  const auto records = produce("t", 0, batch);
+  const auto writer = std::make_shared<TestRequest>(wire::ProduceRequest::info(), &records, 9);
+  cluster.at(1).handle(writer);
+  EXPECT_TRUE(writer->answered());
+  EXPECT_FALSE(reader->answered());
+  cluster.pass(std::chrono::milliseconds(0));
+  EXPECT_EQ(values_of(TestBroker::read<wire::FetchResponse>(*reader)), std::vector<std::string>{"b"});
+}
 
-TEST(FailingNextRequest, under_a_coordinator_that_begins_a_new_epoch) {
+TEST(Completions, of_a_coordinator_do_not_run_inside_a_change_of_leader) {
   TestCluster cluster(2);
-  cluster.may_end = true;
   const std::string offsets(store::offsets_topic);
   cluster.create_topic("t", {1});
   cluster.create_topic(offsets, {1, 2});
@@ -95,19 +101,13 @@ TEST(FailingNextRequest, under_a_coordinator_that_begins_a_new_epoch) {
   wire::OffsetCommitRequest commit;
   commit.group_id = "g";
   commit.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .committed_offset = 1}}});
-  const auto waiting = std::make_shared<FollowedRequest>(wire::OffsetCommitRequest::info(), &commit, 8);
-  waiting->next = [&] {
-    cluster.disk(1).fail_when([](auto /*operation*/, const std::string& /*path*/) { return std::optional(EIO); });
-    const Bytes batch = batch_of({"a"});
-    const auto records = produce("t", 0, batch);
-    cluster.at(1).handle(std::make_shared<TestRequest>(wire::ProduceRequest::info(), &records, 9));
-    EXPECT_TRUE(cluster.partition(1, offsets).offline());
-  };
+  const auto waiting = std::make_shared<TestRequest>(wire::OffsetCommitRequest::info(), &commit, 8);
   cluster.at(1).handle(waiting);
-  ASSERT_FALSE(waiting->answered());
-
-  cluster.elect(offsets, 1, {1, 2});
-  EXPECT_TRUE(waiting->answered());
+  cluster.at(1).partitions().on_leadership(cluster.partition(1, offsets), false);
+  EXPECT_FALSE(waiting->answered());
+  cluster.pass(std::chrono::milliseconds(0));
+  const auto response = TestBroker::read<wire::OffsetCommitResponse>(*waiting);
+  EXPECT_EQ(static_cast<ErrorCode>(response.topics.at(0).partitions.at(0).error_code), ErrorCode::NOT_COORDINATOR);
 }
 
 }  // namespace failing_meanwhile_test

@@ -84,5 +84,27 @@ TEST_F(FetchTest, a_session_that_asks_for_a_deleted_topic_by_its_id_hears_when_a
   EXPECT_EQ(error_of(test_.call<wire::FetchResponse>(request, 13)), ErrorCode::INCONSISTENT_TOPIC_ID);
 }
 
+TEST_F(FetchTest, a_wide_fetch_adds_up_the_bytes_of_the_partitions_that_change) {
+  const TopicId id = test_.create_topic("t", 40);
+  auto request = fetch(0, 150);
+  for (int32_t i = 1; i < 40; ++i) request.topics[0].partitions.push_back({.partition = i, .partition_max_bytes = 1 << 20});
+  const auto waiting = test_.send(request, 12);
+  for (int batches = 0; batches < 3; ++batches) {  // of 73 bytes
+    EXPECT_FALSE(waiting->answered());
+    test_.produce("t", test_.clock.wall().milliseconds);
+  }
+  EXPECT_EQ(TestBroker::read<wire::FetchResponse>(*waiting).responses.at(0).partitions.at(0).records.size(), 219u);
+
+  request.topics[0].partitions[0].fetch_offset = 3;
+  const auto expiring = test_.send(request, 12);
+  test_.produce("t", test_.clock.wall().milliseconds);
+  test_.pass(std::chrono::milliseconds(500));
+  EXPECT_EQ(TestBroker::read<wire::FetchResponse>(*expiring).responses.at(0).partitions.at(0).records.size(), 73u);
+
+  const auto orphaned = test_.send(request, 12);
+  test_.delete_topic(id);
+  EXPECT_NE(error_of(TestBroker::read<wire::FetchResponse>(*orphaned)), ErrorCode::NONE);
+}
+
 }  // namespace fetch_test
 }  // namespace castellan::broker

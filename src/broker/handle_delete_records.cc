@@ -31,7 +31,7 @@ struct Deletion {
 
 class WaitingDeletion : public store::Waiting {
  public:
-  WaitingDeletion(Broker& broker, RequestPtr request) : broker_(broker), request_(std::move(request)) {}
+  WaitingDeletion(Broker& broker, RequestPtr request) : Waiting(broker.context().loop), broker_(broker), request_(std::move(request)) {}
 
   bool try_complete() override {
     for (auto& deletion : deletions) {

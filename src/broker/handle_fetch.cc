@@ -41,13 +41,15 @@ void check_rights(const Rights& rights, bool as_follower, std::vector<FetchTarge
 class WaitingFetch : public store::Waiting {
  public:
   WaitingFetch(Broker& broker, RequestPtr request, partition::FetchContext context, std::vector<FetchTarget> targets, FetchLimits limits, int64_t min_bytes)
-      : broker_(broker), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
+      : Waiting(broker.context().loop, limits.replica_id >= 0 ? Sees::log_end : Sees::committed),
+        broker_(broker), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
 
   bool try_complete() override {
-    if (warming_) return false;
+    if (warming_ || still_too_little()) return false;
     auto result = read();
     if (!result) return false;
     if (!expired_ && result->bytes < min_bytes_ && !result->at_once && !targets_.empty()) {
+      remember_sizes(*result);
       if (result->bytes == 0 && !result->throttled) nothing_new_ = std::move(result);
       return false;
     }
@@ -64,12 +66,36 @@ class WaitingFetch : public store::Waiting {
   // Right after the first look.
   void wait_for_all() {
     limits_.has_waited = true;
-    for (const auto& target : targets_) {
-      if (target.partition) watch(target.partition->waiting);
+    for (size_t i = 0; i < targets_.size(); ++i) {
+      if (targets_[i].partition) watch(targets_[i].partition->waiting, i);
     }
   }
 
  private:
+  void remember_sizes(const FetchResult& result) {
+    // With few partitions, reading all of them is cheaper than reading the changed ones twice.
+    constexpr size_t few_partitions = 16;
+    if (targets_.size() <= few_partitions || result.throttled) return;
+    sizes_.reserve(targets_.size());
+    for (const auto& data : result.partitions) sizes_.push_back(static_cast<int64_t>(data.records.size()));
+    total_size_ = result.bytes;
+  }
+
+  // Reads only the partitions that have changed, so that the cost of a change does not grow with the size of the fetch.
+  bool still_too_little() {
+    if (sizes_.empty() || expired_) return false;
+    for (const size_t i : take_changed()) {
+      std::vector<FetchTarget> one{targets_[i]};
+      locate(broker_, one);
+      FetchResult result = read_targets(broker_, one, limits_);
+      total_size_ += result.bytes - std::exchange(sizes_[i], result.bytes);
+      if (result.at_once || result.throttled || !result.cold.empty() || total_size_ >= min_bytes_) return false;
+      if (result.bytes > 0) nothing_new_.reset();
+      if (nothing_new_) nothing_new_->partitions[i] = std::move(result.partitions.front());
+    }
+    return true;
+  }
+
   bool lacks_rights() {
     if (!broker_.authorizer()) return false;
     check_rights(broker_.rights(*request_), limits_.replica_id >= 0, targets_);
@@ -79,6 +105,7 @@ class WaitingFetch : public store::Waiting {
   // Nothing when something is cold: a reader reads it, and then it is tried again.
   std::optional<FetchResult> read() {
     nothing_new_.reset();
+    sizes_.clear();
     if (!std::exchange(just_located_, false)) locate(broker_, targets_);
     if (broker_.authorizer()) check_rights(broker_.rights(*request_), limits_.replica_id >= 0, targets_);
     auto result = read_targets(broker_, targets_, limits_);
@@ -168,6 +195,8 @@ class WaitingFetch : public store::Waiting {
   // What the last look found, when that was no records. Whatever moves brings a new look, so this is the answer when the
   // time is over: an idle follower's partitions are read once for each fetch, not twice.
   std::optional<FetchResult> nothing_new_;
+  std::vector<int64_t> sizes_;  // bytes that each target had when it was last read; empty: all must be read
+  int64_t total_size_ = 0;
   bool warming_ = false;
   store::LastMissed last_missed_;
   bool expired_ = false;

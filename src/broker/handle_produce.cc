@@ -70,7 +70,7 @@ void answer(Broker& broker, Request& request, wire::ProduceResponse& response, s
 class WaitingProduce : public store::Waiting {
  public:
   WaitingProduce(Broker& broker, RequestPtr request, wire::ProduceResponse response, std::vector<Outcome> outcomes)
-      : broker_(broker), request_(std::move(request)), response_(std::move(response)), outcomes_(std::move(outcomes)) {}
+      : Waiting(broker.context().loop), broker_(broker), request_(std::move(request)), response_(std::move(response)), outcomes_(std::move(outcomes)) {}
 
   bool try_complete() override {
     if (broker_.doubt().doubts()) return false;

@@ -22,7 +22,8 @@ using AskedMarker = wire::WriteTxnMarkersRequest::WritableTxnMarker;
 
 class WaitingMarkers : public store::Waiting {
  public:
-  WaitingMarkers(Broker& broker, RequestPtr request) : broker_(broker), request_(std::move(request)) {}
+  WaitingMarkers(Broker& broker, RequestPtr request)
+      : Waiting(broker.context().loop), broker_(broker), request_(std::move(request)) {}
 
   void write(const AskedMarker& marker, const std::string& topic, int32_t index) {
     ErrorCode& error = errors_[marker.producer_id][topic][index];
@@ -105,7 +106,7 @@ class WaitingMarkers : public store::Waiting {
       if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE || error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS ||
           error == ErrorCode::NOT_COORDINATOR)
         error = ErrorCode::NOT_LEADER_OR_FOLLOWER;
-      if (--missing_ == 0) look();
+      if (--missing_ == 0) look_later();
     };
     broker_.groups().handle({.body = group::EndTransaction{index, {marker.producer_id, marker.producer_epoch, end}}},
                             std::move(ended));

@@ -117,12 +117,14 @@ class TestController : public io::ControllerChannel {
   explicit TestController(io::Loop& loop) : loop_(loop) {}
   void call(io::ControllerRequest request, Callback done) override {
     requests.push_back(request);
+    if (silent) return;
     Result<Bytes> answer = fail(ErrorCode::NOT_CONTROLLER, "the test has no answer");
     if (on_call) answer = on_call(request);
     loop_.post([done = std::move(done), answer = std::move(answer)]() mutable { done(std::move(answer)); });
   }
   std::function<Result<Bytes>(const io::ControllerRequest&)> on_call;
   std::vector<io::ControllerRequest> requests;
+  bool silent = false;  // no response ever comes
 
  private:
   io::Loop& loop_;

@@ -109,11 +109,17 @@ void Runtime::on_leadership(Partition& partition, bool leads) {
   if (partition.topic() != options_.topic) return;
   const int32_t index = partition.index();
   loading_.erase(index);
-  if (!leads || partition.offline()) return tell(runtime::Resigned{index});
-  tell(runtime::BecameLeader{index, partition.leader_epoch()});
-  if (partition.offline()) return;  // the answers to those who waited have let other requests in
-  loading_[index] = {partition.leader_epoch(), partition.log()->log_start_offset()};
-  load_slice(index);
+  if (!leads || partition.offline()) {
+    on_event(runtime::Resigned{index});
+  } else {
+    on_event(runtime::BecameLeader{index, partition.leader_epoch()});
+    loading_[index] = {partition.leader_epoch(), partition.log()->log_start_offset()};
+  }
+  // The store is halfway through a change, and the callbacks of failed requests may append to other partitions.
+  context_.loop.defer([this, index] {
+    settle();
+    load_slice(index);
+  });
 }
 
 }  // namespace castellan::coordinator

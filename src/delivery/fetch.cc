@@ -21,7 +21,8 @@ class WaitingShareFetch : public store::Waiting {
  public:
   WaitingShareFetch(Queues& queues, share::SessionPtr session, FetchLimits limits,
                     std::function<void(std::vector<Fetched>)> done)
-      : queues_(queues),
+      : Waiting(queues.surroundings().context.loop),
+        queues_(queues),
         surroundings_(queues.surroundings()),
         session_(std::move(session)),
         epoch_(session_->next_epoch),
@@ -47,6 +48,7 @@ class WaitingShareFetch : public store::Waiting {
           continue;
         }
         target.queue = *queue;
+        target.close_reason = (*queue)->close_reason();
         has_queues = true;
       }
     }
@@ -78,6 +80,7 @@ class WaitingShareFetch : public store::Waiting {
  private:
   struct Target : Fetched {
     std::weak_ptr<Queue> queue;
+    Queue::CloseReason close_reason;  // null: it has no queue
     bool was_served = false;  // its queue has been seen serving
     Result<Stretch> stretch;
   };
@@ -107,17 +110,17 @@ class WaitingShareFetch : public store::Waiting {
     int64_t bytes = limits_.bytes_max;
     for (Target& target : targets_) {
       target.stretch = Stretch{};
-      const QueuePtr queue = target.queue.lock();
-      if (!queue || target.error) continue;
+      if (!target.close_reason || target.error) continue;
       if (!may_read(target)) {
         is_due_ = true;
         continue;
       }
       const auto partition = surroundings_.led(target.place);
-      target.error = partition ? queue->error() : partition.error();
+      target.error = partition ? *target.close_reason : partition.error();
       // A state that cannot be read is told at the deadline: the member would only ask again at once.
       is_due_ |= target.error && (target.was_served || !partition);
-      if (target.error || !queue->partition()) continue;
+      const QueuePtr queue = target.queue.lock();
+      if (target.error || !queue || !queue->partition()) continue;
       target.was_served = true;
       log::Log& log = *(*partition)->log();
       queue->on_log_start(log.log_start_offset());

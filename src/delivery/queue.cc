@@ -184,13 +184,13 @@ void Queue::post_dead_letters() {
 }
 
 void Queue::close(Error error) {
-  if (error_) return;
+  if (*error_) return;
   const auto self = shared_from_this();
-  error_ = std::move(error);
+  *error_ = std::move(error);
   surroundings_.context.deadlines.cancel(alarm_);
   on_closed_();
   waiting.look();
-  for (const Done& done : std::exchange(in_next_write_, {})) done(unexpected(*error_));
+  for (const Done& done : std::exchange(in_next_write_, {})) done(unexpected(**error_));
 }
 
 }  // namespace castellan::delivery

@@ -25,9 +25,10 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void load();
 
   // Null unless it is serving.
-  const share::SharePartition* partition() const { return partition_ && !error_ ? &*partition_ : nullptr; }
-  // Why it is closed, for a fetch.
-  const std::optional<Error>& error() const { return error_; }
+  const share::SharePartition* partition() const { return partition_ && !*error_ ? &*partition_ : nullptr; }
+  // Why it is closed. Shared, because a fetch that waits reads it after the queue is gone.
+  using CloseReason = std::shared_ptr<const std::optional<Error>>;
+  CloseReason close_reason() const { return error_; }
   const share::Settings& settings() const { return settings_; }
 
   // These two only while it is serving.
@@ -61,7 +62,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   std::function<void()> on_closed_;
   share::Settings settings_;
   std::optional<share::SharePartition> partition_;
-  std::optional<Error> error_;
+  std::shared_ptr<std::optional<Error>> error_ = std::make_shared<std::optional<Error>>();
   std::vector<Done> in_this_write_;
   std::vector<Done> in_next_write_;
   Deadlines::Id alarm_{MonotonicTime::never(), 0};

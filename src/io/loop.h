@@ -17,6 +17,12 @@ class Loop {
   virtual ~Loop() = default;
   // Runs `task` on the loop, soon, in the order of the posts. Any thread.
   virtual void post(std::function<void()> task) = 0;
+  // Runs `task` after the current handler has returned, and never inside this call: for completions and all else that
+  // must not see a half-done change. Cheaper than post, but other handlers may run first, and no order is promised.
+  // The loop's thread.
+  virtual void defer(std::function<void()> task) { post(std::move(task)); }
+  // Runs `task` now. If it stalls the loop, the log names it instead of the caller. The loop's thread.
+  virtual void run_timed(const std::function<void()>& task) { task(); }
   // What waits for a time (base/deadlines.h) must be looked at by `due`, or earlier. The loop's thread.
   virtual void wake_at(MonotonicTime due) = 0;
 };

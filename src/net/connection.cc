@@ -6,10 +6,9 @@
 #include <poll.h>
 #include <spdlog/spdlog.h>
 
-#include <boost/asio/post.hpp>
-
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/planted_fault.h"
 #include "net/greeters.h"
 #include "net/greeting.h"
 #include "net/reactor_core.h"
@@ -32,8 +31,8 @@ void Connection::wait(io::Transport::Outcome wanted, void (Connection::*then)())
   const auto what = wanted == io::Transport::Outcome::wants_write ? asio::ip::tcp::socket::wait_write : asio::ip::tcp::socket::wait_read;
   socket_.async_wait(what, [self = shared_from_this(), then](const error_code& error) {
     if (self->state_ == State::closed) return;
-    if (error) return self->close({});
-    (self.get()->*then)();
+    self->listener_->reactor.turns().run([&] { error ? self->close({}) : (self.get()->*then)(); },
+                                         [&] { return "reading or writing " + self->info_.text; });
   });
 }
 
@@ -41,7 +40,7 @@ void Connection::wait(io::Transport::Outcome wanted, void (Connection::*then)())
 void Connection::read() {
   read_pending_ = true;
   if (!transport_->holds_bytes()) return wait(read_wants_, &Connection::on_readable);
-  asio::post(listener_->reactor.core().io, [self = shared_from_this()] {
+  listener_->reactor.post([self = shared_from_this()] {
     if (self->state_ != State::closed) self->on_readable();
   });
 }
@@ -130,7 +129,7 @@ bool Connection::reserve_memory() {
 
 void Connection::on_memory(size_t bytes) {
   reserved_ = bytes;
-  asio::post(listener_->reactor.core().io, [self = shared_from_this()] {
+  listener_->reactor.post([self = shared_from_this()] {
     if (self->state_ != State::queued) return;
     self->state_ = State::reading;
     self->listener_->touch(*self);
@@ -157,7 +156,9 @@ void Connection::hand_over() {
   received_ = last_active_;
   answer_bytes_ = 0;
   if (listener_->metrics) listener_->metrics->bytes_in.add(size);
-  listener_->sink.on_request(Request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position()));
+  listener_->reactor.turns().run(
+      [&] { listener_->sink.on_request(Request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position())); },
+      [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
 }
 
 void Connection::serve() {
@@ -166,9 +167,9 @@ void Connection::serve() {
   auto self = shared_from_this();
   int turn = 0;
   while (state_ == State::reading && (frame_complete() || rest_is_there())) {
-    if (turn++ == requests_in_a_row) {
+    if (turn++ == requests_in_a_row || (turn > 1 && listener_->reactor.turns().should_yield())) {
       serving_ = false;
-      asio::post(listener_->reactor.core().io, [self] { self->serve(); });
+      listener_->reactor.post([self] { self->serve(); });
       return;
     }
     hand_over();
@@ -226,7 +227,11 @@ void Connection::written() {
   state_ = State::reading;
   if (linger_when_written_) return linger();
   if (muted_until_ > listener_->now()) return wait_muted();
-  serve();
+  if (serving_) return;  // serve() continues when the handler has returned
+  if (in_.size() == 0) return read();
+  if (planted(Fault::completion_reenters)) return serve();
+  // The caller may be halfway through a change, which the next request must not see.
+  listener_->reactor.defer([self = shared_from_this()] { self->serve(); });
 }
 
 void Connection::wait_muted() {
@@ -237,7 +242,7 @@ void Connection::wait_muted() {
     self->mute_timer_.reset();
     self->state_ = State::reading;
     self->listener_->touch(*self);
-    self->serve();
+    self->listener_->reactor.turns().run([&self] { self->serve(); });
   });
 }
 

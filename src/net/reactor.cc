@@ -18,7 +18,7 @@ namespace castellan::net {
 
 namespace asio = boost::asio;
 
-Inbox::Inbox(asio::io_context& io) : wake_(io) {
+Inbox::Inbox(asio::io_context& io, Turns& turns) : turns_(turns), wake_(io) {
   const int descriptor = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   CHECK(descriptor >= 0, "no eventfd: {}", std::strerror(errno));
   wake_.assign(descriptor);
@@ -47,7 +47,7 @@ void Inbox::empty() {
     running_.swap(tasks_);
   }
   for (auto& task : running_) {
-    task();
+    turns_.run(task);
     task = nullptr;  // what it held goes now
   }
   running_.clear();
@@ -67,7 +67,7 @@ void Reactor::run() {
 void Reactor::stop() { core_->io.stop(); }
 
 void Reactor::post(std::function<void()> task) {
-  if (in_loop()) asio::post(core_->io, std::move(task));
+  if (in_loop()) asio::post(core_->io, [core = core_.get(), task = std::move(task)] { core->turns.run(task); });
   else core_->inbox.put(std::move(task));
 }
 
@@ -76,13 +76,20 @@ void Reactor::dispatch(std::function<void()> task) {
   post(std::move(task));
 }
 
+void Reactor::defer(std::function<void()> task) {
+  if (in_loop()) core_->turns.defer(std::move(task));
+  else core_->inbox.put(std::move(task));
+}
+
+Turns& Reactor::turns() { return core_->turns; }
+
 bool Reactor::in_loop() const { return core_->thread.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
 
 void Reactor::after(Duration time, std::function<void()> task) {
   auto timer = std::make_unique<asio::steady_timer>(core_->io, time);
   auto& waits = *timer;
-  waits.async_wait([timer = std::move(timer), task = std::move(task)](const boost::system::error_code& error) {
-    if (!error) task();
+  waits.async_wait([core = core_.get(), timer = std::move(timer), task = std::move(task)](const boost::system::error_code& error) {
+    if (!error) core->turns.run(task);
   });
 }
 
@@ -96,7 +103,7 @@ void Reactor::arm(MonotonicTime deadline) {
   core_->alarm.async_wait([core = core_.get()](const boost::system::error_code& error) {
     if (error) return;  // armed for an earlier time
     core->armed = MonotonicTime::never();
-    if (core->on_alarm) core->on_alarm();
+    if (core->on_alarm) core->turns.run(core->on_alarm);
   });
 }
 

@@ -11,7 +11,7 @@
 //   reactor.post([&] { ... });      // from any thread
 //   reactor.stop();                 // from any thread; run() returns
 //
-// Threads: post, dispatch and stop from any; everything else on the loop's thread, or before run.
+// Threads: post, dispatch, defer and stop from any; everything else on the loop's thread, or before run.
 
 #pragma once
 
@@ -19,6 +19,7 @@
 #include <memory>
 
 #include "base/time.h"
+#include "net/turns.h"
 
 namespace castellan::net {
 
@@ -35,6 +36,9 @@ class Reactor {
   // At once when called on the loop's thread, else like post.
   void dispatch(std::function<void()> task);
   bool in_loop() const;
+  // After the current handler has returned, normally in the same turn (net/turns.h). From another thread like post.
+  void defer(std::function<void()> task);
+  Turns& turns();
 
   // Runs the task on the loop's thread once that time has passed; never when the loop ends before. On that thread only.
   void after(Duration time, std::function<void()> task);

@@ -9,6 +9,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <mutex>
 #include <thread>
@@ -22,7 +23,7 @@ namespace castellan::net {
 // that is most of what a commit costs which goes from thread to thread.
 class Inbox {
  public:
-  explicit Inbox(boost::asio::io_context& io);
+  Inbox(boost::asio::io_context& io, Turns& turns);
   void put(std::function<void()> task);
   // On the loop's thread, once.
   void watch();
@@ -30,6 +31,7 @@ class Inbox {
  private:
   void empty();
 
+  Turns& turns_;
   boost::asio::posix::stream_descriptor wake_;  // an eventfd
   uint64_t times_ = 0;
   std::mutex mutex_;
@@ -39,7 +41,8 @@ class Inbox {
 
 struct Reactor::Core {
   boost::asio::io_context io{1};
-  Inbox inbox{io};
+  Turns turns{[this](Turns::Task task) { boost::asio::post(io, std::move(task)); }};
+  Inbox inbox{io, turns};
   boost::asio::steady_timer alarm{io};
   MonotonicTime armed = MonotonicTime::never();
   std::function<void()> on_alarm;

@@ -10,6 +10,7 @@
 // A Request owns its frame: body() and everything decoded from it as a view stay valid until the Request is destroyed,
 // which may be long after on_request returned (a fetch that waits). The connection reads no further request before the
 // answer is written, so requests of one connection are answered in order, and a client that does not read stops itself.
+// The next request never starts inside respond(): it runs after the current handler has returned.
 // A Request destroyed without an answer closes its connection.
 //
 // Threads: the reactor's thread only.

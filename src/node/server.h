@@ -59,11 +59,14 @@ class Server : public io::Loop {
 
   // io::Loop
   void post(std::function<void()> task) override { reactor_.post(std::move(task)); }
+  void defer(std::function<void()> task) override { reactor_.defer(std::move(task)); }
+  void run_timed(const std::function<void()>& task) override { reactor_.turns().run(task); }
   void wake_at(MonotonicTime due) override { reactor_.arm(due); }
 
  private:
   Result<void> bind_listeners();
   Result<void> open_broker();
+  void export_turns();
   // By the dynamic settings, whether or not a broker is here. On the metadata thread.
   void limit_controller_listeners(const image::Image& image);
   // Likewise by request_percentage and connection_creation_rate.

@@ -189,6 +189,7 @@ Result<void> Server::open() {
       std::make_unique<ControllerListener>(*metadata_, quorum_reactor_, worker_thread_.mailbox(), *clock_,
                                            controller_quotas_, config_, directories_.cluster_id);
   if (config_->is_broker) TRY_VOID(open_broker());
+  export_turns();
   if (!observability_->address().empty() && PageService::is_enabled(*config_)) {
     page_ = std::make_unique<PageService>(PageService::Parts{
         .config = config_, .cluster_id = directories_.cluster_id, .clock = *clock_, .http_reactor = quorum_reactor_,
@@ -198,12 +199,28 @@ Result<void> Server::open() {
   return {};
 }
 
+void Server::export_turns() {
+  metrics_.on_read([this](metrics::Readings& to) {
+    const auto read = [&to](const char* name, const net::Turns& turns) {
+      to.gauge("castellan_event_loop_longest_turn_seconds", "Longest turn of an event loop in the last one to two minutes.",
+               std::chrono::duration<double>(turns.longest()).count(), {{"loop", name}});
+      to.counter("castellan_event_loop_stalls_total", "Turns of an event loop that took more than 100 ms.",
+                 static_cast<double>(turns.stalls()), {{"loop", name}});
+    };
+    if (broker_) read("broker", reactor_.turns());
+    read("quorum", quorum_reactor_.turns());
+  });
+}
+
 Result<void> Server::open_broker() {
+  const auto as_turn = [this](const char* what) {
+    return [this, what](const std::function<void()>& work) { reactor_.turns().run(work, [what] { return what; }); };
+  };
   broker_channel_ = std::make_unique<net::TcpChannel>(
-      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = [](const std::function<void()>& work) { work(); },
+      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = as_turn("a response of the controller"),
                                        .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
   replica_channel_ = std::make_unique<net::TcpChannel>(
-      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = [](const std::function<void()>& work) { work(); },
+      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
                                        .connections_max = 32,  // eight for fetches, the others for coordinator::Peers
                                        .make_transport = security_->towards_brokers(), .greeters = &broker_logins_});
   controller_ = std::make_unique<ActiveController>(*metadata_, reactor_, *broker_channel_, *clock_,

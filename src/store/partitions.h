@@ -98,10 +98,9 @@ class Partitions {
   void after_fetch(Partition& partition, int64_t leader_high_watermark);
   // A follower's log was cut.
   void after_truncation(Partition& partition);
-  // Does what the partition's state says that follows from a change of it. True when those who wait have had a look.
-  // They, or the requests that their answers let in, may meet a disk that fails: after this and the three above, the
-  // partition may be offline and without a log.
-  bool act(Partition& partition, partition::Effects effects);
+  // Does what the partition's state says that follows from a change of it. Waiting requests and coordinators run after
+  // the current handler has returned, so this and the three above leave the partition and its log in place.
+  void act(Partition& partition, partition::Effects effects);
 
   // The disk failed under this partition: its whole directory goes offline. For what fail_directory lets pass it stays,
   // and the partition too unless its log was left half-changed. A full disk is let pass only where this replica is

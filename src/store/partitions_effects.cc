@@ -9,15 +9,13 @@
 
 namespace castellan::store {
 
-bool Partitions::act(Partition& partition, partition::Effects effects) {
+void Partitions::act(Partition& partition, partition::Effects effects) {
   if (effects.high_watermark_moved && partition.log()) {
     partition.log()->set_high_watermark(partition.state().high_watermark());
     if (partition.is_internal() && on_committed) on_committed(partition);
   }
-  const bool tell = effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved;
-  if (tell) partition.waiting.look();
+  if (effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved) partition.waiting.look();
   if (effects.alter && on_isr_wanted) on_isr_wanted(partition, std::move(*effects.alter));
-  return tell;
 }
 
 Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> batches) {
@@ -65,10 +63,9 @@ void Partitions::tell_if_rolled(Partition& partition) {
 
 void Partitions::after_append(Partition& partition) {
   write_back_.after_append(*partition.log());
-  const bool told =
-      act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
+  act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
   tell_if_rolled(partition);
-  if (!told) partition.waiting.look();  // followers wait for the log's end, not for the high watermark
+  partition.waiting.look_at_log_end();
 }
 
 void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark) {
