@@ -14,6 +14,9 @@ SHELL := /bin/bash
 
 .PHONY: run cluster build test test-programs test-peers install package image check asan tsan fuzz bench proof lint clean
 
+# The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
+test asan tsan proof: export PATH := /usr/bin:$(PATH)
+
 run:
 	@scripts/run
 

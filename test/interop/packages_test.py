@@ -10,7 +10,6 @@ import configparser
 import json
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -18,6 +17,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from lib import containers, secure
+from lib.debian import debootstrap, fetched
 from lib.node import CLUSTER_ID, wait_until
 from lib.paths import INTEROP, need_program, skip
 from lib.secure import run
@@ -38,19 +38,8 @@ def setUpModule():
     folder = Path(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
 
 
-def fetched(root, *command):
-    """The folder that the command makes, once."""
-    if not (root / ".whole").exists():
-        shutil.rmtree(root, ignore_errors=True)
-        subprocess.run([need_program(command[0]), *command[1:]], check=True, stdout=subprocess.DEVNULL, timeout=1800)
-        (root / ".whole").touch()
-    return root
-
-
 def debian_12():
-    root = INTEROP / "debian-12"
-    mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian").split()[0].decode()
-    return fetched(root, "debootstrap", "--variant=minbase", "--include=systemd", "bookworm", root, mirror)
+    return debootstrap(INTEROP / "debian-12", "systemd")
 
 
 def glibc_2_28():
