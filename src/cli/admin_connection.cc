@@ -3,14 +3,13 @@
 
 #include "cli/admin_connection.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <cstdio>
 
 #include "base/parse_number.h"
 #include "base/trimmed.h"
 #include "cli/exceptions.h"
+#include "cli/input_file.h"
 #include "cli/terminal.h"
 #include "client/endpoint.h"
 #include "client/security.h"
@@ -52,14 +51,6 @@ Result<void> configure(client::ClusterOptions& options, const config::ConfigMap&
   if (!properties.contains("default.api.timeout.ms")) options.timeout = std::max(options.timeout, options.one_attempt);
   if (const auto id = properties.find("client.id"); id != properties.end()) options.client_id = id->second;
   return {};
-}
-
-// io::FileSystem would take a pipe for an empty file.
-Result<config::ConfigMap> properties_in(const std::string& path, const io::FileSystem& files) {
-  struct stat status{};
-  if (::stat(path.c_str(), &status) == 0 && S_ISFIFO(status.st_mode)) return read_properties_file(path);
-  TRY(const auto content, files.read_file(path));
-  return config::parse_properties(as_text(content), path);
 }
 
 }  // namespace
@@ -131,7 +122,7 @@ Result<AdminConnection> read_connection(const Parsed& parsed, std::string client
   AdminConnection connection;
   if (const auto file = parsed.value("--command-config")) {
     if (!files.exists(*file)) return fail(ErrorCode::INVALID_CONFIG, "Properties file {} does not exist.", *file);
-    TRY(connection.properties, properties_in(*file, files));
+    TRY(connection.properties, read_properties(*file, files));
   }
   const std::string_view option = parsed.has("--bootstrap-controller") ? "--bootstrap-controller" : "--bootstrap-server";
   TRY(connection.options, cluster_options(option, *parsed.value(option), connection.properties.value_or(config::ConfigMap()), std::move(client_id)));

@@ -4,6 +4,7 @@
 #include "cli/command_line.h"
 
 #include "base/parse_number.h"
+#include "cli/input_file.h"
 
 namespace castellan::cli {
 namespace {
@@ -103,8 +104,8 @@ Result<std::vector<std::string>> expand_files(std::span<const std::string> argum
       expanded.push_back(argument);
       continue;
     }
-    TRY(Bytes content, files.read_file(argument.substr(1)));
-    std::string_view text = as_text(content);
+    TRY(const std::string content, read_input(argument.substr(1), files));
+    std::string_view text = content;
     while (!text.empty()) {
       size_t end = text.find('\n');
       std::string line(text.substr(0, end));

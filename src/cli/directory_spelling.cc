@@ -3,21 +3,11 @@
 
 #include "cli/directory_spelling.h"
 
+#include "base/latin1.h"
+
 namespace castellan::cli {
 
-std::string as_java_reads(std::string_view name) {
-  std::string spelled;
-  for (const char c : name) {
-    const auto byte = static_cast<uint8_t>(c);
-    if (byte < 0x80) {
-      spelled += c;
-    } else {
-      spelled += static_cast<char>(0xc0 | byte >> 6);
-      spelled += static_cast<char>(0x80 | (byte & 0x3f));
-    }
-  }
-  return spelled;
-}
+std::string as_java_reads(std::string_view name) { return latin1_to_utf8(name); }
 
 void settle_directory_names(config::ServerConfig& server, const io::FileSystem& files) {
   const auto settle = [&](std::string& directory, bool tell) {
@@ -25,6 +15,8 @@ void settle_directory_names(config::ServerConfig& server, const io::FileSystem& 
     if (java == directory || files.exists(directory)) return;
     if (files.exists(java)) {
       directory = java;
+    } else if (const auto undecoded = decoded_as(Decoding::undecoded, directory); files.exists(undecoded)) {
+      directory = undecoded;
     } else if (tell) {
       server.warnings.push_back(
           fmt::format("there is neither {} nor {}, as Apache Kafka reads that name", directory, java));

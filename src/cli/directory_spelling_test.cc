@@ -30,6 +30,11 @@ TEST_F(DirectorySpelling, AFolderThatApacheKafkaMadeIsFound) {
   EXPECT_TRUE(server_.warnings.empty());
 }
 
+TEST_F(DirectorySpelling, AFolderWithALatin1NameIsFound) {
+  ASSERT_TRUE(files_.make_directories("/data/b\xfcro"));
+  EXPECT_EQ(settled("/data/büro"), "/data/b\xfcro");
+}
+
 TEST_F(DirectorySpelling, OurOwnGoesFirst) {
   ASSERT_TRUE(files_.make_directories("/data/bÃ¼ro"));
   ASSERT_TRUE(files_.make_directories("/data/büro"));

@@ -3,6 +3,8 @@
 
 #include "cli/server_arguments.h"
 
+#include "cli/input_file.h"
+
 namespace castellan::cli {
 
 std::optional<ServerArguments> ServerArguments::parse(std::span<const std::string> given) {
@@ -31,8 +33,7 @@ std::optional<ServerArguments> ServerArguments::parse(std::span<const std::strin
 }
 
 Result<config::ConfigMap> ServerArguments::read(const io::FileSystem& files) const {
-  TRY(const Bytes content, files.read_file(file));
-  TRY(auto properties, config::parse_properties(as_text(content), file));
+  TRY(auto properties, read_properties(file, files));
   for (const auto& [key, value] : overrides) properties.insert_or_assign(key, value);
   return properties;
 }

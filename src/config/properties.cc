@@ -3,6 +3,10 @@
 
 #include "config/properties.h"
 
+#include "base/latin1.h"
+#include "base/words.h"
+#include "config/loggable_key.h"
+
 namespace castellan::config {
 namespace {
 
@@ -38,9 +42,15 @@ std::optional<uint32_t> parse_hex4(std::string_view text, size_t at) {
   return code;
 }
 
+struct LogicalLine {
+  size_t number = 0;  // of its first line in the file, from 1
+  std::string text;
+};
+
 // Joins lines whose end is escaped, drops comments and empty lines. A logical line keeps its escapes.
-std::vector<std::string> logical_lines(std::string_view text) {
-  std::vector<std::string> lines;
+std::vector<LogicalLine> logical_lines(std::string_view text) {
+  std::vector<LogicalLine> lines;
+  size_t number = 0, first_number = 0;
   std::string current;
   bool continued = false;
   size_t at = 0;
@@ -49,6 +59,9 @@ std::vector<std::string> logical_lines(std::string_view text) {
     if (end == std::string_view::npos) end = text.size();
     std::string_view line = text.substr(std::min(at, text.size()), end - std::min(at, text.size()));
     at = end + (end + 1 < text.size() && text[end] == '\r' && text[end + 1] == '\n' ? 2 : 1);
+    ++number;
+    if (!continued) first_number = number;
+    if (!continued) words::skip(line, "\xef\xbb\xbf");  // a byte order mark; concatenated files have it on later lines too
     while (!line.empty() && is_blank(line.front())) line.remove_prefix(1);
     if (!continued && (line.empty() || line.front() == '#' || line.front() == '!')) continue;
     size_t backslashes = 0;
@@ -57,14 +70,16 @@ std::vector<std::string> logical_lines(std::string_view text) {
     if (backslashes % 2 == 1) line.remove_suffix(1);
     current += line;
     if (!continued) {
-      lines.push_back(std::move(current));
+      // Line by line, so that a Latin-1 comment does not change the meaning of a UTF-8 value.
+      lines.push_back({first_number, is_valid_utf8(current) ? std::move(current) : latin1_to_utf8(current)});
       current.clear();
     }
   }
   return lines;
 }
 
-Result<std::string> unescape(std::string_view text, std::string_view name) {
+// None for a malformed \uXXXX.
+std::optional<std::string> unescape(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '\\') {
@@ -79,7 +94,7 @@ Result<std::string> unescape(std::string_view text, std::string_view name) {
       case 'f': out += '\f'; break;
       case 'u': {
         auto code = parse_hex4(text, i + 1);
-        if (!code) return fail(ErrorCode::INVALID_CONFIG, "{}: malformed \\uxxxx in '{}': four hexadecimal digits have to follow", name, text);
+        if (!code) return std::nullopt;
         i += 4;
         if (*code >= 0xd800 && *code < 0xdc00 && text.substr(i + 1, 2) == "\\u") {
           auto low = parse_hex4(text, i + 3);
@@ -100,8 +115,11 @@ Result<std::string> unescape(std::string_view text, std::string_view name) {
 }  // namespace
 
 Result<ConfigMap> parse_properties(std::string_view text, std::string_view name) {
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") || text.substr(0, 2).contains('\0')) {
+    return fail(ErrorCode::INVALID_CONFIG, "{}: the file is UTF-16 or binary; save it as UTF-8", name);
+  }
   ConfigMap map;
-  for (const std::string& line : logical_lines(text)) {
+  for (const auto& [number, line] : logical_lines(text)) {
     size_t end = 0;  // of the key: the first blank, '=' or ':' that is not escaped
     while (end < line.size() && !is_blank(line[end]) && line[end] != '=' && line[end] != ':') end += line[end] == '\\' ? 2 : 1;
     end = std::min(end, line.size());
@@ -109,9 +127,13 @@ Result<ConfigMap> parse_properties(std::string_view text, std::string_view name)
     while (value < line.size() && is_blank(line[value])) ++value;
     if (value < line.size() && (line[value] == '=' || line[value] == ':')) ++value;
     while (value < line.size() && is_blank(line[value])) ++value;
-    TRY(std::string key, unescape(std::string_view(line).substr(0, end), name));
-    TRY(std::string text_of_value, unescape(std::string_view(line).substr(value), name));
-    map.insert_or_assign(std::move(key), std::move(text_of_value));
+    auto key = unescape(std::string_view(line).substr(0, end));
+    auto text_of_value = unescape(std::string_view(line).substr(value));
+    if (!key || !text_of_value) {  // the line is not quoted: it may hold a password
+      return fail(ErrorCode::INVALID_CONFIG, "{}, line {}: malformed \\uxxxx in {}: four hexadecimal digits have to follow. Write a backslash as \\\\", name, number,
+                  key ? "the value of " + loggable_key(*key) : "the key");
+    }
+    map.insert_or_assign(std::move(*key), std::move(*text_of_value));
   }
   return map;
 }

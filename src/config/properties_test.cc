@@ -47,6 +47,29 @@ TEST(Properties, a_malformed_escape_names_the_file) {
   EXPECT_NE(map.error().message.find("server.properties"), std::string::npos);
 }
 
+TEST(Properties, a_malformed_escape_names_the_line_and_the_key_and_never_the_value) {
+  const auto map = parse_properties("# one\r\na=1,\\\n 2\nsasl.jaas.config=M \\\n username=\"CORP\\ulrich\" password=\"hunter2\";", "f");
+  ASSERT_FALSE(map.has_value());
+  EXPECT_TRUE(map.error().message.starts_with("f, line 4: malformed \\uxxxx in the value of sasl.jaas.config:")) << map.error().message;
+  for (const char* text : {"a=hunter2\\u", "hunter2\\u=1", "\"hunter2\" \\u"}) {
+    EXPECT_FALSE(parse_properties(text, "f").error().message.contains("hunter2")) << text;
+  }
+}
+
+TEST(Properties, a_line_that_is_not_utf8_is_latin1) {
+  EXPECT_EQ(parse("# \xe4\na=pa\xa7w\xf6rt\nb=pa\u00a7w\u00f6rt"), (ConfigMap{{"a", "pa\u00a7w\u00f6rt"}, {"b", "pa\u00a7w\u00f6rt"}}));
+  EXPECT_EQ(parse("overlong=\xc0\xaf\ntruncated=\xe2\x82"), (ConfigMap{{"overlong", "\u00c0\u00af"}, {"truncated", "\u00e2\xc2\x82"}}));
+}
+
+TEST(Properties, a_byte_order_mark_is_skipped_also_in_concatenated_files) {
+  EXPECT_EQ(parse("\ufeff# a\nb=1\n\ufeffc=2"), (ConfigMap{{"b", "1"}, {"c", "2"}}));
+}
+
+TEST(Properties, utf16_is_refused) {
+  using namespace std::string_view_literals;
+  for (const auto text : {"\xff\xfek\0"sv, "\xfe\xff\0k"sv, "k\0=\0"sv}) EXPECT_TRUE(parse_properties(text, "f").error().message.contains("UTF-16"));
+}
+
 TEST(Properties, what_is_formatted_reads_back) {
   ConfigMap map{{"a b", " x = y:#!\\ \t"}, {"plain", "w\u00e4rme"}, {"empty", ""}};
   std::string text;

@@ -8,6 +8,7 @@
 #include "base/trimmed.h"
 #include "base/words.h"
 #include "config/http_address.h"
+#include "config/loggable_key.h"
 #include "config/security_settings.h"
 
 namespace castellan::config {
@@ -256,9 +257,7 @@ void warn_about_keys(ServerConfig& server) {
     if (find_key(Scope::broker, name)) continue;
     if (starts_with_any(name, {"listener.name.", "rsm.config.", "rlmm.config.", "config.providers."})) continue;
     if (name == "super.users" || name == "allow.everyone.if.no.acl.found") continue;
-    // A line of a PEM key or of a JAAS setting that lacks its backslash is read as a key.
-    const bool may_be_secret = name.size() > 20 && name.find_first_of("._") == std::string::npos;
-    warn(fmt::format("unknown configuration key '{}': it is ignored", may_be_secret ? words::printable(name, 4) : name));
+    warn(fmt::format("unknown configuration key '{}': it is ignored", loggable_key(name)));
   }
   for (const Key& key : keys_of(Scope::broker)) {
     auto given = server.given.find(key.name);

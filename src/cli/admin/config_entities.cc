@@ -8,6 +8,7 @@
 #include <netdb.h>
 
 #include "base/trimmed.h"
+#include "config/loggable_key.h"
 
 namespace castellan::cli::admin {
 namespace {
@@ -151,7 +152,10 @@ Result<ConfigChanges> changes_of(const Invocation& run) {
     const auto allowed = [](unsigned char c) {
       return std::isalnum(c) || c == '$' || c == '.' || c == '_' || c == '-';
     };
-    if (!std::ranges::all_of(key, allowed)) return mistake("Invalid character found for config key: {}", key);
+    if (std::ranges::all_of(key, allowed)) continue;
+    // In a file, a line of a PEM key that lacks its backslash is read as a key.
+    return mistake("Invalid character found for config key: {}",
+                   run.has("add-config-file") ? config::loggable_key(key) : key);
   }
   for (const std::string& key : run.list("delete-config")) changes.deleted.emplace_back(trimmed(key, blanks));
   return changes;

@@ -4,6 +4,7 @@
 #include "cli/quorum/recover.h"
 
 #include "cli/directory_spelling.h"
+#include "cli/input_file.h"
 #include "cli/quorum/reachable_leader.h"
 #include "config/server_config.h"
 #include "jvm/providers.h"
@@ -16,8 +17,7 @@ namespace {
 
 Result<config::ServerConfig> read_config(const std::string& file, const io::FileSystem& files) {
   if (!files.exists(file)) return fail(ErrorCode::INVALID_CONFIG, "{} does not exist", file);
-  TRY(const Bytes content, files.read_file(file));
-  TRY(const auto properties, config::parse_properties(as_text(content), file));
+  TRY(const auto properties, read_properties(file, files));
   auto server = config::ServerConfig::parse(jvm::resolve_providers_leniently(properties));
   if (!server) return fail(server.error().code, "{}: {}", file, server.error().message);
   settle_directory_names(*server, files);

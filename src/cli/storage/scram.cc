@@ -5,6 +5,7 @@
 
 #include "base/base64.h"
 #include "base/parse_number.h"
+#include "config/loggable_key.h"
 #include "security/scram.h"
 #include "wire/messages/user_scram_credential_record.h"
 
@@ -27,7 +28,7 @@ Result<Components> split_components(std::string_view text) {
     std::string_view component = text.substr(0, comma);
     text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
     size_t equals = component.find('=');
-    if (equals == std::string_view::npos) return fail(ErrorCode::INVALID_CONFIG, "No equals sign found in SCRAM component: {}", component);
+    if (equals == std::string_view::npos) return fail(ErrorCode::INVALID_CONFIG, "No equals sign found in SCRAM component {}; a password cannot have a comma", components.size() + 1);
     std::string_view value = component.substr(equals + 1);
     if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"')) value = value.substr(1, value.size() - 2);
     components.insert_or_assign(std::string(component.substr(0, equals)), std::string(value));
@@ -45,12 +46,12 @@ std::optional<std::string> take(Components& components, const std::string& name)
 
 Result<wire::UserScramCredentialRecord> parse_scram_argument(std::string_view text, io::Entropy& entropy) {
   size_t equals = text.find('=');
-  if (equals == std::string_view::npos) return fail(ErrorCode::INVALID_CONFIG, "Failed to find equals sign in SCRAM argument '{}'", text);
+  if (equals == std::string_view::npos) return fail(ErrorCode::INVALID_CONFIG, "Failed to find equals sign in SCRAM argument '{}'", text.substr(0, text.find_first_not_of("SCRAMHscramh-0123456789")));
   const Mechanism* mechanism = nullptr;
   for (const Mechanism& one : mechanisms) {
     if (one.name == text.substr(0, equals)) mechanism = &one;
   }
-  if (!mechanism) return fail(ErrorCode::INVALID_CONFIG, "The add-scram mechanism {} is not supported.", text.substr(0, equals));
+  if (!mechanism) return fail(ErrorCode::INVALID_CONFIG, "The add-scram mechanism {} is not supported.", text.substr(0, std::min(equals, text.find_first_of("[,: "))));
   std::string_view list = text.substr(equals + 1);
   if (!list.starts_with('[')) return fail(ErrorCode::INVALID_CONFIG, "Expected configuration string to start with [");
   if (!list.ends_with(']')) return fail(ErrorCode::INVALID_CONFIG, "Expected configuration string to end with ]");
@@ -84,7 +85,7 @@ Result<wire::UserScramCredentialRecord> parse_scram_argument(std::string_view te
   if (!password && !salt) return fail(ErrorCode::INVALID_CONFIG, "You must supply 'salt' with 'saltedpassword' to add-scram");
   if (!components.empty()) {
     std::vector<std::string> unknown;
-    for (const auto& [key, value] : components) unknown.push_back(key);
+    for (const auto& [key, value] : components) unknown.push_back(config::loggable_key(key));
     return fail(ErrorCode::INVALID_CONFIG, "Unknown SCRAM configurations: {}", fmt::join(unknown, ", "));
   }
   if (record.iterations < security::scram_iterations_min) {
@@ -98,7 +99,7 @@ Result<wire::UserScramCredentialRecord> parse_scram_argument(std::string_view te
     key = security::scram_salted_password(mechanism->type, *password, record.salt, record.iterations);
   } else {
     auto decoded = decode_base64(*salted);
-    if (!decoded) return fail(ErrorCode::INVALID_CONFIG, "Failed to decode given saltedPassword: {}", *salted);
+    if (!decoded) return fail(ErrorCode::INVALID_CONFIG, "Failed to decode given saltedPassword: it is not base64");
     key = std::move(*decoded);
   }
   security::ScramKeys keys = security::scram_keys(mechanism->type, key);

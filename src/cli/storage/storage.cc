@@ -9,6 +9,7 @@
 #include "cli/command_line.h"
 #include "cli/directory_spelling.h"
 #include "cli/feature_lookup.h"
+#include "cli/input_file.h"
 #include "cli/storage/format.h"
 #include "cli/storage/info.h"
 #include "cli/terminal.h"
@@ -47,8 +48,7 @@ CommandLine storage_command_line() {
 }
 
 Result<config::ServerConfig> read_server_config(const std::string& path, Environment& environment) {
-  TRY(Bytes content, environment.files.read_file(path));
-  TRY(auto properties, config::parse_properties(as_text(content), path));
+  TRY(auto properties, read_properties(path, environment.files));
   auto server = config::ServerConfig::parse(jvm::resolve_providers_leniently(properties));
   if (!server) return fail(server.error().code, "{}: {}", path, server.error().message);
   for (const std::string& warning : server->warnings) environment.err << "WARN " << path << ": " << warning << "\n";
