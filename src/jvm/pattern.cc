@@ -6,6 +6,8 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
+#include "jvm/pattern_syntax.h"
+
 namespace castellan::jvm {
 namespace {
 
@@ -22,12 +24,17 @@ std::string pcre_text(int code) {
 }
 
 Result<std::shared_ptr<pcre2_code>> compiled(std::string_view expression) {
+  const auto text = to_pcre_syntax(expression);
+  if (!text)
+    return fail(ErrorCode::INVALID_CONFIG, "{} is no regular expression: {}", expression, text.error().message);
   int error = 0;
   PCRE2_SIZE at = 0;
   pcre2_code* code =
-      pcre2_compile(units(expression), expression.size(), PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C, &error, &at, nullptr);
-  if (!code)
-    return fail(ErrorCode::INVALID_CONFIG, "{} is no regular expression: {} at {}", expression, pcre_text(error), at);
+      pcre2_compile(units(*text), text->size(), PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C, &error, &at, nullptr);
+  if (!code) {
+    return fail(ErrorCode::INVALID_CONFIG, "{} is no regular expression: {}{}", expression, pcre_text(error),
+                *text == expression ? fmt::format(" at {}", at) : "");
+  }
   return std::shared_ptr<pcre2_code>(code, pcre2_code_free);
 }
 
