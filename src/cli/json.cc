@@ -4,8 +4,8 @@
 #include "cli/json.h"
 
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
-#include <sstream>
 
 #include "base/parse_number.h"
 #include "cli/exceptions.h"
@@ -15,23 +15,86 @@ namespace {
 
 constexpr int json_depth_max = 32;
 
-// `depth` bounds the recursion, also that of dump().
-Result<JsonNode> json_node_of(const nlohmann::ordered_json& json, int depth) {
-  using enum JsonNode::Kind;
-  if (depth > json_depth_max) return mistake("it is nested more than {} deep", json_depth_max);
-  if (json.is_string()) return JsonNode{.kind = string, .text = json.get<std::string>()};
-  JsonNode node{.kind = json.is_object()    ? object
-                        : json.is_array()   ? array
-                        : json.is_number()  ? number
-                        : json.is_boolean() ? boolean
-                                            : null};
-  for (auto child = json.begin(); json.is_structured() && child != json.end(); ++child) {
-    TRY(node.children.emplace_back(), json_node_of(*child, depth + 1));
-    if (json.is_object()) node.children.back().name = child.key();
+// Builds the nodes while the text is parsed, so that nesting is refused where it begins.
+class JsonNodeBuilder final : public nlohmann::json::json_sax_t {
+ public:
+  using Kind = JsonNode::Kind;
+
+  bool null() override { return add({.kind = Kind::null, .text = "null"}); }
+  bool boolean(bool value) override { return add({.kind = Kind::boolean, .text = Json(value).text()}); }
+  bool number_integer(int64_t value) override { return add({.kind = Kind::number, .text = std::to_string(value)}); }
+  bool number_unsigned(uint64_t value) override { return add({.kind = Kind::number, .text = std::to_string(value)}); }
+  bool number_float(double value, const std::string&) override {
+    return add({.kind = Kind::number, .text = Json(value).text()});
   }
-  node.text = json.dump();
-  return node;
-}
+  bool string(std::string& value) override { return add({.kind = Kind::string, .text = std::move(value)}); }
+  bool binary(binary_t&) override { return false; }  // JSON text has none
+  bool start_object(size_t) override { return open(Kind::object); }
+  bool start_array(size_t) override { return open(Kind::array); }
+  bool end_object() override { return close(); }
+  bool end_array() override { return close(); }
+  bool key(std::string& name) override {
+    open_.back().next_name = std::move(name);
+    return true;
+  }
+  bool parse_error(size_t, const std::string&, const nlohmann::json::exception& error) override {
+    const std::string_view what = error.what();  // "[json.exception.parse_error.101] parse error at line 1, ..."
+    result = mistake("{}", what.substr(0, what.find("; last read")).substr(what.find(' ') + 1));
+    return false;
+  }
+
+  Result<JsonNode> result;
+
+ private:
+  struct Container {
+    JsonNode node;
+    std::string next_name;
+    std::map<std::string, size_t> positions;  // of an object's members
+  };
+
+  bool has_room() {
+    if (std::cmp_less_equal(open_.size(), json_depth_max)) return true;
+    result = mistake("it is nested more than {} deep", json_depth_max);
+    return false;
+  }
+
+  bool open(Kind kind) {
+    if (!has_room()) return false;
+    open_.push_back({.node = {.kind = kind}});
+    return true;
+  }
+
+  bool close() {
+    JsonNode node = std::move(open_.back().node);
+    open_.pop_back();
+    const bool is_object = node.kind == Kind::object;
+    for (const JsonNode& child : node.children) {
+      if (!node.text.empty()) node.text += ',';
+      if (is_object) node.text += Json(child.name).text() + ':';
+      node.text += child.kind == Kind::string ? Json(child.text).text() : child.text;
+    }
+    node.text = is_object ? '{' + node.text + '}' : '[' + node.text + ']';
+    return add(std::move(node));
+  }
+
+  // Of two members with one name the later one counts.
+  bool add(JsonNode node) {
+    if (!has_room()) return false;
+    if (open_.empty()) {
+      result = std::move(node);
+      return true;
+    }
+    auto& [parent, name, positions] = open_.back();
+    size_t position = parent.children.size();
+    if (parent.kind == Kind::object) position = positions.emplace(name, position).first->second;
+    node.name = std::move(name);
+    if (position == parent.children.size()) parent.children.emplace_back();
+    parent.children[position] = std::move(node);
+    return true;
+  }
+
+  std::vector<Container> open_;
+};
 
 std::unexpected<Error> other_json(std::string_view wanted, const JsonNode& node) {
   return mistake("Expected {}, received {}", wanted,
@@ -51,11 +114,11 @@ Json::Json(bool value) : text_(value ? "true" : "false") {}
 Json::Json(int32_t value) : text_(std::to_string(value)) {}
 Json::Json(int64_t value) : text_(std::to_string(value)) {}
 Json::Json(size_t value) : text_(std::to_string(value)) {}
-Json::Json(double value) : text_(nlohmann::ordered_json(value).dump()) {}
+Json::Json(double value) : text_(nlohmann::json(value).dump()) {}
 Json::Json(const char* value) : Json(std::string(value)) {}
 Json::Json(std::string_view value) : Json(std::string(value)) {}
 Json::Json(const std::string& value)
-    : text_(nlohmann::ordered_json(value).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)) {}
+    : text_(nlohmann::json(value).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)) {}
 Json::Json(const std::optional<std::string>& value) : Json(value ? Json(*value) : Json()) {}
 Json::Json(std::optional<int64_t> value) : Json(value ? Json(*value) : Json()) {}
 Json::Json(const std::vector<int32_t>& values) : text_("[]") {
@@ -83,15 +146,9 @@ Json& Json::add(const Json& element) { return append(element.text_); }
 Json& Json::set(std::string_view name, const Json& value) { return append(Json(name).text_ + ":" + value.text_); }
 
 Result<JsonNode> JsonNode::parse(std::string_view text) {
-  std::istringstream in{std::string(text)};
-  nlohmann::ordered_json json;
-  try {
-    in >> json;
-  } catch (const nlohmann::ordered_json::exception& error) {
-    const std::string_view what = error.what();  // "[json.exception.parse_error.101] parse error at line 1, ..."
-    return mistake("{}", what.substr(0, what.find("; last read")).substr(what.find(' ') + 1));
-  }
-  return json_node_of(json, 0);
+  JsonNodeBuilder builder;
+  nlohmann::json::sax_parse(text, &builder, nlohmann::json::input_format_t::json, /*strict=*/false);
+  return std::move(builder.result);
 }
 
 const JsonNode* JsonNode::find(std::string_view member) const {
