@@ -31,8 +31,8 @@ ErrorCode check_api_versions(const wire::RequestStart& start, const wire::ApiVer
   return ErrorCode::NONE;
 }
 
-void add_features(const image::Image& image, int16_t kraft_version, int16_t request_version, wire::ApiVersionsResponse& response) {
-  for (const auto& [name, range] : image::supported_features(false)) {
+void add_features(const config::ServerConfig& server, const image::Image& image, int16_t kraft_version, int16_t request_version, wire::ApiVersionsResponse& response) {
+  for (const auto& [name, range] : image::supported_features(server.values.boolean("unstable.feature.versions.enable"))) {
     // Clients before version 4 cannot read a range that begins at 0 (KAFKA-17011).
     if (request_version < 4 && range.min == 0) continue;
     response.supported_features.push_back({.name = name, .min_version = range.min, .max_version = range.max});

@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include "config/server_config.h"
 #include "image/image.h"
 #include "wire/header.h"
 
@@ -19,6 +20,6 @@ namespace castellan::broker {
 ErrorCode check_api_versions(const wire::RequestStart& start, const wire::ApiVersionsRequest& request);
 
 // The features that this program supports, and the levels that the cluster has finalized.
-void add_features(const image::Image& image, int16_t kraft_version, int16_t request_version, wire::ApiVersionsResponse& response);
+void add_features(const config::ServerConfig& server, const image::Image& image, int16_t kraft_version, int16_t request_version, wire::ApiVersionsResponse& response);
 
 }  // namespace castellan::broker

@@ -48,7 +48,7 @@ void handle_api_versions(Broker& broker, RequestPtr request, wire::ApiVersionsRe
     if (request->version() >= 3) {
       broker.client_metrics().on_software(request->connection(), body.client_software_name, body.client_software_version);
       const auto& kraft_version = broker.options().kraft_version;
-      add_features(broker.image(), kraft_version ? kraft_version() : int16_t{0}, request->version(), response);
+      add_features(broker.static_server(), broker.image(), kraft_version ? kraft_version() : int16_t{0}, request->version(), response);
     }
   }
   reply(*request, response);

@@ -53,17 +53,19 @@ void Lifecycle::register_broker() {
     to.port = listener.port;
     to.security_protocol = static_cast<int16_t>(listener.protocol);
   }
+  const bool unstable = broker_.static_server().values.boolean("unstable.feature.versions.enable");
   for (const auto& feature : image::features()) {
     if (feature.name == image::metadata_version_feature) continue;
     auto& to = request.features.emplace_back();
     to.name = feature.name;
     to.min_supported_version = feature.level_min();
-    to.max_supported_version = feature.latest_production;
+    to.max_supported_version = unstable ? feature.level_max() : feature.latest_production;
   }
   auto& version = request.features.emplace_back();
   version.name = image::metadata_version_feature;
   version.min_supported_version = image::MetadataVersion::level_min;
-  version.max_supported_version = image::MetadataVersion::level_latest_production;
+  version.max_supported_version =
+      unstable ? image::MetadataVersion::level_latest_testing : image::MetadataVersion::level_latest_production;
   request.rack = broker_.static_server().rack;
   for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
   request.previous_broker_epoch =

@@ -70,7 +70,7 @@ struct OwnAnswers::Table {
     for (const auto& api : wire::all_apis()) {
       if (served_by_controllers(api)) offer(api);
     }
-    if (asked.start.version >= 3) broker::add_features(*self.node_.image(), self.node_.view().finalized_kraft_version(), asked.start.version, response);
+    if (asked.start.version >= 3) broker::add_features(*self.config_, *self.node_.image(), self.node_.view().finalized_kraft_version(), asked.start.version, response);
     return response;
   }
 

@@ -30,7 +30,7 @@ wire::ControllerRegistrationRequest registration(const config::ServerConfig& con
     const auto protocol = config.protocol_of_listener.find(name);
     if (protocol != config.protocol_of_listener.end()) listener.security_protocol = static_cast<int16_t>(protocol->second);
   }
-  for (const auto& [name, range] : image::supported_features(false)) {
+  for (const auto& [name, range] : image::supported_features(config.values.boolean("unstable.feature.versions.enable"))) {
     auto& feature = request.features.emplace_back();
     feature.name = name;
     feature.min_supported_version = range.min;
