@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A node's log: lines on standard output, through spdlog's default logger.
+// A node's log: lines on standard output and in $LOG_DIR/server.log, through spdlog's default logger.
 
 #pragma once
 

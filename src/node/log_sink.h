@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Where a node's log goes: to standard output and, if there is a path, to a file that is rotated by size. Every
+// message passes safe_log_text(). A file that cannot be written is reported on standard output and tried again later;
+// it never stops the node. Any thread.
+
+#pragma once
+
+#include <spdlog/common.h>
+
+#include <string>
+
+namespace castellan::node {
+
+struct LogFile {
+  std::string path;  // empty: none
+  size_t bytes_max = 32 << 20;
+  size_t older_files = 9;  // server.1.log is the newest of them
+};
+
+spdlog::sink_ptr make_log_sink(spdlog::sink_ptr console, LogFile file);
+
+}  // namespace castellan::node
