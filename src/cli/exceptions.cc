@@ -11,12 +11,16 @@ std::unexpected<Error> formatted_mistake(fmt::string_view format, fmt::format_ar
   return unexpected({ErrorCode::NONE, fmt::vformat(format, arguments)});
 }
 
-std::string exception_text(const Error& error) {
-  if (error.code == ErrorCode::NONE) return error.message;
+std::string exception_class_of(const Error& error) {
   // The protocol has no code for a failure of TLS, so it comes with that of a refused login.
   if (error.code == ErrorCode::SASL_AUTHENTICATION_FAILED && error.message.contains("SSL handshake failed"))
-    return "org.apache.kafka.common.errors.SslAuthenticationException: " + error.message;
-  return fmt::format("{}: {}", client::exception_class(error.code), error.message);
+    return "org.apache.kafka.common.errors.SslAuthenticationException";
+  return client::exception_class(error.code);
+}
+
+std::string exception_text(const Error& error) {
+  if (error.code == ErrorCode::NONE) return error.message;
+  return fmt::format("{}: {}", exception_class_of(error), error.message);
 }
 
 int end_with_exception(const Result<void>& done, Environment& environment) {

@@ -19,6 +19,8 @@ std::unexpected<Error> mistake(fmt::format_string<Arguments...> format, Argument
   return formatted_mistake(format, fmt::make_format_args(arguments...));
 }
 
+// The Java class alone.
+std::string exception_class_of(const Error& error);
 // "org.apache.kafka.common.errors.TimeoutException: ..."; of a mistake, its message.
 std::string exception_text(const Error& error);
 

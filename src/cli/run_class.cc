@@ -41,6 +41,7 @@ constexpr MainClass main_classes[] = {
     {"ProducerPerformance", "producer-perf-test"},
     {"ReassignPartitionsCommand", "reassign-partitions"},
     {"ReplicaVerificationTool", "replica-verification"},
+    {"ShareConsumerPerformance", "share-consumer-perf-test"},
     {"ShareGroupCommand", "share-groups"},
     {"StorageTool", "storage"},
     {"StreamsGroupCommand", "streams-groups"},
@@ -49,6 +50,7 @@ constexpr MainClass main_classes[] = {
     {"TransactionsCommand", "transactions"},
     {"VerifiableConsumer", "verifiable-consumer"},
     {"VerifiableProducer", "verifiable-producer"},
+    {"VerifiableShareConsumer", "verifiable-share-consumer"},
 };
 
 std::string run_class_help() {

@@ -2,6 +2,7 @@
 # Castellan authors
 """What the tools that write and read records promise when brokers die, readers stall and signals come."""
 
+import contextlib
 import json
 import random
 import signal
@@ -12,7 +13,7 @@ import subprocess
 import threading
 import unittest
 
-from lib import wire
+from lib import secured_cluster, wire
 from lib.cluster import Cluster
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
@@ -298,6 +299,36 @@ class Failures(unittest.TestCase):
             segment.seek(17)
             segment.write(struct.pack(">I", wire.crc32c(checked)) + checked)
         self.start(line, cluster).wait_for("partition t-0 has unmatched checksum at offset 0")
+
+    def test_a_replica_is_compared_only_up_to_its_own_high_watermark(self):
+        cluster = self.enterContext(Cluster(["castellan"] * 2, start=False))
+        behind = cluster.nodes[1]
+
+        class Forgetful(socketserver.StreamRequestHandler):
+            """Passes requests on. To the tool's fetches the node seems not to have learned the high watermark."""
+
+            def handle(self):
+                with contextlib.suppress(OSError), behind.connect(60) as node:
+                    while size := self.rfile.read(4):
+                        request = self.rfile.read(int.from_bytes(size))
+                        node.send_frame(request)
+                        response = node.receive_exactly(int.from_bytes(node.receive_exactly(4)))
+                        if request[:4] == struct.pack(">hh", wire.FETCH, 12):
+                            response = response.replace(struct.pack(">qqq", 1, 1, 0), bytes(24))
+                        self.wfile.write(len(response).to_bytes(4) + response)
+
+        proxy = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Forgetful))
+        proxy.daemon_threads = True
+        threading.Thread(target=proxy.serve_forever).start()
+        self.addCleanup(proxy.shutdown)
+        advertised = behind.properties["advertised.listeners"]
+        behind.properties["advertised.listeners"] = advertised.replace(str(behind.port), str(proxy.server_address[1]))
+        secured_cluster.start(cluster)
+        cluster.ask(lambda connection: connection.create_topic("t", replicas=[[1, 2]]) == 0)
+        run("console-producer --topic t", cluster.bootstrap, b"one")
+        verifier = self.start("replica-verification --time -2 --report-interval-ms 0 --max-wait-ms 50", cluster)
+        verifier.wait_for_lines(4)
+        self.assertIn("max lag is 1 for partition t-0 at offset 0", verifier.lines[3])
 
     def test_a_consumer_goes_back_to_where_an_unclean_leaders_log_differs(self):
         cluster = self.enterContext(Cluster())

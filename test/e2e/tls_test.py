@@ -14,6 +14,7 @@ import unittest
 from lib import secure, watching, wire
 from lib.messages import ask
 from lib.node import wait_until
+from lib.record_tools import Running, command
 from lib.secure import PASSWORD, stores
 from lib.secured_node import SecuredNodeTest
 
@@ -99,6 +100,15 @@ class TlsTest(SecuredNodeTest):
         self.assertIn("hers", self.tool("AWAY", client | {"ssl.endpoint.identification.algorithm": ""}))
         self.assertIn("SSL handshake failed", self.tool("ASKS", client | stores(None, self.branch)))
         self.assertIn("no certificate of an authority", self.tool("BRANCH", client))
+
+    def test_the_verifiable_producer_names_a_failed_handshake_and_keeps_sending(self):
+        path = self.folder / "untrusting.properties"
+        path.write_text(f"security.protocol=SSL\nssl.truststore.location={self.branch.crt}\n")
+        with Running(
+            command(f"verifiable-producer --topic hers --command-config {path}", f"127.0.0.1:{self.ports['OLD']}")
+        ) as tool:
+            wait_until(lambda: len(tool.events("producer_send_error")) >= 3, 30, lambda: tool.lines)
+            self.assertTrue(tool.events("producer_send_error")[2]["exception"].endswith(".SslAuthenticationException"))
 
     @unittest.skipUnless(shutil.which("keytool"), "needs a JDK")
     def test_jks_opens_with_both_passwords_and_unharmed_only(self):

@@ -80,10 +80,15 @@ class Verifier {
   }
 
  private:
+  struct Copy {
+    Frame frame;  // what this round has brought and is not compared yet
+    int64_t high_watermark = -1;
+  };
+
   struct Compared {
-    int64_t offset = 0;  // all replicas agree below it
-    int64_t high_watermark = 0;
-    std::map<int32_t, Frame> copies;  // by broker: what this round has brought and is not compared yet
+    int64_t offset = 0;              // all replicas agree below it
+    int64_t high_watermark = 0;      // the highest that any replica has reported
+    std::map<int32_t, Copy> copies;  // by broker
 
     int64_t lag() const { return std::max<int64_t>(high_watermark - offset, 0); }
   };
@@ -127,7 +132,7 @@ class Verifier {
         const auto found = partitions_.find({topic.topic, answer.partition_index});
         if (found == partitions_.end()) continue;
         found->second.high_watermark = std::max(found->second.high_watermark, answer.high_watermark);
-        found->second.copies[broker] = {answer.records.view, reply.frame};
+        found->second.copies[broker] = {{answer.records.view, reply.frame}, answer.high_watermark};
       }
     }
   }
@@ -135,13 +140,13 @@ class Verifier {
   Result<void> compare(const TopicPartition& name, Compared& partition) {
     for (std::vector<std::pair<int32_t, record::BatchView>> batches;; batches.clear()) {
       for (auto& [broker, copy] : partition.copies) {
-        const auto scanned = record::BatchScanner(copy.bytes).next();
+        const auto scanned = record::BatchScanner(copy.frame.bytes).next();
         if (!scanned)
           return mistake("Error in processing replica {} in partition {} at offset {}: {}", broker, name.text(),
                          partition.offset, scanned.error().message);
         const auto& batch = *scanned;
-        if (!batch || batch->last_offset() >= partition.high_watermark) return {};
-        copy.bytes = copy.bytes.subspan(batch->size());
+        if (!batch || batch->last_offset() >= copy.high_watermark) return {};
+        copy.frame.bytes = copy.frame.bytes.subspan(batch->size());
         batches.emplace_back(broker, *batch);
       }
       const auto& [first_broker, first] = batches.front();

@@ -64,7 +64,7 @@ const CommandLine& verifiable_producer_line() {
 struct SendEvents {
   void failed(std::optional<BytesView> key, std::optional<BytesView> value, const Error& error) const {
     say(environment, record_event("producer_send_error", key, value, topic)
-                         .set("exception", "class " + client::exception_class(error.code))
+                         .set("exception", "class " + exception_class_of(error))
                          .set("message", message_of(error))
                          .text());
   }
@@ -112,6 +112,7 @@ int64_t send_numbers(const Parsed& parsed, Producer& producer, SendEvents& event
     if (create_time >= 0)
       record.timestamp = std::exchange(create_time, saturating_add(create_time, record.timestamp - start));
     if (const auto sent = producer.send(record); !sent) events.failed(record.key, record.value, sent.error());
+    producer.retry_authentication();
     if (!producer.health() && count < 0) return number + 1;
   }
   return number;

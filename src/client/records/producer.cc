@@ -152,6 +152,12 @@ void Producer::flush() {
   report_outcomes();
 }
 
+void Producer::retry_authentication() {
+  if (health() || health().error().code != ErrorCode::SASL_AUTHENTICATION_FAILED) return;
+  flush();
+  network_.revive();
+}
+
 Result<void> Producer::init_transactions() {
   if (work_until(settings_.max_block, {}, [this] { return session_.ready(); }) || !health()) return health();
   return fail(ErrorCode::REQUEST_TIMED_OUT, "Timeout expired after {}ms while awaiting InitProducerId",

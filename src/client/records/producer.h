@@ -34,6 +34,8 @@ class Producer {
   bool wait(MonotonicTime until, int input = -1);
   // Until every record has its outcome. After an interruption the rest fails within seconds.
   void flush();
+  // After a failed handshake or login: fails the records that it holds, and lets the next one connect again.
+  void retry_authentication();
 
   // With a transactional id. The first comes before any record; a transaction begins with its first record. One in
   // which a record has failed is aborted, and that record's error is returned.

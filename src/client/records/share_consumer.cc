@@ -72,6 +72,12 @@ bool ShareConsumer::settled() const {
 }
 
 void ShareConsumer::step(bool polling) {
+  if (committing_) {
+    for (auto& [broker, session] : sessions_) {
+      if (session.asking || !has_processed(session)) continue;
+      if (Link* link = metadata_.link(broker, Lane::records)) send_acknowledgements(*link, session, false);
+    }
+  }
   if (!polling && !closing_) return;
   std::map<int32_t, std::set<PartitionId>> wanted;
   for (const TopicPartition& name : held()) {
@@ -90,7 +96,7 @@ void ShareConsumer::step(bool polling) {
     if (link == nullptr) continue;
     session.asking = true;
     if (ending) {
-      end_session(*link, session);
+      send_acknowledgements(*link, session, true);
     } else {
       fetch(*link, session, wanted[broker]);
     }
@@ -98,12 +104,13 @@ void ShareConsumer::step(bool polling) {
 }
 
 template <class Topic>
-void ShareConsumer::list_slot(std::vector<Topic>& topics, const PartitionId& id, Slot& slot) {
+void ShareConsumer::list_slot(std::vector<Topic>& topics, const PartitionId& id, Slot& slot, Sent& sent) {
   auto& partition = entry_of(topics, &Topic::topic_id, id.first).partitions.emplace_back();
   partition.partition_index = id.second;
   for (const Run& run : std::span(slot.acknowledgements).first(slot.processed)) {
     partition.acknowledgement_batches.push_back(
         {.first_offset = run.first, .last_offset = run.last, .acknowledge_types = {static_cast<int8_t>(run.value)}});
+    sent[id].push_back(run);
   }
   slot = {};
 }
@@ -124,7 +131,7 @@ void ShareConsumer::fetch(Link& link, Session& session, const std::set<Partition
   for (auto each = session.slots.begin(); each != session.slots.end();) {
     auto& [id, slot] = *each;
     if (wanted.contains(id) || slot.processed > 0) {
-      list_slot(request.topics, id, slot);
+      list_slot(request.topics, id, slot, session.in_flight);
     }
     if (wanted.contains(id)) {
       ++each;
@@ -138,6 +145,7 @@ void ShareConsumer::fetch(Link& link, Session& session, const std::set<Partition
            [this, &link, &session](const Reply& reply) {
              session.asking = false;
              if (const ErrorCode error = reply.code<wire::ShareFetchResponse>(); error != ErrorCode::NONE) {
+               note_outcomes(session, error);
                session.epoch = 0;
                session.not_before = network_.after_backoff();
                if (!error_retriable(error)) context().coordinator.give_up(error);
@@ -146,17 +154,16 @@ void ShareConsumer::fetch(Link& link, Session& session, const std::set<Partition
              session.epoch = session.epoch % INT32_MAX + 1;
              link.throttle(reply.as<wire::ShareFetchResponse>()->throttle_time_ms);
              take_answer(session, reply);
+             note_outcomes(session, ErrorCode::NONE);
            });
 }
 
 void ShareConsumer::take_answer(Session& session, const Reply& reply) {
   for (const auto& topic : reply.as<wire::ShareFetchResponse>()->responses) {
-    std::string name;
-    for (const auto& [known, about] : metadata_.topics()) {
-      if (about.id == topic.topic_id) name = known;
-    }
+    const std::string name = topic_name(topic.topic_id);
     for (const auto& answer : topic.partitions) {
-      note_acknowledged(answer.acknowledge_error_code);
+      note_outcome(session, {topic.topic_id, answer.partition_index},
+                   static_cast<ErrorCode>(answer.acknowledge_error_code));
       if (const auto error = static_cast<ErrorCode>(answer.error_code); error != ErrorCode::NONE) {
         metadata_.doubt();
         session.not_before = network_.after_backoff();
@@ -179,28 +186,40 @@ void ShareConsumer::take_answer(Session& session, const Reply& reply) {
   }
 }
 
-void ShareConsumer::end_session(Link& link, Session& session) {
-  wire::ShareAcknowledgeRequest request{
-      .group_id = settings_.group_id, .member_id = membership_->member_id(), .share_session_epoch = -1};
-  for (auto& [id, slot] : session.slots) {
-    if (slot.processed > 0) list_slot(request.topics, id, slot);
+std::string ShareConsumer::topic_name(const Uuid& id) const {
+  for (const auto& [name, topic] : metadata_.topics()) {
+    if (topic.id == id) return name;
   }
-  session.epoch = 0;
-  link.ask(request, {.versions = {1, 2}}, [this, &session](const Reply& reply) {
-    session.asking = false;
-    note_acknowledged(static_cast<int16_t>(reply.code<wire::ShareAcknowledgeResponse>()));
-    const auto* response = reply.as<wire::ShareAcknowledgeResponse>();
-    if (response == nullptr) return;
-    for (const auto& topic : response->responses) {
-      for (const auto& partition : topic.partitions) note_acknowledged(partition.error_code);
-    }
-  });
+  return "";
 }
 
-void ShareConsumer::note_acknowledged(int16_t error) {
-  if (error == 0) return;
-  network_.warn(fmt::format("Records could not be acknowledged and may be delivered again: {}",
-                            error_name(static_cast<ErrorCode>(error))));
+void ShareConsumer::send_acknowledgements(Link& link, Session& session, bool ends_session) {
+  wire::ShareAcknowledgeRequest request{.group_id = settings_.group_id,
+                                        .member_id = membership_->member_id(),
+                                        .share_session_epoch = ends_session ? -1 : session.epoch};
+  for (auto& [id, slot] : session.slots) {
+    if (slot.processed > 0) list_slot(request.topics, id, slot, session.in_flight);
+  }
+  if (session.epoch == 0) return note_outcomes(session, ErrorCode::SHARE_SESSION_NOT_FOUND);
+  for (const auto& [id, runs] : session.in_flight)
+    request.is_renew_ack |= std::ranges::count(runs, static_cast<int16_t>(Acknowledgement::renew), &Run::value) > 0;
+  session.asking = true;
+  session.epoch = ends_session ? 0 : session.epoch % INT32_MAX + 1;
+  const int16_t version_min = request.is_renew_ack ? 2 : 1;
+  link.ask(request, {.versions = {version_min, 2}}, [this, &session](const Reply& reply) {
+    session.asking = false;
+    const ErrorCode error = reply.code<wire::ShareAcknowledgeResponse>();
+    if (error != ErrorCode::NONE) {
+      session.epoch = 0;
+      return note_outcomes(session, error);
+    }
+    for (const auto& topic : reply.as<wire::ShareAcknowledgeResponse>()->responses) {
+      for (const auto& partition : topic.partitions)
+        note_outcome(session, {topic.topic_id, partition.partition_index},
+                     static_cast<ErrorCode>(partition.error_code));
+    }
+    note_outcomes(session, error);
+  });
 }
 
 }  // namespace castellan::client::records

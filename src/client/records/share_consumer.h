@@ -16,7 +16,16 @@
 
 namespace castellan::client::records {
 
-enum class Acknowledgement : int8_t { gap = 0, accept = 1, release = 2, reject = 3 };  // on the wire
+enum class Acknowledgement : int8_t { gap = 0, accept = 1, release = 2, reject = 3, renew = 4 };  // on the wire
+
+struct AcknowledgedRange {
+  TopicPartition partition;
+  int64_t first;
+  int64_t last;
+  Acknowledgement how;
+};
+// Hears the outcome of one partition's acknowledgements in one request. Gaps are left out.
+using OnAcknowledged = std::function<void(const std::vector<AcknowledgedRange>&, ErrorCode)>;
 
 class ShareConsumer final : public Subscriber {
  public:
@@ -30,6 +39,12 @@ class ShareConsumer final : public Subscriber {
   void give_back(const ConsumedRecord&) override { acknowledge_last(Acknowledgement::release); }
   void mark_processed() override;
 
+  void listen_to_acknowledgements(OnAcknowledged listener) { on_acknowledged_ = std::move(listener); }
+  // Sends what is processed without waiting for the next fetch, and waits for the outcomes or default.api.timeout.ms.
+  void commit();
+  // For a record whose renewal was committed: before the next poll(), and by rising offsets.
+  void acknowledge_renewed(const TopicPartition& partition, int64_t offset, Acknowledgement how);
+
  private:
   using PartitionId = std::pair<Uuid, int32_t>;
   struct Run {
@@ -41,6 +56,7 @@ class ShareConsumer final : public Subscriber {
     std::vector<Run> acknowledgements;
     size_t processed = 0;  // of these
   };
+  using Sent = std::map<PartitionId, std::vector<Run>>;
   struct Session {
     int32_t epoch = 0;
     bool asking = false;
@@ -48,6 +64,7 @@ class ShareConsumer final : public Subscriber {
     bool unprocessed = false;
     MonotonicTime not_before;
     std::map<PartitionId, Slot> slots;  // the partitions that the broker has in the session
+    Sent in_flight;                     // the acknowledgements of the request that is under way
   };
   struct Unread {
     Session& session;
@@ -62,18 +79,24 @@ class ShareConsumer final : public Subscriber {
   void drop(const Partitions&) override {}
   void begin_settling(bool for_good) override { closing_ = for_good; }
   bool settled() const override;
+  bool has_unsettled_records() const override;
 
   void fetch(Link& link, Session& session, const std::set<PartitionId>& wanted);
   void take_answer(Session& session, const Reply& reply);
-  void end_session(Link& link, Session& session);
-  void note_acknowledged(int16_t error);
+  void send_acknowledgements(Link& link, Session& session, bool ends_session);
+  void note_outcome(Session& session, const PartitionId& id, ErrorCode error);
+  // Of all that is still in flight.
+  void note_outcomes(Session& session, ErrorCode error);
+  std::string topic_name(const Uuid& id) const;
+  static bool has_processed(const Session& session);
   static void acknowledge(Slot& slot, int64_t first, int64_t last, Acknowledgement how);
   static void pass_over(Unread& unread, int64_t end);
   template <class Topic>
-  static void list_slot(std::vector<Topic>& topics, const PartitionId& id, Slot& slot);
+  static void list_slot(std::vector<Topic>& topics, const PartitionId& id, Slot& slot, Sent& sent);
 
   Acknowledgement usual_;
-  bool closing_ = false;
+  OnAcknowledged on_acknowledged_;
+  bool closing_ = false, committing_ = false;
   std::map<int32_t, Session> sessions_;  // by broker
   std::list<Unread> unread_;
 };

@@ -44,9 +44,11 @@ Result<void> Subscriber::poll(MonotonicTime until) {
   const auto at_hand = [this] { return has_records() && !letting_go(); };
   // A turn looks at every partition: with thousands of them, one for each handful of records would be most of the work.
   const auto between_turns = std::chrono::microseconds(10) * std::min<int64_t>(std::ssize(held_), 5000);
+  has_fetched_ |= has_records();
   if (at_hand() && monotonic_now() - network_.now() < between_turns) return network_.health();
   while (network_.health()) {
     turn(at_hand() ? MonotonicTime() : until, true);
+    has_fetched_ |= has_records();
     if (at_hand() || network_.now() >= until || network_.interrupted()) break;
   }
   return network_.health();
@@ -91,7 +93,7 @@ void Subscriber::close(Milliseconds timeout) {
   network_.revive();
   if (metadata_.version() > 0) {
     begin_settling(true);
-    if (!work_until(timeout, [this] { return settled(); })) {
+    if (!work_until(timeout, [this] { return settled(); }) && has_unsettled_records()) {
       network_.warn("Group " + settings_.group_id +
                     " could not be told what has been read: it will get the last records again");
     }

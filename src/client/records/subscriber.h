@@ -63,6 +63,8 @@ class Subscriber : Assignee {
   // Before partitions are given up: what is processed goes to the brokers, and then settled() is true.
   virtual void begin_settling(bool for_good) = 0;
   virtual bool settled() const = 0;
+  // Whether records would be read again if settling failed now.
+  virtual bool has_unsettled_records() const { return has_fetched_; }
 
   const Partitions& held() const final { return held_; }
   void watch(const std::string& topic);
@@ -93,6 +95,7 @@ class Subscriber : Assignee {
   RebalanceListener listener_;
   Partitions held_;
   int64_t metadata_seen_ = 0;
+  bool has_fetched_ = false;
   std::optional<MonotonicTime> release_by_;
 };
 
