@@ -13,12 +13,13 @@ bundle() {
   bundled+=("${@:2}")
 }
 
-# bundle_libraries DIR PROGRAM...: all that they are linked with, and OpenSSL's ciphers for old keystores.
+# bundle_libraries DIR PROGRAM...: all that they are linked with, and what is loaded on demand: libcurl for OAuth, and
+# OpenSSL's ciphers for old keystores.
 bundle_libraries() {
   local linked
-  linked=$(ldd "${@:2}" | awk '$2 == "=>" { print ($3 == "not" ? $1 : $3) }' | sort -u)
+  linked=$(ldd "${@:2}" "$libraries/libcurl.so.4" | awk '$2 == "=>" { print ($3 == "not" ? $1 : $3) }' | sort -u)
   # shellcheck disable=SC2086  # a word each
-  bundle "$1" $linked
+  bundle "$1" $linked "$libraries/libcurl.so.4"
   bundle "$1/ossl-modules" "$libraries/ossl-modules/legacy.so"
 }
 

@@ -133,24 +133,28 @@ bool is_asked_for(const KeyEntry& entry, SSL* ssl) {
   return sk_X509_NAME_num(names) <= 0;
 }
 
-// Of several keys a server shows that of the host which the client names. A client shows one of an authority which the
-// server names, or none: with ssl.client.auth=requested it is then anonymous, and not refused.
+// Of several keys a server offers those of the host which the client names, and OpenSSL picks one whose algorithm the
+// client can use. A client shows one of an authority which the server names, or none: with ssl.client.auth=requested
+// it is then anonymous, and not refused.
 int choose_key(SSL* ssl, void* context) {
   const auto& keys = static_cast<const Context*>(context)->keys;
   const bool server = SSL_is_server(ssl);
   if (server && keys.size() == 1) return 1;
-  const KeyEntry* chosen = nullptr;
+  std::vector<const KeyEntry*> chosen;
   for (const KeyEntry& entry : keys) {
-    const auto serves = [&](const KeyEntry& one) {
-      return X509_check_purpose(one.chain.front().get(), server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT,
-                                0) == 1;
-    };
-    if (is_asked_for(entry, ssl) && (!chosen || (!serves(*chosen) && serves(entry)))) chosen = &entry;
+    if (is_asked_for(entry, ssl)) chosen.push_back(&entry);
   }
-  if (chosen || !server) SSL_certs_clear(ssl);
-  return chosen
-             ? SSL_use_cert_and_key(ssl, chosen->chain.front().get(), chosen->key.get(), issuers_of(*chosen).get(), 1)
-             : 1;
+  const auto has_other_purpose = [server](const KeyEntry* entry) {
+    const int purpose = server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
+    return X509_check_purpose(entry->chain.front().get(), purpose, 0) != 1;
+  };
+  if (!std::ranges::all_of(chosen, has_other_purpose)) std::erase_if(chosen, has_other_purpose);
+  if (!server && chosen.size() > 1) chosen.resize(1);  // its principal must not depend on the server's preferences
+  if (!chosen.empty() || !server) SSL_certs_clear(ssl);
+  // Backwards: of two keys of one algorithm the first stays.
+  return std::all_of(chosen.rbegin(), chosen.rend(), [ssl](const KeyEntry* entry) {
+    return SSL_use_cert_and_key(ssl, entry->chain.front().get(), entry->key.get(), issuers_of(*entry).get(), 1) == 1;
+  });
 }
 
 Result<void> make_native(Context& context, const SecuritySettings& settings, Use use) {
@@ -189,6 +193,24 @@ Result<void> make_native(Context& context, const SecuritySettings& settings, Use
 }
 
 }  // namespace
+
+bool Context::configure_client(SSL_CTX* other) const {
+  SSL_CTX_set_security_level(other, SSL_CTX_get_security_level(native.get()));
+  SSL_CTX_set1_cert_store(other, SSL_CTX_get_cert_store(native.get()));
+  SSL_CTX_set_cert_cb(other, choose_key, const_cast<Context*>(this));
+  std::string of_twelve, of_thirteen;
+  const auto* suites = SSL_CTX_get_ciphers(native.get());
+  for (int i = 0; i < sk_SSL_CIPHER_num(suites); ++i) {
+    const std::string_view name = SSL_CIPHER_get_name(sk_SSL_CIPHER_value(suites, i));
+    std::string& list = name.starts_with("TLS_") ? of_thirteen : of_twelve;
+    list += fmt::format("{}{}", list.empty() ? "" : ":", name);
+  }
+  return SSL_CTX_set1_param(other, SSL_CTX_get0_param(native.get())) == 1 &&
+         SSL_CTX_set_min_proto_version(other, SSL_CTX_get_min_proto_version(native.get())) == 1 &&
+         SSL_CTX_set_max_proto_version(other, SSL_CTX_get_max_proto_version(native.get())) == 1 &&
+         SSL_CTX_set_ciphersuites(other, of_thirteen.c_str()) == 1 &&
+         (of_twelve.empty() || SSL_CTX_set_cipher_list(other, of_twelve.c_str()) == 1);
+}
 
 Result<ContextPtr> Context::load(const SecuritySettings& settings, Use use) {
   if (words::lower_case(jvm::system_property("com.sun.net.ssl.checkRevocation").value_or("")) == "true") {

@@ -28,6 +28,8 @@ struct Use {
 struct Context {
   // Reads files, and hashes their passwords: some milliseconds. INVALID_CONFIG names the key and the file.
   static Result<std::shared_ptr<const Context>> load(const config::SecuritySettings& settings, Use use);
+  // Gives another library's client context the same trust, keys, versions and cipher suites. This one must outlive it.
+  bool configure_client(SSL_CTX* other) const;
 
   std::shared_ptr<SSL_CTX> native;
   std::vector<KeyEntry> keys;

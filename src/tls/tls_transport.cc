@@ -121,13 +121,7 @@ class TlsTransport final : public io::Transport {
     if (good) return good;
     const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
     auto& self = *static_cast<TlsTransport*>(SSL_get_app_data(ssl));
-    if (!java_overlooks(check, self.context_->trusted)) {
-      self.refusal_ = why_refused(check);
-      return 0;
-    }
-    X509_STORE_CTX_set_error(check, X509_V_OK);
-    ERR_clear_error();  // of the keys that did not fit
-    return 1;
+    return accept_as_java(check, self.context_->trusted, self.refusal_);
   }
 
   // OpenSSL does not return from a read while key updates or wishes to renegotiate keep coming.

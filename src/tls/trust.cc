@@ -60,8 +60,6 @@ bool is_for_host(const X509* shown, const char* host) {
   });
 }
 
-}  // namespace
-
 bool java_overlooks(X509_STORE_CTX* check, std::span<const Certificate> trusted) {
   X509* shown = X509_STORE_CTX_get_current_cert(check);
   if (trusted.empty() || shown == nullptr) return false;  // public authorities are held to the web's rules
@@ -86,6 +84,18 @@ std::string why_refused(const X509_STORE_CTX* check) {
                                         : "its issuer is " + distinguished_name(X509_get_issuer_name(shown));
   return fmt::format("the certificate of {} is refused: {}; {}", words::printable(subject_of(shown)),
                      X509_verify_cert_error_string(why), words::printable(detail));
+}
+
+}  // namespace
+
+bool accept_as_java(X509_STORE_CTX* check, std::span<const Certificate> trusted, std::string& refusal) {
+  if (!java_overlooks(check, trusted)) {
+    refusal = why_refused(check);
+    return false;
+  }
+  X509_STORE_CTX_set_error(check, X509_V_OK);
+  ERR_clear_error();  // of the keys that did not fit
+  return true;
 }
 
 }  // namespace castellan::tls

@@ -18,8 +18,7 @@
 namespace castellan::tls {
 
 // For a verify callback: whether what `check` has just found wrong is one of these. Its other checks still follow.
-bool java_overlooks(X509_STORE_CTX* check, std::span<const Certificate> trusted);
-// For the log or the user. OpenSSL's own error says no more than "certificate verify failed".
-std::string why_refused(const X509_STORE_CTX* check);
+// Otherwise `refusal` gets the reason, since OpenSSL's own error says no more than "certificate verify failed".
+bool accept_as_java(X509_STORE_CTX* check, std::span<const Certificate> trusted, std::string& refusal);
 
 }  // namespace castellan::tls

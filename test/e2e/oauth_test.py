@@ -4,11 +4,14 @@
 
 import base64
 import contextlib
+import hmac
 import http.server
 import json
+import os
 import ssl
 import threading
 import time
+import unittest.mock
 import urllib.parse
 
 from lib import secure
@@ -17,6 +20,7 @@ from lib.secure import OAUTH, PASSWORD, Refused
 from lib.secured_node import SecuredNodeTest
 
 PACKAGE = "org.apache.kafka.common.security.oauthbearer"
+SHARED = os.urandom(48)
 
 
 def encoded(data):
@@ -29,11 +33,17 @@ class Issuer(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         """An assertion is given back as the token: so the node checks its signature."""
-        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        self.server.test.posted = self.path, self.rfile.read(int(self.headers["Content-Length"])).decode()
+        form = dict(urllib.parse.parse_qsl(self.server.test.posted[1]))
+        self.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\n")
         token = form.get("assertion") or form.get("client_assertion")
         if self.headers["Authorization"] == "Basic " + base64.b64encode(f"id:{PASSWORD}".encode()).decode():
             token = self.server.test.token()
-        self.answer(200 if token else 401, {"access_token": token})
+        refusal = {"error": "invalid_client", "error_description": "who are you"}
+        self.answer(200 if token else 401, {"access_token": token} if token else refusal)
+
+    def log_message(self, *_):
+        pass
 
     def answer(self, status, content):
         body = json.dumps(content).encode()
@@ -52,7 +62,9 @@ class OAuthTest(SecuredNodeTest):
         cls.keys = [
             {"kty": "RSA", "kid": "one", "e": "AQAB", "n": encoded(bytes.fromhex(modulus))},
             {"kty": "EC", "crv": "P-256", "x": encoded(point[:32]), "y": encoded(point[32:])},
+            {"kty": "oct", "kid": "shared", "k": encoded(SHARED)},
         ]
+        cls.keys += [cls.keys[0] | {"kid": name, "key_ops": [name]} for name in ("verify", "encrypt")]
         issuer = cls.enterClassContext(http.server.HTTPServer(("127.0.0.1", 0), Issuer))
         sealed = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         sealed.load_cert_chain(cls.server.pem)
@@ -60,7 +72,7 @@ class OAuthTest(SecuredNodeTest):
         threading.Thread(target=issuer.serve_forever, daemon=True).start()
         cls.addClassCleanup(issuer.shutdown)
         cls.url, allowed = f"https://127.0.0.1:{issuer.server_port}", "-Dorg.apache.kafka.sasl.oauthbearer.allowed"
-        filed = cls.signer.key.with_suffix(".jwks")
+        filed = cls.filed = cls.signer.key.with_suffix(".jwks")
         filed.write_text(json.dumps({"keys": cls.keys}))
         cls.options = f"{allowed}.urls={cls.url}/keys,{cls.url}/token,file:{filed} {allowed}.files={cls.alice.key}"
         cls.module = f'{OAUTH} ssl.truststore.location="{cls.ca.crt}";'
@@ -86,6 +98,8 @@ class OAuthTest(SecuredNodeTest):
         text = ".".join(encoded(json.dumps(part).encode()) for part in ({"alg": alg, "kid": kid}, claims))
         if alg == "none":
             return text + "."
+        if kid == "shared":
+            return text + "." + encoded(hmac.digest(SHARED, text.encode(), f"sha{alg[2:]}"))
         padding = ["-sigopt", "rsa_padding_mode:pss"] if alg.startswith("PS") else []
         return (
             text
@@ -130,6 +144,86 @@ class OAuthTest(SecuredNodeTest):
         self.assertEqual(self.owner(self.token(login="alice", scope=""), "LENIENT"), "alice")
         self.assertIsNone(self.owner(self.token(login="alice", scp=""), "LENIENT"))
 
+    def test_a_key_serves_only_what_it_is_for(self):
+        now = time.time()
+        for good in ({"kid": "shared", "alg": "HS256"}, {"kid": "shared", "alg": "HS384"}, {"kid": "verify"}):
+            self.assertEqual(self.owner(self.token(**good)), "alice", good)
+        for bad in (
+            {"kid": "shared", "alg": "HS512"},
+            {"kid": "shared"},
+            {"kid": "encrypt"},
+            {"nbf": now + 20, "exp": now + 10},
+        ):
+            self.assertIsNone(self.owner(self.token(**bad)), bad)
+        for bits, expected in ((256, "alice"), (384, None)):  # the key's curve is P-256
+            text = self.token(alg=f"ES{bits}", kid="").rpartition(".")[0]
+            der = secure.run("openssl", "dgst", f"-sha{bits}", "-sign", self.alice.key, given=text.encode())
+            numbers = (der[4 : 4 + der[3]], der[6 + der[3] :])
+            signature = b"".join(int.from_bytes(number).to_bytes(32) for number in numbers)
+            self.assertEqual(self.owner(f"{text}.{encoded(signature)}"), expected)
+
+    def test_withdrawn_keys_count_no_more_and_a_broken_key_set_changes_nothing(self):
+        token, whole = self.token(login="alice"), self.filed.read_text()
+        self.filed.write_text('{"error": "busy"}')
+        self.logged("the issuer's keys stay as they were")
+        self.assertEqual(self.owner(token, "LENIENT"), "alice")
+        self.filed.write_text('{"keys": []}')
+        self.logged("every token is refused")
+        self.assertIsNone(self.owner(token, "LENIENT"))
+        self.filed.write_text(whole)
+        wait_until(lambda: self.owner(token, "LENIENT") == "alice", 30, "the keys are back")
+
+    def fetch_token(self, url, options="", **own):
+        self.enterContext(
+            unittest.mock.patch.object(
+                self, "options", f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={url} {options}"
+            )
+        )
+        settings = {
+            "token.endpoint.url": url,
+            "client.credentials.client.id": "id",
+            "client.credentials.client.secret": PASSWORD,
+        } | own
+        client = {
+            "security.protocol": "SASL_PLAINTEXT",
+            "sasl.mechanism": "OAUTHBEARER",
+            "sasl.jaas.config": self.module,
+        }
+        client["sasl.login.callback.handler.class"] = f"{PACKAGE}.OAuthBearerLoginCallbackHandler"
+        client["sasl.login.retry.backoff.max.ms"] = 1
+        return self.tool("SIGNED", client | {f"sasl.oauthbearer.{key}": value for key, value in settings.items()})
+
+    def test_the_scope_is_encoded_only_on_request(self):
+        for encodes, sent in (("false", "a+b c"), ("true", "a%2Bb+c")):
+            self.assertIn("hers", self.fetch_token(f"{self.url}/token", scope="a+b c", **{"header.urlencode": encodes}))
+            self.assertEqual(self.posted[1], f"grant_type=client_credentials&scope={sent}")
+
+    def test_only_javas_properties_name_a_proxy(self):
+        plain = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Issuer))
+        plain.test = type(self)
+        threading.Thread(target=plain.serve_forever, daemon=True).start()
+        self.addCleanup(plain.shutdown)
+        url = (
+            f"http://127.0.0.1:{plain.server_port}/token"  # the server is its own proxy, and sees which it was asked as
+        )
+        self.enterContext(unittest.mock.patch.dict(os.environ, http_proxy=url, no_proxy=""))
+        self.assertIn("hers", self.fetch_token(url))
+        self.assertEqual(self.posted[0], "/token")
+        proxy = f"-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort={plain.server_port} -Dhttp.nonProxyHosts="
+        self.assertIn("hers", self.fetch_token(url, proxy))
+        self.assertEqual(self.posted[0], url)
+
+    def test_an_issuer_with_another_hosts_certificate_is_refused_and_its_url_has_no_secret(self):
+        other = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Issuer))
+        sealed = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        sealed.load_cert_chain(self.ca.issue("elsewhere", hosts="DNS:elsewhere.test").pem)
+        other.socket = sealed.wrap_socket(other.socket, server_side=True)
+        threading.Thread(target=other.serve_forever, daemon=True).start()
+        self.addCleanup(other.shutdown)
+        for host in ("127.0.0.1", "localhost"):
+            said = self.fetch_token(f"https://id:{PASSWORD}@{host}:{other.server_port}/token?key={PASSWORD}")
+            self.assertIn("it is for [DNS:elsewhere.test]", said)
+
     def test_a_new_key_of_the_issuer_is_asked_for(self):
         self.keys.append(self.keys[0] | {"kid": "two"})
         token = self.token(kid="two")
@@ -155,7 +249,7 @@ class OAuthTest(SecuredNodeTest):
         assertion = {f"assertion.{key}": value for key, value in assertion.items()}
         for text, own in (
             ("hers", {"client.credentials.client.secret": PASSWORD}),
-            ("HTTP status 401", {"client.credentials.client.secret": "other"}),
+            ("HTTP status 401: invalid_client - who are you", {"client.credentials.client.secret": "other"}),
             ("not both set", {}),
             ("hers", assertion),
             ("hers", assertion | {"jwt.retriever.class": f"{PACKAGE}.JwtBearerJwtRetriever"}),

@@ -36,12 +36,16 @@ class IssuerKeys {
     auto keys = parse_jwks(text);
     if (!keys) return fail(ErrorCode::INVALID_CONFIG, "{}: {}", address_.text(), keys.error().message);
     due_ = clock_.monotonic() + refresh_;
+    must_warn_ = keys->empty() && (must_warn_ || !was_empty_);
+    was_empty_ = keys->empty();
     const std::lock_guard lock(mutex_);
     keys_ = std::move(*keys);
     return {};
   }
 
   Result<void> keep_up() {
+    if (std::exchange(must_warn_, false))
+      return fail(ErrorCode::INVALID_CONFIG, "{} has no key for signatures: every token is refused", address_.text());
     const MonotonicTime now = clock_.monotonic();
     const bool wished = now >= next_wish_ && missed_.exchange(false);
     if (wished) next_wish_ = now + spared;
@@ -69,6 +73,7 @@ class IssuerKeys {
   const io::Clock& clock_;
   std::string stamp_;
   MonotonicTime due_, next_wish_;
+  bool was_empty_ = false, must_warn_ = false;
   std::atomic<bool> missed_ = false;
   std::mutex mutex_;
   std::vector<Jwk> keys_;
@@ -89,6 +94,7 @@ Result<WallTime> check_times(const Json& claims, const TokenRules& rules, WallTi
   TRY(const auto begins, time_at(claims, rules.keys ? "nbf" : "iat"));
   if (!expires || (rules.keys && !issued)) return fail(login_failed, "it has no claim {}", expires ? "iat" : "exp");
   if (*expires + rules.skew <= now || issued > expires) return fail(login_failed, "it has expired");
+  if (begins > expires) return fail(login_failed, "it expires before it becomes valid");
   if (begins > now + rules.skew) return fail(login_failed, "it is not valid yet");
   return *expires;
 }

@@ -92,10 +92,11 @@ Result<std::string> issued_token(const Setup& setup, const WebAddress& issuer) {
   const auto add = [&](std::string_view name, std::string_view value) {
     form += value.empty() ? "" : fmt::format("&{}={}", name, url_encoded(value));
   };
-  add("scope", either("sasl.oauthbearer.scope", "scope"));
+  const std::string scope(trimmed(either("sasl.oauthbearer.scope", "scope")));
   if (by_bearer || !settings.text("sasl.oauthbearer.assertion.claim.iss").empty() ||
       !settings.text("sasl.oauthbearer.assertion.file").empty()) {
     TRY(const auto assertion, assertion_of(settings, setup.clock.wall()));
+    add("scope", scope);
     add(by_bearer ? "assertion" : "client_assertion", assertion);
     if (!by_bearer) {
       add("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
@@ -105,9 +106,11 @@ Result<std::string> issued_token(const Setup& setup, const WebAddress& issuer) {
     const std::string secret = either("sasl.oauthbearer.client.credentials.client.secret", "clientSecret");
     if (id.empty() || secret.empty())
       return fail(login_failed, "sasl.oauthbearer.client.credentials.client.id and .secret are not both set");
-    authorization = "Basic " + to_base64(as_bytes(settings.boolean("sasl.oauthbearer.header.urlencode")
-                                                      ? url_encoded(id) + ':' + url_encoded(secret)
-                                                      : id + ':' + secret));
+    // Without this setting the scope goes as it is written, so people write it encoded: "read+write".
+    const bool encodes = settings.boolean("sasl.oauthbearer.header.urlencode");
+    if (!scope.empty()) form += "&scope=" + (encodes ? url_encoded(scope) : scope);
+    authorization =
+        "Basic " + to_base64(as_bytes(encodes ? url_encoded(id) + ':' + url_encoded(secret) : id + ':' + secret));
   }
   TRY(const auto body,
       issuer.ask_patiently(settings.milliseconds("sasl.login.retry.backoff.ms"),

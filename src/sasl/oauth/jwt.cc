@@ -4,6 +4,7 @@
 #include "sasl/oauth/jwt.h"
 
 #include <openssl/core_names.h>
+#include <openssl/hmac.h>
 #include <openssl/param_build.h>
 
 #include "base/base64.h"
@@ -50,6 +51,19 @@ tls::Key public_key(const Json& jwk) {
   return owned(key, EVP_PKEY_free);
 }
 
+const EVP_MD* sha2_digest(std::string_view bits) {
+  return bits == "256" ? EVP_sha256() : bits == "384" ? EVP_sha384() : bits == "512" ? EVP_sha512() : nullptr;
+}
+
+bool has_good_hmac(const Jwt& jwt, std::string_view algorithm, const Bytes& secret) {
+  const EVP_MD* digest = words::skip(algorithm, "HS") ? sha2_digest(algorithm) : nullptr;
+  if (!digest || std::cmp_less(secret.size(), EVP_MD_get_size(digest))) return false;  // RFC 7518, section 3.2
+  Bytes expected(EVP_MD_get_size(digest));
+  return HMAC(digest, secret.data(), static_cast<int>(secret.size()), as_bytes(jwt.signed_part).data(),
+              jwt.signed_part.size(), expected.data(), nullptr) != nullptr &&
+         same_secret(as_text(expected), jwt.signature);
+}
+
 // `begin` is EVP_DigestSignInit or EVP_DigestVerifyInit. False when algorithm and key do not belong together.
 bool begin_signature(EVP_MD_CTX* work, std::string_view algorithm, EVP_PKEY* key, decltype(EVP_DigestSignInit) begin) {
   if (algorithm == "EdDSA")
@@ -57,11 +71,10 @@ bool begin_signature(EVP_MD_CTX* work, std::string_view algorithm, EVP_PKEY* key
            begin(work, nullptr, nullptr, nullptr, key) == 1;
   const bool pss = words::skip(algorithm, "PS"), rsa = pss || words::skip(algorithm, "RS");
   if (!rsa && !words::skip(algorithm, "ES")) return false;
-  const EVP_MD* digest = algorithm == "256"   ? EVP_sha256()
-                         : algorithm == "384" ? EVP_sha384()
-                         : algorithm == "512" ? EVP_sha512()
-                                              : nullptr;
+  const EVP_MD* digest = sha2_digest(algorithm);
   if (!digest || !EVP_PKEY_is_a(key, rsa ? "RSA" : "EC") || (rsa && EVP_PKEY_get_bits(key) < 2048)) return false;
+  const int curve_bits = algorithm == "512" ? 521 : 8 * EVP_MD_get_size(digest);  // each has one curve
+  if (!rsa && EVP_PKEY_get_bits(key) != curve_bits) return false;
   EVP_PKEY_CTX* padding = nullptr;
   return begin(work, &padding, digest, nullptr, key) == 1 &&
          (!pss || EVP_PKEY_CTX_set_rsa_padding(padding, RSA_PKCS1_PSS_PADDING) > 0);
@@ -136,13 +149,16 @@ Result<Jwt> parse_jwt(std::string_view token) {
 
 Result<std::vector<Jwk>> parse_jwks(std::string_view text) {
   TRY(Json set, parse_object(text));
+  if (!set["keys"].is_array()) return fail(login_failed, "it has no list of keys");
   std::vector<Jwk> keys;
   for (const Json& jwk : set["keys"]) {
     if (jwk.contains("use") && string_at(jwk, "use") != "sig") continue;
-    if (auto key = public_key(jwk)) keys.push_back({string_at(jwk, "kid"), string_at(jwk, "alg"), std::move(key)});
+    if (jwk.contains("key_ops") && std::ranges::count(strings_at(jwk, "key_ops"), "verify") == 0) continue;
+    Jwk key{string_at(jwk, "kid"), string_at(jwk, "alg"), public_key(jwk)};
+    if (string_at(jwk, "kty") == "oct") key.secret = decode_base64url(string_at(jwk, "k")).value_or(Bytes());
+    if (key.key || !key.secret.empty()) keys.push_back(std::move(key));
   }
   ERR_clear_error();
-  if (keys.empty()) return fail(login_failed, "it has no public key for signatures");
   return keys;
 }
 
@@ -152,6 +168,10 @@ Result<void> check_signature(const Jwt& jwt, const std::vector<Jwk>& keys) {
   const Bytes signature = algorithm.starts_with("ES") ? ecdsa_to_der(as_bytes(jwt.signature)) : to_bytes(jwt.signature);
   for (const Jwk& jwk : keys) {
     if ((!id.empty() && id != jwk.id) || (!jwk.algorithm.empty() && jwk.algorithm != algorithm)) continue;
+    if (!jwk.key) {
+      if (has_good_hmac(jwt, algorithm, jwk.secret)) return {};
+      continue;
+    }
     const auto work = owned(EVP_MD_CTX_new(), EVP_MD_CTX_free);
     const bool good = begin_signature(work.get(), algorithm, jwk.key.get(), EVP_DigestVerifyInit) &&
                       EVP_DigestVerify(work.get(), signature.data(), signature.size(), as_bytes(jwt.signed_part).data(),

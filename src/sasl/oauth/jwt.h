@@ -2,7 +2,7 @@
 // Castellan authors
 
 // JSON web tokens (RFC 7519), their signatures (RFC 7515) and the keys for those (RFC 7517): RS, PS and ES with 256,
-// 384 and 512, and EdDSA. Never HS: a public key must not serve as a shared secret.
+// 384 and 512, and EdDSA. HS only with a key of type "oct": a public key must not serve as a shared secret.
 //
 // Errors are for the log and quote no token. Pure, but for the randomness of a signature.
 
@@ -38,9 +38,10 @@ Result<Jwt> parse_jwt(std::string_view token);
 struct Jwk {
   std::string id;
   std::string algorithm;  // empty: any that fits the key
-  tls::Key key;
+  tls::Key key;           // null for a shared secret
+  Bytes secret;
 };
-// Those that can check signatures; an error when there is none.
+// Those that may check signatures. There are none when the issuer has withdrawn all; an error when it is no key set.
 Result<std::vector<Jwk>> parse_jwks(std::string_view text);
 
 Result<void> check_signature(const Jwt& jwt, const std::vector<Jwk>& keys);

@@ -5,13 +5,13 @@
 // property org.apache.kafka.sasl.oauthbearer.allowed.urls lists it, as in Apache Kafka; so redirections are not
 // followed. The ssl.* options of the JAAS module say whom https trusts.
 //
-// Blocks, for sasl.login.connect.timeout.ms and sasl.login.read.timeout.ms at most (10 s each without them). Any
+// Blocks, for sasl.login.connect.timeout.ms plus sasl.login.read.timeout.ms at most (10 s each without them). Any
 // thread.
 
 #pragma once
 
 #include "sasl/mechanism.h"
-#include "tls/context.h"
+#include "sasl/oauth/http.h"
 
 namespace castellan::sasl {
 
@@ -19,9 +19,10 @@ class WebAddress {
  public:
   static Result<WebAddress> of(const Setup& setup, std::string_view key);
 
+  // For messages: without a password or a query.
   const std::string& text() const { return text_; }
   // Its path, when it is a file.
-  std::optional<std::string> file() const { return host_.empty() ? std::optional(path_) : std::nullopt; }
+  std::optional<std::string> file() const { return request_.host.empty() ? std::optional(path_) : std::nullopt; }
 
   // The body of the answer to a GET or, with a form, a POST. NETWORK_EXCEPTION when another attempt may help.
   Result<std::string> ask(const std::string& form = {}, const std::string& authorization = {}) const;
@@ -30,12 +31,8 @@ class WebAddress {
                                     const std::string& authorization = {}) const;
 
  private:
-  Result<int> connect() const;
-  Result<std::string> exchange(int socket, std::string_view request) const;
-
-  std::string text_, authority_, host_, port_, path_;
-  tls::ContextPtr tls_;
-  int connect_ms_ = 0, read_ms_ = 0;
+  std::string text_, path_;
+  HttpRequest request_;
 };
 
 // As a form has its values.
