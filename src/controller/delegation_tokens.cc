@@ -3,6 +3,7 @@
 
 #include "controller/delegation_tokens.h"
 
+#include "base/latin1.h"
 #include "security/rights.h"
 #include "security/tokens.h"
 #include "wire/messages/create_delegation_token_request.h"
@@ -66,8 +67,10 @@ const std::string* TokenIndex::find(const Image& image, std::string_view secret,
     return security::token_hmac(secret, std::string(bytes.begin(), bytes.end()));
   };
   diff(known_, image.delegation_tokens, [&](const std::string& id, const auto* before, const auto* after) {
-    if (!before) ids_[key_of(security::token_hmac(secret, id))] = id;
-    if (!after) ids_.erase(key_of(security::token_hmac(secret, id)));
+    for (const std::string& decoded : decodings_of(secret)) {  // an Apache Kafka controller may have issued it
+      if (!before) ids_[key_of(security::token_hmac(decoded, id))] = id;
+      if (!after) ids_.erase(key_of(security::token_hmac(decoded, id)));
+    }
   });
   known_ = image.delegation_tokens;
   const auto found = ids_.find(key_of(hmac));

@@ -3,6 +3,7 @@
 
 #include "node/known_users.h"
 
+#include "base/latin1.h"
 #include "security/tokens.h"
 
 namespace castellan::node {
@@ -25,8 +26,11 @@ sasl::Users KnownUsers::users() const {
     const std::lock_guard lock(mutex_);
     const auto* found = tokens_.find(id);
     if (!found || token_secret_.empty()) return std::nullopt;
-    return sasl::Token{to_base64(security::token_hmac(token_secret_, id)),
-                       {.principal = found->owner, .by_token = true, .expires = std::min(found->expires, found->max)}};
+    sasl::Token token{
+        .owner = {.principal = found->owner, .by_token = true, .expires = std::min(found->expires, found->max)}};
+    for (const std::string& secret : decodings_of(token_secret_))
+      token.passwords.push_back(to_base64(security::token_hmac(secret, id)));
+    return token;
   };
   return users;
 }

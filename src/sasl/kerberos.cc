@@ -5,18 +5,16 @@
 // security layers, sealed, and the client chooses. Kafka has only the one that does nothing.
 //
 // Of Krb5LoginModule's options these count: principal, keyTab, useKeyTab, useTicketCache, ticketCache, serviceName.
-// With a keytab the library gets new tickets by itself.
+// With a keytab the library gets new tickets by itself. With both, a valid ticket in the cache goes first.
 
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
-#include <krb5.h>
 #include <netdb.h>
 
-#include <cstdlib>
 #include <mutex>
 
 #include "base/words.h"
-#include "jvm/system_properties.h"
+#include "sasl/kerberos_config.h"
 #include "sasl/kerberos_names.h"
 #include "sasl/mechanism.h"
 
@@ -65,7 +63,8 @@ Result<bool> gss(OM_uint32 (*function)(OM_uint32*, Parameters...), std::type_ide
 }
 
 Result<void> acquire(GssCredential& credential, const std::string& principal, gss_cred_usage_t usage,
-                     const config::ConfigMap& places) {
+                     const config::ConfigMap& places, OM_uint32* seconds_left = nullptr) {
+  credential.reset();
   GssName name;
   auto text = gss_input(principal);
   if (!principal.empty() && principal != "*")
@@ -76,7 +75,7 @@ Result<void> acquire(GssCredential& credential, const std::string& principal, gs
   }
   const gss_key_value_set_desc store{static_cast<OM_uint32>(elements.size()), elements.data()};
   TRY_VOID(gss(gss_acquire_cred_from, name.value, GSS_C_INDEFINITE, gss_mech_set_krb5, usage,
-               elements.empty() ? nullptr : &store, &credential.value, nullptr, nullptr));
+               elements.empty() ? nullptr : &store, &credential.value, nullptr, seconds_left));
   return {};
 }
 
@@ -93,21 +92,6 @@ Result<void> check_layer(const GssContext& context, std::string_view message) {
   TRY_VOID(gss(gss_unwrap, context.value, &sealed, &plain.value, nullptr, nullptr));
   if (plain.value.length >= no_security_layer.size() && (plain.text().front() & no_security_layer.front())) return {};
   return fail(login_failed, "Kerberos: the other side wants a security layer");
-}
-
-// The library takes its file from the environment. Set while a process starts, before it has threads.
-void name_configuration() {
-  if (const auto file = jvm::system_property("java.security.krb5.conf")) ::setenv("KRB5_CONFIG", file->c_str(), 1);
-}
-
-std::string default_realm() {
-  krb5_context library = nullptr;
-  if (krb5_init_context(&library) != 0) return "";
-  char* found = nullptr;
-  std::string realm = krb5_get_default_realm(library, &found) == 0 ? found : "";
-  krb5_free_default_realm(library, found);
-  krb5_free_context(library);
-  return jvm::system_property("java.security.krb5.realm").value_or(realm);
 }
 
 struct KerberosService {
@@ -159,6 +143,7 @@ std::string name_of_host(const std::string& host) {
 struct KerberosAccount {
   std::string principal, service;
   config::ConfigMap places;
+  std::optional<config::ConfigMap> preferred_cache;
   std::mutex mutex;  // two who find the cache empty would both fill it, and wipe each other's tickets
 };
 
@@ -178,7 +163,11 @@ class KerberosAttempt final : public Attempt {
   Result<std::string> establish(std::string_view challenge) {
     const std::lock_guard lock(account_->mutex);
     if (target_.value) return advance(challenge);
-    TRY_VOID(acquire(credential_, account_->principal, GSS_C_INITIATE, account_->places));
+    const auto& cache = account_->preferred_cache;
+    OM_uint32 seconds_left = 0;
+    if (!cache || !acquire(credential_, account_->principal, GSS_C_INITIATE, *cache, &seconds_left) ||
+        seconds_left == 0)
+      TRY_VOID(acquire(credential_, account_->principal, GSS_C_INITIATE, account_->places));
     // First the host as it is spelled, as Java asks for it; then what the library makes of it with the name server.
     if (auto ticket = begin(account_->service + '/' + name_of_host(host_) + '@', GSS_KRB5_NT_PRINCIPAL_NAME))
       return ticket;
@@ -219,13 +208,15 @@ std::string keytab_of(const LoginModule& module) {
 
 Result<Acceptor> kerberos_acceptor(const Setup& setup) {
   constexpr std::string_view rules = "sasl.kerberos.principal.to.local.rules";
-  name_configuration();
-  auto names = KerberosNames::parse(setup.settings.list(rules), default_realm());
+  use_kerberos_configuration();
+  auto names = KerberosNames::parse(setup.settings.list(rules), default_kerberos_realm());
   if (!names) return setup.settings.refuse(rules, names.error().message);
   auto service = std::make_shared<KerberosService>();
   service->names = std::move(*names);
   const std::string principal = setup.module.option("principal"), keytab = keytab_of(setup.module);
-  if (const auto got = acquire(service->credential, principal, GSS_C_ACCEPT, {{"keytab", keytab}}); !got) {
+  if (const auto got =
+          acquire(service->credential, principal, GSS_C_ACCEPT, {{"keytab", keytab}, {"rcache", replay_cache_name()}});
+      !got) {
     return fail(ErrorCode::INVALID_CONFIG, "the JAAS options principal={} and keyTab={}: {}", principal, keytab,
                 got.error().message);
   }
@@ -234,7 +225,7 @@ Result<Acceptor> kerberos_acceptor(const Setup& setup) {
 
 Result<Initiator> kerberos_initiator(const Setup& setup) {
   constexpr std::string_view key = "sasl.kerberos.service.name";
-  name_configuration();
+  use_kerberos_configuration();
   auto account = std::make_shared<KerberosAccount>();
   account->principal = setup.module.option("principal");
   account->service = setup.module.option("serviceName", setup.settings.text(key));
@@ -242,6 +233,8 @@ Result<Initiator> kerberos_initiator(const Setup& setup) {
     return setup.settings.refuse(key, "No serviceName defined in either JAAS or Kafka config");
   if (setup.module.is_set("useKeyTab")) {
     account->places = {{"client_keytab", keytab_of(setup.module)}, {"ccache", "MEMORY:" + random_text(16)}};
+    if (setup.module.is_set("useTicketCache"))
+      account->preferred_cache = config::ConfigMap{{"ccache", setup.module.option("ticketCache")}};
   } else if (setup.module.is_set("useTicketCache")) {
     account->places = {{"ccache", setup.module.option("ticketCache")}};
   } else {

@@ -39,8 +39,9 @@ class LoginTransport final : public io::Transport {
       (piece.iov_len > 0 ? sent_ : received_) += step.bytes;
       if (received_ == in_.size()) good = received_ == sizeof(int32_t) ? take_size() : take_answer();
     }
-    if (!good) error_ = good.error().message;
-    return {good ? Outcome::moved : Outcome::failed};
+    if (good) return {Outcome::moved};
+    error_ = good.error().message;
+    return {may_retry_ ? Outcome::ended : Outcome::failed};  // after `ended` every caller connects again
   }
 
   bool handshake_takes_time() const override { return true; }
@@ -98,8 +99,10 @@ class LoginTransport final : public io::Transport {
     wire::Reader reader(BytesView(in_).subspan(2 * sizeof(int32_t)));  // size, correlation id
     wire::SaslAuthenticateResponse response;
     TRY_VOID(attempt_ ? wire::decode(response, login_version, reader) : take_mechanisms(reader));
-    if (response.error_code != 0)
+    if (response.error_code != 0) {
+      may_retry_ = attempt_->switch_credentials();
       return fail(login_failed, "{}", words::printable(response.error_message.value_or("Authentication failed")));
+    }
     TRY(const auto message, attempt_->step(as_text(response.auth_bytes)));
     if (message) return ask(wire::SaslAuthenticateRequest{.auth_bytes = to_bytes(*message)});
     old_from_.reset();
@@ -114,7 +117,7 @@ class LoginTransport final : public io::Transport {
   std::string mechanism_;
   std::function<std::unique_ptr<Attempt>()> begin_;
   const io::Clock& clock_;
-  bool greeted_ = false;
+  bool greeted_ = false, may_retry_ = false;
   std::unique_ptr<Attempt> attempt_;  // once the mechanism is agreed
   Bytes out_, in_;                    // a request and its answer; empty: no login is under way
   size_t sent_ = 0, received_ = 0;

@@ -6,6 +6,8 @@
 #include <openssl/rand.h>
 
 #include "base/check.h"
+#include "sasl/kerberos_config.h"
+#include "sasl/kerberos_names.h"
 
 namespace castellan::sasl {
 namespace {
@@ -47,9 +49,23 @@ Result<Acceptor> acceptor_of(const std::string& mechanism, const config::Securit
 Result<Initiator> initiator_of(const std::string& mechanism, const config::SecuritySettings& settings,
                                const io::Clock& clock) {
   TRY(const auto setup, setup_of(mechanism, settings, clock));
-  if (const auto scram = scram_named(mechanism)) return scram_initiator(*scram, setup.module);
-  if (mechanism == "PLAIN") return plain_initiator(setup.module);
+  if (const auto scram = scram_named(mechanism))
+    return with_each_decoding(setup.module, [&](const LoginModule& module) { return scram_initiator(*scram, module); });
+  if (mechanism == "PLAIN") return with_each_decoding(setup.module, plain_initiator);
   return mechanism == "GSSAPI" ? kerberos_initiator(setup) : oauth_initiator(setup);
+}
+
+std::optional<std::string> own_user_name(const std::string& mechanism, const config::SecuritySettings& settings) {
+  const auto of_mechanism = settings.of_mechanism(mechanism);
+  const auto module = login_module(of_mechanism, mechanism);
+  if (!module || module->is_set("tokenauth")) return std::nullopt;
+  std::string name = module->option(mechanism == "OAUTHBEARER" ? "unsecuredLoginStringClaim_sub" : "username");
+  if (mechanism == "GSSAPI") {
+    const std::string realm = default_kerberos_realm(), principal = module->option("principal");
+    const auto names = KerberosNames::parse(of_mechanism.list("sasl.kerberos.principal.to.local.rules"), realm);
+    name = names ? names->user_of(principal.contains('@') ? principal : principal + '@' + realm).value_or("") : "";
+  }
+  return name.empty() ? std::nullopt : std::optional(name);
 }
 
 bool same_secret(std::string_view one, std::string_view other) {

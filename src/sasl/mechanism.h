@@ -31,6 +31,8 @@ class Attempt {
   // The next message, by the server's last one, which is empty at first. None: the login is complete. May ask other
   // servers, and block.
   virtual Result<std::optional<std::string>> step(std::string_view challenge) = 0;
+  // The server has refused the credentials. True if the next attempt will have others, which are still untried.
+  virtual bool switch_credentials() { return false; }
 };
 
 struct Acceptor {
@@ -48,7 +50,7 @@ struct ScramUser {
   int32_t iterations = 0;
 };
 struct Token {
-  std::string password;
+  std::vector<std::string> passwords;  // one for each decoding of the secret key (base/latin1.h)
   io::Identity owner;
 };
 // Who the metadata knows at this moment. Called on any thread.
@@ -68,6 +70,12 @@ Result<Acceptor> acceptor_of(const std::string& mechanism, const config::Securit
                              const io::Clock& clock);
 Result<Initiator> initiator_of(const std::string& mechanism, const config::SecuritySettings& settings,
                                const io::Clock& clock);
+
+// Who this side is to a listener with the same settings, as in "alice". None when only an issuer can tell.
+std::optional<std::string> own_user_name(const std::string& mechanism, const config::SecuritySettings& settings);
+
+// Logs in with each decoding of the module's name and password in turn (base/latin1.h), until one is accepted.
+Initiator with_each_decoding(const LoginModule& module, const std::function<Initiator(const LoginModule&)>& make);
 
 Acceptor plain_acceptor(const LoginModule& module);
 Initiator plain_initiator(const LoginModule& module);

@@ -3,6 +3,7 @@
 
 // PLAIN (RFC 4616): [authorization id] NUL user NUL password. A listener's users are its JAAS options user_NAME.
 
+#include "base/latin1.h"
 #include "base/words.h"
 #include "sasl/mechanism.h"
 
@@ -20,18 +21,28 @@ class PlainExchange final : public Exchange {
     const std::string user(parts[1]);
     if (user.empty()) return refuse("Authentication failed: username not specified");
     if (parts[2].empty()) return refuse("Authentication failed: password not specified");
-    const std::string password = module_->option("user_" + user);
-    if (!same_secret(password, parts[2])) {
+    const std::string known = known_name(user), password = module_->option("user_" + known);
+    bool matches = false;
+    for (const std::string& candidate : decodings_of(password)) matches |= same_secret(candidate, parts[2]);
+    if (!matches) {
       told = "Authentication failed: Invalid username or password";
       // A name that nobody has may be a password in the wrong field.
-      return fail(login_failed, "{}", password.empty() ? "no such user" : "wrong password of " + user);
+      return fail(login_failed, "{}", password.empty() ? "no such user" : "wrong password of " + known);
     }
     if (!parts[0].empty() && parts[0] != user) return refuse(other_authorization_id);
-    identity = {"User:" + user};
+    identity = {"User:" + known};
     return "";
   }
 
  private:
+  // The user's name as the listener's configuration has it, and so as super.users has it.
+  std::string known_name(const std::string& sent) const {
+    for (std::string& name : decodings_of(sent)) {
+      if (module_->options.contains("user_" + name)) return std::move(name);
+    }
+    return sent;
+  }
+
   std::unexpected<Error> refuse(std::string_view why) {
     told = why;
     return unexpected({login_failed, told});

@@ -76,6 +76,7 @@ class ScramExchange final : public Exchange {
     if (user->iterations < security::scram_iterations_min)
       return fail(login_failed, "the password of {} is hashed only {} times", words::printable(name), user->iterations);
     user_ = std::move(*user);
+    keys_ = {user_.keys};
     claimed_ = {"User:" + name};
     return {};
   }
@@ -85,8 +86,10 @@ class ScramExchange final : public Exchange {
     if (!token || token->owner.expires <= now) return fail(login_failed, "no such delegation token, or it has expired");
     user_.salt = to_bytes(random_text(nonce_letters));
     user_.iterations = security::scram_iterations_min;
-    user_.keys = security::scram_keys(
-        mechanism_, security::scram_salted_password(mechanism_, token->password, user_.salt, user_.iterations));
+    for (const std::string& password : token->passwords) {
+      keys_.push_back(security::scram_keys(
+          mechanism_, security::scram_salted_password(mechanism_, password, user_.salt, user_.iterations)));
+    }
     claimed_ = token->owner;
     return {};
   }
@@ -99,17 +102,19 @@ class ScramExchange final : public Exchange {
     if (parts[1] != nonce_)
       return fail(login_failed, "its last message has another nonce, as librdkafka before 2.6.1 sends it");
     said_ += message.substr(0, message.rfind(','));
-    const Bytes key = masked(*proof, security::scram_hmac(mechanism_, user_.keys.stored_key, said_));
-    if (!same_secret(as_text(security::scram_hash(mechanism_, key)), as_text(user_.keys.stored_key))) {
-      return fail(login_failed, "wrong password of {}", words::printable(claimed_.principal));
+    for (const security::ScramKeys& keys : keys_) {
+      const Bytes key = masked(*proof, security::scram_hmac(mechanism_, keys.stored_key, said_));
+      if (!same_secret(as_text(security::scram_hash(mechanism_, key)), as_text(keys.stored_key))) continue;
+      identity = claimed_;
+      return "v=" + to_base64(security::scram_hmac(mechanism_, keys.server_key, said_));
     }
-    identity = claimed_;
-    return "v=" + to_base64(security::scram_hmac(mechanism_, user_.keys.server_key, said_));
+    return fail(login_failed, "wrong password of {}", words::printable(claimed_.principal));
   }
 
   ScramMechanism mechanism_;
   Users users_;
   ScramUser user_;
+  std::vector<security::ScramKeys> keys_;  // the proof has to match one of them
   io::Identity claimed_;
   std::string nonce_;
   std::string said_;  // the RFC's AuthMessage so far

@@ -4,6 +4,7 @@
 #include <openssl/pkcs12.h>
 #include <openssl/provider.h>
 
+#include "base/latin1.h"
 #include "tls/store_formats.h"
 
 namespace castellan::tls {
@@ -29,6 +30,13 @@ Result<Store> parse_by_content(std::string_view content, const Passwords& passwo
 
 Result<Store> parse_store(std::string_view content, const Passwords& passwords) {
   auto store = parse_by_content(content, passwords);
+  for (const Decoding decoding : {Decoding::java, Decoding::undecoded}) {
+    if (store) break;
+    const auto decode = [decoding](const std::string& password) { return decoded_as(decoding, password); };
+    const Passwords others{passwords.store.transform(decode), passwords.key.transform(decode)};
+    if (others.store == passwords.store && others.key == passwords.key) continue;
+    if (auto opened = parse_by_content(content, others)) store = std::move(opened);
+  }
   ERR_clear_error();
   return store;
 }

@@ -42,7 +42,8 @@ class Kerberos(unittest.TestCase):
         cls.node = cls.enterClassContext(Node("castellan", properties, start=False))
         cls.address = f"127.0.0.1:{listen(cls.node, KERBEROS=('SASL_PLAINTEXT', {}))['KERBEROS']}"
         cls.node.format()
-        cls.node.start(prefix=cls.with_jaas_file("KafkaServer", jaas(SERVICE, cls.realm.add(SERVICE))))
+        cls.service_keytab = cls.realm.add(SERVICE)
+        cls.node.start(prefix=cls.with_jaas_file("KafkaServer", jaas(SERVICE, cls.service_keytab)))
         with cls.node.connect() as admin:
             for user in ("alice", "bob-ops", "carol"):
                 acls.grant(admin, f"all topic {cls.node.create_topic(user)}", principal=f"User:{user}")
@@ -111,6 +112,29 @@ class Kerberos(unittest.TestCase):
         other = self.realm.log_in("carol", self.realm.add("carol"), cache="other")
         self.assert_prints(self.topics(f"{MODULE} useTicketCache=true;"), "alice")
         self.assert_prints(self.topics(f'{MODULE} useTicketCache=true ticketCache="{other}";'), "carol")
+
+    def test_the_ticket_cache_goes_first_and_then_the_keytab(self):
+        cache, missing = self.realm.log_in("alice", self.alice, cache="first"), self.realm.folder / "missing"
+        for tickets, keytab in ((cache, missing), (missing, self.alice)):
+            line = jaas("alice", keytab).replace(";", f' useTicketCache=true ticketCache="{tickets}";')
+            self.assert_prints(self.topics(line), "alice")
+
+    def test_an_indented_configuration_and_a_read_only_var_tmp_work_as_in_java(self):
+        lines = [line for line in self.realm.configuration.read_text().splitlines() if "rcache" not in line]
+        (self.realm.folder / "parts").mkdir()
+        (self.realm.folder / "parts/all.conf").write_text("".join(f"  {line}\n" for line in lines))
+        (self.realm.folder / "indented").write_text(f"\tincludedir {self.realm.folder}/parts\n")
+        read_only = ["unshare", "-m", "sh", "-c", 'mount -t tmpfs -o ro none /var/tmp && exec "$@"', "-"]
+        if run(*read_only, "true").returncode:
+            skip("needs the right to mount")
+        with Node("castellan", SERVICE_NAME, start=False) as node:
+            line = jaas(SERVICE, self.service_keytab)
+            self.address = (
+                f"127.0.0.1:{listen(node, KERBEROS=('SASL_PLAINTEXT', {'gssapi.sasl.jaas.config': line}))['KERBEROS']}"
+            )
+            node.format()
+            node.start(prefix=[*read_only, "env", f"KAFKA_OPTS=-Djava.security.krb5.conf={self.realm.folder}/indented"])
+            self.assert_prints(self.topics(jaas("alice", self.alice)), "")
 
     def test_a_rule_makes_a_user_of_a_principal(self):
         self.assert_prints(self.topics(jaas("Bob/ops", self.realm.add("Bob/ops"))), "bob-ops")
