@@ -120,6 +120,67 @@ class OneContainer(unittest.TestCase):
             echo 'kafka-storage format -g -t $(kafka-storage random-uuid) -c /etc/kafka/kafka.properties' >> configure
             ./configure; ./launch""")
 
+    def test_a_compose_file_of_cp_kafka_keeps_its_volume_and_finds_its_tools(self):
+        appended = (
+            "kafka-storage format --ignore-formatted -t \\$(kafka-storage random-uuid) -c /etc/kafka/kafka.properties"
+        )
+        self.kafka.start(
+            "sh", "-c", f'cd /etc/confluent/docker; echo "{appended}; echo it ran" >> ensure; ./run', **node()
+        )
+        self.kafka.wait_for_log("it ran").shell(
+            "cub kafka-ready -b kafka:19092 1 30; dub wait kafka 9092 5; dub ensure KAFKA_NODE_ID"
+        )
+        self.assertIn("but found 1", self.kafka.execute(*"cub kafka-ready -b kafka:19092 2 0".split())[1])
+        self.kafka.write_and_read("kafka:19092", tools="/usr/bin/")
+        self.kafka.stop()
+        self.kafka.start("/etc/confluent/docker/run", **node()).wait_for_log(STARTED)
+        self.kafka.shell(
+            "ls /var/lib/kafka/data/main-0; /usr/bin/kafka-topics --bootstrap-server kafka:19092 --list | grep main"
+        )
+
+    def test_a_compose_file_of_bitnami_asks_for_its_passwords(self):
+        variables = {name.replace("KAFKA_", "KAFKA_CFG_"): value for name, value in node().items()}
+        variables["KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP"] = (
+            "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT,OUTER:SASL_PLAINTEXT"
+        )
+        variables |= {"KAFKA_CFG_INTER_BROKER_LISTENER_NAME": "PLAINTEXT", "KAFKA_CLIENT_USERS": "alice"}
+        variables |= {f"KAFKA_CFG_SASL_MECHANISM_{role}_PROTOCOL": "PLAIN" for role in ("CONTROLLER", "INTER_BROKER")}
+        variables |= {
+            f"KAFKA_{name}": secure.PASSWORD
+            for name in ("CLIENT_PASSWORDS", "CONTROLLER_PASSWORD", "INTER_BROKER_PASSWORD")
+        }
+        self.kafka.start("/entrypoint.sh", "/run.sh", user="1001:0", **variables).wait_for_log(STARTED)
+        login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism={}\nsasl.jaas.config={} username={} password="{}";'
+        self.kafka.put("/client", login.format("SCRAM-SHA-512", secure.SCRAM, "alice", secure.PASSWORD))
+        self.kafka.write_and_read("localhost:9092", "--command-config /client", "/opt/bitnami/kafka/bin/")
+        self.kafka.put("/client", login.format("PLAIN", secure.PLAIN, "user", "bitnami"))
+        listing = "kafka-topics.sh --list --bootstrap-server localhost:9092 --command-config /client"
+        self.assertIn("Invalid username or password", self.kafka.execute(*listing.split())[1])
+        self.kafka.shell("ls /bitnami/kafka/data/main-0")
+        self.assertNotIn(secure.PASSWORD, self.kafka.log())
+
+    def test_it_has_the_library_that_asks_an_oauth_issuer(self):
+        url, package = "http://localhost:1/token", "org.apache.kafka.common.security.oauthbearer"
+        self.kafka.put(
+            "/client",
+            f"""security.protocol=SASL_PLAINTEXT
+            sasl.mechanism=OAUTHBEARER
+            sasl.jaas.config={secure.OAUTH} clientId=a clientSecret=b;
+            sasl.login.callback.handler.class={package}.OAuthBearerLoginCallbackHandler
+            sasl.login.retry.backoff.max.ms=1
+            sasl.oauthbearer.token.endpoint.url={url}""",
+        )
+        variables = node() | {"KAFKA_LISTENER_NAME_OUTER_SASL_ENABLED_MECHANISMS": "OAUTHBEARER"}
+        variables["KAFKA_LISTENER_NAME_OUTER_OAUTHBEARER_SASL_JAAS_CONFIG"] = f"{secure.OAUTH};"
+        variables["KAFKA_LISTENER_SECURITY_PROTOCOL_MAP"] = (
+            "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,OUTER:SASL_PLAINTEXT"
+        )
+        self.kafka.start(
+            **variables, KAFKA_OPTS=f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={url}"
+        ).wait_for_log(STARTED)
+        listing = "kafka-topics.sh --list --bootstrap-server localhost:9092 --command-config /client"
+        self.assertIn("Failed to connect to localhost port 1", self.kafka.execute(*listing.split())[1])
+
     def test_a_script_of_ones_own_starts_it_and_kafkas_script_stops_it(self):
         self.start_by_script("""kafka-run-class.sh kafka.docker.KafkaDockerWrapper setup -F /tmp
             sh /opt/kafka/bin/kafka-server-start.sh /tmp/server.properties; echo ended with $?

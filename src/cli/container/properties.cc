@@ -7,6 +7,10 @@
 
 #include "base/trimmed.h"
 #include "base/words.h"
+#include "cli/container/bitnami.h"
+#include "cli/container/data_directory.h"
+#include "cli/container/variables.h"
+#include "cli/input_file.h"
 
 namespace castellan::cli {
 namespace {
@@ -30,31 +34,11 @@ constexpr SecretVariable secret_variables[] = {
     {"KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password"},
 };
 
-std::string_view text_at(const config::ConfigMap& map, std::string_view key) {
-  const auto found = map.find(key);
-  return found == map.end() ? std::string_view() : found->second;
-}
-
-// A_B__C___D is a.b_c-d.
-std::string key_of_variable(std::string_view name) {
-  std::string key;
-  while (!name.empty()) {
-    if (words::skip(name, "___")) {
-      key += '-';
-    } else if (words::skip(name, "__")) {
-      key += '_';
-    } else {
-      key += name.front() == '_' ? '.' : name.front();
-      name.remove_prefix(1);
-    }
-  }
-  return words::lower_case(key);
-}
-
-config::ConfigMap settings_of_variables(const config::ConfigMap& variables) {
-  config::ConfigMap settings;
+config::ConfigMap settings_of_variables(const config::ConfigMap& variables, bool is_bitnami) {
+  config::ConfigMap settings = bitnami::settings_of(variables, is_bitnami);
   for (const auto& [variable, value] : variables) {
     std::string_view name = variable;
+    if (name.starts_with("KAFKA_CFG_") || (is_bitnami && bitnami::is_own_variable(name))) continue;
     if (std::ranges::count(secret_variables, name, &SecretVariable::name) > 0) continue;
     if (!words::skip(name, "KAFKA_") || std::ranges::count(variables_without_key, name) > 0) continue;
     settings[key_of_variable(name)] = value;
@@ -102,30 +86,55 @@ Result<std::string> lines_of_secrets(const config::ConfigMap& variables, const c
   return lines;
 }
 
+Result<std::string> mounted_text(const ContainerFolders& folders, const io::FileSystem& files) {
+  std::vector<std::string> candidates = bitnami::config_folders(folders.root);
+  candidates.insert(candidates.begin(), folders.mounted);
+  for (const std::string& folder : candidates) {
+    const std::string path = io::join(folder, "server.properties");
+    if (!files.exists(path)) continue;
+    TRY(std::string text, read_input(path, files));
+    TRY_VOID(config::parse_properties(text, path));  // so that a mistake is reported with this file's name
+    return text;
+  }
+  return "";
+}
+
 }  // namespace
 
-Result<std::string> container_properties(const config::ConfigMap& variables, const ContainerFolders& folders,
-                                         const io::FileSystem& files) {
-  config::ConfigMap settings = settings_of_variables(variables);
-  Bytes beneath;
-  if (const std::string mounted = io::join(folders.mounted, "server.properties"); files.exists(mounted)) {
-    TRY(beneath, files.read_file(mounted));
-  }
+Result<ContainerPlan> plan_container(config::ConfigMap variables, const ContainerFolders& folders,
+                                     const io::FileSystem& files) {
+  ContainerPlan plan;
+  const bool is_bitnami = bitnami::is_meant(variables, folders.root, files);
+  if (is_bitnami) TRY_VOID(bitnami::prepare(variables, files));
+  config::ConfigMap settings = settings_of_variables(variables, is_bitnami);
+  TRY(std::string beneath, mounted_text(folders, files));
   // The defaults keep one replica of everything: they must not shine through on a node of a cluster.
-  const bool describes_node = !trimmed(as_text(beneath), " \t\r\n").empty() || settings.contains("process.roles") ||
+  const bool describes_node = !trimmed(beneath, " \t\r\n").empty() || settings.contains("process.roles") ||
                               settings.contains("node.id") || settings.contains("broker.id");
   if (describes_node) {
     listen_where_advertised(settings);
   } else {
-    TRY(beneath, files.read_file(io::join(folders.defaults, "server.properties")));
+    TRY(beneath, read_input(io::join(folders.defaults, "server.properties"), files));
     // Their log.dirs would go before it, and the data would miss its volume.
     if (const auto one = text_at(settings, "log.dir"); !one.empty()) settings.emplace("log.dirs", one);
   }
-  std::string text = fmt::format("{}\n", as_text(beneath));
+  plan.properties = beneath + '\n';
   // Not escaped: compose files continue lines and write \n in their values, as in a properties file.
-  for (const auto& [key, value] : settings) text += fmt::format("{}={}\n", key, value);
+  for (const auto& [key, value] : settings) {
+    const std::string line = fmt::format("{}={}\n", key, value);
+    TRY_VOID(config::parse_properties(line, "a KAFKA_* variable"));
+    plan.properties += line;
+  }
   TRY(const std::string secrets, lines_of_secrets(variables, settings, folders.secrets, files));
-  return text + secrets;
+  plan.properties += secrets;
+
+  TRY(plan.settings, config::parse_properties(plan.properties, "the KAFKA_* variables"));
+  plan.cluster_id = text_at(variables, "CLUSTER_ID");
+  const config::ConfigMap& chosen = describes_node ? plan.settings : settings;
+  if (text_at(chosen, "log.dirs").empty() && text_at(chosen, "log.dir").empty())
+    choose_data_directory(plan, folders.root, is_bitnami, describes_node, files);
+  if (is_bitnami) TRY_VOID(bitnami::complete(plan, variables, folders.root, files));
+  return plan;
 }
 
 }  // namespace castellan::cli
