@@ -8,6 +8,7 @@
 
 #include "cli/background.h"
 #include "cli/directory_spelling.h"
+#include "cli/process_title.h"
 #include "cli/server_arguments.h"
 #include "cli/tools.h"
 #include "cli/version.h"
@@ -20,9 +21,9 @@ namespace {
 
 constexpr std::string_view server_usage = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n";
 
-Result<config::ServerConfig> read(const ServerArguments& arguments, const io::FileSystem& files) {
-  TRY(auto properties, arguments.read(files));
-  TRY(properties, jvm::resolve_providers(std::move(properties)));
+Result<config::ServerConfig> read(const ServerArguments& arguments, const io::FileSystem& files, config::ConfigMap& unresolved) {
+  TRY(unresolved, arguments.read(files));
+  TRY(const auto properties, jvm::resolve_providers(unresolved));
   auto server = config::ServerConfig::parse(properties);
   if (server) {
     if (auto supported = server->check_supported(); !supported) server = unexpected(supported.error());
@@ -52,7 +53,8 @@ int run_server(std::span<const std::string> given, Environment& environment) {
     environment.err << server_usage << entries_text(server_manual());
     return 1;
   }
-  auto server = read(*arguments, environment.files);
+  config::ConfigMap unresolved;
+  auto server = read(*arguments, environment.files, unresolved);
   if (!server) {
     environment.err << "castellan: " << server.error().message << "\n";
     return 1;
@@ -63,7 +65,8 @@ int run_server(std::span<const std::string> given, Environment& environment) {
       return 1;
     }
   }
-  return node::run_server(*server);
+  add_process_title(arguments->file);
+  return node::run_server(*server, std::move(unresolved));
 }
 
 }  // namespace castellan::cli

@@ -15,6 +15,8 @@
 
 #include "base/parse_number.h"
 #include "base/trimmed.h"
+#include "cli/input_file.h"
+#include "cli/process_title.h"
 #include "cli/run_class.h"
 #include "cli/server_arguments.h"
 #include "cli/tools.h"
@@ -33,6 +35,7 @@ std::vector<std::string> command_line(const std::filesystem::path& process) {
   std::ifstream in(process / "cmdline", std::ios::binary);
   std::vector<std::string> words;
   for (std::string word; std::getline(in, word, '\0');) words.push_back(word);
+  std::erase_if(words, is_process_title);
   return words;
 }
 
@@ -65,6 +68,11 @@ std::vector<Running> running_servers() {
     if (!arguments) continue;
     // The same file for whoever started it in another folder.
     arguments->file = (std::filesystem::read_symlink(entry.path() / "cwd", ignored) / arguments->file).string();
+    // These name a descriptor of that process, not of this one.
+    if (arguments->file == "/dev/stdin") arguments->file = "/dev/fd/0";
+    for (const std::string_view own : {"/dev/fd/", "/proc/self/fd/"}) {
+      if (arguments->file.starts_with(own)) arguments->file = (entry.path() / "fd" / arguments->file.substr(own.size())).string();
+    }
     found.push_back({*pid, std::move(*arguments)});
   }
   return found;
@@ -112,8 +120,13 @@ int run_stop(std::span<const std::string> given, Environment& environment) {
   }
 
   int stopped = 0, failed = 0;
+  std::vector<pid_t> from_pipes;
   for (const Running& server : running_servers()) {
     if (roles || id) {
+      if (is_stream(server.arguments.file)) {
+        from_pipes.push_back(server.pid);
+        continue;
+      }
       const auto properties = server.arguments.read(environment.files);
       if (!properties) {
         environment.err << fmt::format("castellan: process {} is left alone: {}\n", server.pid, properties.error().message);
@@ -130,6 +143,9 @@ int run_stop(std::span<const std::string> given, Environment& environment) {
     }
   }
   if (stopped + failed == 0) environment.out << "No kafka server to stop\n";
+  if (stopped + failed == 0 && !from_pipes.empty()) {
+    environment.err << fmt::format("castellan: the id and roles of process {} are not known: its configuration came from a pipe\n", fmt::join(from_pipes, ", "));
+  }
   return stopped > 0 && failed == 0 ? 0 : 1;
 }
 

@@ -19,7 +19,8 @@ Result<void> bind_acceptor(tcp::acceptor& acceptor, asio::io_context& io, const 
   };
   error_code error;
   std::vector<tcp::endpoint> candidates;
-  if (options.host.empty()) {
+  const bool widened = options.host == "0.0.0.0" && options.dual_stack == true;
+  if (options.host.empty() || widened) {
     candidates = {tcp::endpoint(tcp::v6(), options.port), tcp::endpoint(tcp::v4(), options.port)};
   } else {
     tcp::resolver resolver(io);
@@ -33,11 +34,14 @@ Result<void> bind_acceptor(tcp::acceptor& acceptor, asio::io_context& io, const 
     acceptor.open(endpoint.protocol(), error);
     if (error) continue;  // a machine without IPv6
     acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-    if (options.host.empty() && endpoint.protocol() == tcp::v6()) acceptor.set_option(asio::ip::v6_only(false), error);
+    if (endpoint.protocol() == tcp::v6() && (options.host.empty() || options.dual_stack)) {
+      acceptor.set_option(asio::ip::v6_only(options.dual_stack == false), error);
+    }
     if (options.receive_buffer_bytes > 0) {
       acceptor.set_option(tcp::acceptor::receive_buffer_size(options.receive_buffer_bytes), error);
     }
     acceptor.bind(endpoint, error);
+    if (error && widened && endpoint.protocol() == tcp::v6()) continue;  // another process may have the port for IPv6 only
     if (error == asio::error::address_in_use || error == asio::error::access_denied) return refuse("bind", error);
     if (error) continue;
     acceptor.listen(options.backlog, error);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -19,6 +20,7 @@ struct BindOptions {
   uint16_t port = 0;
   int backlog = 50;
   int receive_buffer_bytes = -1;  // -1: the system's
+  std::optional<bool> dual_stack;  // see ListenerOptions
 };
 
 Result<void> bind_acceptor(boost::asio::ip::tcp::acceptor& acceptor, boost::asio::io_context& io, const BindOptions& options);

@@ -234,7 +234,7 @@ Result<std::unique_ptr<Listener>> Listener::open(Reactor& reactor, ListenerOptio
     return fail(ErrorCode::INVALID_CONFIG, "listener {}: nothing is set up that would make it {}", asked.name, config::security_protocol_name(asked.protocol));
   }
   TRY_VOID(bind_acceptor(core->acceptor, reactor.core().io,
-                         {.name = asked.name, .host = asked.host, .port = asked.port, .backlog = asked.backlog, .receive_buffer_bytes = asked.receive_buffer_bytes}));
+                         {.name = asked.name, .host = asked.host, .port = asked.port, .backlog = asked.backlog, .receive_buffer_bytes = asked.receive_buffer_bytes, .dual_stack = asked.dual_stack}));
   asked.group->join(*core);
   return std::unique_ptr<Listener>(new Listener(std::move(core)));
 }

@@ -57,6 +57,7 @@ struct ListenerOptions {
   uint32_t max_login_bytes = 524288;  // of a frame until then
   std::string host;  // empty: all addresses
   uint16_t port = 0;  // 0: any free one
+  std::optional<bool> dual_stack;  // whether 0.0.0.0 or :: also accepts the other address family; none: as the system binds it
   uint32_t max_request_bytes = 104857600;
   Duration idle_limit = std::chrono::minutes(10);
   int backlog = 50;

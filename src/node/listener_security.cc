@@ -8,8 +8,8 @@
 #include <condition_variable>
 
 #include "base/upper_case.h"
-#include "base/words.h"
-#include "jvm/providers.h"
+#include "node/listener_stores.h"
+#include "node/own_principal.h"
 #include "sasl/login.h"
 #include "security/authorizer.h"
 #include "security/tokens.h"
@@ -24,15 +24,6 @@ bool has_sasl(config::SecurityProtocol protocol) {
   return config::security_protocol_name(protocol).starts_with("SASL");
 }
 
-// Those of a node's dynamic settings that name this listener's stores.
-config::ConfigMap stores_in(config::ConfigMap settings, const std::string& listener) {
-  std::erase_if(settings, [prefix = "listener.name." + words::lower_case(listener) + '.'](const auto& setting) {
-    std::string_view key = setting.first;
-    return !words::skip(key, prefix) || !config::names_a_store(key);
-  });
-  return settings;
-}
-
 void tell_of_stores(const std::string& listener, const Result<void>& taken) {
   if (taken) spdlog::info("listener {}: new connections use its new keystore and truststore", listener);
   else spdlog::warn("listener {} keeps its keystore and truststore as they were: {}", listener, taken.error().message);
@@ -40,8 +31,9 @@ void tell_of_stores(const std::string& listener, const Result<void>& taken) {
 
 }  // namespace
 
-ListenerSecurity::ListenerSecurity(config::ServerConfigPtr config, const io::Clock& clock)
+ListenerSecurity::ListenerSecurity(config::ServerConfigPtr config, config::ConfigMap unresolved, const io::Clock& clock)
     : config_(std::move(config)),
+      unresolved_(std::move(unresolved)),
       clock_(clock),
       users_(std::string(security::token_secret(*config_))),
       of_controllers_(upper_case(config_->controller_listener_names.front())) {
@@ -53,8 +45,9 @@ ListenerSecurity::ListenerSecurity(config::ServerConfigPtr config, const io::Clo
 }
 
 bool ListenerSecurity::is_needed() const {
-  return std::ranges::any_of(
-      listeners_, [](const auto& one) { return one.second.protocol != config::SecurityProtocol::PLAINTEXT; });
+  return security::has_authorizer(*config_) || std::ranges::any_of(listeners_, [](const auto& one) {
+           return one.second.protocol != config::SecurityProtocol::PLAINTEXT;
+         });
 }
 
 Result<void> ListenerSecurity::load(const image::Image& logged, metrics::Registry& metrics) {
@@ -80,13 +73,12 @@ Result<void> ListenerSecurity::set_up(const std::string& name, Secured& listener
   TRY(const auto settings, config::SecuritySettings::of(config_->given, name));
   if (has_tls(listener.protocol)) {
     const tls::Use use{listener.accepts, listener.connects(), has_sasl(listener.protocol)};
-    const auto newest = settings_with(name, stores_in(dynamic_, name));
-    auto renewal = newest ? tls::Renewal::open(*newest, use) : unexpected(newest.error());
+    auto renewal = tls::Renewal::open(store_source(*config_, unresolved_, name, stores_in(dynamic_, name)), use);
     // Else nobody could reach the node to set it right.
     if (!renewal && !stores_in(dynamic_, name).empty()) {
       spdlog::warn("listener {} has the stores of its file, not those of its dynamic settings: {}", name,
                    renewal.error().message);
-      renewal = tls::Renewal::open(settings, use);
+      renewal = tls::Renewal::open(store_source(*config_, unresolved_, name, {}), use);
     }
     TRY(listener.tls, std::move(renewal));
     listener.connect = [tls = listener.tls](int socket, const std::string& host) {
@@ -130,6 +122,16 @@ void ListenerSecurity::secure(net::ListenerOptions& options) const {
   options.failed_login_delay = config_->milliseconds("connection.failed.authentication.delay.ms");
 }
 
+void ListenerSecurity::check_own_rights(const image::Image& logged) const {
+  const Secured& listener = listeners_.at(of_controllers_);
+  const auto principal = own_principal(*config_, of_controllers_, listener.tls ? listener.tls->current() : nullptr);
+  if (!principal || may_act_in_cluster(*config_, *principal, logged)) return;
+  spdlog::warn(
+      "this node is {0} on listener {1}, and that principal lacks CLUSTER_ACTION: controllers will refuse requests "
+      "from nodes that connect as {0}. Add it to super.users on every node",
+      *principal, of_controllers_);
+}
+
 void ListenerSecurity::announce() const {
   for (const auto& [name, listener] : listeners_) {
     const tls::ContextPtr context = listener.tls ? listener.tls->current() : nullptr;
@@ -164,33 +166,26 @@ void ListenerSecurity::announce() const {
   }
 }
 
-// Only secrets may come from a provider, and only from one of the file: an error would show any other value to who
-// asks.
-Result<config::SecuritySettings> ListenerSecurity::settings_with(const std::string& name,
-                                                                 config::ConfigMap stores) const {
-  config::ConfigMap secrets = stores;
-  std::erase_if(secrets, [](const auto& setting) {
-    return setting.first.ends_with(".location") || setting.first.ends_with(".type");
-  });
-  for (const auto& setting : config_->given) {
-    if (setting.first.starts_with("config.providers")) secrets.insert(setting);
-  }
-  TRY(auto settings, jvm::resolve_providers(std::move(secrets)));
-  settings.merge(stores);
-  settings.merge(config::ConfigMap(config_->given));
-  return config::SecuritySettings::of(std::move(settings), name);
-}
-
 Result<void> ListenerSecurity::check(const config::ConfigMap& before, const config::ConfigMap& after) const {
+  const std::lock_guard lock(following_);
   for (const auto& [name, listener] : listeners_) {
     const auto stores = stores_in(after, name);
-    // The same again is how operators say that the file is new.
-    if (!listener.tls || (stores == stores_in(before, name) && (stores.empty() || before != after))) continue;
-    const auto settings = settings_with(name, stores);
-    if (const auto checked = settings ? listener.tls->check(*settings) : unexpected(settings.error()); !checked) {
-      return fail(ErrorCode::INVALID_REQUEST, "Validation of dynamic config update of listener {} failed: {}", name,
-                  checked.error().message);
+    const bool is_same = stores == stores_in(before, name);
+    if (!listener.tls || (is_same && stores.empty())) continue;
+    const auto source = store_source(*config_, unresolved_, name, stores);
+    Result<void> checked;
+    if (is_same && stores == stores_in(dynamic_, name)) {
+      // The same again is how operators say that the files are new. The metadata will not change, so it is done here.
+      const auto reloaded = listener.tls->reload(source);
+      if (reloaded.value_or(false)) tell_of_stores(name, {});
+      if (!reloaded) checked = unexpected(reloaded.error());
+    } else {
+      const auto settings = source();
+      checked = settings ? listener.tls->check(*settings) : unexpected(settings.error());
     }
+    if (checked || (is_same && before != after)) continue;  // bad files do not hold up a change of other settings
+    return fail(ErrorCode::INVALID_REQUEST, "Validation of dynamic config update of listener {} failed: {}", name,
+                checked.error().message);
   }
   return {};
 }
@@ -200,10 +195,10 @@ void ListenerSecurity::follow(const image::Image& image) {
   users_.follow(image);
   const auto& own = image.configs.of_broker(config_->node_id);
   if (own == dynamic_) return;
+  const std::lock_guard lock(following_);
   for (const auto& [name, listener] : listeners_) {
     if (!listener.tls || stores_in(own, name) == stores_in(dynamic_, name)) continue;
-    const auto settings = settings_with(name, stores_in(own, name));
-    tell_of_stores(name, settings ? listener.tls->adopt(*settings) : unexpected(settings.error()));
+    tell_of_stores(name, listener.tls->adopt(store_source(*config_, unresolved_, name, stores_in(own, name))));
   }
   dynamic_ = own;
 }

@@ -11,6 +11,7 @@
 
 #pragma once
 
+#include <mutex>
 #include <thread>
 
 #include "config/server_config.h"
@@ -27,13 +28,16 @@ namespace castellan::node {
 
 class ListenerSecurity {
  public:
-  ListenerSecurity(config::ServerConfigPtr config, const io::Clock& clock);
-  // False when all is PLAINTEXT.
+  // `unresolved`: server.properties before its config providers were applied.
+  ListenerSecurity(config::ServerConfigPtr config, config::ConfigMap unresolved, const io::Clock& clock);
+  // False when all is PLAINTEXT and there is no authorizer.
   bool is_needed() const;
   // `logged`: see quorum/logged_access.h; it holds until an image has caught up with it. INVALID_CONFIG names the
   // listener and the key.
   Result<void> load(const image::Image& logged, metrics::Registry& metrics);
 
+  // Warns if the authorizer would refuse this node's own requests to controllers. After load().
+  void check_own_rights(const image::Image& logged) const;
   // Tells the log which listeners are open to everybody, and what cannot work.
   void announce() const;
   // By its name.
@@ -43,7 +47,8 @@ class ListenerSecurity {
 
   // Its users, and the stores that this node's dynamic settings name. One thread; reads files when those have changed.
   void follow(const image::Image& image);
-  // Whether this node's dynamic settings may change so. INVALID_REQUEST. Reads files.
+  // Whether this node's dynamic settings may change so. INVALID_REQUEST. Reads files, and reloads stores that are set
+  // again.
   Result<void> check(const config::ConfigMap& before, const config::ConfigMap& after) const;
 
  private:
@@ -60,16 +65,17 @@ class ListenerSecurity {
 
   Result<void> set_up(const std::string& name, Secured& listener);
   io::ClientTransportFactory towards(const std::string& name) const;
-  Result<config::SecuritySettings> settings_with(const std::string& name, config::ConfigMap stores) const;
   void read_certificates(metrics::Readings& readings) const;
   void keep_up(const std::stop_token& stop) const;
 
   config::ServerConfigPtr config_;
+  const config::ConfigMap unresolved_;
   const io::Clock& clock_;
   KnownUsers users_;
   std::map<std::string, Secured> listeners_;
   const std::string of_controllers_;
   Offset offset_{-1};
+  mutable std::mutex following_;  // follow() changes dynamic_ under it, and other threads read it under it
   config::ConfigMap dynamic_;
   std::jthread keeper_;
 };

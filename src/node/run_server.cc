@@ -21,14 +21,14 @@ constexpr std::chrono::seconds start_is_over{5};
 
 }  // namespace
 
-int run_server(const config::ServerConfig& config) {
+int run_server(const config::ServerConfig& config, config::ConfigMap unresolved) {
   // One heap for all threads. glibc's heaps of single threads grow page by page, a system call and a fault each, and what one
   // thread frees another cannot use; the metadata goes from thread to thread, and would live in all of them.
   ::mallopt(M_ARENA_MAX, 1);
   raise_descriptor_limit();
   set_up_log();
   StopSignals signals;
-  Server server(config);
+  Server server(config, std::move(unresolved));
   if (auto opened = server.open(); !opened) {
     spdlog::error("{}", opened.error().message);
     return 1;

@@ -42,7 +42,7 @@ namespace castellan::node {
 
 class Server : public io::Loop {
  public:
-  explicit Server(const config::ServerConfig& config);
+  Server(const config::ServerConfig& config, config::ConfigMap unresolved);  // see run_server()
   ~Server() override { shut_threads(); }
 
   Result<void> open();
@@ -77,6 +77,7 @@ class Server : public io::Loop {
   void shut_threads();
 
   config::ServerConfigPtr config_;
+  config::ConfigMap unresolved_;  // until open() hands it on
   metrics::Registry metrics_;
   std::unique_ptr<io::FileSystem> files_;
   std::unique_ptr<io::ReservedFiles> metadata_files_;  // has room left when the disk is full

@@ -8,6 +8,7 @@
 #include "image/image.h"
 #include "io/posix/posix_file_system.h"
 #include "net/listener_group.h"
+#include "node/address_families.h"
 #include "node/broker_listener.h"
 #include "node/client_limits.h"
 #include "node/controller_listener.h"
@@ -18,8 +19,9 @@
 
 namespace castellan::node {
 
-Server::Server(const config::ServerConfig& config)
+Server::Server(const config::ServerConfig& config, config::ConfigMap unresolved)
     : config_(std::make_shared<config::ServerConfig>(config)),
+      unresolved_(std::move(unresolved)),
       files_(io::make_posix_file_system()),
       partition_files_(io::make_posix_file_system(descriptor_shares().partitions)),
       clock_(io::make_system_clock()),
@@ -37,6 +39,7 @@ Result<void> Server::bind_listeners() {
     options.protocol = listener.protocol;
     options.host = address;
     options.port = port;
+    options.dual_stack = is_dual_stack(address, port, config_->listeners);
     options.max_request_bytes = static_cast<uint32_t>(values.integer("socket.request.max.bytes"));
     options.idle_limit = config_->milliseconds("connections.max.idle.ms");
     options.backlog = static_cast<int>(values.integer("socket.listen.backlog.size"));
@@ -134,7 +137,7 @@ Result<void> Server::open() {
   for (const auto& warning : config_->warnings) spdlog::warn("{}", warning);
   TRY(directories_, claim_directories(*files_, *entropy_, *config_, clock_->wall()));
   for (const auto& note : directories_.notes) spdlog::warn("{}", note);
-  security_ = std::make_unique<ListenerSecurity>(config_, *clock_);
+  security_ = std::make_unique<ListenerSecurity>(config_, std::move(unresolved_), *clock_);
   // A node that has never run has no dynamic settings, so a mistake in its file is found before its log is begun.
   const bool has_run = files_->exists(io::join(config_->metadata_log_dir, "__cluster_metadata-0/partition.metadata"));
   if (!has_run) TRY_VOID(security_->load({}, metrics_));
@@ -185,6 +188,7 @@ Result<void> Server::open() {
   metadata_files_->keep();
   if (has_run) TRY_VOID(security_->load(logged, metrics_));
   security_->follow(logged);
+  security_->check_own_rights(logged);
   controller_sink_.sink =
       std::make_unique<ControllerListener>(*metadata_, quorum_reactor_, worker_thread_.mailbox(), *clock_,
                                            controller_quotas_, config_, directories_.cluster_id);

@@ -14,6 +14,8 @@ void note_record(image::Image& access, const image::MetadataRecord& record) {
   constexpr int8_t of_a_node = 4;
   const auto* setting = std::get_if<wire::ConfigRecord>(&record.message);
   if ((!setting || setting->resource_type != of_a_node) &&
+      !std::holds_alternative<wire::AccessControlEntryRecord>(record.message) &&
+      !std::holds_alternative<wire::RemoveAccessControlEntryRecord>(record.message) &&
       !std::holds_alternative<wire::UserScramCredentialRecord>(record.message) &&
       !std::holds_alternative<wire::RemoveUserScramCredentialRecord>(record.message))
     return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The SCRAM users and nodes' settings that a replica's directory holds, before anybody can say what of it is committed:
+// The SCRAM users, ACLs and nodes' settings in a replica's directory, before anybody can say what of it is committed:
 // a secured node needs them to reach the quorum at all.
 
 #pragma once

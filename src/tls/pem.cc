@@ -50,10 +50,15 @@ Result<Store> parse_pem(std::string_view content, const Passwords& passwords) {
     content.remove_prefix(end);
     if (label.ends_with("CERTIFICATE")) {
       TRY(const auto der, der_of(body));
-      TRY(store.trusted.emplace_back(), parse_certificate(der));
+      TRY(Certificate certificate, parse_certificate(der));
+      const auto is_same = [&](const Certificate& one) { return X509_cmp(one.get(), certificate.get()) == 0; };
+      if (std::ranges::none_of(store.trusted, is_same)) store.trusted.push_back(std::move(certificate));
     } else if (label.ends_with("PRIVATE KEY") && passwords.key) {
-      if (!store.keys.empty()) return fail(ErrorCode::INVALID_CONFIG, "it has more than one private key");
-      TRY(store.keys.emplace_back().key, pem_key(label, body, *passwords.key));
+      // Blocks come twice when one text is given as both ssl.keystore.key and ssl.keystore.certificate.chain.
+      TRY(Key key, pem_key(label, body, *passwords.key));
+      if (store.keys.empty()) store.keys.push_back({.key = std::move(key)});
+      else if (EVP_PKEY_eq(store.keys.front().key.get(), key.get()) != 1)
+        return fail(ErrorCode::INVALID_CONFIG, "it has more than one private key");
     }
   }
   if (store.keys.empty() || store.trusted.empty()) return store;

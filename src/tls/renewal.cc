@@ -12,9 +12,16 @@
 namespace castellan::tls {
 namespace {
 
-std::string stamp_of(const config::SecuritySettings& settings) {
-  return io::file_stamp(settings.text("ssl.keystore.location")) +
-         io::file_stamp(settings.text("ssl.truststore.location"));
+// Differs whenever the stores may differ. It holds secrets: it is only compared.
+std::string stamp_of(const Result<config::SecuritySettings>& settings) {
+  if (!settings) return settings.error().message;
+  std::string stamp;
+  for (const char* key : {"ssl.keystore.location", "ssl.truststore.location"})
+    stamp += io::file_stamp(settings->text(key)) + '\0';
+  for (const char* key : {"ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates",
+                          "ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"})
+    stamp += settings->text(key) + '\0';
+  return stamp;
 }
 
 // ACLs name the subject, and clients the hosts.
@@ -39,9 +46,9 @@ Result<void> keeps_names(const X509* old, const Context& next, const config::Sec
 
 }  // namespace
 
-Result<std::shared_ptr<Renewal>> Renewal::open(const config::SecuritySettings& settings, Use use) {
-  std::shared_ptr<Renewal> renewal(new Renewal(settings, use));
-  TRY_VOID(renewal->adopt(settings));
+Result<std::shared_ptr<Renewal>> Renewal::open(Source source, Use use) {
+  std::shared_ptr<Renewal> renewal(new Renewal(use));
+  TRY_VOID(renewal->adopt(std::move(source)));
   return renewal;
 }
 
@@ -75,24 +82,38 @@ Result<void> Renewal::check(const config::SecuritySettings& settings) const {
   return {};
 }
 
-Result<void> Renewal::adopt(const config::SecuritySettings& settings) {
+Result<void> Renewal::adopt(Source source) {
   const std::lock_guard lock(changing_);
-  settings_ = settings;
+  source_ = std::move(source);
+  const auto settings = source_();
   stamp_taken_.reset();
-  stamp_seen_ = stamp_tried_ = stamp_of(settings_);
-  TRY(auto context, Context::load(settings_, use_));
+  stamp_seen_ = stamp_tried_ = stamp_of(settings);
+  TRY(auto context, settings ? Context::load(*settings, use_) : unexpected(settings.error()));
   put_in_force(std::move(context));
   stamp_taken_ = stamp_seen_;
   return {};
 }
 
+Result<bool> Renewal::reload(Source source) {
+  const std::lock_guard lock(changing_);
+  TRY(const auto settings, source());
+  std::string stamp = stamp_of(settings);
+  if (stamp == stamp_taken_) return false;
+  TRY(auto context, successor(settings));
+  put_in_force(std::move(context));
+  source_ = std::move(source);
+  stamp_taken_ = std::move(stamp);
+  return true;
+}
+
 Result<bool> Renewal::follow_files() {
   const std::lock_guard lock(changing_);
-  const std::string stamp = stamp_of(settings_);
+  const auto settings = source_();
+  const std::string stamp = stamp_of(settings);
   constexpr int calls_between_tries = 60;  // a certificate may not have been valid yet
   if (std::exchange(stamp_seen_, stamp) != stamp || stamp == stamp_taken_) return false;
   if (std::exchange(stamp_tried_, stamp) == stamp && ++calls_ % calls_between_tries != 0) return false;
-  TRY(auto context, successor(settings_));
+  TRY(auto context, settings ? successor(*settings) : unexpected(settings.error()));
   put_in_force(std::move(context));
   stamp_taken_ = stamp_seen_;
   return true;
