@@ -5,6 +5,7 @@
 
 #include "base/parse_number.h"
 #include "cli/input_file.h"
+#include "config/mask_secrets.h"
 
 namespace castellan::cli {
 namespace {
@@ -203,7 +204,7 @@ Parsed CommandLine::parse(std::span<const std::string> given, const io::FileSyst
   const Command* command = only_command();
   auto mistake = [&](std::string text) {
     parsed.exit_code = 1;
-    parsed.message = error_text(text, command);
+    parsed.message = error_text(config::mask_secrets(text), command);
     return parsed;
   };
   auto expanded = expand_files(given, files);

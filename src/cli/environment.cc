@@ -5,6 +5,8 @@
 
 #include <ostream>
 
+#include "config/mask_secrets.h"
+
 namespace castellan::cli {
 
 int end_with(int exit_code, std::string_view text, Environment& environment) {
@@ -13,7 +15,7 @@ int end_with(int exit_code, std::string_view text, Environment& environment) {
 }
 
 int end_with(const Result<std::string>& text, Environment& environment) {
-  return text ? end_with(0, *text, environment) : end_with(1, text.error().message + "\n", environment);
+  return text ? end_with(0, *text, environment) : end_with(1, config::mask_secrets(text.error().message) + "\n", environment);
 }
 
 int end_with(const Result<void>& done, Environment& environment) { return end_with(done ? Result<std::string>() : unexpected(done.error()), environment); }

@@ -5,6 +5,8 @@
 
 #include <ostream>
 
+#include "config/mask_secrets.h"
+
 namespace castellan::cli {
 
 std::unexpected<Error> formatted_mistake(fmt::string_view format, fmt::format_args arguments) {
@@ -19,8 +21,8 @@ std::string exception_class_of(const Error& error) {
 }
 
 std::string exception_text(const Error& error) {
-  if (error.code == ErrorCode::NONE) return error.message;
-  return fmt::format("{}: {}", exception_class_of(error), error.message);
+  if (error.code == ErrorCode::NONE) return config::mask_secrets(error.message);
+  return fmt::format("{}: {}", exception_class_of(error), config::mask_secrets(error.message));
 }
 
 int end_with_exception(const Result<void>& done, Environment& environment) {

@@ -12,6 +12,7 @@
 #include "cli/server_arguments.h"
 #include "cli/tools.h"
 #include "cli/version.h"
+#include "config/mask_secrets.h"
 #include "config/server_config.h"
 #include "jvm/providers.h"
 #include "node/run_server.h"
@@ -56,7 +57,7 @@ int run_server(std::span<const std::string> given, Environment& environment) {
   config::ConfigMap unresolved;
   auto server = read(*arguments, environment.files, unresolved);
   if (!server) {
-    environment.err << "castellan: " << server.error().message << "\n";
+    environment.err << "castellan: " << config::mask_secrets(server.error().message) << "\n";
     return 1;
   }
   if (arguments->background) {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/latin1.h"
+#include "config/mask_secrets.h"
 
 namespace castellan::node {
 namespace {
@@ -48,7 +49,7 @@ std::string without_middle(std::string_view text, size_t bytes_max) {
 
 std::string safe_log_text(std::string_view message) {
   // Shortened before it is escaped as well, which bounds the work.
-  const std::string escaped = escaped_for_log(without_middle(message, 64 * message_bytes_max));
+  const std::string escaped = escaped_for_log(without_middle(config::mask_secrets(message), 64 * message_bytes_max));
   std::string out;
   for (std::string_view rest = escaped; !rest.empty();) {
     const std::string_view word = rest.substr(0, std::min(rest.find(' '), rest.size() - 1) + 1);

@@ -12,7 +12,8 @@
 namespace castellan::node {
 
 // One line of valid UTF-8: control characters, line separators and stray bytes are escaped (\n, \x1b). A long word and
-// a long message lose their middle, so that the reason at the end of a message stays.
+// a long message lose their middle, so that the reason at the end of a message stays. Secrets are masked
+// (config/mask_secrets.h).
 std::string safe_log_text(std::string_view message);
 
 }  // namespace castellan::node

@@ -62,7 +62,8 @@ class OneContainer(unittest.TestCase):
         wait_until_healthy(self.kafka.start(**variables).wait_for_log(STARTED))
         self.assertRegex(self.kafka.log(), "KAFKA_LOG4J_ROOT_LOGLEVEL .* LOUD")
         self.kafka.shell("""nc -z localhost 9092; nc -vz -w 30 kafka 19092; bash -c '< /dev/tcp/localhost/9092'
-            netstat -ltn | grep :9092; pgrep -f ^/opt/kafka; getent hosts kafka; wget -qO- http://kafka:9990/live
+            netstat -ltn | grep :9092; pgrep -f '^/opt/kafka.* kafka[.]Kafka '; getent hosts kafka
+            wget -qO- http://kafka:9990/live
             /opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:9092
             bash kafka-cluster.sh cluster-id --bootstrap-server kafka:19092 | grep 5L6g3nShT-eMCtK--X86sw
             cd /opt/kafka/bin; sh kafka-topics.sh --bootstrap-server kafka:19092 --list""")

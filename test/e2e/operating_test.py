@@ -44,7 +44,7 @@ class Operating(unittest.TestCase):
             self.assertEqual(found.split(), [str(node.process.pid)])
 
     def test_the_log_goes_to_log_dir_too_and_clients_cannot_write_lines_of_it(self):
-        node = self.node(**acls.AUTHORIZER)
+        node = self.node()
         logs = node.folder / "logs"
         node.start(prefix=["env", f"LOG_DIR={logs}", "KAFKA_LOG4J_OPTS=-Dlog4j2.configurationFile=/etc/log4j2.yaml"])
         with node.connect() as connection:
@@ -53,6 +53,7 @@ class Operating(unittest.TestCase):
         self.assertEqual(node.stop(), 0)
         lines = (logs / "server.log").read_text().splitlines()
         self.assertEqual(lines, node.log_text().splitlines())
+        self.assertTrue(any("a\\nforged" in line for line in lines) and any("xxx[..." in line for line in lines), lines)
         self.assertEqual([line for line in lines if not line.startswith("[") or len(line) > 2100], [])
         self.assertEqual(sum("/etc/log4j2.yaml" in line and "KAFKA_LOG4J_ROOT_LOGLEVEL" in line for line in lines), 1)
 
@@ -78,6 +79,25 @@ class Operating(unittest.TestCase):
             self.assertEqual(code, 1)
             said += more
         self.assertNotIn(PASSWORD, said)
+
+    def test_a_password_that_a_stray_backslash_joins_to_another_value_is_masked(self):
+        node = self.node()
+        secure_controller(node, by_password("PLAIN"))
+        path = node.write_properties()
+        good, said = path.read_text(), []
+        for key in ("num.partitions", "listener.name.controller.sasl.enabled.mechanisms", "security.protocol"):
+            path.write_text(f"{good}{key}=x\\\nssl.key.password={PASSWORD}\n")
+            client = ("--bootstrap-server", node.bootstrap, "--command-config", path)
+            if key == "security.protocol":
+                said += [tool(*line.split(), *client) for line in ("topics --list", "features describe")]
+                said.append(tool("console-consumer", "--topic", "t", *client))
+            else:
+                said.append(tool("server", path))
+        said.append(
+            tool(*"storage format -t id -c".split(), path, "-S", "SCRAM-SHA-256=[name=a,", f"password={PASSWORD}]")
+        )
+        for code, text in said:
+            self.assertTrue(code == 1 and "password=[hidden]" in text and PASSWORD not in text, text)
 
     def test_it_serves_with_unstable_feature_versions(self):
         node = self.node(unstable_feature_versions_enable="true").start(timeout=20)

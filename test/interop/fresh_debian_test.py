@@ -22,9 +22,8 @@ from lib.secure import run
 ENTER = """mount --bind "$1" "$1"; cd "$1"; mount -t proc proc proc; mount --rbind /dev dev; mount --rbind /sys sys
 exec chroot . env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin bash -ec "cd /castellan; $2"
 """
-IMPORT_ALL = """cd test; for file in e2e/*_test.py interop/*_test.py; do
-    python3 -c 'import importlib, sys; importlib.import_module(sys.argv[1][:-3].replace("/", "."))' $file
-done"""
+IMPORT_ALL = """cd test; export CASTELLAN_BIN=/usr/bin/true  # some ask for its path while they are imported
+for file in e2e/*_test.py interop/*_test.py; do name=${file%.py}; python3 -c "import ${name/\\//.}"; done"""
 QUICKSTART = """ip link set lo up; make run > /tmp/run.log 2>&1 &
 until grep -q 'Kafka Server started' /tmp/run.log; do kill -0 $! || { cat /tmp/run.log; exit 1; }; sleep 1; done
 kcat -b localhost:9092 -t hello -P <<< "a first record"; kcat -b localhost:9092 -t hello -C -e"""

@@ -5,6 +5,7 @@
 
 #include "cli/records/date_format.h"
 #include "cli/records/running.h"
+#include "config/mask_secrets.h"
 
 namespace castellan::cli::records {
 
@@ -55,7 +56,7 @@ std::string message_of(const Error& error) {
 
 std::string describe(const Error& error) {
   if (error.code == ErrorCode::INVALID_CONFIG)
-    return "org.apache.kafka.common.config.ConfigException: " + error.message;
+    return "org.apache.kafka.common.config.ConfigException: " + config::mask_secrets(error.message);
   return exception_text({error.code, message_of(error)});
 }
 
