@@ -9,7 +9,8 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from lib.node import CLUSTER_ID
+from lib import secure
+from lib.node import CLUSTER_ID, Node, wait_until
 from lib.paths import ROOT, castellan_binary
 
 TLS = {"KAFKA_ADVERTISED_LISTENERS": "SSL://kafka:9093"}
@@ -152,6 +153,20 @@ class Setup(unittest.TestCase):
             "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL": "",
         }.items():
             self.assertIn(name, self.refusal(**BITNAMI | {name: value}))
+
+    def test_a_nodes_scram_password_goes_before_the_default_of_a_client_with_its_name(self):
+        given = {
+            "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL": "SCRAM-SHA-512",
+            "KAFKA_INTER_BROKER_PASSWORD": "own",
+        }
+        node = self.enterContext(Node(start=False))
+        given["KAFKA_CFG_LISTENERS"] = f"CLIENT://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{node.controller_port}"
+        given["KAFKA_CFG_CONTROLLER_QUORUM_VOTERS"] = f"1@127.0.0.1:{node.controller_port}"
+        self.settings("setup", **BITNAMI | given)
+        node.server_command = lambda: [castellan_binary(), "server", self.folder / "server.properties"]
+        node.start(wait=False)
+        wait_until(lambda: "Kafka Server started" in node.log_text(), 30, node.log_tail)
+        secure.connect(node.port, login=("SCRAM-SHA-512", "user", "own")).close()
 
     def test_bitnamis_volume_keeps_its_cluster_id(self):
         meta = self.folder / "bitnami/kafka/data/meta.properties"

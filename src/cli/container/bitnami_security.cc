@@ -88,13 +88,13 @@ class ListenerSetup {
       TRY(const std::string mechanism, required_mechanism("CONTROLLER", listener));
       plan_.set_default(prefix + "sasl.enabled.mechanisms", mechanism);
       TRY(own, accounts("KAFKA_CONTROLLER_USER", "KAFKA_CONTROLLER_PASSWORD", "controller_user"));
-      for (const Account& account : own) TRY_VOID(add_scram(mechanism, account));
+      for (const Account& account : own) TRY_VOID(add_scram(mechanism, account, /*of_node=*/true));
     } else {
       TRY(accepted, accounts("KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS", "user"));
       if (server.is_broker && listener == server.inter_broker_listener_name) {
         TRY(const std::string mechanism, required_mechanism("INTER_BROKER", listener));
         TRY(own, accounts("KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "user"));
-        for (const Account& account : own) TRY_VOID(add_scram(mechanism, account));
+        for (const Account& account : own) TRY_VOID(add_scram(mechanism, account, /*of_node=*/true));
       }
     }
     const std::string own_list = prefix + "sasl.enabled.mechanisms";
@@ -119,7 +119,8 @@ class ListenerSetup {
     }
     if (variable("KAFKA_INTER_BROKER_PASSWORD").empty()) return {};
     return add_scram(std::string(text_at(plan_.settings, "sasl.mechanism.inter.broker.protocol")),
-                     {variable("KAFKA_INTER_BROKER_USER", "user"), variable("KAFKA_INTER_BROKER_PASSWORD")});
+                     {variable("KAFKA_INTER_BROKER_USER", "user"), variable("KAFKA_INTER_BROKER_PASSWORD")},
+                     /*of_node=*/true);
   }
 
  private:
@@ -178,14 +179,16 @@ class ListenerSetup {
     return all;
   }
 
-  Result<void> add_scram(const std::string& mechanism, const Account& account) {
+  // Of two credentials with one name the later one counts. That has to be a node's, or it could not log in.
+  Result<void> add_scram(const std::string& mechanism, const Account& account, bool of_node = false) {
     if (!mechanism.starts_with("SCRAM-")) return {};
     if (account.user.contains(',') || account.password.contains(','))
       return fail(ErrorCode::INVALID_CONFIG, "KAFKA_INTER_BROKER_* and KAFKA_CONTROLLER_* cannot have a comma with {}",
                   mechanism);
     const std::string option =
         fmt::format(R"(--add-scram={}=[name="{}",password="{}"])", mechanism, account.user, account.password);
-    if (std::ranges::count(plan_.format_options, option) == 0) plan_.format_options.push_back(option);
+    auto& options = plan_.format_options;
+    if (std::ranges::count(options, option) == 0) options.insert(of_node ? options.end() : options.begin(), option);
     return {};
   }
 
