@@ -215,6 +215,7 @@ class Core {
   void become_resigned();
   void save_election();
   void announce_leader();
+  std::string who_leads() const;
   // KIP-595: what a message that names an epoch and perhaps a leader makes of this replica. False: the message contradicts
   // what is known, and was ignored.
   bool follow_message(Epoch epoch, NodeId leader, Endpoints endpoints);

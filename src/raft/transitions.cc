@@ -30,7 +30,7 @@ void Core::enter(Epoch epoch, Role role, bool save) {
     waiting_bytes_ = 0;
     gathering_ = Gathering(config_.gather_patience);
     fail_parked_fetches();
-    finish_voter_change(ErrorCode::NOT_LEADER_OR_FOLLOWER, "");
+    finish_voter_change(ErrorCode::NOT_LEADER_OR_FOLLOWER, who_leads());
   }
   announce_leader();
 }

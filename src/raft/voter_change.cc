@@ -36,6 +36,17 @@ std::optional<Error> Core::voter_change_obstacle(const RequestHead& head) const 
   return std::nullopt;
 }
 
+// For a request that only the leader accepts: where to send it instead.
+std::string Core::who_leads() const {
+  if (is_leader()) return fmt::format("Node {} is shutting down. Try again when the quorum has elected another leader.", config_.id);
+  const auto known = leader();
+  if (!known || *known == config_.id) return fmt::format("Node {} is not the leader and knows none in epoch {}. Try again.", config_.id, epoch_);
+  const Endpoints endpoints = leader_endpoints();
+  const auto found = endpoints.find(config_.default_listener);
+  const std::string address = found == endpoints.end() ? "" : fmt::format(" at {}:{}", found->second.host, found->second.port);
+  return fmt::format("Node {} is not the leader. Send the request to the leader, node {}{}.", config_.id, *known, address);
+}
+
 // A Voters record that waits for its write is not in the history yet.
 const VoterSet* Core::settled_voters() const {
   const auto set = voters_.last();
@@ -59,7 +70,7 @@ std::string Core::voter_change_under_way() const {
 
 void Core::on_add_voter(uint64_t token, const AddVoterRequest& request) {
   if (auto obstacle = voter_change_obstacle(request.head)) return reply(token, refusal(obstacle->code, obstacle->message));
-  if (const ErrorCode error = leader_request_error(std::nullopt); error != ErrorCode::NONE) return reply(token, refusal(error, ""));
+  if (const ErrorCode error = leader_request_error(std::nullopt); error != ErrorCode::NONE) return reply(token, refusal(error, who_leads()));
   const ReplicaKey key = request.voter.key;
   if (key.id.value < 0 || !key.has_directory()) {
     return reply(token, refusal(ErrorCode::INVALID_REQUEST, fmt::format("Voter {} is not a node id with a directory id.", key)));
@@ -85,7 +96,7 @@ void Core::on_add_voter(uint64_t token, const AddVoterRequest& request) {
 
 void Core::on_remove_voter(uint64_t token, const RemoveVoterRequest& request) {
   if (auto obstacle = voter_change_obstacle(request.head)) return reply(token, refusal(obstacle->code, obstacle->message));
-  if (const ErrorCode error = leader_request_error(std::nullopt); error != ErrorCode::NONE) return reply(token, refusal(error, ""));
+  if (const ErrorCode error = leader_request_error(std::nullopt); error != ErrorCode::NONE) return reply(token, refusal(error, who_leads()));
   if (request.voter.id.value < 0 || !request.voter.has_directory()) {
     return reply(token, refusal(ErrorCode::INVALID_REQUEST, fmt::format("Voter {} is not a node id with a directory id.", request.voter)));
   }
