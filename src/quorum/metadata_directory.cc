@@ -287,7 +287,10 @@ class Opening {
   // The log begins behind the damage from now on, where a snapshot ends that has what lies before: nobody is given anything of it.
   Result<void> begin_behind(const log::DamagedRange& range) {
     std::erase_if(result_.notices, [&](const Notice& line) { return line.text.starts_with(range.text()); });  // the log's, which knows no snapshot
-    if (range.end_offset <= result_.recovered.log.start.value) return {};
+    if (range.end_offset <= result_.recovered.log.start.value) {
+      notice(Notice::Level::warning, range.text() + "; the log begins after it, and the segment is deleted when a snapshot covers all of it");
+      return {};
+    }
     const auto snapshot = std::ranges::find_if(result_.recovered.log.snapshots, [&](const raft::SnapshotId& id) { return id.offset.value >= range.end_offset; });
     CHECK(snapshot != result_.recovered.log.snapshots.end(), "no snapshot covers offset {}", range.end_offset - 1);
     notice(Notice::Level::warning, range.text() + fmt::format("; snapshot {} has what was there, and the log begins at its end from now on", *snapshot));

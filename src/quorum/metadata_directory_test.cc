@@ -290,8 +290,7 @@ TEST_F(WithSnapshots, an_older_snapshot_and_the_log_stand_in_for_a_damaged_newes
 }
 
 TEST_F(WithSnapshots, damage_in_the_log_below_the_newest_snapshot_is_named_once_and_never_served) {
-  const uint64_t size = size_of(log_file());
-  flip(log_file(), size / 2);
+  flip(log_file(), size_of(log_file()) / 2);
   many.lines.clear();
   ASSERT_TRUE(many.start());
   ASSERT_TRUE(many.run_until_active());
@@ -308,12 +307,46 @@ TEST_F(WithSnapshots, damage_in_the_log_below_the_newest_snapshot_is_named_once_
   EXPECT_GT(partition.log_start_offset, 0);
   EXPECT_GE(partition.snapshot_id.end_offset, partition.log_start_offset);
   EXPECT_TRUE(partition.records.view.empty());
+  EXPECT_TRUE(world.run_until([&] { return !files.exists(log_file()); }, std::chrono::seconds(5))) << "the damaged segment is deleted";
   ASSERT_TRUE(many.stop());
-  EXPECT_GE(size_of(log_file()), size) << "what lies behind the damage is kept";
   many.lines.clear();
   ASSERT_TRUE(many.start());
   ASSERT_TRUE(many.run_until_active());
   EXPECT_TRUE(many.lines.empty()) << many.lines.front();
+}
+
+TEST_F(WithSnapshots, damage_before_the_log_start_is_named_and_its_segment_is_deleted) {
+  ASSERT_TRUE(files.replace_file(many.folder + "/leader-epoch-checkpoint", as_bytes(fmt::format("0\n1\n{} {}\n", ids.back().epoch, ids.back().end_offset))));
+  flip(log_file(), size_of(log_file()) / 3);
+  ASSERT_TRUE(many.start());
+  EXPECT_TRUE(told(many, log_file() + " is damaged at byte"));
+  EXPECT_TRUE(world.run_until([&] { return !files.exists(log_file()); }, std::chrono::seconds(10)));
+}
+
+TEST_F(WithSnapshots, the_scrub_replaces_a_segment_that_is_damaged_while_the_node_runs) {
+  ASSERT_TRUE(many.start());
+  ASSERT_TRUE(many.run_until_active());
+  // After the newest snapshot: the only voter would refuse to start with it.
+  flip(log_file(), size_of(log_file()) - 10);
+  ASSERT_TRUE(world.run_until([&] { return !files.exists(log_file()); }, std::chrono::seconds(70)));
+  EXPECT_TRUE(told(many, log_file() + " is damaged at byte"));
+  ASSERT_TRUE(many.stop());
+  many.lines.clear();
+  ASSERT_TRUE(many.start());
+  ASSERT_TRUE(many.run_until_active());
+  world.run_for(std::chrono::minutes(5));
+  EXPECT_TRUE(many.lines.empty()) << many.lines.front();
+}
+
+TEST_F(WithSnapshots, the_scrub_replaces_a_damaged_newest_snapshot) {
+  TestNode rarely{world, files, {}};
+  ASSERT_TRUE(rarely.start());
+  ASSERT_TRUE(rarely.run_until_active());
+  const std::string damaged = newest();
+  flip(damaged, size_of(damaged) / 2);
+  ASSERT_TRUE(world.run_until([&] { return !files.exists(damaged); }, std::chrono::seconds(70)));
+  EXPECT_TRUE(told(rarely, damaged + " is damaged"));
+  EXPECT_EQ(log::list_snapshots(files, rarely.folder)->size(), 1u);
 }
 
 TEST_F(WithSnapshots, damage_in_the_log_behind_the_newest_snapshot_is_refused) {

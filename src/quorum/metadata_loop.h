@@ -62,6 +62,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void on_snapshot_needed(raft::SnapshotId id) override;
   void on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) override;
   void on_snapshot_refused(raft::SnapshotId id, const std::string& reason) override;
+  void on_snapshot_requested(Offset end) override;
 
  private:
   // One request on its way through the controller. Kept until its records are committed, since it may have to be decided anew.
@@ -194,6 +195,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   MonotonicTime next_registration_;    // not before
 
   SnapshotPace snapshot_pace_;
+  std::optional<Offset> snapshot_requested_at_;  // one is due there, whatever the pace
   bool snapshotting_ = false;
   ImagePtr snapshot_image_;
 

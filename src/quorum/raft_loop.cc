@@ -42,10 +42,11 @@ RaftLoop::~RaftLoop() = default;
 void RaftLoop::post_start(QuorumListener* listener) {
   surroundings_.raft.post([this, listener] {
     listener_ = listener;
-    next_clean_ = now().monotonic + clean_period;
+    next_clean_ = next_scrub_ = now().monotonic + clean_period;
     next_acknowledged_ = now().monotonic + acknowledged_period;
     core_ = std::make_unique<raft::Core>(core_config_, std::move(recovered_), now());
     perform_actions();
+    repair_damage();
   });
 }
 
@@ -122,7 +123,7 @@ void RaftLoop::tell(std::function<void(QuorumListener&)> news) {
 
 MonotonicTime RaftLoop::next_deadline() const {
   if (!core_ || failed_ || shut_down_) return MonotonicTime::never();
-  MonotonicTime next = std::min(core_->next_deadline(), next_clean_);
+  MonotonicTime next = std::min({core_->next_deadline(), next_clean_, next_scrub_});
   // When the time to resign is over only the disk is waited for, and that tells by itself.
   if (stopped_) next = std::min(next, surroundings_.clock.monotonic() < stop_by_ ? stop_by_ : stop_by_ + stop_patience);
   if (committed_untold_) next = std::min(next, next_committed_news_);
@@ -135,6 +136,7 @@ void RaftLoop::wake() {
   if (!core_ || failed_) return;
   const MonotonicTime time = now().monotonic;
   if (time >= next_clean_) clean();
+  if (time >= next_scrub_) scrub();
   if (time >= next_committed_news_) tell_committed();
   if (time >= next_acknowledged_) remember_acknowledged();
   if (time >= core_->next_deadline()) step(raft::Tick{});
@@ -192,6 +194,8 @@ void RaftLoop::perform(raft::Action& action) {
     void operator()(raft::Append& in) { loop.append(in); }
     void operator()(raft::Sync& in) { loop.sync(in); }
     void operator()(raft::Truncate& in) {
+      loop.scrub_.position = 0;
+      ++loop.scrub_.truncations;
       if (auto cut = loop.log_->truncate_to(in.end.value); !cut) return loop.fail_node(cut.error().message);
       bool hole = false;
       while (!loop.tail_.empty() && loop.tail_.back().end > in.end && !planted(Fault::truncated_tail_served)) {
@@ -206,6 +210,8 @@ void RaftLoop::perform(raft::Action& action) {
       loop.print(1, fmt::format("metadata log cut to offset {}: the leader's log goes another way from there", in.end));
     }
     void operator()(raft::RestartLog& in) {
+      loop.scrub_.position = 0;
+      ++loop.scrub_.truncations;
       if (auto done = loop.log_->truncate_fully_and_start_at(in.snapshot.offset.value); !done) return loop.fail_node(done.error().message);
       loop.forget_tail();
       loop.delete_snapshots_before(in.snapshot.offset);

@@ -54,6 +54,8 @@ class QuorumListener {
   // Whether a snapshot may be written, and what it says in its control records.
   virtual void on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) = 0;
   virtual void on_snapshot_refused(raft::SnapshotId id, const std::string& reason) = 0;
+  // A snapshot that ends at `end` or later is to replace damaged files.
+  virtual void on_snapshot_requested(Offset end) = 0;
 };
 
 class RaftLoop final : public Loop {
@@ -134,7 +136,14 @@ class RaftLoop final : public Loop {
   };
   void clean();
   void clean_before(const std::vector<OldSnapshot>& snapshots);
+  // False when the node has failed.
+  bool delete_log_before(Offset start);
   void delete_snapshots_before(Offset start);
+  // --- raft_scrub.cc
+  void scrub();
+  void scrub_snapshot();
+  void replace_segment_of(int64_t offset);
+  void repair_damage();
   std::optional<raft::LogPosition> unremembered() const;
   void remember_acknowledged();
   void note_election();
@@ -179,12 +188,23 @@ class RaftLoop final : public Loop {
   uint64_t generation_ = 0;
   std::optional<Download> download_;
   MonotonicTime next_clean_;
+  MonotonicTime next_scrub_;
   MonotonicTime next_acknowledged_;
   AcknowledgedFile acknowledged_file_;  // used on the workers, by one task at a time
   std::optional<raft::LogPosition> acknowledged_;
   bool writing_acknowledged_ = false;
   bool remembers_at_stop_ = true;
   bool cleaning_ = false;
+  struct Scrub {
+    bool running = false;
+    int64_t segment = -1;  // its base offset
+    uint64_t position = 0;
+    MonotonicTime next_snapshot_check;
+    uint64_t truncations = 0;  // what was read across a truncation proves nothing
+  };
+  Scrub scrub_;
+  std::optional<int64_t> damaged_offset_;  // in a segment that has to be rolled before it can be deleted
+  std::optional<Offset> damaged_end_;      // the files before it are deleted when a snapshot covers them
   VoterStanding standing_ = VoterStanding::unknown;  // as last told
   struct Written {
     Offset end;

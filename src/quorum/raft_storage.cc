@@ -272,6 +272,7 @@ void RaftLoop::feed_reader() {
 void RaftLoop::clean() {
   next_clean_ = now().monotonic + clean_period;
   log_->remove_deleted_files(now().wall);
+  repair_damage();
   if (!core_ || cleaning_ || core_->log().snapshots.size() < 2) return;
   std::vector<raft::SnapshotId> ids(core_->log().snapshots.begin(), core_->log().snapshots.end());
   cleaning_ = true;
@@ -305,14 +306,7 @@ void RaftLoop::clean_before(const std::vector<OldSnapshot>& snapshots) {
     const bool too_old = age_max >= 0 && oldest.timestamp && saturating_subtract(now().wall.milliseconds, *oldest.timestamp) > age_max;
     const Offset next = planted(Fault::cleaned_beyond_snapshot) ? Offset{std::min(committed_, core_->log().synced_end)} : snapshots[i + 1].id.offset;
     if ((!too_large && !too_old) || !core_->may_clean_to(next)) break;
-    // Where the disk is full, what cannot be written is only what the next start would be told, and the files that go make room.
-    const auto moved = log_->advance_log_start(next.value);
-    const auto deleted = log_->delete_old_segments(now().wall);
-    for (const Error* error : {moved ? nullptr : &moved.error(), deleted ? nullptr : &deleted.error()}) {
-      if (!error) continue;
-      if (!io::is_shortage(*error)) return fail_node(error->message);
-      print(2, fmt::format("metadata log: {}; the log is cleaned all the same", error->message));
-    }
+    if (!delete_log_before(next)) return;
     snapshot_bytes -= oldest.bytes;
     start = next;
   }
@@ -320,6 +314,21 @@ void RaftLoop::clean_before(const std::vector<OldSnapshot>& snapshots) {
   step(raft::LogCleaned{start});
   print(1, fmt::format("metadata log: everything before offset {} is covered by snapshots and was deleted", start));
   delete_snapshots_before(start);
+}
+
+bool RaftLoop::delete_log_before(Offset start) {
+  // Where the disk is full, what cannot be written is only what the next start would be told, and the files that go make room.
+  const auto moved = log_->advance_log_start(start.value);
+  const auto deleted = log_->delete_old_segments(now().wall);
+  for (const Error* error : {moved ? nullptr : &moved.error(), deleted ? nullptr : &deleted.error()}) {
+    if (!error) continue;
+    if (!io::is_shortage(*error)) {
+      fail_node(error->message);
+      return false;
+    }
+    print(2, fmt::format("metadata log: {}; the log is cleaned all the same", error->message));
+  }
+  return true;
 }
 
 // The metadata loop may have been told to load one of them: that comes first.

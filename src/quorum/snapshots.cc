@@ -58,7 +58,9 @@ Result<uint64_t> write_image(io::FileSystem& files, const std::string& folder, l
 }  // namespace
 
 void MetadataLoop::maybe_snapshot() {
-  if (snapshotting_ || failed_ || !snapshot_pace_.due(now().monotonic) || committed_replay_->in_transaction() || committed_replay_->stable().empty()) return;
+  const bool requested = snapshot_requested_at_ && next_ >= *snapshot_requested_at_;
+  if (snapshotting_ || failed_ || !(requested || snapshot_pace_.due(now().monotonic)) || committed_replay_->in_transaction() || committed_replay_->stable().empty()) return;
+  if (requested) snapshot_requested_at_.reset();
   snapshotting_ = true;
   snapshot_pace_.restart(now().monotonic);
   snapshot_image_ = publisher_.latest();
@@ -70,6 +72,11 @@ void MetadataLoop::maybe_snapshot() {
     id = {steps_.back().end, steps_.back().epoch};
   }
   raft_.post_snapshot_wanted(id);
+}
+
+void MetadataLoop::on_snapshot_requested(Offset end) {
+  snapshot_requested_at_ = end;
+  if (published_ == next_ - 1) maybe_snapshot();
 }
 
 void MetadataLoop::on_snapshot_refused(raft::SnapshotId id, const std::string& reason) {
