@@ -4,6 +4,7 @@
 #include "node/active_controller.h"
 
 #include "node/envelope.h"
+#include "node/request_timeout.h"
 #include "wire/messages/describe_quorum_request.h"
 #include "wire/messages/describe_quorum_response.h"
 
@@ -50,7 +51,9 @@ void ActiveController::call(io::ControllerRequest request, Callback done) {
   auto call = std::make_shared<Call>();
   call->request = std::move(request);
   call->done = std::move(done);
-  call->give_up = clock_.monotonic() + (call->of_client() ? limits_.client_patience : Duration::zero());
+  const MonotonicTime now = clock_.monotonic();
+  if (const auto timeout = call->of_client() ? request_timeout(call->request) : std::nullopt) call->deadline = now + *timeout;
+  call->give_up = std::min(call->deadline, now + (call->of_client() ? limits_.client_patience : Duration::zero()));
   attempt(std::move(call));
 }
 
@@ -59,7 +62,7 @@ void ActiveController::attempt(CallPtr call) {
   if (view.active || view.is_leader) return ask_local(std::move(call));
   if (view.leader_endpoint) return ask_remote(std::move(call), {view.leader_endpoint->host, view.leader_endpoint->port});
   // Never from inside call.
-  reactor_.post([this, call = std::move(call)]() mutable { on_answer(std::move(call), fail(ErrorCode::NOT_CONTROLLER, "no active controller is known")); });
+  loop_.post([this, call = std::move(call)]() mutable { on_answer(std::move(call), fail(ErrorCode::NOT_CONTROLLER, "no active controller is known")); });
 }
 
 void ActiveController::ask_local(CallPtr call) {
@@ -72,9 +75,25 @@ void ActiveController::ask_local(CallPtr call) {
                                   .client_id = call->request.client_id,
                                   .forwarded = call->of_client(),
                                   .by_token = call->request.by_token};
+  // A leader that has lost its majority keeps the request until it resigns.
+  if (call->deadline != MonotonicTime::never()) {
+    local_calls_.emplace(call->deadline, call);
+    loop_.wake_at(call->deadline);
+  }
   node_.handle(std::move(request), [this, call = std::move(call)](Result<Bytes> body) mutable {
-    reactor_.post([this, call = std::move(call), body = std::move(body)]() mutable { on_answer(std::move(call), std::move(body)); });
+    loop_.post([this, call = std::move(call), body = std::move(body)]() mutable {
+      if (end_local_call(call)) on_answer(std::move(call), std::move(body));
+    });
   });
+}
+
+bool ActiveController::end_local_call(const CallPtr& call) {
+  if (call->deadline == MonotonicTime::never()) return true;
+  const auto [first, last] = local_calls_.equal_range(call->deadline);
+  const auto found = std::find_if(first, last, [&](const auto& entry) { return entry.second == call; });
+  if (found == last) return false;
+  local_calls_.erase(found);
+  return true;
 }
 
 void ActiveController::ask_remote(CallPtr call, const io::Endpoint& leader) {
@@ -103,7 +122,7 @@ void ActiveController::wait_for_image(CallPtr call, Bytes body, const io::Endpoi
                   const auto committed = answer ? high_watermark_in(*answer) : std::nullopt;
                   if (!committed || *committed - 1 <= image_last_) return on_answer(std::move(call), std::move(body));
                   answered_.push_back({std::move(call), std::move(body), *committed - 1, clock_.monotonic() + image_patience});
-                  reactor_.arm(answered_.back().give_up);
+                  loop_.wake_at(answered_.back().give_up);
                 });
 }
 
@@ -114,15 +133,15 @@ void ActiveController::on_answer(CallPtr call, Result<Bytes> body) {
     return call->done(std::move(body));
   }
   again_.emplace_back(now + retry_delay, std::move(call));
-  reactor_.arm(again_.back().first);
+  loop_.wake_at(again_.back().first);
 }
 
 void ActiveController::on_view(const quorum::QuorumView& view) {
   if (!view.active && !view.leader_endpoint) return;
   const auto leader = view.is_leader || !view.leader_endpoint ? std::nullopt : std::optional(io::Endpoint{view.leader_endpoint->host, view.leader_endpoint->port});
   // What waits on a connection to an earlier leader, which may be silent for long, is tried again with this one. When that is this node, none is kept.
-  channel_.keep_only(leader.value_or(io::Endpoint{}));
-  reactor_.post([this, leader, epoch = view.epoch] {
+  keep_only_(leader.value_or(io::Endpoint{}));
+  loop_.post([this, leader, epoch = view.epoch] {
     versions_.on_leader(epoch, leader);
     attempt_all();
   });
@@ -142,6 +161,9 @@ void ActiveController::on_image(Offset last) {
 
 void ActiveController::tick(MonotonicTime now) {
   versions_.tick(now);
+  while (!local_calls_.empty() && local_calls_.begin()->first <= now) {
+    on_answer(local_calls_.extract(local_calls_.begin()).mapped(), fail(ErrorCode::REQUEST_TIMED_OUT, "the quorum has not committed the request within its timeout"));
+  }
   for (auto& [due, call] : std::exchange(again_, {})) {
     if (due <= now) attempt(std::move(call));
     else again_.emplace_back(due, std::move(call));
@@ -154,6 +176,7 @@ void ActiveController::tick(MonotonicTime now) {
 
 MonotonicTime ActiveController::next_deadline() const {
   auto first = versions_.next_deadline();
+  if (!local_calls_.empty()) first = std::min(first, local_calls_.begin()->first);
   for (const auto& [due, call] : again_) first = std::min(first, due);
   for (const auto& answered : answered_) first = std::min(first, answered.give_up);
   return first;

@@ -7,7 +7,8 @@
 // answer waits until this broker has read that far.
 //
 // While no controller is active (a start, a change of leader) a client's request is tried again until its time is over, and at
-// once when a leader is heard of; the broker's own requests come back, it tries again itself.
+// once when a leader is heard of; the broker's own requests come back, it tries again itself. A client's time is request.timeout.ms,
+// or the timeout in its request if that is shorter (node/request_timeout.h).
 //
 // Thread: the broker's reactor; on_view from any.
 
@@ -15,8 +16,7 @@
 
 #include "io/clock.h"
 #include "io/controller_channel.h"
-#include "net/reactor.h"
-#include "net/tcp_channel.h"
+#include "io/loop.h"
 #include "node/controller_versions.h"
 #include "quorum/metadata_node.h"
 
@@ -28,8 +28,10 @@ class ActiveController : public io::ControllerChannel {
     Duration client_patience;   // how long a client's request is tried
     Duration own_timeout;       // for one attempt of the broker's own
   };
-  ActiveController(quorum::MetadataNode& node, net::Reactor& reactor, net::TcpChannel& channel, const io::Clock& clock, Limits limits)
-      : node_(node), reactor_(reactor), channel_(channel), clock_(clock), limits_(limits), versions_(channel, clock) {}
+  // Closes the channel's connections to all endpoints but this one. Any thread.
+  using KeepOnly = std::function<void(const io::Endpoint&)>;
+  ActiveController(quorum::MetadataNode& node, io::Loop& loop, io::Channel& channel, KeepOnly keep_only, const io::Clock& clock, Limits limits)
+      : node_(node), loop_(loop), channel_(channel), keep_only_(std::move(keep_only)), clock_(clock), limits_(limits), versions_(channel, clock) {}
 
   void call(io::ControllerRequest request, Callback done) override;
   wire::VersionRange versions(int16_t api_key, wire::VersionRange own) const override { return versions_.both(api_key, own); }
@@ -47,6 +49,7 @@ class ActiveController : public io::ControllerChannel {
     io::ControllerRequest request;
     Callback done;
     MonotonicTime give_up;
+    MonotonicTime deadline = MonotonicTime::never();  // by the timeout in the request
 
     bool of_client() const { return !request.principal.empty(); }
   };
@@ -60,20 +63,24 @@ class ActiveController : public io::ControllerChannel {
 
   void attempt(CallPtr call);
   void ask_local(CallPtr call);
+  // False when the call has timed out already.
+  bool end_local_call(const CallPtr& call);
   void ask_remote(CallPtr call, const io::Endpoint& leader);
   void on_answer(CallPtr call, Result<Bytes> body);
   void wait_for_image(CallPtr call, Bytes body, const io::Endpoint& leader);
   void attempt_all();
 
   quorum::MetadataNode& node_;
-  net::Reactor& reactor_;
-  net::TcpChannel& channel_;
+  io::Loop& loop_;
+  io::Channel& channel_;
+  KeepOnly keep_only_;
   const io::Clock& clock_;
   Limits limits_;
   ControllerVersions versions_;
   Offset image_last_{-1};
   std::vector<std::pair<MonotonicTime, CallPtr>> again_;
   std::vector<Answered> answered_;
+  std::multimap<MonotonicTime, CallPtr> local_calls_;  // that wait for this node's controller, by their deadlines
 };
 
 }  // namespace castellan::node

@@ -227,7 +227,7 @@ Result<void> Server::open_broker() {
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
                                        .connections_max = 32,  // eight for fetches, the others for coordinator::Peers
                                        .make_transport = security_->towards_brokers(), .greeters = &broker_logins_});
-  controller_ = std::make_unique<ActiveController>(*metadata_, reactor_, *broker_channel_, *clock_,
+  controller_ = std::make_unique<ActiveController>(*metadata_, *this, *broker_channel_, [this](const io::Endpoint& leader) { broker_channel_->keep_only(leader); }, *clock_,
                                                    ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
                                                                             .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});
   metadata_->on_view_changed([this](const quorum::QuorumView& view) { controller_->on_view(view); });
