@@ -231,7 +231,8 @@ void MetadataLoop::change_view(const std::function<void(QuorumView&)>& change) {
     }
     after = view_;
   }
-  const bool news = before.epoch != after.epoch || before.leader != after.leader || before.is_leader != after.is_leader || before.active != after.active;
+  const bool news = before.epoch != after.epoch || before.leader != after.leader || before.is_leader != after.is_leader || before.active != after.active ||
+                    before.leader_endpoint != after.leader_endpoint;
   if (news && view_changed_) view_changed_(after);
 }
 

@@ -157,9 +157,19 @@ void RaftLoop::perform_actions() {
       perform(action);
     }
   }
+  tell_leader_endpoint();
   tell_standing();
   note_election();
   maybe_finish_stop();
+}
+
+// After a restart quorum-state names the leader, but a log without a voter set does not say where it is. The core learns that later, and
+// the leader is the same then.
+void RaftLoop::tell_leader_endpoint() {
+  const auto* follower = std::get_if<raft::Follower>(&core_->role());
+  if (failed_ || !follower || told_leader_ != follower->leader.id) return;
+  const auto found = follower->leader.endpoints.find(core_config_.default_listener);
+  if (found != follower->leader.endpoints.end() && found->second != told_leader_endpoint_) leader_changed({.epoch = core_->epoch(), .leader = told_leader_});
 }
 
 void RaftLoop::note_election() {
@@ -291,6 +301,8 @@ void RaftLoop::leader_changed(const raft::LeaderChanged& action) {
     if (found != follower->leader.endpoints.end()) news.leader_endpoint = found->second;
   }
   if (action.leader && !news.leader_endpoint) news.leader_endpoint = core_->voters().endpoint(*action.leader, core_config_.default_listener);
+  told_leader_ = news.leader;
+  told_leader_endpoint_ = news.leader_endpoint;
   if (action.is_self) {
     print(1, fmt::format("node {} leads the quorum in epoch {}", core_config_.id, action.epoch));
   } else if (action.leader) {

@@ -148,6 +148,7 @@ class RaftLoop final : public Loop {
   void remember_acknowledged();
   void note_election();
   void tell_standing();
+  void tell_leader_endpoint();
   void fail_node(const std::string& reason);
   void maybe_finish_stop();
   void print(int level, const std::string& line) { print_(level, line); }
@@ -186,6 +187,8 @@ class RaftLoop final : public Loop {
   bool committed_untold_ = false;  // to the metadata loop, until next_committed_news_
   MonotonicTime next_committed_news_;
   uint64_t generation_ = 0;
+  std::optional<NodeId> told_leader_;  // to the metadata loop
+  std::optional<raft::Endpoint> told_leader_endpoint_;
   std::optional<Download> download_;
   MonotonicTime next_clean_;
   MonotonicTime next_scrub_;
