@@ -66,7 +66,7 @@ def wanted():
     return [path for path in sorted(COMMANDS.glob("*.txt")) if os.environ.get("ALL_COMMANDS") or path.stem in names]
 
 
-def answer(twin, command):
+def answer(twin, command, earlier):
     """(exit code, text); of a line with "until", the first that has it."""
     deadline = time.monotonic() + PATIENCE
     while True:
@@ -75,7 +75,7 @@ def answer(twin, command):
         if not command.until or re.search(command.until, text):
             return code, text
         if time.monotonic() > deadline:
-            raise AssertionError(f"{twin.kind}: not within {PATIENCE} s: {command.text}\n{text}")
+            raise AssertionError(f"{twin.kind}: not within {PATIENCE} s: {command.text}\n{text}\nafter {earlier[-1:]}")
 
 
 def answers(kind, files):
@@ -84,7 +84,7 @@ def answers(kind, files):
     with Twin(kind) as twin:
         for phase in twin.phases():
             for command in [command for phases in files for command in phases.get(phase, [])]:
-                found.append((f"[{phase}] {command.text}", answer(twin, command)))
+                found.append((f"[{phase}] {command.text}", answer(twin, command, found)))
                 if os.environ.get("VERBOSE"):
                     print(f"\n{kind} {found[-1][0]}\n{found[-1][1][0]} {found[-1][1][1]}", file=sys.stderr)
     return found

@@ -21,6 +21,8 @@ TOPIC, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS = 2, 32, 44
 MARK = "mark"  # a topic whose retention.ms counts the changes: who knows a count knows all that came before it
 PROPERTIES = {
     "initial.broker.registration.timeout.ms": "300000",  # three brokers start at once
+    # On a busy machine a JVM can miss the default 9 s. The tools then refuse a fenced broker as unknown.
+    "broker.session.timeout.ms": "40000",
     "auto.leader.rebalance.enable": "false",  # leaders change when a command says so
     "unclean.leader.election.interval.ms": "1000",
     "default.replication.factor": "3",
@@ -54,6 +56,7 @@ class Twin:
     def phases(self):
         """Leads the cluster through them, and names each once it is there and every broker knows."""
         self.start()
+        self.wait_for_brokers(101, 102, 103)
         yield "up"
         changing = self.brokers[2]
         changing.stop()
