@@ -58,8 +58,16 @@ castellan_library(broker DEPS delivery replication coordinator store log io grou
 castellan_library(net DEPS io wire config metrics base LINK Boost::headers spdlog::spdlog Threads::Threads)
 castellan_embed(page/embedded.inc page/web/index.html page/web/page.css page/web/page.js page/web/icon.svg)
 castellan_library(page DEPS io security image wire config base LINK nlohmann_json::nlohmann_json)
-castellan_library(node DEPS page quorum broker net client log io config metrics base LINK spdlog::spdlog Threads::Threads)
-castellan_library(sim DEPS quorum broker store log io controller image raft base EXCLUDE main.cc command_line.cc)
+# The part of node/ that needs no sockets: the simulator's brokers reach their controllers through it too.
+set(FORWARDING active_controller.cc controller_versions.cc envelope.cc request_timeout.cc)
+castellan_library(node DEPS forwarding page quorum broker net client log io config metrics base LINK spdlog::spdlog Threads::Threads EXCLUDE ${FORWARDING})
+list(TRANSFORM FORWARDING PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/node/)
+castellan_compile_together(forwarding FORWARDING)
+add_library(castellan_forwarding STATIC ${FORWARDING})
+target_precompile_headers(castellan_forwarding REUSE_FROM castellan_base)
+target_link_libraries(castellan_forwarding PUBLIC castellan_quorum castellan_security)
+castellan_library(sim DEPS forwarding quorum broker store log io controller image raft base EXCLUDE main.cc command_line.cc
+  APART cluster workloads)
 castellan_library(cli DEPS node quorum client log image config base LINK CLI11::CLI11 nlohmann_json::nlohmann_json
   APART admin container groups records)
 

@@ -35,6 +35,7 @@ struct Arguments {
   bool trace = false;
   std::string model_trace;
   bool keep_going = false;
+  bool no_shrink = false;
   int64_t seconds = 0;
 };
 
@@ -44,6 +45,7 @@ struct Shared {
   std::atomic<uint64_t> first_found;  // the lowest seed with a violation
   std::atomic<uint64_t> seeds, events, messages, simulated_ms, epochs, acknowledged, voter_changes, snapshots, lives, violations;
   std::atomic<uint64_t> current[jobs_max];
+  cluster::Coverage coverage[jobs_max];
 };
 
 std::optional<std::pair<uint64_t, uint64_t>> parse_range(const std::string& text) {
@@ -58,19 +60,35 @@ std::optional<std::pair<uint64_t, uint64_t>> parse_range(const std::string& text
   return std::pair(first, last);
 }
 
+bool leave_out_disturbance(Options& options, const std::string& name) {
+  if (const auto disturbance = cluster::find_disturbance(name)) {
+    options.without_disturbances.set(static_cast<size_t>(*disturbance));
+    return true;
+  }
+  fmt::print(stderr, "castellan-sim: --without {}: no such disturbance; there are", name);
+  for (size_t i = 0; i < cluster::disturbance_count; ++i) fmt::print(stderr, " {}", name_of(static_cast<cluster::Disturbance>(i)));
+  fmt::print(stderr, "\n");
+  return false;
+}
+
 std::optional<Options> options_of(const Arguments& arguments) {
   Options options{.seed = arguments.seed};
   constexpr std::pair<std::string_view, Profile> profiles[] = {{"short", Profile::brief}, {"long", Profile::extended}, {"replicas", Profile::replicas},
-                                                               {"transactions", Profile::transactions}};
+                                                               {"transactions", Profile::transactions}, {"cluster", Profile::cluster}};
   const auto profile = std::ranges::find(profiles, arguments.profile, &std::pair<std::string_view, Profile>::first);
   if (profile == std::end(profiles)) {
-    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas and transactions\n", arguments.profile.c_str());
+    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas, transactions and cluster\n", arguments.profile.c_str());
     return std::nullopt;
   }
   options.profile = profile->second;
   if (arguments.steps >= 0) options.steps = arguments.steps;
   for (size_t at = 0; at < arguments.without.size();) {
     const size_t end = std::min(arguments.without.find(',', at), arguments.without.size());
+    if (options.profile == Profile::cluster) {
+      if (!leave_out_disturbance(options, arguments.without.substr(at, end - at))) return std::nullopt;
+      at = end + 1;
+      continue;
+    }
     const auto trouble = find_trouble(std::string_view(arguments.without).substr(at, end - at));
     if (!trouble) {
       std::fprintf(stderr, "castellan-sim: --without %s: no such trouble; there are", arguments.without.substr(at, end - at).c_str());
@@ -93,7 +111,7 @@ void tell(const Options& options, const Violation& violation, const Arguments& a
   // One write, so that lines of several processes stay whole.
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
-  const Options smaller = shrink(options);
+  const Options smaller = arguments.no_shrink ? options : shrink(options);
   text = fmt::format("  replay: {}\n", replay_command(options, arguments));
   if (replay_command(smaller) != replay_command(options)) text += fmt::format("  less of it: {}\n", replay_command(smaller, arguments));
   std::fputs(text.c_str(), stdout);
@@ -109,6 +127,7 @@ int work(int job, Shared& shared, uint64_t last, Options options, const Argument
     options.seed = seed;
     const Outcome outcome = run_seed(options);
     ++shared.seeds;
+    shared.coverage[job].add_seed(outcome.coverage);
     shared.events += outcome.events;
     shared.messages += outcome.messages;
     shared.simulated_ms += static_cast<uint64_t>(outcome.simulated_ms);
@@ -169,6 +188,10 @@ int run(const Arguments& arguments) {
                 WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "exit", replay_command(failed, arguments).c_str());
   }
   const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
+  if (options->profile == Profile::cluster) {
+    for (int job = 1; job < jobs; ++job) shared.coverage[0].add(shared.coverage[job]);
+    fmt::print("{}", shared.coverage[0].text());
+  }
   fmt::print("{} seeds, {} violations: {} events, {} messages, {} s simulated, {} epochs, {} acknowledged changes, {} voter changes, {} snapshots, {} lives, in {:.1f} s\n",
              shared.seeds.load(), shared.violations.load(), shared.events.load(), shared.messages.load(), shared.simulated_ms.load() / 1000, shared.epochs.load(),
              shared.acknowledged.load(), shared.voter_changes.load(), shared.snapshots.load(), shared.lives.load(), took);
@@ -203,7 +226,7 @@ int main(int count, char** arguments) {
   app.require_subcommand(1);
   Arguments given;
   const auto common = [&](CLI::App* command) {
-    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions: with brokers")->capture_default_str();
+    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions: with brokers; cluster: everything")->capture_default_str();
     command->add_option("--fault", given.fault, "with this mistake planted; see faults");
     command->add_option("--without", given.without, "kinds of trouble to leave out, separated by commas");
     command->add_option("--steps", given.steps, "of the storm, instead of what the seed says");
@@ -213,6 +236,7 @@ int main(int count, char** arguments) {
   run_command->add_option("--jobs", given.jobs, "processes")->capture_default_str();
   run_command->add_option("--seconds", given.seconds, "ends after so long, whatever seeds are left");
   run_command->add_flag("--keep-going", given.keep_going, "does not stop at a violation");
+  run_command->add_flag("--no-shrink", given.no_shrink, "does not search for a smaller run with the same violation");
   common(run_command);
   auto* replay_command = app.add_subcommand("replay", "repeats one seed");
   replay_command->add_option("seed", given.seed)->required();

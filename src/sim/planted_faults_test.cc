@@ -5,6 +5,8 @@
 // seed that is clean without it.
 
 #include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -38,14 +40,27 @@ std::vector<PlantedFault> simulated_faults() {
   return faults;
 }
 
+// In another process, since some faults of the whole cluster end it by a signal.
+bool crashes(Fault fault, const Options& options) {
+  const pid_t pid = fork();
+  if (pid == 0) {
+    const ScopedFault planted(fault);
+    run_seed(options);
+    _exit(0);
+  }
+  int status = 0;
+  return pid > 0 && waitpid(pid, &status, 0) == pid && status != 0;
+}
+
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
-  const Profile profile = GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
+  const Profile profile = GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());
-    const auto violation = [&] {
+    const auto violation = [&]() -> std::optional<Violation> {
+      if (GetParam().fault == Fault::completion_reenters && crashes(GetParam().fault, {.seed = seed, .profile = profile})) return Violation{"crash", "the process has ended"};
       const ScopedFault fault(GetParam().fault);
       return run_seed({.seed = seed, .profile = profile}).violation;
     }();

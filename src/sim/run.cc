@@ -7,6 +7,7 @@
 
 #include "log/metadata_snapshot.h"
 #include "sim/clients.h"
+#include "sim/cluster/cluster_run.h"
 #include "sim/guarded.h"
 #include "sim/lost_majority.h"
 #include "sim/replicas/replica_run.h"
@@ -225,6 +226,7 @@ std::vector<std::unique_ptr<Run>>& abandoned() {
 }  // namespace
 
 Outcome run_seed(const Options& options) {
+  if (options.profile == Profile::cluster) return cluster::run_cluster(options);
   if (options.profile >= Profile::replicas) return run_replicas(options);
   Plan plan = make_plan(options.seed, options.profile, options.without);
   if (options.steps) plan.steps = *options.steps;
@@ -254,6 +256,11 @@ Options shrink(Options options) {
     if (!plan.has(static_cast<Trouble>(i)) || !fails(smaller)) continue;
     options = smaller;
   }
+  for (size_t i = 0; options.profile == Profile::cluster && i < cluster::disturbance_count; ++i) {
+    Options smaller = options;
+    smaller.without_disturbances.set(i);
+    if (cluster::make_plan(options.seed, options.without_disturbances).has(static_cast<cluster::Disturbance>(i)) && fails(smaller)) options = smaller;
+  }
   for (int steps = options.steps.value_or(run_seed(options).steps); steps > 0;) {
     Options smaller = options;
     smaller.steps = steps > 4 ? steps / 2 : steps - 1;
@@ -269,7 +276,11 @@ std::string replay_command(const Options& options) {
   if (options.profile == Profile::extended) command += " --profile long";
   if (options.profile == Profile::replicas) command += " --profile replicas";
   if (options.profile == Profile::transactions) command += " --profile transactions";
+  if (options.profile == Profile::cluster) command += " --profile cluster";
   std::string without;
+  for (size_t i = 0; i < cluster::disturbance_count; ++i) {
+    if (options.without_disturbances.test(i)) without += fmt::format("{}{}", without.empty() ? "" : ",", name_of(static_cast<cluster::Disturbance>(i)));
+  }
   for (size_t i = 0; i < trouble_count; ++i) {
     if (options.without.test(i)) without += fmt::format("{}{}", without.empty() ? "" : ",", name_of(static_cast<Trouble>(i)));
   }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "sim/checkers/report.h"
+#include "sim/cluster/coverage.h"
 #include "sim/trouble.h"
 
 namespace castellan::sim {
@@ -29,6 +30,7 @@ struct Options {
   std::optional<int> steps;   // of the storm, instead of what the seed says
   std::function<void(const std::string& line)> trace;
   ModelTrace* model_trace = nullptr;
+  cluster::Disturbances without_disturbances;  // `without`, for the cluster profile
 };
 
 struct Outcome {
@@ -45,6 +47,7 @@ struct Outcome {
   bool recovered = false;   // from the loss of a majority
   int64_t given_up = 0;     // committed records that no survivor of it had
   int lives = 0;            // of all nodes
+  cluster::Coverage coverage;  // of the cluster profile
 };
 
 Outcome run_seed(const Options& options);

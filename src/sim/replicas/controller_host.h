@@ -14,12 +14,13 @@
 
 #include "controller/controller.h"
 #include "sim/network.h"
+#include "sim/replicas/workload.h"
 
 namespace castellan::sim {
 
 using image::ImagePtr;
 
-class ControllerHost final : public Host {
+class ControllerHost final : public Host, public MetadataSource {
  public:
   static constexpr int id = 100;
   // A question of a broker for the metadata behind what it has; not an API of Kafka's, which the quorum's part of the
@@ -38,7 +39,7 @@ class ControllerHost final : public Host {
     const controller::Reply reply = decide(controller::Request::of(std::move(message), version), "User:admin");
     return reply.template as<Response>();
   }
-  const ImagePtr& image() const { return image_; }
+  const ImagePtr& image() const override { return image_; }
   // AlterPartition requests stay on their way, for longer than their senders wait, and then arrive in their order.
   void hold_isr_changes() { holds_isr_changes_ = true; }
   void release_isr_changes();

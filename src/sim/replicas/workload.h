@@ -5,7 +5,16 @@
 
 #pragma once
 
+#include "image/image.h"
+
 namespace castellan::sim {
+
+// Where clients learn who leads what.
+class MetadataSource {
+ public:
+  virtual ~MetadataSource() = default;
+  virtual const image::ImagePtr& image() const = 0;
+};
 
 class Workload {
  public:

@@ -6,7 +6,8 @@
 #pragma once
 
 #include "runtime/partitioner.h"
-#include "sim/replicas/controller_host.h"
+#include "sim/network.h"
+#include "sim/replicas/workload.h"
 #include "sim/transactions/ledger.h"
 #include "wire/codec.h"
 
@@ -17,9 +18,10 @@ struct ClientSide {
 
   Schedule& schedule;
   Network& network;
-  const ControllerHost& controller;
+  const MetadataSource& controller;
   Prng random;
   Ledger ledger;
+  bool unique_keys = false;  // compaction then removes no committed record
   bool finishing = false;
   int stragglers = 0;  // requests that nobody waits for, and that may still arrive
 

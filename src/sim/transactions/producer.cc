@@ -139,8 +139,9 @@ void TransactionalProducer::produce(const Step& step, const Done& done) {
                                 .producer_epoch = step.identity.epoch,
                                 .base_sequence = step.sequence,
                                 .transactional = true});
-  builder.append(1'700'000'000'000 + side_.schedule.now().nanoseconds / 1'000'000,
-                 as_bytes(std::to_string(step.written.transaction)), as_bytes(std::to_string(step.written.record)));
+  const std::string value = std::to_string(step.written.record);
+  const std::string key = std::to_string(step.written.transaction) + (side_.unique_keys ? "." + value : "");
+  builder.append(1'700'000'000'000 + side_.schedule.now().nanoseconds / 1'000'000, as_bytes(key), as_bytes(value));
   wire::ProduceRequest request{.transactional_id = ClientSide::name_of(owner_), .acks = -1, .timeout_ms = 1000};
   request.topic_data.push_back(
       {.name = ClientSide::topic, .partition_data = {{step.partition, wire::Records::of_bytes(builder.finish())}}});

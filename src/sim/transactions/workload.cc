@@ -14,8 +14,9 @@
 namespace castellan::sim {
 
 TransactionWorkload::TransactionWorkload(Schedule& schedule, Network& network, Prng random,
-                                         const ControllerHost& controller, Report& report)
-    : side_{schedule, network, controller, random, Ledger(report)}, owners_(side_.random.chance(0.02) ? 20 : 3) {
+                                         const MetadataSource& controller, Report& report, bool unique_keys)
+    : side_{schedule, network, controller, random, Ledger(report), unique_keys},
+      owners_(side_.random.chance(0.02) ? 20 : 3) {
   for (int owner = 0; owner < owners_; ++owner) add_producer(owner, side_.random.chance(0.6));
   add_reader();
 }
@@ -76,8 +77,10 @@ bool TransactionWorkload::take(Reading& reading, const wire::FetchResponse& resp
       if (batch->is_control()) {
         if (!record::parse_end_transaction_marker(record).value().commit) skipped.erase(batch->producer_id());
       } else if (!skipped.contains(batch->producer_id())) {
-        side_.ledger.seen(reading.reader, reading.partition,
-                          {*parse_number<size_t>(as_text(*record.key)), *parse_number<size_t>(as_text(*record.value))});
+        const std::string_view key = as_text(*record.key);
+        side_.ledger.seen(
+            reading.reader, reading.partition,
+            {*parse_number<size_t>(key.substr(0, key.find('.'))), *parse_number<size_t>(as_text(*record.value))});
       }
     }
     reading.next = batch->next_offset();

@@ -19,8 +19,8 @@ namespace castellan::sim {
 
 class TransactionWorkload : public Workload {
  public:
-  TransactionWorkload(Schedule& schedule, Network& network, Prng random, const ControllerHost& controller,
-                      Report& report);
+  TransactionWorkload(Schedule& schedule, Network& network, Prng random, const MetadataSource& controller,
+                      Report& report, bool unique_keys = false);
 
   int acknowledged_by_the_slowest() const override;
   void finish() override { side_.finishing = true; }

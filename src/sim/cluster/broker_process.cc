@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/cluster/broker_process.h"
+
+namespace castellan::sim::cluster {
+
+using std::chrono::microseconds;
+
+// The network calls back on the observer's lane; a broker is called back on its own loop.
+class BrokerProcess::Channel final : public io::Channel {
+ public:
+  explicit Channel(BrokerProcess& process) : process_(process) {}
+
+  void send(const io::Endpoint& to, int16_t key, int16_t version, Bytes body, Duration timeout,
+            Callback done) override {
+    if (!*process_.alive_) return;
+    const auto call = calls_.emplace(++last_call_, std::pair(to, std::move(done))).first->first;
+    process_.environment_.network.channel(process_.observer_.id())
+        .send(to, key, version, std::move(body), timeout,
+              [this, alive = process_.alive_, call](Result<Bytes> response) {
+                if (*alive) finish(call, std::move(response));
+              });
+  }
+
+  // Of the calls to controllers, as net::TcpChannel::keep_only.
+  void keep_only(const io::Endpoint& leader) {
+    std::vector<uint64_t> closed;
+    for (const auto& [number, call] : calls_) {
+      if (call.first.port == controller_port && call.first != leader) closed.push_back(number);
+    }
+    for (const uint64_t call : closed)
+      finish(call, fail(ErrorCode::NETWORK_EXCEPTION, "the quorum has another leader"));
+  }
+
+  // Callbacks may own requests, which must end before the broker does.
+  void clear() { calls_.clear(); }
+
+ private:
+  static constexpr uint16_t controller_port = 9093;
+
+  void finish(uint64_t number, Result<Bytes> response) {
+    auto call = calls_.extract(number);
+    if (call.empty()) return;
+    process_.post([done = std::move(call.mapped().second), response = std::move(response)]() mutable {
+      done(std::move(response));
+    });
+  }
+
+  BrokerProcess& process_;
+  std::map<uint64_t, std::pair<io::Endpoint, Callback>> calls_;
+  uint64_t last_call_ = 0;
+};
+
+class BrokerProcess::Thread final : public io::Workers {
+ public:
+  Thread(BrokerProcess& process, std::string_view name) : process_(process), name_(name) {}
+
+  void run(std::function<void()> task) override {
+    tasks_.push_back(std::move(task));
+    if (!std::exchange(busy_, true)) schedule_next();
+  }
+  void clear() { tasks_.clear(); }
+  Duration delay{0};  // before the next task: what a slow sync has taken
+
+ private:
+  // Ten partitions that each retry five times a second stay below it.
+  static constexpr size_t failed_tasks_per_second_max = 100;
+
+  void schedule_next() {
+    Environment& environment = process_.environment_;
+    const Duration wait =
+        std::max<Duration>(process_.paused_until_ - environment.schedule.now(), std::exchange(delay, {})) +
+        microseconds(environment.random.between(50, 4000));
+    environment.schedule.after(wait, [this, alive = process_.alive_] {
+      if (*alive) run_next();
+    });
+  }
+
+  void run_next() {
+    Environment& environment = process_.environment_;
+    if (process_.paused_until_ > environment.schedule.now()) return schedule_next();
+    const auto task = std::move(tasks_.front());
+    tasks_.pop_front();
+    const uint64_t failures = process_.disk_.failures();
+    environment.running_broker = process_.observer_.id();
+    process_.running_thread_ = this;
+    task();
+    process_.running_thread_ = nullptr;
+    if (process_.disk_.failures() > failures) check_backoff();
+    busy_ = !tasks_.empty();
+    if (busy_) schedule_next();
+  }
+
+  void check_backoff() {
+    const MonotonicTime now = process_.environment_.schedule.now();
+    failed_tasks_.push_back(now);
+    while (now - failed_tasks_.front() > std::chrono::seconds(1)) failed_tasks_.pop_front();
+    if (failed_tasks_.size() <= failed_tasks_per_second_max) return;
+    process_.environment_.report.violate("backoff",
+                                         "{} tasks of the {} thread of broker {} have failed within a second",
+                                         failed_tasks_.size(), name_, process_.observer_.id());
+  }
+
+  BrokerProcess& process_;
+  std::string_view name_;
+  std::deque<std::function<void()>> tasks_;
+  std::deque<MonotonicTime> failed_tasks_;
+  bool busy_ = false;
+};
+
+BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk& disk, config::ServerConfigPtr config,
+                             std::function<void(const std::string&)> failed)
+    : environment_(environment),
+      observer_(observer),
+      disk_(disk),
+      config_(std::move(config)),
+      failed_(std::move(failed)),
+      loop_(environment.schedule.lane({microseconds(1), microseconds(60)}, environment.random)),
+      channel_(std::make_unique<Channel>(*this)),
+      connections_(environment, *this, [this](broker::RequestPtr request) { broker_->handle(std::move(request)); }),
+      helper_(std::make_unique<Thread>(*this, "helper")),
+      cleaner_(std::make_unique<Thread>(*this, "cleaner")),
+      reader_(std::make_unique<Thread>(*this, "reader")) {
+  controller_ = std::make_unique<node::ActiveController>(
+      observer_.metadata(), *this, *channel_, [this](const io::Endpoint& leader) { channel_->keep_only(leader); },
+      observer_.clock(),
+      node::ActiveController::Limits{config_->milliseconds("request.timeout.ms"),
+                                     config_->milliseconds("controller.socket.timeout.ms")});
+  broker::Options options;
+  options.server = config_;
+  options.cluster_id = Node::cluster_id;
+  options.incarnation = IncarnationId{environment_.random.uuid()};
+  options.seed = environment_.random.next();
+  options.advertised_listeners = config_->advertised_broker_listeners;
+  broker_ = std::make_unique<broker::Broker>(broker::Surroundings{.files = disk_,
+                                                                  .clock = observer_.clock(),
+                                                                  .loop = *this,
+                                                                  .workers = *helper_,
+                                                                  .controller = *controller_,
+                                                                  .brokers = *channel_,
+                                                                  .readers = reader_.get(),
+                                                                  .cleaners = cleaner_.get()},
+                                             std::move(options));
+  disk_.before_operation = std::bind_front(&BrokerProcess::before_file_operation, this);
+}
+
+// Queued work first: it may own parts of the broker.
+BrokerProcess::~BrokerProcess() {
+  halt();
+  disk_.before_operation = nullptr;
+  if (images_) observer_.metadata().remove_reader(images_.get());
+  loop_.reset();
+  channel_->clear();
+  for (Thread* thread : {helper_.get(), cleaner_.get(), reader_.get()}) thread->clear();
+}
+
+void BrokerProcess::start() {
+  environment_.running_broker = observer_.id();
+  if (const auto opened = broker_->open_directories(); !opened) return failed_(opened.error().message);
+  observer_.metadata().on_view_changed([this, alive = alive_](const quorum::QuorumView& view) {
+    if (*alive) controller_->on_view(view);
+  });
+  images_ = std::make_unique<quorum::ImageReader>([this] { post([this] { on_image(); }); });
+  observer_.metadata().add_reader(images_.get());
+  post([this] { broker_->start([] {}, failed_); });
+}
+
+void BrokerProcess::on_image() {
+  const auto image = images_->take();
+  if (!image) return;
+  broker_->on_image(image, [this, image] {
+    images_->applied(*image);
+    controller_->on_image(image->last_offset);
+  });
+}
+
+void BrokerProcess::stop(std::function<void()> done) {
+  post([this, done = std::move(done)] { broker_->begin_shutdown(done); });
+}
+
+void BrokerProcess::halt() {
+  *alive_ = false;
+  connections_.close();
+}
+
+void BrokerProcess::pause_until(MonotonicTime time) {
+  paused_until_ = std::max(paused_until_, time);
+  stalled_until_ = std::max(stalled_until_, time);
+  loop_->hold_until(time);
+}
+
+void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
+  post([this, request = std::move(request), reply = std::move(reply)]() mutable {
+    connections_.receive(std::move(request), std::move(reply));
+  });
+}
+
+void BrokerProcess::post(std::function<void()> task) {
+  if (!*alive_) return;
+  loop_->post([this, task = std::move(task)] {
+    if (!*alive_) return;
+    environment_.running_broker = observer_.id();
+    task();
+  });
+}
+
+// As net::Reactor::arm: one alarm, at the earliest time asked for since it last rang.
+void BrokerProcess::wake_at(MonotonicTime due) {
+  if (due >= alarm_) return;
+  alarm_ = due;
+  environment_.schedule.after(std::max<Duration>(due - environment_.schedule.now(), {}), [this, alive = alive_, due] {
+    if (!*alive || alarm_ != due) return;
+    alarm_ = MonotonicTime::never();
+    post([this] {
+      controller_->tick(environment_.schedule.now());
+      broker_->tick();
+      wake_at(controller_->next_deadline());
+    });
+  });
+}
+
+void BrokerProcess::before_file_operation(FileOperation operation, FileKind kind) {
+  Prng& random = environment_.random;
+  const bool slow = operation == FileOperation::sync && sync_time_max > Duration::zero();
+  if (!slow && !(running_thread_ && random.chance(environment_.plan.interleaving))) return;
+  const Duration time =
+      slow ? Duration(random.between(0, sync_time_max.count())) : microseconds(random.between(20, 3000));
+  const MonotonicTime now = environment_.schedule.now();
+  if (slow) stalled_until_ = std::max(stalled_until_, now + time);
+  if (!running_thread_) return loop_->hold_until(now + time);
+  // The files of a log directory are written under a mutex, which this thread would wait for in vain.
+  const bool may_hold_lock = kind == FileKind::log_directory || kind == FileKind::log_directory_file;
+  Thread* thread = std::exchange(running_thread_, nullptr);
+  if (!may_hold_lock && environment_.interleave(time)) environment_.coverage.count(Feature::interleaved_steps);
+  else if (slow) thread->delay += time;
+  running_thread_ = thread;
+}
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One life of a simulated broker: broker::Broker and node::ActiveController, wired as node::Server wires them, over an
+// observer of the quorum. The event loop is a lane. The three background threads are queues whose tasks let the rest
+// of the world run between their file operations.
+//
+// Owner: BrokerMachine. One thread.
+
+#pragma once
+
+#include "broker/broker.h"
+#include "node/active_controller.h"
+#include "sim/cluster/connections.h"
+#include "sim/cluster/data_disk.h"
+#include "sim/node.h"
+
+namespace castellan::sim::cluster {
+
+class BrokerProcess final : public io::Loop {
+ public:
+  // `observer` is running, and ends after this process. `failed` is called if the broker cannot go on.
+  BrokerProcess(Environment& environment, Node& observer, DataDisk& disk, config::ServerConfigPtr config,
+                std::function<void(const std::string& reason)> failed);
+  ~BrokerProcess() override;
+
+  void start();
+  // The controlled shutdown. `done` is called on the loop.
+  void stop(std::function<void()> done);
+  // Nothing of it runs or is sent any more. It may be on the stack.
+  void halt();
+  void pause_until(MonotonicTime time);
+  void receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply);
+
+  broker::Broker& broker() { return *broker_; }
+  const Connections& connections() const { return connections_; }
+  // When it last went on after a pause or a slow sync, or will.
+  MonotonicTime stalled_until() const { return stalled_until_; }
+  Duration sync_time_max{0};
+
+  // io::Loop
+  void post(std::function<void()> task) override;
+  void wake_at(MonotonicTime due) override;
+
+ private:
+  class Channel;
+  class Thread;
+
+  void before_file_operation(FileOperation operation, FileKind kind);
+  void on_image();
+
+  Environment& environment_;
+  Node& observer_;
+  DataDisk& disk_;
+  config::ServerConfigPtr config_;
+  std::function<void(const std::string&)> failed_;
+  // Timers and callbacks of the network outlive the process, and hold this.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::unique_ptr<Schedule::Lane> loop_;
+  std::unique_ptr<Channel> channel_;
+  Connections connections_;
+  std::unique_ptr<Thread> helper_, cleaner_, reader_;
+  Thread* running_thread_ = nullptr;  // null: the loop
+  MonotonicTime alarm_ = MonotonicTime::never();
+  MonotonicTime paused_until_;
+  MonotonicTime stalled_until_;
+  std::unique_ptr<node::ActiveController> controller_;
+  std::unique_ptr<broker::Broker> broker_;
+  std::unique_ptr<quorum::ImageReader> images_;
+};
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The parts of the whole cluster's simulation. That its checkers find faults is shown by planted_faults_test.cc.
+
+#include <gtest/gtest.h>
+
+#include "sim/cluster/data_disk.h"
+#include "sim/run.h"
+#include "sim/workloads/record_ledger.h"
+
+namespace castellan::sim::cluster {
+namespace cluster_test {
+
+TEST(ClusterRun, a_seed_repeats_line_for_line_and_a_trace_does_not_change_it) {
+  for (const uint64_t seed : {1U, 2U}) {
+    std::array<std::vector<std::string>, 2> lines;
+    uint64_t events = 0;
+    for (auto& trace : lines) {
+      events = run_seed({.seed = seed,
+                         .profile = Profile::cluster,
+                         .trace = [&](const std::string& line) { trace.push_back(line); }})
+                   .events;
+    }
+    EXPECT_GT(lines[0].size(), 500U);
+    EXPECT_TRUE(lines[0] == lines[1]);
+    EXPECT_EQ(run_seed({.seed = seed, .profile = Profile::cluster}).events, events);
+  }
+}
+
+TEST(ClusterRun, the_replay_command_names_what_is_left_out) {
+  Options options{.seed = 7, .profile = Profile::cluster};
+  options.without_disturbances.set(static_cast<size_t>(*find_disturbance("full-disk")));
+  EXPECT_EQ(replay_command(options), "castellan-sim replay 7 --profile cluster --without full-disk");
+  EXPECT_FALSE(make_plan(7, Disturbances().set()).has(Disturbance::full_disk));
+  EXPECT_FALSE(find_disturbance("nothing"));
+}
+
+TEST(ClusterCoverage, names_the_operations_that_ran_and_never_failed) {
+  Coverage seed;
+  seed.count(Disturbance::kill);
+  seed.count(Disturbance::kill);
+  seed.count(FileOperation::write, FileKind::segment, false);
+  seed.count(FileOperation::write, FileKind::segment, true);
+  seed.count(FileOperation::rename, FileKind::segment, false);
+  Coverage sum;
+  sum.add_seed(seed);
+  sum.add_seed({});
+  EXPECT_TRUE(sum.text().contains(fmt::format("{:<28}{:>12}{:>10}\n", "  kill", 2, 1))) << sum.text();
+  EXPECT_TRUE(sum.text().ends_with("never failed)\n  .log: rename\n")) << sum.text();
+}
+
+class ClusterDisk : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_TRUE(disk.make_directories("/data1/t-0") && disk.make_directories("/data2")); }
+  std::unique_ptr<io::File> create(const std::string& path) { return disk.open(path, io::OpenMode::create).value(); }
+
+  Environment environment{1, Plan{.page_bytes = 100}, nullptr};
+  DataDisk disk{environment};
+};
+
+TEST_F(ClusterDisk, a_full_directory_takes_what_fits_into_its_pages_and_gets_removed_pages_back) {
+  const auto file = create("/data1/t-0/0.log");
+  disk.faults("/data1").free_pages = 1;
+  EXPECT_TRUE(file->write_at(0, Bytes(60)));
+  EXPECT_TRUE(io::is_no_space(file->write_at(60, Bytes(60)).error()));
+  EXPECT_EQ(*file->size(), 100U);
+  EXPECT_TRUE(create("/data2/other")->write_at(0, Bytes(500)));
+  EXPECT_TRUE(disk.remove("/data1/t-0/0.log"));
+  EXPECT_EQ(disk.faults("/data1").free_pages, 1U);
+}
+
+TEST_F(ClusterDisk, the_descriptor_limit_counts_open_files) {
+  disk.descriptor_limit = 1;
+  auto file = create("/data1/t-0/0.log");
+  EXPECT_TRUE(io::is_too_many_open_files(disk.sync_directory("/data1").error()));
+  file.reset();
+  EXPECT_TRUE(disk.sync_directory("/data1"));
+}
+
+TEST_F(ClusterDisk, nothing_changes_after_a_kill_in_the_middle_of_a_change) {
+  const auto file = create("/data1/t-0/0.log");
+  int kills = 0;
+  disk.on_kill = [&] { ++kills; };
+  disk.changes_until_kill = 2;
+  EXPECT_TRUE(file->write_at(0, Bytes(1)));
+  EXPECT_FALSE(file->write_at(1, Bytes(1)));
+  EXPECT_FALSE(file->truncate(0));
+  EXPECT_EQ(*file->size(), 1U);
+  EXPECT_EQ(kills, 1);
+}
+
+TEST(ClusterLedger, a_record_may_be_missing_only_if_it_was_deleted_or_compacted) {
+  const StoredRecord first{"key", "first"}, second{"key", "second"};
+  const auto is_clean = [&](std::string_view topic, int64_t deleted, int64_t start,
+                            const std::map<int64_t, StoredRecord>& records) {
+    Environment environment{1, Plan{}, nullptr};
+    RecordLedger ledger(environment, topic, 0);
+    ledger.committed(0, first);
+    ledger.committed(1, second);
+    ledger.deletion_requested(deleted);
+    ledger.compare(1, start, records);
+    return environment.report.clean();
+  };
+  EXPECT_TRUE(is_clean(events_topic, 0, 0, {{0, first}, {1, second}}));
+  EXPECT_FALSE(is_clean(events_topic, 0, 0, {{1, second}}));
+  EXPECT_FALSE(is_clean(events_topic, 0, 1, {{1, second}}));
+  EXPECT_TRUE(is_clean(events_topic, 1, 1, {{1, second}}));
+  EXPECT_FALSE(is_clean(events_topic, 0, 0, {{0, second}, {1, first}}));
+  EXPECT_FALSE(is_clean(events_topic, 0, 0, {{0, first}, {1, second}, {2, second}}));
+  EXPECT_TRUE(is_clean(table_topic, 0, 0, {{1, second}}));
+  EXPECT_FALSE(is_clean(table_topic, 0, 0, {{0, first}}));
+}
+
+}  // namespace cluster_test
+}  // namespace castellan::sim::cluster

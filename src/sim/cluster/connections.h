@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The client connections of a simulated broker. Requests with the same client id share a connection and are handled
+// one after another, as net::Connection does it. A request without a client id has a connection of its own.
+//
+// Owner: BrokerProcess. One thread.
+
+#pragma once
+
+#include <list>
+
+#include "broker/request.h"
+#include "io/loop.h"
+#include "sim/cluster/environment.h"
+
+namespace castellan::sim::cluster {
+
+class Connections {
+ public:
+  using Handler = std::function<void(broker::RequestPtr)>;
+  Connections(Environment& environment, io::Loop& loop, Handler handle)
+      : environment_(environment), loop_(loop), handle_(std::move(handle)) {}
+
+  // On the broker's loop.
+  void receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply);
+  // The process is gone: nothing is sent or handled any more.
+  void close() { closed_ = true; }
+  // Since when the oldest Produce request has been waiting for its response.
+  std::optional<MonotonicTime> oldest_produce() const;
+
+ private:
+  class Request;
+  struct Connection {
+    uint64_t number = 0;
+    std::deque<std::pair<quorum::MetadataRequest, quorum::MetadataNode::Reply>> received;
+    bool working = false;
+    bool serving = false;  // serve() is on the stack
+  };
+  using ConnectionPtr = std::shared_ptr<Connection>;
+
+  void serve(const ConnectionPtr& connection);
+  void on_response(const ConnectionPtr& connection);
+
+  Environment& environment_;
+  io::Loop& loop_;
+  Handler handle_;
+  std::map<std::string, ConnectionPtr> by_client_id_;
+  std::list<MonotonicTime> produces_;
+  uint64_t last_number_ = 0;
+  bool closed_ = false;
+};
+
+}  // namespace castellan::sim::cluster

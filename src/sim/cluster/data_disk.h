@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The log directories of a simulated broker, each a file system of its own, in memory. They fill up page by page, run
+// out of descriptors, fail, and end the process in the middle of a change. One thread.
+
+#pragma once
+
+#include "io/memory/memory_file_system.h"
+#include "sim/cluster/environment.h"
+
+namespace castellan::sim::cluster {
+
+class DataDisk final : public io::FileSystem {
+ public:
+  // What is wrong with one log directory.
+  struct Faults {
+    std::optional<uint64_t> free_pages;  // nothing: no limit
+    bool loses_freed_pages = false;      // another program takes what the broker frees
+    double sync_failure = 0;             // the chance that a sync fails with ENOSPC, as on a thin volume
+    double io_error = 0;                 // the chance that any operation fails with EIO
+  };
+
+  explicit DataDisk(Environment& environment) : environment_(environment) {}
+
+  // Without faults and without counting: for the checkers and the storm.
+  io::MemoryFileSystem& memory() { return memory_; }
+  Faults& faults(const std::string& directory) { return faults_[directory]; }
+  void clear_faults();
+  bool is_full() const;
+  // Some operation may fail for another reason than a lack of space.
+  bool is_failing() const;
+  int open_files() const { return open_files_; }
+  uint64_t failures() const { return failures_; }
+
+  std::optional<int> descriptor_limit;
+  std::optional<int> changes_until_kill;
+  // The process has been killed: whatever its code still does has no effect.
+  bool detached = false;
+  std::function<void()> on_kill;
+  std::function<void(FileOperation, FileKind)> before_operation;
+
+  Result<std::unique_ptr<io::File>> open(const std::string& path, io::OpenMode mode) override;
+  bool exists(const std::string& path) const override { return memory_.exists(path); }
+  bool is_directory(const std::string& path) const override { return memory_.is_directory(path); }
+  Result<std::vector<io::DirectoryEntry>> list(const std::string& path) const override;
+  Result<void> make_directories(const std::string& path) override;
+  Result<void> remove(const std::string& path) override;
+  Result<void> remove_all(const std::string& path) override;
+  Result<void> rename(const std::string& from, const std::string& to) override;
+  Result<void> sync_directory(const std::string& path) override;
+  Result<int64_t> modified_ms(const std::string& path) const override { return memory_.modified_ms(path); }
+  Result<void> set_modified_ms(const std::string& path, int64_t ms) override;
+  Result<io::DiskSpace> disk_space(const std::string& path) const override;
+  Result<std::unique_ptr<io::FileLock>> lock(const std::string& path) override { return memory_.lock(path); }
+
+ private:
+  class OpenFile;
+  struct Target {
+    const std::string& path;
+    FileKind kind;
+    Faults& faults;
+  };
+
+  Target target(const std::string& path);
+  Result<void> begin(FileOperation operation, const Target& target);
+  Result<void> take_descriptor(FileOperation operation, const Target& target);
+  std::unexpected<Error> failure(FileOperation operation, const Target& target, int error_number);
+  uint64_t pages(uint64_t bytes) const;
+  uint64_t pages_of(const std::string& path);
+  static void release_pages(Faults& faults, uint64_t pages);
+
+  Environment& environment_;
+  io::MemoryFileSystem memory_;
+  std::map<std::string, Faults, std::less<>> faults_;
+  int open_files_ = 0;
+  uint64_t failures_ = 0;
+};
+
+}  // namespace castellan::sim::cluster

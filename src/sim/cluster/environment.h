@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What all parts of one run of the whole cluster share: time, network, plan, report and counts. One thread.
+//
+// A background task can let the rest of the world run between two of its file operations (interleave). Its stack is
+// then below whatever happens, so no process may end meanwhile: such work goes through `at_top_level`.
+
+#pragma once
+
+#include <deque>
+
+#include "sim/checkers/report.h"
+#include "sim/cluster/coverage.h"
+#include "sim/network.h"
+
+namespace castellan::sim::cluster {
+
+class Environment {
+ public:
+  Environment(uint64_t seed, Plan plan, std::function<void(const std::string&)> sink);
+
+  // Runs `work` after the delay, when no simulated code is on the stack.
+  void at_top_level(Duration delay, std::function<void()> work);
+  // Lets everything else run for that time. False if another task is doing so already.
+  bool interleave(Duration time);
+  // True when `done` holds. False after the timeout, or at a violation. `done` is evaluated every 20 ms.
+  bool run_until(const std::function<bool()>& done, Duration timeout);
+  void run_for(Duration time);
+  int64_t wall_ms() const { return SkewedClock(schedule.now_source(), 0).wall().milliseconds; }
+
+  const Plan plan;
+  Schedule schedule;
+  Trace trace;
+  Prng random;  // of nodes and network
+  Report report;
+  Network network;
+  Coverage coverage;
+  int running_broker = 0;  // whose code runs now, for its lines in the trace
+
+ private:
+  bool run_one(MonotonicTime until);
+
+  std::deque<std::function<void()>> top_level_work_;
+  bool interleaving_ = false;
+};
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The machines of the whole cluster, as the network and the storm see them. Each has a sim::Node: a voter on a
+// controller, an observer on a broker. Whatever ends a process is called at the top level (environment.h). One thread.
+
+#pragma once
+
+#include "sim/cluster/broker_process.h"
+
+namespace castellan::sim::cluster {
+
+inline constexpr int first_controller_id = 101;
+
+class Machine : public Host {
+ public:
+  Machine(Environment& environment, int id);
+
+  int id() const { return node_.id(); }
+  Node& node() { return node_; }
+  bool running() const override { return node_.running(); }
+  int life() const override { return node_.life(); }
+  void tell(std::function<void()> work) override { node_.tell(std::move(work)); }
+
+ protected:
+  // False if the node has refused its metadata directory, which is a violation.
+  bool start_node();
+
+  Environment& environment_;
+  Node node_;
+};
+
+class ControllerMachine final : public Machine {
+ public:
+  using Machine::Machine;
+  void start() {
+    if (!running()) start_node();
+  }
+  void deliver(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) override;
+};
+
+class BrokerMachine final : public Machine {
+ public:
+  BrokerMachine(Environment& environment, int id);
+  ~BrokerMachine() override;
+
+  void start();
+  void kill();
+  void lose_power();
+  // SIGTERM. `ended` is called at the top level when the process has ended by it.
+  void stop(std::function<void()> ended);
+  void pause(Duration time);
+  void deliver(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) override;
+
+  bool ending() const { return ending_; }
+  // It runs, is unfenced, and has opened its logs.
+  bool ready();
+  DataDisk& disk() { return disk_; }
+  BrokerProcess& process() { return *process_; }
+  // Null if the broker is down or does not have it. It may be offline.
+  store::Partition* replica(TopicId topic, int32_t index);
+
+  // The disk has returned EIO since the start: the broker may give up a log directory, or exit.
+  bool may_fail = false;
+  // Called once, when the process has ended and before the next one starts.
+  std::function<void()> while_down;
+
+ private:
+  void on_failure(const std::string& reason);
+  // From inside the process: it has ended, and a supervisor starts it again.
+  void exit_and_restart();
+  void end_process();
+
+  config::ServerConfigPtr config_;
+  DataDisk disk_;
+  std::unique_ptr<BrokerProcess> process_;
+  bool ending_ = false;
+  bool starting_ = false;
+};
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/cluster/plan.h"
+
+#include <fmt/format.h>
+
+#include "base/prng.h"
+#include "sim/transactions/client_side.h"
+#include "store/topic_names.h"
+
+namespace castellan::sim::cluster {
+
+namespace {
+
+constexpr std::array<std::string_view, disturbance_count> disturbance_names{"kill",
+                                                                            "kill-in-write",
+                                                                            "power",
+                                                                            "stop",
+                                                                            "pause",
+                                                                            "partition",
+                                                                            "bad-network",
+                                                                            "controller-pause",
+                                                                            "controller-kill",
+                                                                            "full-disk",
+                                                                            "descriptor-limit",
+                                                                            "bit-flip",
+                                                                            "slow-sync",
+                                                                            "failed-sync",
+                                                                            "disk-error",
+                                                                            "cold-cache",
+                                                                            "idle-clients",
+                                                                            "reassignment",
+                                                                            "election",
+                                                                            "move",
+                                                                            "delete-records",
+                                                                            "topic-churn",
+                                                                            "config-change"};
+
+template <class T>
+T one_of(Prng& random, std::initializer_list<T> choices) {
+  return choices.begin()[random.below(choices.size())];
+}
+
+void plan_topics(Plan& plan, Prng& random) {
+  const std::map<std::string, std::string> common{
+      {"min.insync.replicas", std::to_string(plan.min_isr)},
+      {"internal.segment.bytes", std::to_string(one_of(random, {1024, 2048, 8192}))},
+      {"index.interval.bytes", std::to_string(one_of(random, {1, 200, 4096}))},
+      {"file.delete.delay.ms", std::to_string(one_of(random, {0, 500}))},
+      {"min.cleanable.dirty.ratio", "0"}};
+  const bool flushes = random.chance(0.25);
+  const auto add = [&](std::string_view name, int32_t partitions, std::map<std::string, std::string> configs) {
+    configs.insert(common.begin(), common.end());
+    if (flushes && !store::is_internal_topic(name)) configs["flush.messages"] = "1";
+    plan.topics.push_back({std::string(name), partitions, std::move(configs)});
+  };
+  plan.retention_ms = one_of(random, {-1, 1500, 4000});
+  plan.retention_bytes = plan.retention_ms < 0 && random.chance(0.3) ? 4000 : -1;
+  plan.keeps_tombstones = random.chance(0.5);
+  const std::map<std::string, std::string> compact{{"cleanup.policy", "compact"}};
+  auto compact_user_topic = compact;
+  if (!plan.keeps_tombstones) compact_user_topic["delete.retention.ms"] = "0";
+  add(events_topic, 2,
+      {{"retention.ms", std::to_string(plan.retention_ms)}, {"retention.bytes", std::to_string(plan.retention_bytes)}});
+  add(table_topic, 1, compact_user_topic);
+  const bool compacts_transactions = random.chance(0.6);
+  if (plan.transactions) {
+    add(ClientSide::topic, 2, compacts_transactions ? compact_user_topic : std::map<std::string, std::string>{});
+    add(store::transactions_topic, 1, compact);
+  }
+  add(store::offsets_topic, 2, compact);
+  if (plan.share_members > 0) add(store::share_state_topic, 1, {{"retention.ms", "-1"}});
+}
+
+void plan_disturbances(Plan& plan, Prng& random) {
+  using enum Disturbance;
+  const auto weight = [&](Disturbance disturbance) -> int& { return plan.weights[static_cast<size_t>(disturbance)]; };
+  const double share = one_of(random, {0.15, 0.3, 0.6});
+  for (int& each : plan.weights) each = random.chance(share) ? static_cast<int>(random.between(1, 4)) : 0;
+  if (random.chance(0.3)) weight(full_disk) = 5;
+  if (random.chance(0.3)) weight(random.chance(0.5) ? kill : stop) = 3;
+  if (random.chance(0.15)) weight(move) = weight(config_change) = 4;
+  if (plan.slow_timers) weight(idle_clients) = weight(controller_pause) = 3;
+  // These destroy one copy of committed records, so there must be another. A damaged batch and the loss of its only
+  // intact copy would be two.
+  if (plan.replication_factor < 2) weight(bit_flip) = 0;
+  if (plan.min_isr < 2 || plan.has(bit_flip)) weight(power) = weight(failed_sync) = weight(disk_error) = 0;
+  if (plan.log_directories < 2) weight(move) = 0;
+}
+
+}  // namespace
+
+std::string_view name_of(Disturbance disturbance) { return disturbance_names.at(static_cast<size_t>(disturbance)); }
+
+std::optional<Disturbance> find_disturbance(std::string_view name) {
+  const auto found = std::ranges::find(disturbance_names, name);
+  if (found == disturbance_names.end()) return std::nullopt;
+  return static_cast<Disturbance>(found - disturbance_names.begin());
+}
+
+Plan make_plan(uint64_t seed, Disturbances without) {
+  Prng random(seed ^ 0x1f83d9abfb41bd6bULL);
+  const auto members = [&](double chance) {
+    return random.chance(chance) ? static_cast<int>(random.between(1, 3)) : 0;
+  };
+  Plan plan;
+  plan.controllers = one_of(random, {1, 3, 3});
+  plan.replication_factor = one_of(random, {1, 2, 2, 2, 3, 3});
+  plan.brokers = std::max(plan.replication_factor + static_cast<int>(random.chance(0.4)), 2);
+  plan.min_isr = std::min(plan.replication_factor, plan.replication_factor == 2 && random.chance(0.6) ? 1 : 2);
+  plan.log_directories = one_of(random, {1, 2});
+  plan.page_bytes = one_of(random, {32U, 256U, 1024U});
+  plan.interleaving = one_of(random, {0.0, 0.05, 0.3});
+  plan.slow_timers = random.chance(0.08);
+  plan.producers = one_of(random, {1, 1, 2});
+  plan.acks_one = random.chance(0.5);
+  plan.transactions = random.chance(0.5) && !plan.slow_timers;
+  plan.classic_members = one_of(random, {0, 0, 1, 2, 2, 3});
+  plan.consumer_members = members(0.3);
+  plan.mixed_group = random.chance(0.3);
+  plan.share_members = members(0.2);
+  plan.streams_members = members(0.2);
+  plan.steps = static_cast<int>(random.between(5, 14));
+  plan_topics(plan, random);
+  plan_disturbances(plan, random);
+  for (size_t kind = 0; kind < disturbance_count; ++kind) {
+    if (without.test(kind)) plan.weights[kind] = 0;
+  }
+  return plan;
+}
+
+std::string Plan::quorum_properties() const {
+  return "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\n"
+         "controller.quorum.election.timeout.ms=400\ncontroller.quorum.fetch.timeout.ms=1000\n"
+         "controller.quorum.election.backoff.max.ms=400\ncontroller.quorum.request.timeout.ms=1000\n"
+         "metadata.log.max.record.bytes.between.snapshots=8000\n";
+}
+
+std::string Plan::broker_properties() const {
+  const int period = slow_timers ? 2000 : 300;
+  std::string text = quorum_properties();
+  text += fmt::format("replica.lag.time.max.ms={}\nreplica.fetch.wait.max.ms={}\nreplica.socket.timeout.ms={}\n",
+                      slow_timers ? 3000 : 1200, slow_timers ? 1000 : 200, slow_timers ? 2000 : 700);
+  for (const char* key : {"log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.segment.delete.delay.ms",
+                          "transaction.abort.timed.out.transaction.cleanup.interval.ms"})
+    text += fmt::format("{}={}\n", key, period);
+  for (const char* key : {"log.flush.offset.checkpoint.interval.ms", "replica.high.watermark.checkpoint.interval.ms"})
+    text += fmt::format("{}={}\n", key, period * 3);
+  for (const char* protocol : {"consumer", "share", "streams"}) {
+    text += fmt::format(
+        "group.{0}.min.heartbeat.interval.ms=100\ngroup.{0}.heartbeat.interval.ms=200\n"
+        "group.{0}.min.session.timeout.ms=1000\ngroup.{0}.session.timeout.ms=2000\n"
+        "group.{0}.assignment.interval.ms=100\n",
+        protocol);
+  }
+  return text +
+         "initial.broker.registration.timeout.ms=3600000\nrequest.timeout.ms=1000\ncontroller.socket.timeout.ms=1000\n"
+         "replica.fetch.backoff.ms=200\nlog.dir.failure.timeout.ms=3600000\nauto.create.topics.enable=false\n"
+         "group.min.session.timeout.ms=500\ngroup.initial.rebalance.delay.ms=50\n"
+         "group.streams.initial.rebalance.delay.ms=50\noffsets.commit.timeout.ms=1000\n"
+         "group.share.min.record.lock.duration.ms=1000\ngroup.share.record.lock.duration.ms=1000\n"
+         "share.coordinator.write.timeout.ms=1000\n";
+}
+
+std::vector<std::string> Plan::directories() const {
+  std::vector<std::string> paths;
+  for (int number = 1; number <= log_directories; ++number) paths.push_back(fmt::format("/data{}", number));
+  return paths;
+}
+
+std::string Plan::text() const {
+  std::string text =
+      fmt::format("{} controllers, {} brokers with {} log directories, replication factor {}, pages of {} bytes;",
+                  controllers, brokers, log_directories, replication_factor, page_bytes);
+  for (size_t kind = 0; kind < disturbance_count; ++kind) {
+    if (weights[kind] > 0) text += fmt::format(" {}", disturbance_names[kind]);
+  }
+  for (const TopicPlan& topic : topics) {
+    text += fmt::format("; {}:", topic.name);
+    for (const auto& [key, value] : topic.configs) text += fmt::format(" {}={}", key, value);
+  }
+  return text;
+}
+
+}  // namespace castellan::sim::cluster

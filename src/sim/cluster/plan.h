@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the seed decides before a run of the whole cluster begins: its size, its configuration, its clients, and the
+// kinds of disturbance. Each seed has few kinds, so that each of them occurs often (swarm testing).
+
+#pragma once
+
+#include <array>
+#include <bitset>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace castellan::sim::cluster {
+
+enum class Disturbance : uint8_t {
+  kill,
+  kill_in_write,
+  power,
+  stop,
+  pause,
+  network_partition,
+  bad_network,
+  controller_pause,
+  controller_kill,
+  full_disk,
+  descriptor_limit,
+  bit_flip,
+  slow_sync,
+  failed_sync,
+  disk_error,
+  cold_cache,
+  idle_clients,
+  reassignment,
+  election,
+  move,
+  delete_records,
+  topic_churn,
+  config_change,
+  count_,
+};
+inline constexpr size_t disturbance_count = static_cast<size_t>(Disturbance::count_);
+using Disturbances = std::bitset<disturbance_count>;
+
+std::string_view name_of(Disturbance disturbance);
+std::optional<Disturbance> find_disturbance(std::string_view name);
+
+// Records without keys, deleted by retention and DeleteRecords.
+inline constexpr std::string_view events_topic = "events";
+// Few keys and tombstones, compacted.
+inline constexpr std::string_view table_topic = "table";
+
+struct TopicPlan {
+  std::string name;
+  int32_t partitions = 1;
+  std::map<std::string, std::string> configs;
+};
+
+struct Plan {
+  int controllers = 1;
+  int brokers = 3;
+  int log_directories = 1;
+  int replication_factor = 3;
+  int min_isr = 2;
+  uint64_t page_bytes = 256;  // the unit in which a disk gives space to files
+  double interleaving = 0;    // the chance that the event loop runs between two file operations of a background task
+  bool slow_timers = false;   // an idle broker has nothing to do for longer than half a session timeout
+
+  int64_t retention_ms = -1;  // of the events topic
+  int64_t retention_bytes = -1;
+  bool keeps_tombstones = true;  // else delete.retention.ms=0
+  std::vector<TopicPlan> topics;
+
+  int producers = 1;
+  bool acks_one = false;  // one more producer, whose records may be lost
+  bool transactions = false;
+  int classic_members = 0;
+  int consumer_members = 0;
+  bool mixed_group = false;  // those two kinds are in one group
+  int share_members = 0;
+  int streams_members = 0;
+
+  int steps = 0;
+  std::array<int, disturbance_count> weights{};
+
+  bool has(Disturbance disturbance) const { return weights[static_cast<size_t>(disturbance)] > 0; }
+  // Lines of server.properties.
+  std::string quorum_properties() const;
+  std::string broker_properties() const;
+  std::vector<std::string> directories() const;
+  std::string text() const;
+};
+
+// Leaving out a kind of disturbance changes nothing else in the plan.
+Plan make_plan(uint64_t seed, Disturbances without);
+
+}  // namespace castellan::sim::cluster

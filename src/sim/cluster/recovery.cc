@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/cluster/recovery.h"
+
+#include "sim/cluster/replica_files.h"
+#include "store/topic_names.h"
+
+namespace castellan::sim::cluster {
+
+namespace {
+
+constexpr std::chrono::seconds recovery_time_max{60};
+
+class Recovery {
+ public:
+  Recovery(Environment& environment, Cluster& cluster, Workloads& workloads)
+      : environment_(environment), cluster_(cluster), workloads_(workloads) {}
+
+  void check() {
+    workloads_.clients.calm = true;
+    await(environment_, "recovery", [&] {
+      cluster_.start_all();
+      return workloads_.admin.idle() ? cluster_.unhealthy_because() : "an admin request has no response";
+    });
+    workloads_.expect_progress();
+    await(environment_, "progress", [&] { return workloads_.lacks_progress(); });
+    workloads_.finish();
+    await(environment_, "progress", [&] { return workloads_.unfinished(); });
+    check_transactions();
+    workloads_.check_offsets();
+    await(environment_, "progress", [&] { return workloads_.unfinished(); });
+    await_files("equal replicas", [&] { return difference(); });
+    if (environment_.report.clean()) check_records();
+    await_files("cleanup", [&] { return pending_cleanup(); });
+  }
+
+ private:
+  // Reading every replica is expensive, so it is done less often.
+  void await_files(std::string_view checker, const std::function<std::string()>& obstacle) {
+    await(environment_, checker, [&] {
+      std::string text = cluster_.unhealthy_because();
+      if (text.empty()) text = obstacle();
+      if (!text.empty()) environment_.run_for(std::chrono::milliseconds(400));
+      return text;
+    });
+  }
+
+  ReplicaFiles files_of(NodeId broker, const PartitionName& name) {
+    return read_replica(cluster_.broker(broker.value).disk().memory(), *cluster_.log_of(broker.value, name));
+  }
+
+  void check_transactions() {
+    TransactionWorkload* transactions = workloads_.transactions.get();
+    if (!transactions || !environment_.report.clean()) return;
+    transactions->add_reader();
+    await(environment_, "progress", [&]() -> std::string {
+      for (const int32_t index : {0, 1}) {
+        const PartitionName name{ClientSide::topic, index};
+        const NodeId leader = cluster_.metadata(name).leader();
+        const log::Log* log = leader == no_node ? nullptr : cluster_.log_of(leader.value, name);
+        if (!log || !transactions->read_up_to(index, log->log_end_offset()))
+          return fmt::format("a read_committed consumer does not reach the end of {}", name.text());
+      }
+      return {};
+    });
+    if (!environment_.report.clean()) return;
+    transactions->compare();
+    await(environment_, "progress", [&] { return transactions->compared() ? "" : "a group's offsets are not stable"; });
+  }
+
+  std::string difference() {
+    for (const PartitionName& name : cluster_.partitions()) {
+      const image::PartitionState partition = cluster_.metadata(name).state();
+      const bool compacted = cluster_.log_of(partition.leader.value, name)->config().cleanup_compact;
+      const ReplicaFiles leader = files_of(partition.leader, name);
+      for (const NodeId id : partition.replicas) {
+        const auto follower = id == partition.leader ? std::nullopt : std::optional(files_of(id, name));
+        const ReplicaFiles& files = follower ? *follower : leader;
+        std::string text = files.damage.empty() ? files.inconsistency : files.damage;
+        if (text.empty() && follower)
+          text = difference_between(files, leader, compacted,
+                                    environment_.plan.keeps_tombstones || name.topic != table_topic);
+        if (!text.empty())
+          return fmt::format("{} of broker {}, led by {}: {}", name.text(), id, partition.leader, text);
+      }
+    }
+    return {};
+  }
+
+  void check_records() {
+    for (const PartitionName& name : cluster_.partitions()) {
+      if (name.topic != events_topic && name.topic != table_topic) continue;
+      for (const NodeId id : cluster_.metadata(name).state().replicas) {
+        const ReplicaFiles files = files_of(id, name);
+        workloads_.ledger(name.topic, name.index).compare(id.value, files.start_offset, files.records);
+      }
+    }
+  }
+
+  std::string pending_cleanup() {
+    for (const auto& broker : cluster_.brokers) {
+      if (std::string text = leftover(*broker); !text.empty())
+        return fmt::format("broker {} keeps {}", broker->id(), text);
+    }
+    for (const PartitionName& name : cluster_.partitions()) {
+      for (const NodeId id : cluster_.metadata(name).state().replicas) {
+        const std::string text = name.topic == events_topic  ? pending_retention(*cluster_.log_of(id.value, name), name)
+                                 : name.topic == table_topic ? pending_compaction(files_of(id, name))
+                                                             : "";
+        if (!text.empty()) return fmt::format("{} of broker {}: {}", name.text(), id, text);
+      }
+    }
+    return {};
+  }
+
+  std::string pending_retention(const log::Log& log, const PartitionName& name) {
+    const Plan& plan = environment_.plan;
+    const auto segments = log.segments();
+    const int64_t deleted = workloads_.ledger(name.topic, name.index).deleted_up_to();
+    if (log.log_start_offset() < deleted)
+      return fmt::format("it starts at {}, and DeleteRecords was acknowledged for {}", log.log_start_offset(), deleted);
+    if (plan.retention_ms >= 0 && log.size() > 0) return "retention.ms has not deleted its records";
+    if (segments.size() < 2) return {};
+    if (segments.front().end_offset <= log.log_start_offset()) return "a segment before its start is not deleted";
+    const bool too_large =
+        plan.retention_bytes >= 0 && static_cast<int64_t>(log.size() - segments.front().size) >= plan.retention_bytes;
+    return too_large ? "retention.bytes has not deleted its oldest segment" : "";
+  }
+
+  static std::string pending_compaction(const ReplicaFiles& files) {
+    std::set<std::string> keys;
+    for (const auto& [offset, record] : files.records) {
+      if (offset < files.active_segment && !keys.insert(record.key).second)
+        return fmt::format("compaction has not removed the earlier record with the key of offset {}", offset);
+    }
+    return {};
+  }
+
+  // A stray folder is kept on purpose.
+  std::string leftover(BrokerMachine& broker) {
+    std::set<std::string> assigned;
+    for (const PartitionName& name : cluster_.partitions()) {
+      if (const log::Log* log = cluster_.log_of(broker.id(), name)) assigned.insert(log->directory());
+    }
+    io::FileSystem& files = broker.disk().memory();
+    for (const std::string& directory : environment_.plan.directories()) {
+      const auto folders = files.list(directory).value();
+      for (const io::DirectoryEntry& folder : folders) {
+        const std::string path = io::join(directory, folder.name);
+        if (!folder.is_directory || path.ends_with("-stray")) continue;
+        const auto entries = files.list(path).value();
+        // What a power cut has left of a new folder cannot be told from another program's.
+        const bool has_segment =
+            std::ranges::any_of(entries, [](const auto& entry) { return entry.name.ends_with(".log"); });
+        if (!assigned.contains(path) && (has_segment || !environment_.plan.has(Disturbance::power))) return path;
+        for (const io::DirectoryEntry& entry : entries) {
+          const std::string file = io::join(path, entry.name);
+          const FileKind kind = kind_of_file(file);
+          if (kind == FileKind::deleted_segment || kind == FileKind::compaction_output) return file;
+        }
+      }
+    }
+    return {};
+  }
+
+  Environment& environment_;
+  Cluster& cluster_;
+  Workloads& workloads_;
+};
+
+}  // namespace
+
+void await(Environment& environment, std::string_view checker, const std::function<std::string()>& obstacle) {
+  std::string text;
+  if (environment.run_until([&] { return (text = obstacle()).empty(); }, recovery_time_max)) return;
+  environment.report.violate(checker, "after {} s of calm: {}", recovery_time_max.count(), text);
+}
+
+void check_recovery(Environment& environment, Cluster& cluster, Workloads& workloads) {
+  Recovery(environment, cluster, workloads).check();
+}
+
+}  // namespace castellan::sim::cluster

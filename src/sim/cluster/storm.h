@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The disturbances of a run of the whole cluster. Each step begins one, which ends by itself after a while, so that
+// several overlap. No step destroys the last copy of a committed record. One thread, at the top level.
+
+#pragma once
+
+#include <set>
+
+#include "sim/cluster/cluster.h"
+#include "sim/workloads/workloads.h"
+
+namespace castellan::sim::cluster {
+
+class Storm {
+ public:
+  Storm(Environment& environment, Cluster& cluster, Workloads& workloads)
+      : environment_(environment), cluster_(cluster), workloads_(workloads) {}
+
+  // Each step has a generator of its own, so that a run with fewer steps begins in the same way.
+  void step(Prng random);
+  // Ends every disturbance.
+  void calm();
+  // Of a partition in which a bit was flipped.
+  bool was_damaged(const PartitionName& name) const { return damaged_.contains(name); }
+
+ private:
+  // False if that is not possible now.
+  bool begin(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition);
+  bool disturb_process(Disturbance disturbance, BrokerMachine& victim);
+  bool disturb_controllers(Disturbance disturbance);
+  void partition_network(const BrokerMachine& victim);
+  bool administer(Disturbance disturbance, const BrokerMachine& victim, const PartitionName& partition);
+  // Not after the calm has begun.
+  void later(Duration delay, std::function<void()> work);
+  Duration up_to(int64_t milliseconds);
+  void restart(BrokerMachine& victim, bool cleanly);
+
+  // --- storm_disk.cc
+  bool disturb_disk(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition);
+  void fill_disk(BrokerMachine& victim, const std::string& directory);
+  void free_pages(DataDisk::Faults& faults, int pages_left);
+  bool flip_bits(const PartitionName& partition);
+  void flip_bit(BrokerMachine& victim, const PartitionName& partition, int64_t committed_end);
+  // Whether `victim` may lose what it has not synced. If so, the other brokers keep their records until it is back.
+  bool risk_unsynced_records(BrokerMachine& victim);
+  bool has_risk();
+
+  Environment& environment_;
+  Cluster& cluster_;
+  Workloads& workloads_;
+  Prng random_{0};
+  bool calm_ = false;
+  struct Risk {
+    int broker = 0;
+    std::optional<BrokerEpoch> epoch;  // it has to register again
+  };
+  std::optional<Risk> risk_;
+  std::map<PartitionName, std::set<int64_t>> damaged_;  // base offsets of batches
+  std::set<PartitionName> reassigned_;
+};
+
+}  // namespace castellan::sim::cluster

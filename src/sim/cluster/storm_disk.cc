@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The disturbances of the brokers' disks.
+
+#include "record/batch.h"
+#include "sim/cluster/replica_files.h"
+#include "sim/cluster/storm.h"
+
+namespace castellan::sim::cluster {
+
+bool Storm::has_risk() {
+  if (!risk_) return false;
+  BrokerMachine& victim = cluster_.broker(risk_->broker);
+  const bool registered = cluster_.image()->cluster.broker(NodeId{risk_->broker})->epoch != risk_->epoch;
+  if (registered && !victim.may_fail && !victim.disk().is_failing() && cluster_.unhealthy_because().empty())
+    risk_.reset();
+  return risk_.has_value();
+}
+
+bool Storm::risk_unsynced_records(BrokerMachine& victim) {
+  if (has_risk() || !cluster_.unhealthy_because().empty()) return false;
+  for (const auto& other : cluster_.brokers) {
+    const DataDisk& disk = other->disk();
+    if (other.get() != &victim && (disk.is_full() || disk.is_failing() || disk.changes_until_kill)) return false;
+  }
+  risk_ = Risk{.broker = victim.id()};
+  return true;
+}
+
+bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition) {
+  const auto directories = environment_.plan.directories();
+  const log::Log* log = cluster_.log_of(victim.id(), partition);
+  const std::string directory =
+      log && random_.chance(0.7) ? io::parent(log->directory()) : directories[random_.below(directories.size())];
+  DataDisk& disk = victim.disk();
+  DataDisk::Faults& faults = disk.faults(directory);
+  switch (disturbance) {
+    case Disturbance::full_disk:
+      if (has_risk() || faults.free_pages) return false;
+      fill_disk(victim, directory);
+      return true;
+    case Disturbance::descriptor_limit:
+      if (has_risk()) return false;
+      disk.descriptor_limit = random_.chance(0.4) ? 0 : static_cast<int>(random_.between(0, disk.open_files() + 2));
+      later(up_to(3000), [&disk] { disk.descriptor_limit.reset(); });
+      return true;
+    case Disturbance::slow_sync:
+      if (!victim.running()) return false;
+      victim.process().sync_time_max = up_to(random_.chance(0.7) ? 30 : 500);
+      later(up_to(4000), [&victim] {
+        if (victim.running()) victim.process().sync_time_max = {};
+      });
+      return true;
+    case Disturbance::failed_sync:
+      if (!risk_unsynced_records(victim)) return false;
+      faults.sync_failure = random_.chance(0.5) ? 1 : 0.1;
+      later(up_to(2000), [&faults] { faults.sync_failure = 0; });
+      return true;
+    case Disturbance::disk_error:
+      if (!risk_unsynced_records(victim)) return false;
+      risk_->epoch = cluster_.image()->cluster.broker(NodeId{victim.id()})->epoch;
+      faults.io_error = random_.chance(0.3) ? 1 : 0.02;
+      victim.may_fail = true;
+      later(up_to(2000), [this, &victim, &faults] {
+        faults.io_error = 0;
+        if (victim.running() && !victim.ending()) restart(victim, random_.chance(0.5));
+      });
+      return true;
+    case Disturbance::cold_cache: disk.memory().drop_cache(); return true;
+    default: return flip_bits(partition);
+  }
+}
+
+void Storm::fill_disk(BrokerMachine& victim, const std::string& directory) {
+  DataDisk::Faults& faults = victim.disk().faults(directory);
+  faults.free_pages = random_.chance(0.5) ? 0 : random_.below(8);
+  faults.loses_freed_pages = random_.chance(0.5);
+  const int pages = random_.chance(0.6) ? static_cast<int>(random_.between(1, 40)) : 0;
+  later(up_to(random_.chance(0.25) ? 9000 : 2000), [this, &faults, pages] { free_pages(faults, pages); });
+}
+
+// One page at a time, so that each write of a change is once the first that does not fit.
+void Storm::free_pages(DataDisk::Faults& faults, int pages_left) {
+  if (pages_left == 0) {
+    if (environment_.trace) environment_.trace("storm: a full disk has space again");
+    return faults.free_pages.reset();
+  }
+  ++*faults.free_pages;
+  later(up_to(100), [this, &faults, pages_left] { free_pages(faults, pages_left - 1); });
+}
+
+// On one replica or on several, each while its broker is down.
+bool Storm::flip_bits(const PartitionName& partition) {
+  if (reassigned_.contains(partition)) return false;
+  const auto replicas = cluster_.metadata(partition).state().replicas;
+  int64_t committed_end = INT64_MAX;
+  for (const NodeId id : replicas) {
+    const log::Log* log = cluster_.log_of(id.value, partition);
+    if (!log || cluster_.broker(id.value).ending()) return false;
+    committed_end = std::min(committed_end, log->high_watermark());
+  }
+  damaged_[partition];
+  const size_t first = random_.below(replicas.size());
+  for (size_t position = 0; position < replicas.size(); ++position) {
+    if (position != first && random_.chance(0.5)) continue;
+    BrokerMachine& victim = cluster_.broker(replicas[position].value);
+    victim.while_down = [this, &victim, partition, committed_end] { flip_bit(victim, partition, committed_end); };
+    restart(victim, random_.chance(0.6));
+  }
+  return true;
+}
+
+// In a batch that all replicas have and that no other replica has damaged. A committed batch follows it: damage at the
+// end of a log cannot be told from a torn write. The bit is one that the checksum or the magic byte covers.
+void Storm::flip_bit(BrokerMachine& victim, const PartitionName& partition, int64_t committed_end) {
+  io::MemoryFileSystem& files = victim.disk().memory();
+  std::set<int64_t>& damaged = damaged_[partition];
+  for (const std::string& directory : environment_.plan.directories()) {
+    auto batches = find_batches(files, io::join(directory, partition.text()));
+    std::erase_if(batches, [&](const BatchPosition& batch) {
+      return batch.base_offset < 0 || batch.base_offset >= committed_end || damaged.contains(batch.base_offset);
+    });
+    if (batches.size() < 2) continue;
+    const BatchPosition& batch = batches[random_.below(batches.size() - 1)];
+    const uint64_t position =
+        batch.position + record::header::magic + random_.below(batch.size - record::header::magic);
+    const auto file = files.open(batch.path, io::OpenMode::read_write).value();
+    std::array<uint8_t, 1> byte{};
+    CHECK(file->read_at(position, byte).has_value());
+    byte[0] ^= static_cast<uint8_t>(1U << random_.below(8));
+    CHECK(file->write_at(position, BytesView(byte)) && file->sync());
+    damaged.insert(batch.base_offset);
+    if (environment_.trace)
+      environment_.trace("storm: broker {} has a flipped bit in offset {}, byte {} of {}", victim.id(),
+                         batch.base_offset, position, batch.path);
+    return;
+  }
+}
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/cluster/watchdog.h"
+
+#include "sim/cluster/replica_files.h"
+
+namespace castellan::sim::cluster {
+
+namespace {
+
+// Producers ask for one second. A transaction's verification and a pause of the process may each add to that.
+constexpr std::chrono::seconds produce_time_max{5};
+// More than twice the longest log.retention.check.interval.ms.
+constexpr std::chrono::milliseconds retention_delay_max{4500};
+
+}  // namespace
+
+void Watchdog::check() {
+  const auto check_node = [&](Node& node) {
+    if (node.running() && !node.fatal().empty())
+      environment_.report.violate("exit", "node {} has stopped by itself: {}", node.id(), node.fatal());
+  };
+  for (const auto& controller : cluster_.controllers) check_node(controller->node());
+  for (const auto& broker : cluster_.brokers) {
+    check_node(broker->node());
+    if (!broker->running() || broker->ending()) continue;
+    check_responses(*broker);
+    check_retention(*broker);
+    check_recovered_logs(*broker);
+  }
+  environment_.at_top_level(std::chrono::milliseconds(250), [this] { check(); });
+}
+
+// Whatever the controllers and the other brokers do.
+void Watchdog::check_responses(BrokerMachine& broker) {
+  const auto oldest = broker.process().connections().oldest_produce();
+  if (!oldest) return;
+  if (environment_.schedule.now() - std::max(*oldest, broker.process().stalled_until()) > produce_time_max)
+    environment_.report.violate("timely responses", "broker {} has not responded to a Produce request in {} s",
+                                broker.id(), produce_time_max.count());
+}
+
+// On a full disk too.
+void Watchdog::check_retention(BrokerMachine& broker) {
+  const int64_t retention_ms = environment_.plan.retention_ms;
+  const MonotonicTime now = environment_.schedule.now();
+  for (const int32_t index : {0, 1}) {
+    const PartitionName name{std::string(events_topic), index};
+    const log::Log* log = cluster_.log_of(broker.id(), name);
+    Expired& expired = expired_[{broker.id(), index}];
+    const auto oldest = log ? log->segments().front() : log::SegmentInfo{.active = true};
+    const bool is_due = retention_ms >= 0 && !oldest.active && oldest.end_offset <= log->high_watermark() &&
+                        oldest.largest_timestamp >= 0 &&
+                        oldest.largest_timestamp + retention_ms < environment_.wall_ms();
+    if (!is_due || broker.disk().is_failing() || broker.may_fail || expired.life != broker.life() ||
+        expired.base_offset != oldest.base_offset) {
+      expired = {broker.life(), oldest.base_offset, now};
+    } else if (now - std::max(expired.since, broker.process().stalled_until()) > retention_delay_max) {
+      environment_.report.violate("retention", "broker {} keeps the expired segment {} of {}{}", broker.id(),
+                                  oldest.base_offset, name.text(), broker.disk().is_full() ? " on its full disk" : "");
+    }
+  }
+}
+
+// Once in each life: retention, compaction or truncation may soon remove what a recovery got wrong.
+void Watchdog::check_recovered_logs(BrokerMachine& broker) {
+  if (!broker.ready() || broker.disk().is_full() || broker.disk().is_failing() || broker.may_fail) return;
+  if (std::exchange(checked_life_[broker.id()], broker.life()) == broker.life()) return;
+  for (const PartitionName& name : cluster_.partitions()) {
+    const log::Log* log = cluster_.log_of(broker.id(), name);
+    if (!log || log->failed() || storm_.was_damaged(name)) continue;
+    const ReplicaFiles files = read_replica(broker.disk().memory(), *log);
+    if (!files.inconsistency.empty() && files.damage.empty())
+      environment_.report.violate("consistent files", "{} of broker {}: {}", name.text(), broker.id(),
+                                  files.inconsistency);
+  }
+}
+
+}  // namespace castellan::sim::cluster

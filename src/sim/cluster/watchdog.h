@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The checkers that run during the storm, four times a second: what a broker owes even while things go wrong.
+// One thread, at the top level.
+
+#pragma once
+
+#include "sim/cluster/storm.h"
+
+namespace castellan::sim::cluster {
+
+class Watchdog {
+ public:
+  Watchdog(Environment& environment, Cluster& cluster, const Storm& storm)
+      : environment_(environment), cluster_(cluster), storm_(storm) {}
+
+  // Checks now, and from now on.
+  void check();
+
+ private:
+  struct Expired {
+    int life = 0;
+    int64_t base_offset = -1;
+    MonotonicTime since;
+  };
+
+  void check_responses(BrokerMachine& broker);
+  void check_retention(BrokerMachine& broker);
+  void check_recovered_logs(BrokerMachine& broker);
+
+  Environment& environment_;
+  Cluster& cluster_;
+  const Storm& storm_;
+  std::map<std::pair<int, int32_t>, Expired> expired_;  // the oldest segment, by broker and partition
+  std::map<int, int> checked_life_;
+};
+
+}  // namespace castellan::sim::cluster

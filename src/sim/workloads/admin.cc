@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/workloads/admin.h"
+
+#include "wire/messages/alter_partition_reassignments_request.h"
+#include "wire/messages/alter_partition_reassignments_response.h"
+#include "wire/messages/alter_replica_log_dirs_request.h"
+#include "wire/messages/alter_replica_log_dirs_response.h"
+#include "wire/messages/create_topics_request.h"
+#include "wire/messages/create_topics_response.h"
+#include "wire/messages/delete_records_request.h"
+#include "wire/messages/delete_records_response.h"
+#include "wire/messages/delete_topics_request.h"
+#include "wire/messages/delete_topics_response.h"
+#include "wire/messages/elect_leaders_request.h"
+#include "wire/messages/elect_leaders_response.h"
+#include "wire/messages/incremental_alter_configs_request.h"
+#include "wire/messages/incremental_alter_configs_response.h"
+
+namespace castellan::sim::cluster {
+
+template <class Response, class Request>
+void Admin::send(int broker, const Request& request, int16_t version, std::function<void(const Response&)> done) {
+  ++in_flight_;
+  ClientConnection& connection =
+      connections_.emplace_back(ClientConnection{fmt::format("admin-{}", connections_.size())});
+  // Longer than a pause: the request is not still waiting in a broker when its time is over.
+  constexpr std::chrono::seconds timeout{6};
+  clients_.send<Response>(
+      connection, broker, request, version,
+      [this, done = std::move(done)](const Response* response) {
+        --in_flight_;
+        if (response && done) done(*response);
+      },
+      timeout);
+}
+
+int Admin::any_broker() { return static_cast<int>(clients_.random.between(1, clients_.environment.plan.brokers)); }
+
+std::vector<int32_t> Admin::any_replicas() {
+  std::vector<int32_t> replicas;
+  while (std::ssize(replicas) < clients_.environment.plan.replication_factor) {
+    const int32_t id = any_broker();
+    if (std::ranges::find(replicas, id) == replicas.end()) replicas.push_back(id);
+  }
+  return replicas;
+}
+
+void Admin::create(const std::vector<TopicPlan>& topics) {
+  wire::CreateTopicsRequest request;
+  for (const TopicPlan& plan : topics) {
+    auto& topic = request.topics.emplace_back();
+    topic.name = plan.name;
+    topic.num_partitions = topic.replication_factor = -1;
+    for (int32_t index = 0; index < plan.partitions; ++index)
+      topic.assignments.push_back({.partition_index = index, .broker_ids = any_replicas()});
+    for (const auto& [key, value] : plan.configs) topic.configs.push_back({.name = key, .value = value});
+  }
+  send<wire::CreateTopicsResponse>(any_broker(), request, 7, [](const wire::CreateTopicsResponse& response) {
+    for (const auto& topic : response.topics)
+      CHECK(error_of(&topic) != ErrorCode::INVALID_CONFIG, "{}", topic.error_message.value_or(""));
+  });
+}
+
+void Admin::create_planned_topics() {
+  if (has_planned_topics()) return;
+  create(clients_.environment.plan.topics);
+  clients_.after(1000, 1000, [this] { create_planned_topics(); });
+}
+
+bool Admin::has_planned_topics() const {
+  return std::ranges::all_of(clients_.environment.plan.topics, [&](const TopicPlan& topic) {
+    return clients_.metadata.image()->topics.by_name(topic.name) != nullptr;
+  });
+}
+
+void Admin::create_or_delete_topic() {
+  const std::string name = fmt::format("scratch{}", clients_.random.below(2));
+  if (!clients_.metadata.image()->topics.by_name(name)) return create({{.name = name, .partitions = 2}});
+  send<wire::DeleteTopicsResponse>(any_broker(), wire::DeleteTopicsRequest{.topic_names = {name}, .timeout_ms = 1000},
+                                   5, [this](const wire::DeleteTopicsResponse& response) {
+                                     clients_.count(Feature::topics_deleted, response.responses.at(0).error_code == 0);
+                                   });
+}
+
+void Admin::reassign(const std::string& topic, int32_t index) {
+  wire::AlterPartitionReassignmentsRequest request;
+  request.topics.push_back({.name = topic, .partitions = {{.partition_index = index, .replicas = any_replicas()}}});
+  send<wire::AlterPartitionReassignmentsResponse>(any_broker(), request, 0, [this](const auto& response) {
+    clients_.count(Feature::reassignments, response.error_code == 0);
+  });
+}
+
+void Admin::elect_preferred_leaders() {
+  send<wire::ElectLeadersResponse>(any_broker(), wire::ElectLeadersRequest{.topic_partitions = std::nullopt}, 2);
+}
+
+void Admin::move(int broker, const std::string& topic, int32_t index) {
+  const auto directories = clients_.environment.plan.directories();
+  wire::AlterReplicaLogDirsRequest request;
+  request.dirs.push_back(
+      {.path = directories[clients_.random.below(directories.size())], .topics = {{topic, {index}}}});
+  send<wire::AlterReplicaLogDirsResponse>(broker, request, 2);
+}
+
+void Admin::change_segment_size() {
+  constexpr int8_t topic_resource = 2;
+  wire::IncrementalAlterConfigsRequest request;
+  for (const std::string_view topic : {events_topic, table_topic}) {
+    const std::string bytes = std::to_string(1024 << clients_.random.below(4));
+    request.resources.push_back(
+        {topic_resource, std::string(topic), {{.name = "internal.segment.bytes", .value = bytes}}});
+  }
+  send<wire::IncrementalAlterConfigsResponse>(any_broker(), request, 1);
+}
+
+void Admin::delete_records() {
+  for (RecordLedger& ledger : ledgers_) {
+    if (ledger.compacted() || clients_.random.chance(0.3)) continue;
+    const int64_t offset = clients_.random.between(ledger.end_offset() / 2, ledger.end_offset());
+    ledger.deletion_requested(offset);
+    wire::DeleteRecordsRequest request{.timeout_ms = 1000};
+    request.topics.push_back({.name = ledger.topic, .partitions = {{ledger.index, offset}}});
+    send<wire::DeleteRecordsResponse>(clients_.leader_of(ledger.topic, ledger.index), request, 2,
+                                      [this, &ledger, offset](const wire::DeleteRecordsResponse& response) {
+                                        if (response.topics.at(0).partitions.at(0).error_code != 0) return;
+                                        ledger.deletion_acknowledged(offset);
+                                        clients_.count(Feature::records_deleted);
+                                      });
+  }
+}
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The administrator of the whole cluster. Each request goes to a broker, which forwards what is the controller's. Only
+// the planned topics are insisted on; everything else is sent once. One thread.
+
+#pragma once
+
+#include <deque>
+
+#include "sim/workloads/clients.h"
+#include "sim/workloads/record_ledger.h"
+
+namespace castellan::sim::cluster {
+
+class Admin {
+ public:
+  Admin(Clients& clients, std::deque<RecordLedger>& ledgers) : clients_(clients), ledgers_(ledgers) {}
+
+  void create_planned_topics();
+  bool has_planned_topics() const;
+  // Topics that no client uses.
+  void create_or_delete_topic();
+  void reassign(const std::string& topic, int32_t index);
+  void elect_preferred_leaders();
+  // To a log directory of that broker, which may be the one that has it.
+  void move(int broker, const std::string& topic, int32_t index);
+  void delete_records();
+  // Of the events and table topics.
+  void change_segment_size();
+
+  bool idle() const { return in_flight_ == 0; }
+
+ private:
+  template <class Response, class Request>
+  void send(int broker, const Request& request, int16_t version, std::function<void(const Response&)> done = nullptr);
+  void create(const std::vector<TopicPlan>& topics);
+  int any_broker();
+  std::vector<int32_t> any_replicas();
+
+  Clients& clients_;
+  std::deque<RecordLedger>& ledgers_;
+  std::deque<ClientConnection> connections_;
+  int in_flight_ = 0;
+};
+
+}  // namespace castellan::sim::cluster

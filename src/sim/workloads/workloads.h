@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// All clients of one run of the whole cluster, as its plan has them. One thread.
+
+#pragma once
+
+#include "sim/transactions/workload.h"
+#include "sim/workloads/admin.h"
+#include "sim/workloads/group_member.h"
+#include "sim/workloads/record_clients.h"
+#include "sim/workloads/share_consumer.h"
+
+namespace castellan::sim::cluster {
+
+class Workloads {
+  std::deque<RecordLedger> ledgers_;
+
+ public:
+  Workloads(Environment& environment, const MetadataSource& metadata, Prng random);
+
+  // When the planned topics exist.
+  void start();
+  RecordLedger& ledger(std::string_view topic, int32_t index);
+
+  // After the storm, in this order. The texts name a client that is not that far yet, and are empty if there is none.
+  void expect_progress();
+  std::string lacks_progress() const;
+  void finish();
+  std::string unfinished() const;
+  void check_offsets();
+
+  Clients clients;
+  Admin admin{clients, ledgers_};
+  std::unique_ptr<TransactionWorkload> transactions;
+
+ private:
+  void start_groups();
+  std::string wrong_assignment(const std::string& group) const;
+
+  std::deque<ClientConnection> connections_;
+  std::deque<Producer> producers_;
+  std::deque<Consumer> consumers_;
+  std::vector<std::unique_ptr<GroupMember>> members_;
+  std::unique_ptr<ShareConsumer> share_consumer_;
+  // At the time of expect_progress.
+  std::vector<int> acknowledged_;
+  int commits_ = 0;
+  int share_acknowledgements_ = 0;
+};
+
+}  // namespace castellan::sim::cluster
