@@ -28,6 +28,7 @@
 #include "store/directory_moves.h"
 #include "store/maintenance.h"
 #include "store/partitions.h"
+#include "store/scrub.h"
 #include "store/verification.h"
 #include "telemetry/client_metrics.h"
 
@@ -48,7 +49,8 @@ Broker::Broker(Surroundings surroundings, Options options)
                .settings = options_.server,
                .metadata = std::make_shared<image::Image>(),
                .prng = Prng(options_.seed),
-               .metrics = store::Metrics(options_.metrics ? *options_.metrics : *own_registry_)},
+               .metrics = store::Metrics(options_.metrics ? *options_.metrics : *own_registry_),
+               .recovery = surroundings.recovery},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       client_metrics_(std::make_unique<telemetry::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
@@ -76,6 +78,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
       verification_(std::make_unique<store::Verification>(context_, *partitions_)),
+      scrub_(std::make_unique<store::Scrub>(context_, *partitions_)),
       quotas_(std::make_unique<Quotas>(context_.clock, *options_.server,
                                        options_.metrics ? *options_.metrics : *own_registry_)),
       authorizer_(security::Authorizer::configured(*options_.server)) {
@@ -103,7 +106,8 @@ Broker::Broker(Surroundings surroundings, Options options)
     moves_->on_truncated(partition);
     compaction_->try_again(partition.id());
   };
-  partitions_->on_rolled = [this](Partition& partition) { maintenance_->flush(partition); };
+  partitions_->on_unverified = [this](Partition& partition) { verification_->add(partition.id()); };
+  partitions_->on_disk_full = [this] { maintenance_->make_room(); };
 }
 
 Broker::~Broker() = default;
@@ -148,6 +152,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
       maintenance_->start();
       compaction_->start();
       verification_->start();
+      scrub_->start();
       replication_->start();
       for (const auto& [partition, directory] : partitions_->unfinished_moves()) {
         if (auto* found = partitions_->find(partition.topic, partition.partition).partition) moves_->begin(*found, directory);
@@ -258,12 +263,16 @@ void Broker::begin_shutdown(std::function<void()> done) {
         moves_->stop();
         compaction_->stop();
         verification_->stop();
+        scrub_->stop();
+        partitions_->stop();
         // What the workers were given is done before the logs are closed under it.
-        context_.cleaners.run([this, done] {
-          context_.workers.run([this, done] {
-            context_.loop.post([this, done] {
-              partitions_->close(context_.broker_epoch);
-              done();
+        context_.recovery_workers().run([this, done] {
+          context_.cleaners.run([this, done] {
+            context_.workers.run([this, done] {
+              context_.loop.post([this, done] {
+                partitions_->close(context_.broker_epoch);
+                done();
+              });
             });
           });
         });

@@ -48,6 +48,7 @@ class Maintenance;
 class Partition;
 class Partitions;
 struct PartitionId;
+class Scrub;
 class Verification;
 }
 namespace castellan::telemetry {
@@ -80,6 +81,7 @@ struct Surroundings {
   io::Channel& brokers;            // to other brokers, for what this one replicates and what its coordinators ask
   io::Workers* readers = nullptr;   // for cold reads; none: workers
   io::Workers* cleaners = nullptr;  // for compaction, behind which nothing else should wait; none: workers
+  io::Workers* recovery = nullptr;  // for recoveries, repairs and the scrub; none: workers
 };
 
 struct Options {
@@ -209,6 +211,7 @@ class Broker {
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<TopicCreation> topic_creation_;
   std::unique_ptr<store::Verification> verification_;
+  std::unique_ptr<store::Scrub> scrub_;
   std::unique_ptr<Quotas> quotas_;
   security::AuthorizerPtr authorizer_;
   security::RecentAnswers recent_answers_;

@@ -44,7 +44,8 @@ std::map<std::string, int> keys_in(TestBroker& test) {
   return keys;
 }
 
-TEST(Compaction, drops_markers_without_new_records_where_nothing_is_to_be_retained) {
+// A follower that is away has the aborted record, and needs the marker.
+TEST(Compaction, keeps_a_marker_until_new_records_are_compacted_also_where_nothing_is_to_be_retained) {
   for (const std::string retention : {"0", "1"}) {
     TestBroker test;
     test.start();
@@ -59,7 +60,7 @@ TEST(Compaction, drops_markers_without_new_records_where_nothing_is_to_be_retain
     test.clock.advance(std::chrono::milliseconds(5));
     produce(test, "a", "x");
     test.pass(std::chrono::seconds(16));
-    EXPECT_EQ(keys_in(test).size(), retention == "0" ? 1u : 2u) << "a, and the key of the marker";
+    EXPECT_EQ(keys_in(test).size(), 2u) << "a, and the key of the marker";
   }
 }
 

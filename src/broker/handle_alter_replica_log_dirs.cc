@@ -15,8 +15,10 @@ namespace castellan::broker {
 
 namespace {
 
-ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index, const std::string& directory) {
-  if (!broker.partitions().directories().by_path(directory)) return ErrorCode::LOG_DIR_NOT_FOUND;
+ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index, const std::string& path) {
+  const auto* named = broker.partitions().directories().named_by_client(path);
+  if (!named) return ErrorCode::LOG_DIR_NOT_FOUND;
+  const std::string& directory = named->path;
   if (auto* partition = broker.partitions().find(topic, index).partition)
     return broker.moves().begin(*partition, directory);
   // A reassignment asks before the replica is here. Were it made elsewhere, it would be copied twice.

@@ -23,7 +23,7 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
   wire::DescribeLogDirsResponse response;
   for (const auto& directory : broker.partitions().directories().all()) {
     auto& result = response.results.emplace_back();
-    result.log_dir = directory->path;
+    result.log_dir = directory->absolute_path;
     result.is_cordoned = broker.image().features.version_or_minimum().cordoned_log_dirs_supported() && broker.partitions().directories().is_cordoned(*directory);
     if (!directory->online()) {
       result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);

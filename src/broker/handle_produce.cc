@@ -33,6 +33,7 @@ struct Outcome {
   PartitionId id;
   int32_t leader_epoch = -1;       // under which the records were appended
   int64_t required_offset = -1;    // acks=all: the high watermark must pass it
+  bool flush_only = false;         // acks=1: a flush must
 };
 
 void refuse(ProducedPartition& response, ErrorCode error, std::optional<std::string> message = std::nullopt) {
@@ -77,7 +78,8 @@ class WaitingProduce : public store::Waiting {
     bool all = true;
     for (auto& outcome : outcomes_) {
       if (outcome.required_offset < 0) continue;
-      if (const auto replicated = broker_.partitions().check_replicated(outcome.id, outcome.leader_epoch, outcome.required_offset)) {
+      const auto check = outcome.flush_only ? &store::Partitions::check_flushed : &store::Partitions::check_replicated;
+      if (const auto replicated = (broker_.partitions().*check)(outcome.id, outcome.leader_epoch, outcome.required_offset)) {
         if (*replicated != ErrorCode::NONE) refuse(outcome.response, *replicated);
       } else {
         all = false;
@@ -157,21 +159,24 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
     const auto error = appended.error();
     if (!hides_log_start(error.code)) response.log_start_offset = partition.log()->log_start_offset();
     refuse(response, error.code, error.message);
-    if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) broker.partitions().on_storage_error(partition, error);
+    if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) broker.partitions().on_append_error(partition, error);
     return;
   }
   response.base_offset = appended->first_offset;
   response.log_append_time_ms = appended->duplicate ? appended->max_timestamp : checked->log_append_time;
   response.log_start_offset = partition.log()->log_start_offset();
-  if (acks == -1 && !planted(Fault::acks_all_before_isr)) {
+  if (appended->duplicate) {
+    broker.partitions().flusher().flush_if_due(partition);
+  } else {
+    broker.metrics().messages_in.add(static_cast<uint64_t>(appended->last_offset - appended->first_offset + 1));
+    broker.metrics().bytes_in.add(static_cast<uint64_t>(appended->bytes));
+    broker.partitions().after_append(partition);
+  }
+  outcome.flush_only = acks == 1 && partition.awaits_flush(appended->last_offset + 1) && appended->last_offset < partition.flush.required;
+  if (outcome.flush_only || (acks == -1 && !planted(Fault::acks_all_before_isr))) {
     outcome.leader_epoch = partition.leader_epoch();
     outcome.required_offset = appended->last_offset + 1;
   }
-  if (appended->duplicate) return;
-  broker.metrics().messages_in.add(static_cast<uint64_t>(appended->last_offset - appended->first_offset + 1));
-  broker.metrics().bytes_in.add(static_cast<uint64_t>(appended->bytes));
-  if (auto flushed = broker.partitions().flush_if_due(partition, now.wall); !flushed) return refuse(response, flushed.error().code, flushed.error().message);
-  broker.partitions().after_append(partition);
 }
 
 bool knows_end(const Outcome& outcome) { return !outcome.partition || outcome.partition->offline() || outcome.partition->log()->end_known(); }

@@ -6,6 +6,8 @@
 #include "log/meta_properties.h"
 #include "wire/messages/alter_partition_request.h"
 #include "wire/messages/alter_partition_response.h"
+#include "wire/messages/assign_replicas_to_dirs_request.h"
+#include "wire/messages/assign_replicas_to_dirs_response.h"
 #include "wire/messages/broker_heartbeat_request.h"
 #include "wire/messages/broker_heartbeat_response.h"
 #include "wire/messages/broker_registration_request.h"
@@ -152,6 +154,15 @@ void TestCluster::pass(std::chrono::milliseconds time) {
   settle();
 }
 
+void TestCluster::enable_directory_assignment() {
+  apply(wire::FeatureLevelRecord{.name = "metadata.version", .feature_level = 17}, 0);
+  publish();
+}
+
+int32_t TestCluster::leader(const std::string& topic) const {
+  return image.topics.by_name(topic)->partition(0)->leader().value;
+}
+
 void TestCluster::create_topic(const std::string& name, std::vector<int32_t> replicas,
                                const config::ConfigMap& settings) {
   const Uuid id{++last_topic_, 0x8000000000000000};
@@ -210,8 +221,35 @@ std::vector<std::string> TestCluster::values(int32_t broker, const std::string& 
   return values;
 }
 
+// A replica whose directory is lost leaves the ISR, unless it is the last one there, and does not lead.
+Result<Bytes> TestCluster::assign_directories(int32_t broker, const io::ControllerRequest& request) {
+  TRY(const auto asked, wire::decode_exactly<wire::AssignReplicasToDirsRequest>(request.api_version, request.body));
+  for (const auto& directory : asked.directories) {
+    for (const auto& topic : directory.topics) {
+      const image::Topic& known = *image.topics.topic(TopicId{topic.topic_id});
+      const image::Partition& now = *known.partition(0);
+      wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = topic.topic_id};
+      change.directories.emplace();
+      for (const NodeId replica : now.replicas())
+        change.directories->push_back(replica.value == broker ? directory.id : now.directory_of(replica).value);
+      if (DirectoryId{directory.id} == directory_lost) {
+        std::vector<int32_t> others = isr(known.name);
+        std::erase(others, broker);
+        if (now.leader().value == broker) change.leader = others.empty() ? -1 : others.front();
+        if (!others.empty()) change.isr = others;
+      } else if (now.leader() == no_node && image::contains(now.isr(), NodeId{broker})) {
+        change.leader = broker;
+      }
+      apply(change, 1);
+    }
+  }
+  loop_.post([this] { publish(); });
+  return wire::encode_to_bytes(wire::AssignReplicasToDirsResponse{}, request.api_version);
+}
+
 Result<Bytes> TestCluster::control(int32_t broker, const io::ControllerRequest& request) {
   if (away_.contains(broker)) return fail(ErrorCode::NETWORK_EXCEPTION, "cut off");
+  if (request.api_key == wire::AssignReplicasToDirsRequest::info().key) return assign_directories(broker, request);
   if (request.api_key == wire::BrokerRegistrationRequest::info().key) {
     return wire::encode_to_bytes(wire::BrokerRegistrationResponse{.broker_epoch = 10 + broker}, request.api_version);
   }

@@ -26,6 +26,9 @@ class TestCluster {
   explicit TestCluster(int brokers, const config::ConfigMap& settings = {});
   ~TestCluster();
 
+  // Raises metadata.version to where replicas have directories: the test's controller then takes resignations.
+  void enable_directory_assignment();
+  int32_t leader(const std::string& topic) const;
   void create_topic(const std::string& name, std::vector<int32_t> replicas, const config::ConfigMap& settings = {});
   // Another leader, in the next leader epoch; and other in-sync replicas.
   void elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr);
@@ -68,6 +71,7 @@ class TestCluster {
   void apply(M record, int16_t version);
   void publish();
   void settle();
+  Result<Bytes> assign_directories(int32_t broker, const io::ControllerRequest& request);
   Result<Bytes> control(int32_t broker, const io::ControllerRequest& request);
 
   TestClock clock_;

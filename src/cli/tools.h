@@ -41,6 +41,7 @@ int run_quorum(std::span<const std::string> arguments, Environment& environment)
 int run_features(std::span<const std::string> arguments, Environment& environment);
 int run_cluster(std::span<const std::string> arguments, Environment& environment);
 int run_dump_log(std::span<const std::string> arguments, Environment& environment);
+int run_salvage(std::span<const std::string> arguments, Environment& environment);
 int run_metadata_shell(std::span<const std::string> arguments, Environment& environment);
 int run_config_doc(std::span<const std::string> arguments, Environment& environment);
 int run_container(std::span<const std::string> arguments, Environment& environment);
@@ -55,6 +56,7 @@ Manual quorum_manual();
 Manual features_manual();
 Manual cluster_manual();
 Manual dump_log_manual();
+Manual salvage_manual();
 Manual metadata_shell_manual();
 Manual config_doc_manual();
 Manual container_manual();

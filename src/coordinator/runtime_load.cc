@@ -18,6 +18,7 @@ namespace {
 
 // Of a log that is read into a shard at a time.
 constexpr uint32_t load_slice_bytes = 1 << 20;
+constexpr std::chrono::milliseconds load_retry_backoff{200};
 
 Result<Bytes> read_slice(log::Log& log, int64_t offset) {
   log.read_end();  // what the shard writes next goes there
@@ -87,7 +88,17 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
   Load& load = loading_.at(index);
   const int64_t end = partition->log()->log_end_offset();
   if (auto taken = take_in(slice, end, context_.now().wall, load.next_offset, *loading_shard(index)); !taken) {
-    spdlog::error("what {} holds is not served: {}", partition->name(), taken.error().message);
+    if (!slice && slice.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
+      // The disk's error either ends this leadership, or is a lack of descriptors that passes.
+      partitions_.on_storage_error(*partition, slice.error());
+      context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
+      return;
+    }
+    spdlog::error(
+        "what {} holds is not served: {}. Another replica takes over if one is in sync and intact; without "
+        "one, see `castellan salvage`",
+        partition->name(), taken.error().message);
+    partitions_.suspect_damage(*partition);
     loading_.erase(index);
     return tell(runtime::LoadFailed{index});
   }

@@ -47,13 +47,17 @@ Result<Bytes> FileSystem::read_file(const std::string& path, uint64_t limit) con
 
 Result<void> FileSystem::replace_file(const std::string& path, BytesView content, std::string_view temporary_suffix, bool sync) {
   const std::string temporary = path + std::string(temporary_suffix);
-  {
+  auto replaced = [&]() -> Result<void> {
     TRY(const auto file, open(temporary, OpenMode::create));
     TRY_VOID(file->truncate(0));
     TRY_VOID(file->write_at(0, content));
     if (sync) TRY_VOID(file->sync());
+    return rename(temporary, path);
+  }();
+  if (!replaced) {
+    (void)remove(temporary);  // it may hold the last free blocks; the next attempt overwrites one that stays
+    return replaced;
   }
-  TRY_VOID(rename(temporary, path));
   return sync ? sync_directory(parent(path)) : Result<void>{};
 }
 

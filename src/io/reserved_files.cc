@@ -37,9 +37,8 @@ class ReservedFiles::ReservedFile final : public File {
   Result<void> truncate(uint64_t size) override {
     return files_.with_reserve(path(), [&] { return below_->truncate(size); });
   }
-  Result<void> sync() override {
-    return files_.with_reserve(path(), [&] { return below_->sync(); });
-  }
+  // Never repeated: a second sync would succeed without writing the pages that the first one lost.
+  Result<void> sync() override { return below_->sync(); }
   void start_write_back(uint64_t position, uint64_t length) const override {
     below_->start_write_back(position, length);
   }

@@ -75,6 +75,7 @@ Result<void> CleanTask::run(OffsetMap& map, const std::atomic<bool>* cancelled, 
   cancelled_ = cancelled;
   pace_ = std::move(pace);
   outcome_ = clean(map);
+  if (!outcome_) discard();  // they may hold the disk's last free space
   return outcome_;
 }
 
@@ -142,8 +143,11 @@ Result<void> CleanTask::build_map(OffsetMap& map) {
 }
 
 Result<std::shared_ptr<Segment>> CleanTask::new_segment(int64_t base_offset) {
-  TRY(auto segment, Segment::open(*files_, directory_, base_offset, true, now_.milliseconds, std::string(cleaned_suffix)));
-  if (segment->size() > 0) TRY_VOID(segment->truncate(0, base_offset));
+  // An earlier task may have failed to remove its files.
+  for (const std::string_view suffix : {log_suffix, index_suffix, time_index_suffix, transaction_index_suffix})
+    TRY_VOID(files_->remove(io::join(directory_, segment_file_name(base_offset, suffix) + std::string(cleaned_suffix))));
+  auto segment = Segment::open(*files_, directory_, base_offset, true, now_.milliseconds, std::string(cleaned_suffix));
+  if (!segment) (void)files_->remove(io::join(directory_, segment_file_name(base_offset, log_suffix) + std::string(cleaned_suffix)));
   return segment;
 }
 
@@ -153,6 +157,7 @@ Result<void> CleanTask::close_segment(Segment& segment, std::vector<AbortedTrans
   std::vector<std::shared_ptr<io::File>> files;
   TRY_VOID(segment.files_to_sync(files, true));
   for (const auto& file : files) TRY_VOID(file->sync());
+  segment.let_go();
   return files_->set_modified_ms(segment.path(), modified_ms);
 }
 

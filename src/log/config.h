@@ -32,6 +32,10 @@ struct LogConfig {
   // A new epoch is written to its file with the next flush, not at once: replacing a file waits for the disk, and a start of a broker gives
   // each of its partitions a new one.
   bool epochs_wait_for_flush = false;
+  // A truncation renames files, as retention does, and the owner removes them on another thread (Log::take_removals).
+  bool removes_files_later = false;
+  // A failed sync leaves a mark in the folder, so that the next open writes the unsynced bytes again, also in another process.
+  bool marks_failed_syncs = false;
 
   // A segment that is older is rolled: what is to be compacted by a certain time must be in a closed one by then (KIP-354).
   int64_t roll_after_ms() const { return cleanup_compact && max_compaction_lag_ms > 0 ? std::min(segment_ms, max_compaction_lag_ms) : segment_ms; }

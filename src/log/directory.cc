@@ -131,15 +131,10 @@ Result<void> LogDirectory::purge_for(const TopicPartition& partition) {
   return {};
 }
 
-Result<void> LogDirectory::note_made(const std::vector<std::pair<TopicId, int32_t>>& partitions) {
-  std::string lines;
+void LogDirectory::note_made(const std::vector<std::pair<TopicId, int32_t>>& partitions) {
   for (const auto& [topic_id, partition] : partitions) {
-    if (!made(topic_id, partition)) lines += made_line('+', topic_id, partition);
+    if (made_.emplace(topic_id, partition).second) journal_->add(made_line('+', topic_id, partition));
   }
-  if (lines.empty()) return {};
-  TRY_VOID(journal(lines, true));
-  made_.insert(partitions.begin(), partitions.end());
-  return {};
 }
 
 Result<void> LogDirectory::make_partition(const TopicPartition& partition, TopicId topic_id) {
@@ -148,50 +143,26 @@ Result<void> LogDirectory::make_partition(const TopicPartition& partition, Topic
   TRY_VOID(files_.make_directories(folder));
   TRY_VOID(write_partition_metadata(files_, folder, topic_id));  // syncs the folder
   TRY_VOID(files_.sync_directory(path_));
-  return note_made({{topic_id, partition.partition}});
+  note_made({{topic_id, partition.partition}});
+  return sync_made();
 }
 
-Result<void> LogDirectory::forget_made(TopicId topic_id, int32_t partition) {
-  if (!made(topic_id, partition)) return {};
-  TRY_VOID(journal(made_line('-', topic_id, partition), false));
-  made_.erase({topic_id, partition});
-  return {};
-}
-
-Result<void> LogDirectory::sync_made() {
-  if (!std::exchange(made_unsynced_, false)) return {};
-  return made_file_->sync();
-}
-
-Result<void> LogDirectory::journal(std::string_view lines, bool sync) {
-  if (!made_file_) {
-    const bool is_new = !files_.exists(io::join(path_, made_name));
-    TRY(made_file_, files_.open(io::join(path_, made_name), io::OpenMode::create));
-    TRY_VOID(made_file_->truncate(made_size_));  // without a line that a crash cut off
-    if (is_new) TRY_VOID(files_.sync_directory(path_));
-  }
-  TRY_VOID(made_file_->write_at(made_size_, as_bytes(lines)));
-  made_size_ += lines.size();
-  made_unsynced_ = true;
-  if (sync) return sync_made();
-  return {};
+void LogDirectory::forget_made(TopicId topic_id, int32_t partition) {
+  if (made_.erase({topic_id, partition}) > 0) journal_->add(made_line('-', topic_id, partition));
 }
 
 Result<void> LogDirectory::read_made() {
   const auto bytes = files_.read_file(io::join(path_, made_name), uint64_t{1} << 30);
-  if (!bytes) {
-    if (io::is_not_found(bytes.error())) return {};
-    return unexpected(bytes.error());
-  }
+  if (!bytes && !io::is_not_found(bytes.error())) return unexpected(bytes.error());
   // A line that is cut off at the end was never answered for; any other that cannot be read is left out: the list only guards.
-  std::string_view left = as_text(*bytes);
+  std::string_view left = bytes ? as_text(*bytes) : std::string_view();
+  journal_ = std::make_shared<FolderJournal>(files_, io::join(path_, made_name), left.rfind('\n') + 1);
   size_t unread = 0;
   while (true) {
     const size_t end = left.find('\n');
     if (end == std::string_view::npos) break;
     const std::string_view line = left.substr(0, end);
     left.remove_prefix(end + 1);
-    made_size_ += end + 1;
     const size_t space = line.rfind(' ');
     const auto id = space != std::string_view::npos && space > 2 ? Uuid::parse(line.substr(2, space - 2)) : Result<Uuid>(unexpected(Error{}));
     const auto partition = parse_number<int32_t>(line.substr(space + 1));

@@ -19,6 +19,7 @@
 #include <set>
 
 #include "log/checkpoints.h"
+#include "log/folder_journal.h"
 #include "log/log.h"
 #include "log/meta_properties.h"
 #include "log/topic_partition.h"
@@ -75,16 +76,21 @@ class LogDirectory {
 
   // Before a partition that has a folder gets its first record: nothing in the checkpoints is of an earlier one of its name, also after a crash.
   Result<void> purge_for(const TopicPartition& partition);
-  // These folders were made by this node, and are on disk; so is the note of it when this returns.
-  Result<void> note_made(const std::vector<std::pair<TopicId, int32_t>>& partitions);
+  bool needs_purge(const TopicPartition& partition) const { return forgotten_.contains(partition); }
+  // These folders were made by this node, and are on disk. The note of it is on disk with the next sync_made.
+  void note_made(const std::vector<std::pair<TopicId, int32_t>>& partitions);
   // Makes a partition's folder with its partition.metadata, and remembers that it did so: all synced when this returns.
   Result<void> make_partition(const TopicPartition& partition, TopicId topic_id);
   // Folders that this node made and has not deleted. One that is listed but not there was lost; one that is not listed is new.
   bool made(TopicId topic_id, int32_t partition) const { return made_.contains({topic_id, partition}); }
   const std::set<std::pair<TopicId, int32_t>>& made_partitions() const { return made_; }
   // Before the folder is renamed for deletion, or when it was moved away. On disk with the next sync_made, so that many cost one sync.
-  Result<void> forget_made(TopicId topic_id, int32_t partition);
-  Result<void> sync_made();
+  void forget_made(TopicId topic_id, int32_t partition);
+  Result<void> sync_made() { return journal_->sync(); }
+  // The same as a task for another thread.
+  std::function<Result<void>()> made_writer() const {
+    return [journal = journal_] { return journal->sync(); };
+  }
 
   // All logs are closed and checkpoints written: a clean stop.
   Result<void> end(int64_t broker_epoch);
@@ -93,7 +99,6 @@ class LogDirectory {
   LogDirectory(io::FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
   Result<void> write(std::string_view name, const OffsetsByPartition& offsets) { return writer(name, offsets)(); }
   Result<void> read_made();
-  Result<void> journal(std::string_view lines, bool sync);
 
   io::FileSystem& files_;
   std::string path_;
@@ -101,9 +106,7 @@ class LogDirectory {
   std::optional<CleanShutdown> clean_shutdown_;
   std::vector<PartitionFolder> folders_;
   std::set<std::pair<TopicId, int32_t>> made_;
-  std::unique_ptr<io::File> made_file_;
-  bool made_unsynced_ = false;
-  uint64_t made_size_ = 0;
+  std::shared_ptr<FolderJournal> journal_;
   std::map<std::string_view, std::shared_ptr<CheckpointOrder>> orders_;
   std::map<TopicPartition, uint64_t> forgotten_;  // which forgetting it was: a name may go more than once
   uint64_t last_forgetting_ = 0;

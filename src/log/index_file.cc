@@ -4,6 +4,7 @@
 #include "log/index_file.h"
 
 #include "base/check.h"
+#include "base/planted_fault.h"
 
 namespace castellan::log {
 namespace {
@@ -22,7 +23,9 @@ Result<void> IndexFile::open_file() {
 
 Result<std::shared_ptr<io::File>> IndexFile::file_to_sync() {
   TRY_VOID(write_tail());
-  if (!std::exchange(unsynced_, false)) return nullptr;
+  if (!unsynced_) return nullptr;
+  TRY_VOID(open_file());
+  unsynced_ = false;
   return file_;
 }
 
@@ -50,9 +53,8 @@ Result<void> IndexFile::load() {
 }
 
 void IndexFile::let_go() {
-  if (!tail_.empty() || file_is_longer_ || unsynced_) return;
   file_.reset();
-  loaded_ = false;
+  if (tail_.empty() && !file_is_longer_) loaded_ = false;
 }
 
 Result<size_t> IndexFile::count() {
@@ -64,8 +66,10 @@ Result<void> IndexFile::append(BytesView entry) {
   CHECK(entry.size() == entry_size_);
   TRY_VOID(load());
   tail_.insert(tail_.end(), entry.begin(), entry.end());
-  if (tail_.size() >= tail_limit) return write_tail();
-  return {};
+  if (tail_.size() < write_tail_at_) return {};
+  auto written = write_tail();
+  if (!written && io::is_shortage(written.error()) && !planted(Fault::failed_append_kept)) return {};
+  return written;
 }
 
 Result<void> IndexFile::get(size_t i, std::span<uint8_t> entry) {
@@ -76,6 +80,7 @@ Result<void> IndexFile::get(size_t i, std::span<uint8_t> entry) {
     std::copy_n(tail_.begin() + static_cast<ptrdiff_t>(at), entry_size_, entry.begin());
     return {};
   }
+  TRY_VOID(open_file());
   TRY(const size_t got, file_->read_at(i * entry_size_, entry.first(entry_size_)));
   if (got < entry_size_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", path_);
   return {};
@@ -85,6 +90,7 @@ Result<void> IndexFile::get(size_t first, size_t end, Bytes& entries) {
   entries.resize((end - first) * entry_size_);
   const size_t from_file = first < in_file_ ? std::min(end, in_file_) - first : 0;
   if (from_file > 0) {
+    TRY_VOID(open_file());
     TRY(const size_t got, file_->read_at(first * entry_size_, std::span(entries).first(from_file * entry_size_)));
     if (got < from_file * entry_size_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", path_);
   }
@@ -141,24 +147,32 @@ Result<void> IndexFile::truncate(size_t new_count) {
 
 Result<void> IndexFile::write_tail() {
   TRY_VOID(load());
-  if (!file_is_longer_ && tail_.empty()) return {};
+  write_tail_at_ = tail_.size() + tail_limit;  // after a failure, the next attempt waits for another block
+  if (!file_is_longer_ && tail_.empty() && !must_create_) return {};
   TRY_VOID(open_file());
+  must_create_ = false;
   unsynced_ = true;
   if (file_is_longer_) {
     TRY_VOID(file_->truncate(in_file_ * entry_size_));
     file_is_longer_ = false;
   }
   if (tail_.empty()) return {};
-  TRY_VOID(file_->write_at(in_file_ * entry_size_, tail_));
+  if (auto written = file_->write_at(in_file_ * entry_size_, tail_); !written) {
+    file_is_longer_ = !file_->truncate(in_file_ * entry_size_);
+    return written;
+  }
   in_file_ += tail_.size() / entry_size_;
   tail_.clear();
+  if (tail_.capacity() > 2 * tail_limit) tail_.shrink_to_fit();
+  write_tail_at_ = tail_limit;
   return {};
 }
 
 Result<void> IndexFile::seal() {
-  if (!file_ && !files_.exists(path_)) unsynced_ = true;
-  TRY_VOID(open_file());
-  return write_tail();
+  if (!file_ && !files_.exists(path_)) must_create_ = true;
+  auto written = write_tail();
+  if (!written && io::is_shortage(written.error())) return {};
+  return written;
 }
 
 Result<void> IndexFile::sync() {
@@ -196,6 +210,14 @@ Result<std::optional<OffsetIndex::Entry>> OffsetIndex::entry_from(uint64_t posit
   uint8_t entry[entry_size];
   TRY_VOID(file_.get(at, entry));
   return decode(entry);
+}
+
+Result<uint64_t> OffsetIndex::position_before(uint64_t position) {
+  TRY(const size_t after, file_.partition_point([&](const uint8_t* entry) { return decode(entry).position < position; }));
+  if (after == 0) return 0;
+  uint8_t entry[entry_size];
+  TRY_VOID(file_.get(after - 1, entry));
+  return decode(entry).position;
 }
 
 Result<std::optional<OffsetIndex::Entry>> OffsetIndex::last() {

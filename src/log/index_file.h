@@ -23,7 +23,10 @@ class IndexFile {
 
   // Nothing is opened before it is needed. An absent file has no entries.
   Result<size_t> count();
+  // Without space or a descriptor to write it, the entry stays in memory.
   Result<void> append(BytesView entry);
+  // Entries stay in memory until the next write_tail, so that the file is either empty or complete.
+  void hold_back() { write_tail_at_ = SIZE_MAX; }
   // Entry i as it lies in the file.
   Result<void> get(size_t i, std::span<uint8_t> entry);
   using Test = std::function<bool(const uint8_t* entry)>;
@@ -33,12 +36,13 @@ class IndexFile {
   Result<bool> all_of(const Test& test);
   Result<void> truncate(size_t count);
   Result<void> write_tail();  // everything is in the file, and the file ends there
-  Result<void> seal();        // the same, and the file is there even when it is empty
+  // The same, and the file is there even when it is empty. Without space or a descriptor, that is left to file_to_sync.
+  Result<void> seal();
   Result<void> sync();
   void rename(std::string path);  // the file was renamed
   const std::string& path() const { return path_; }
   size_t entry_size() const { return entry_size_; }
-  // Closes it until it is needed again, unless there is something to write or to sync.
+  // Closes it until it is needed again. What is not written or synced yet is remembered.
   void let_go();
   // Writes the tail; the file when it was written since the last call, for the caller to sync. Null: there is nothing to sync.
   Result<std::shared_ptr<io::File>> file_to_sync();
@@ -59,6 +63,8 @@ class IndexFile {
   size_t in_file_ = 0;  // entries
   bool file_is_longer_ = false;  // zeros or old entries lie behind
   bool unsynced_ = false;
+  bool must_create_ = false;
+  size_t write_tail_at_ = tail_limit;  // bytes
   Bytes tail_;
 };
 
@@ -78,6 +84,8 @@ class OffsetIndex {
   Result<Entry> find(int64_t offset);
   // The first entry with a position >= `position`.
   Result<std::optional<Entry>> entry_from(uint64_t position);
+  // The position of the last entry before `position`; 0 when there is none.
+  Result<uint64_t> position_before(uint64_t position);
   Result<std::optional<Entry>> last();
   // Entries of offsets from `offset` on go.
   Result<void> truncate_to(int64_t offset);

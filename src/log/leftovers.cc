@@ -37,13 +37,14 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
   TRY(const auto entries, files.list(directory));
   int64_t first_cleaned = INT64_MAX;
   std::set<std::string> names;
+  std::vector<std::string> cleaned;
   for (const auto& entry : entries) {
     if (entry.is_directory) continue;
-    if (has_suffix(entry.name, deleted_suffix) && parse_segment_file_name(entry.name)) {
+    if ((has_suffix(entry.name, deleted_suffix) || has_suffix(entry.name, ".tmp")) && parse_segment_file_name(entry.name)) {
       TRY_VOID(files.remove(io::join(directory, entry.name)));
     } else if (has_suffix(entry.name, cleaned_suffix)) {
       first_cleaned = std::min(first_cleaned, parse_segment_file_name(entry.name).value_or(INT64_MAX));
-      TRY_VOID(files.remove(io::join(directory, entry.name)));
+      cleaned.push_back(entry.name);
     } else {
       names.insert(entry.name);
     }
@@ -59,6 +60,9 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
     if (offset && name->contains(std::string(log_suffix) + std::string(swap_suffix))) swapped.push_back(*offset);
     ++name;
   }
+  // These go last: as long as one is there, the .swap files behind it are known to be incomplete.
+  for (const std::string& name : cleaned) TRY_VOID(files.remove(io::join(directory, name)));
+  if (!swapped.empty()) TRY_VOID(files.sync_directory(directory));  // before the segments that they replace are removed
   for (const int64_t base : swapped) TRY_VOID(complete_swap(files, directory, base, names));
   // Index files of swapped segments whose .log took its place already, and indexes without a segment.
   for (const std::string& name : names) {

@@ -56,6 +56,11 @@ Result<void> Log::usable() const {
   return {};
 }
 
+Result<void> Log::or_fail(Result<void> steps) {
+  if (!steps && !failed_) failed_ = steps.error();
+  return steps;
+}
+
 int64_t Log::last_stable_offset() const {
   // Retention does not wait for an open transaction.
   return std::min(high_watermark_, std::max(log_start_offset_, producers_.first_unstable_offset().value_or(INT64_MAX)));
@@ -140,25 +145,30 @@ Result<AppendResult> Log::append_batches(BytesView bytes, WallTime now) {
   // Old messages have neither epochs nor producers, and a compressed one tells only the last of its offsets.
   const auto is_old = [bytes](const BatchPlace& batch) { return record::is_old(record::BatchView(bytes.subspan(batch.position))); };
   TRY_VOID(maybe_roll(bytes.size(), is_old(batches_.front()) ? log_end_offset_ : result.first_offset, result.last_offset, result.max_timestamp, now));
-  for (const BatchPlace& batch : batches_) {
-    if (is_old(batch)) continue;
-    const int32_t epoch = record::BatchView(bytes.subspan(batch.position)).leader_epoch();
-    if (epoch >= 0) TRY_VOID(assign_epoch(epoch, batch.base_offset));
-  }
-  const std::vector<BatchPlace>::iterator first = batches_.begin();
-  if (auto appended = active().append(bytes, batches_, config_.index_interval_bytes); !appended) {
+  std::optional<LeaderEpochCache> epochs_before;
+  auto appended = [&]() -> Result<void> {
+    for (const BatchPlace& place : batches_) {
+      if (is_old(place)) continue;
+      const record::BatchView batch(bytes.subspan(place.position));
+      if (batch.is_control()) TRY_VOID(active().aborted());  // read now, while a failure changes nothing
+      if (batch.leader_epoch() < 0) continue;
+      const auto latest = leader_epochs_.latest();
+      if (!epochs_before && (!latest || latest->epoch != batch.leader_epoch())) epochs_before = leader_epochs_;
+      TRY_VOID(assign_epoch(batch.leader_epoch(), place.base_offset));
+    }
+    return active().append(bytes, batches_, config_.index_interval_bytes);
+  }();
+  if (!appended) {
+    if (epochs_before) {
+      leader_epochs_ = std::move(*epochs_before);
+      epochs_unwritten_ = true;
+    }
     if (active().broken()) failed_ = appended.error();
     return unexpected(std::move(appended).error());
   }
   log_end_offset_ = result.last_offset + 1;
   unchanged_since_clean_stop_ = false;
-  for (auto batch = first; batch != batches_.end(); ++batch) {
-    if (auto taken = take_in(record::BatchView(bytes.subspan(batch->position, batch->size))); !taken) {
-      // The batch is in the log; what follows from it is not in the .txnindex. Only a new start puts that right.
-      failed_ = taken.error();
-      return unexpected(std::move(taken).error());
-    }
-  }
+  for (const BatchPlace& batch : batches_) TRY_VOID(or_fail(take_in(record::BatchView(bytes.subspan(batch.position, batch.size)))));
   return result;
 }
 
@@ -185,6 +195,19 @@ Result<void> Log::write_epochs() {
   TRY_VOID(leader_epochs_.write(files_, path(leader_epochs_name), true));
   epochs_unwritten_ = false;
   return {};
+}
+
+// After a truncation at either end.
+Result<void> Log::epochs_changed() {
+  epochs_unwritten_ = true;
+  unchanged_since_clean_stop_ = false;
+  return config_.epochs_wait_for_flush ? Result<void>{} : write_epochs();
+}
+
+Result<void> Log::write_epochs_if_possible() {
+  auto written = epochs_unwritten_ ? write_epochs_until_flush(leader_epochs_) : Result<void>{};
+  if (!written && io::is_shortage(written.error())) return {};
+  return written;
 }
 
 // The batches say what the file says, so it need not be on disk before they are: the flush that moves the recovery point
@@ -263,33 +286,55 @@ Result<void> Log::roll_at(int64_t base_offset, WallTime now) {
     CHECK(active().size() == 0, "{}: a second segment cannot begin at {}", directory_, base_offset);
     return {};
   }
+  unchanged_since_clean_stop_ = false;
   TRY_VOID(active().seal());
-  TRY_VOID(write_producer_snapshot(false));
-  TRY(auto segment, Segment::open(files_, directory_, base_offset, true, now.milliseconds));
-  if (segment->size() > 0) TRY_VOID(segment->truncate(0, base_offset));  // a leftover of a roll that failed half-way
+  TRY_VOID(take_producer_snapshot(log_end_offset_));
+  auto segment = Segment::open(files_, directory_, base_offset, true, now.milliseconds);
+  if (!segment) {
+    // The file may exist all the same. The next start would take it for the end of the active segment, and what is appended there for damage.
+    if (const std::string file = path(segment_file_name(base_offset, log_suffix)); files_.exists(file)) TRY_VOID(or_fail(files_.remove(file)));
+    return unexpected(std::move(segment).error());
+  }
+  if ((*segment)->size() > 0) TRY_VOID(or_fail((*segment)->truncate(0, base_offset)));
   active().set_limit_offset(base_offset);
-  segments_[base_offset] = std::move(segment);
+  segments_[base_offset] = std::move(*segment);
   directory_dirty_ = true;
   return {};
 }
 
-Result<void> Log::write_producer_snapshot(bool sync) {
-  const std::string name = path(segment_file_name(log_end_offset_, snapshot_suffix));
-  TRY(std::shared_ptr<io::File> file, files_.open(name, io::OpenMode::create));
-  TRY_VOID(file->truncate(0));
-  TRY_VOID(file->write_at(0, producers_.encode_snapshot()));
+Result<void> Log::take_producer_snapshot(int64_t offset) {
+  unwritten_snapshot_.emplace(offset, producers_.encode_snapshot());
+  auto written = write_producer_snapshot();
+  if (!written && io::is_shortage(written.error())) return {};
+  return written;
+}
+
+Result<void> Log::write_producer_snapshot() {
+  if (!unwritten_snapshot_) return {};
+  const std::string name = path(segment_file_name(unwritten_snapshot_->first, snapshot_suffix));
+  auto written = [&]() -> Result<void> {
+    TRY(std::shared_ptr<io::File> file, files_.open(name, io::OpenMode::create));
+    TRY_VOID(file->truncate(0));
+    TRY_VOID(file->write_at(0, unwritten_snapshot_->second));
+    unsynced_snapshots_.push_back(std::move(file));
+    return {};
+  }();
   directory_dirty_ = true;
-  if (sync) return file->sync();
-  unsynced_snapshots_.push_back(std::move(file));
-  return {};
+  if (written) unwritten_snapshot_.reset();
+  else (void)files_.remove(name);  // one that stays fails its checksum
+  return written;
 }
 
 Result<void> Log::remove_producer_snapshots(const std::function<bool(int64_t)>& which) {
+  if (unwritten_snapshot_ && which(unwritten_snapshot_->first)) unwritten_snapshot_.reset();
   TRY(const auto entries, files_.list(directory_));
+  PendingRemoval removal;
   for (const auto& entry : entries) {
     const auto offset = parse_segment_file_name(entry.name);
-    if (offset && entry.name == segment_file_name(*offset, snapshot_suffix) && which(*offset)) TRY_VOID(files_.remove(path(entry.name)));
+    if (offset && entry.name == segment_file_name(*offset, snapshot_suffix) && which(*offset))
+      TRY_VOID(retire(path(entry.name), config_.removes_files_later ? &removal : nullptr));
   }
+  if (!removal.paths.empty()) removals_.push_back(std::move(removal));
   return {};
 }
 

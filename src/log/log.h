@@ -15,11 +15,15 @@
 //  - FetchData may be read and sent from any thread: it keeps its file open, also when the segment is deleted meanwhile.
 //
 // Errors: KAFKA_STORAGE_ERROR is the disk's, and the directory should go offline; OFFSET_OUT_OF_RANGE the reader's;
-// CORRUPT_MESSAGE means damage inside a file, named with its position: reads elsewhere are served. A failed append leaves
-// the log as it was, or, when even that could not be made sure, says KAFKA_STORAGE_ERROR from then on.
+// CORRUPT_MESSAGE means damage inside a file, named with its position: reads elsewhere are served.
+//
+// A change completes, or leaves the log as it was, or sets failed(): then the log takes no more changes, and its owner opens the folder
+// again with recovery_options(). Files that can be derived from the batches (indexes, producer snapshots, epochs) never fail a change for lack
+// of space or descriptors. They wait in memory, and no flush or close succeeds before they are written.
 
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -39,11 +43,24 @@
 namespace castellan::log {
 
 class CleanTask;
+class RepairTask;
 class Segment;
 struct BadBytes;
 struct CleanCandidate;
 struct CleanStats;
 struct BatchPlace;
+
+// Offsets that cannot be read any more, and where the bad bytes lie.
+struct DamagedRange {
+  int64_t first_offset = 0;
+  int64_t end_offset = 0;
+  std::string file;
+  uint64_t position = 0;
+  uint64_t length = 0;
+  std::string reason;
+
+  std::string text() const;
+};
 
 struct OpenOptions {
   // The clean marker was there: nothing is scanned but the end of the last segment.
@@ -57,24 +74,27 @@ struct OpenOptions {
   // Offsets below were given out, and no other replica has them: if the files end before, the log goes on here. 0: nothing is known.
   int64_t known_end = 0;
   WallTime now;
+  // No other replica has the records: known_end is raised to the end that any file in the folder still tells.
+  bool only_replica = false;
+  // The folder is known to have held records.
+  bool had_records = false;
+  // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point is written again.
+  bool rewrite_unsynced = false;
+  std::vector<DamagedRange> known_damage;
+  // Once it is set, a scan ends with OPERATION_NOT_ATTEMPTED.
+  const std::atomic<bool>* cancelled = nullptr;
+};
+
+// Files that have left a log, and when they may be removed.
+struct PendingRemoval {
+  WallTime due;
+  std::vector<std::string> paths;
 };
 
 // A line for the operator about what a log found or did; the shell prints it.
 struct Notice {
   enum class Level { debug, info, warning, error } level = Level::info;
   std::string text;
-};
-
-// Offsets that cannot be read any more, and where the bad bytes lie.
-struct DamagedRange {
-  int64_t first_offset = 0;
-  int64_t end_offset = 0;
-  std::string file;
-  uint64_t position = 0;
-  uint64_t length = 0;
-  std::string reason;
-
-  std::string text() const;
 };
 
 struct AppendResult {
@@ -123,6 +143,9 @@ struct SegmentInfo {
   bool active = false;
 };
 
+// An empty file in a partition's folder (LogConfig::marks_failed_syncs).
+inline constexpr std::string_view failed_sync_mark = "castellan.sync-failed";
+
 // Syncs what was written before it was made. run() may be called on any thread, once.
 class FlushTask {
  public:
@@ -141,6 +164,8 @@ class FlushTask {
   bool sync_directory_ = false;
   uint64_t truncations_ = 0;
   std::optional<Error> failed_;
+  std::shared_ptr<std::atomic<bool>> sync_failed_;
+  bool marks_failure_ = false;
 };
 
 class Log {
@@ -197,15 +222,21 @@ class Log {
   // Everything below the log's end; the task's end is the new recovery point.
   FlushTask begin_flush();
   void finish_flush(const FlushTask& task);
+  // Its run() has failed. The next flush does its work again; if a sync itself failed, the log has failed.
+  void fail_flush(const FlushTask& task, const Error& error);
   Result<void> flush();  // both, here and now
   // A segment to which nothing more comes is not synced yet.
   // No start finds the log beginning before it.
   int64_t first_segment_offset() const { return segments_.begin()->first; }
+  int64_t active_segment_offset() const { return segments_.rbegin()->first; }
   bool has_unsynced_sealed_segment() const { return recovery_point_ < segments_.rbegin()->first; }
   // The next piece of the active segment that appends have filled, each once; without a file when there is none.
   FetchData take_filled_piece();
-  // flush.messages or flush.ms say that it is time.
-  bool flush_due(WallTime now);
+  // flush.messages or flush.ms say that it is time. Offsets below `flushing` have a flush on its way already.
+  bool flush_due(WallTime now, int64_t flushing = 0);
+  bool sync_failed() const { return *sync_failed_; }
+  // For opening the folder again in this process.
+  OpenOptions recovery_options(WallTime now) const;
   // Clean close: everything synced, the producers' snapshot written, indexes trimmed. After it only the destructor. In two steps for who
   // closes many: what the task says is synced when finish_flush is called.
   Result<void> close();
@@ -217,6 +248,8 @@ class Log {
   Result<void> roll(WallTime now);
   // Cuts everything from `offset` on; false when there was nothing to cut.
   Result<bool> truncate_to(int64_t offset);
+  // How many bytes truncate_to would read to rebuild the producers' states, at most.
+  uint64_t truncation_replay_bytes(int64_t offset);
   // Epochs that begin there or later are none of this log's, also where it has no record of them.
   Result<void> forget_epochs_from(int64_t offset);
   // Empties the log; it goes on at `offset`.
@@ -226,11 +259,14 @@ class Log {
   Result<void> advance_log_start(int64_t offset);
   // Retention. Answers the number of segments deleted. What it is to be, without deleting any, is asked for by who does not
   // want to wait for the indexes (io/cached_reads.h).
-  Result<int> delete_old_segments(WallTime now);
-  Result<int> count_old_segments(WallTime now);
+  // On a full disk the active segment goes too when all its records lie before the log start.
+  Result<int> delete_old_segments(WallTime now, bool disk_full = false);
+  Result<int> count_old_segments(WallTime now, bool disk_full = false);
   // Removes files whose delay has passed.
   void remove_deleted_files(WallTime now);
   std::optional<WallTime> next_file_removal() const;
+  // Instead of those two: the caller removes the files.
+  std::deque<PendingRemoval> take_removals();
   // Renames the folder to NAME.<32 hex>-delete, which is the end of this log but for its files. Answers the new path. The caller
   // syncs the log directory.
   Result<std::string> rename_for_deletion(const Uuid& unique);
@@ -241,6 +277,9 @@ class Log {
   Result<std::unique_ptr<CleanTask>> begin_clean(const CleanCandidate& candidate, WallTime now);
   // OPERATION_NOT_ATTEMPTED when the log changed meanwhile: the task was for nothing.
   Result<CleanStats> finish_clean(CleanTask& task, WallTime now);
+  // The same in steps, for an owner that syncs on another thread: begin_swap, a sync of directory(), finish_swap with the sync's result.
+  Result<void> begin_swap(CleanTask& task);
+  Result<void> finish_swap(const Result<void>& synced, WallTime now);
 
   void set_config(const LogConfig& config) { config_ = config; }
   const LogConfig& config() const { return config_; }
@@ -256,7 +295,15 @@ class Log {
   std::optional<int64_t> take_doubtful_offset() { return std::exchange(doubtful_from_, std::nullopt); }
   // The next piece, about max_bytes, that this process has neither written nor checked; nothing when all is checked (log/verify.h).
   std::optional<VerifyTask> begin_verify(uint64_t max_bytes);
+  // The next piece of a pass over all segments, checked before or not. Nothing at the end of the pass; the next call starts another.
+  std::optional<VerifyTask> begin_scrub(uint64_t max_bytes);
   Result<void> finish_verify(VerifyTask& task);
+  // A reader has found bad bytes that were good once: everything is checked again before it is sent.
+  void forget_verified();
+  // For the segment that holds `range`, which is rolled if it is the active one (log/repair.h).
+  Result<std::unique_ptr<RepairTask>> begin_repair(const DamagedRange& range, WallTime now);
+  // False when that segment was truncated or deleted since.
+  bool is_current(const RepairTask& task) const;
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
 
  private:
@@ -264,9 +311,10 @@ class Log {
   friend class CleanTask;
   Log(io::FileSystem& files, std::string directory, const LogConfig& config);
   using SegmentMap = std::map<int64_t, std::shared_ptr<Segment>>;
-  struct PendingRemoval {
-    WallTime due;
-    std::vector<std::string> paths;
+  // Compacted segments that have their .swap names, and the base offsets of those that they replace.
+  struct PendingSwap {
+    std::vector<int64_t> replaced;
+    std::vector<std::shared_ptr<Segment>> cleaned;
   };
 
   Segment& active() const;
@@ -274,6 +322,18 @@ class Log {
   SegmentMap::iterator segment_holding(int64_t offset);      // the last one that begins at or below
   void set_segment_limits();
   Result<void> usable() const;
+  // For steps that cannot be undone: an error of theirs sets failed().
+  Result<void> or_fail(Result<void> steps);
+  // The first segment that a flush syncs and that a recovery scans.
+  SegmentMap::iterator first_unsynced_segment(int64_t recovery_point) { return segment_holding(recovery_point - 1); }
+  Result<void> epochs_changed();
+  // Without a sync. An epoch file that begins before the first segment is how a start tells that segments were lost.
+  Result<void> write_epochs_if_possible();
+  // The file leaves the log: renamed to .deleted and added to `removal`, or removed at once without one.
+  Result<void> retire(const std::string& file, PendingRemoval* removal);
+  // Before anything else changes which segments there are.
+  Result<void> finish_pending_swap();
+  VerifyTask verify_task(SegmentMap::const_iterator segment, uint64_t begin, uint64_t end, uint64_t max_bytes);
   Result<void> assign_epoch(int32_t epoch, int64_t start_offset);
   Result<void> write_epochs();
   Result<void> write_epochs_until_flush(const LeaderEpochCache& epochs);
@@ -283,7 +343,9 @@ class Log {
   Result<AppendResult> append_batches(BytesView bytes, WallTime now);
   Result<void> take_in(const record::BatchView& batch);  // producers and transaction index, after the append
   Result<void> remove_segments(SegmentMap::iterator first, SegmentMap::iterator last, WallTime now, bool at_once);
-  Result<void> write_producer_snapshot(bool sync);
+  // Of the producers' states as they are. Without space or a descriptor it waits for the next flush.
+  Result<void> take_producer_snapshot(int64_t offset);
+  Result<void> write_producer_snapshot();
   Result<void> remove_producer_snapshots(const std::function<bool(int64_t offset)>& which);
   // The batch that this one repeats, from what is known and, after a start, from the log's end (log/producer_history.cc).
   Result<std::optional<BatchMetadata>> find_duplicate(const record::BatchView& batch);
@@ -316,6 +378,13 @@ class Log {
   std::vector<BatchPlace> batches_;                         // of the append at hand
   std::vector<std::shared_ptr<io::File>> unsynced_snapshots_;
   std::set<int64_t> unverifiable_;                          // segments whose check came to nothing
+  std::optional<std::pair<int64_t, Bytes>> unwritten_snapshot_;
+  std::optional<PendingSwap> swap_;
+  // Where the scrub goes on. The position counts only in that very segment.
+  int64_t scrub_offset_ = -1;
+  std::weak_ptr<Segment> scrub_segment_;
+  uint64_t scrub_position_ = 0;
+  std::shared_ptr<std::atomic<bool>> sync_failed_ = std::make_shared<std::atomic<bool>>(false);  // set by flush tasks
   std::optional<Error> failed_;
   bool end_known_ = false;
   bool directory_dirty_ = false;                            // names were made since the last sync of the folder

@@ -70,50 +70,69 @@ Result<std::unique_ptr<CleanTask>> Log::begin_clean(const CleanCandidate& candid
 }
 
 Result<CleanStats> Log::finish_clean(CleanTask& task, WallTime now) {
+  TRY_VOID(begin_swap(task));
+  TRY_VOID(finish_swap(files_.sync_directory(directory_), now));
+  return task.stats_;
+}
+
+// In two steps, so that a crash at any rename leaves a whole set: .cleaned -> .swap from the end; then, when that is on disk, the old ones go,
+// and .swap -> "". A crash may undo the second step, which the next open repeats.
+Result<void> Log::begin_swap(CleanTask& task) {
   TRY_VOID(usable());
+  TRY_VOID(finish_pending_swap());
   unchanged_since_clean_stop_ = false;
   bool same = task.truncations_ == truncations_;
   for (const CleanTask::Group& group : task.groups_) {
     for (const CleanTask::Source& source : group.sources) {
       const auto there = segments_.find(source.base_offset);
       same = same && there != segments_.end() && there->second == source.segment;
+      // Damage that was found after the task had read the segment is for the repair.
+      same = same && (!task.outcome_ || std::ranges::find(damaged_, source.path, &DamagedRange::file) == damaged_.end());
     }
     // Somebody who needs room may have removed them.
-    for (const auto& cleaned : group.cleaned) same = same && files_.exists(cleaned->path());
+    for (const auto& cleaned : group.cleaned) same = same && (!task.outcome_ || files_.exists(cleaned->path()));
   }
   if (!same) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} changed while it was compacted; nothing was swapped in", directory_);
   TRY_VOID(task.outcome_);
 
-  const auto swap = [&](CleanTask::Group& group) -> Result<void> {
-    // In two steps, so that a crash at any rename leaves a whole set: .cleaned -> .swap from the end, then the old ones go, then .swap -> "".
-    for (auto cleaned = group.cleaned.rbegin(); cleaned != group.cleaned.rend(); ++cleaned) TRY_VOID((*cleaned)->change_suffix(swap_suffix));
-    TRY_VOID(files_.sync_directory(directory_));
+  task.finished_ = true;
+  PendingSwap swap;
+  for (const CleanTask::Group& group : task.groups_) {
+    for (const CleanTask::Source& source : group.sources) swap.replaced.push_back(source.base_offset);
+    swap.cleaned.insert(swap.cleaned.end(), group.cleaned.begin(), group.cleaned.end());
+  }
+  task.stats_.segments_before = static_cast<int>(swap.replaced.size());
+  task.stats_.segments_after = static_cast<int>(swap.cleaned.size());
+  for (auto cleaned = swap.cleaned.rbegin(); cleaned != swap.cleaned.rend(); ++cleaned) TRY_VOID(or_fail((*cleaned)->change_suffix(swap_suffix)));
+  swap_ = std::move(swap);
+  return {};
+}
+
+Result<void> Log::finish_swap(const Result<void>& synced, WallTime now) {
+  TRY_VOID(usable());
+  const auto swap = std::exchange(swap_, std::nullopt);
+  if (!swap) return {};  // a truncation could not wait
+  const auto steps = [&]() -> Result<void> {
+    TRY_VOID(synced);
+    directory_dirty_ = true;
     PendingRemoval removal{now + std::chrono::milliseconds(config_.file_delete_delay_ms), {}};
-    for (const CleanTask::Source& source : group.sources) {
-      segments_.erase(source.base_offset);
-      TRY_VOID(source.segment->change_suffix(deleted_suffix));
-      for (std::string& file : source.segment->existing_paths()) removal.paths.push_back(std::move(file));
+    for (const int64_t base_offset : swap->replaced) {
+      const auto replaced = segments_.extract(base_offset);
+      for (const std::string& file : replaced.mapped()->existing_paths()) TRY_VOID(retire(file, &removal));
     }
-    removals_.push_back(std::move(removal));
-    for (const auto& cleaned : group.cleaned) {
+    for (const auto& cleaned : swap->cleaned) {
       TRY_VOID(cleaned->change_suffix(""));
       segments_[cleaned->base_offset()] = cleaned;
     }
-    for (const CleanTask::Source& source : group.sources)
-      if (!segments_.contains(source.base_offset)) TRY_VOID(files_.remove(path(segment_file_name(source.base_offset, snapshot_suffix))));
+    for (const int64_t base_offset : swap->replaced)
+      if (!segments_.contains(base_offset)) TRY_VOID(retire(path(segment_file_name(base_offset, snapshot_suffix)), &removal));
+    removals_.push_back(std::move(removal));
     set_segment_limits();
-    return files_.sync_directory(directory_);
+    return {};
   };
-  task.finished_ = true;
-  for (CleanTask::Group& group : task.groups_) {
-    task.stats_.segments_before += static_cast<int>(group.sources.size());
-    task.stats_.segments_after += static_cast<int>(group.cleaned.size());
-    if (auto swapped = swap(group); !swapped) {
-      failed_ = swapped.error();
-      return unexpected(std::move(swapped).error());
-    }
-  }
-  return task.stats_;
+  return or_fail(steps());
 }
+
+Result<void> Log::finish_pending_swap() { return swap_ ? finish_swap(files_.sync_directory(directory_), {}) : Result<void>{}; }
 
 }  // namespace castellan::log

@@ -37,11 +37,11 @@ void Log::add_damage(SegmentMap::const_iterator segment, const BadBytes& bad) {
   const std::string& file = segment->second->path();
   for (const DamagedRange& known : damaged_)
     if (known.file == file && known.position <= bad.position && bad.position < known.position + known.length) return;
-  // A scan that began right at the damage does not know which offset came before it: one from the segment's start does.
+  // A scan that began right at the damage does not know which offset came before it: one from the index entry before it does.
   const io::WaitingReads whole;
   int64_t first_offset = bad.next_offset;
   if (const auto log = segment->second->file()) {
-    SegmentScanner scanner(**log, 0, bad.position, segment->first, segment->first, end_of(segment), ScanDepth::headers);
+    SegmentScanner scanner(**log, segment->second->position_before(bad.position).value_or(0), bad.position, segment->first, segment->first, end_of(segment), ScanDepth::headers);
     for (auto batch = scanner.next(); batch && *batch; batch = scanner.next()) first_offset = std::max(first_offset, scanner.next_offset());
   }
   DamagedRange range{.first_offset = first_offset,
@@ -51,7 +51,7 @@ void Log::add_damage(SegmentMap::const_iterator segment, const BadBytes& bad) {
                      .length = bad.end - bad.position,
                      .reason = bad.reason};
   segment->second->verified().add(bad.position, bad.end);  // known, though not good
-  notice(Notice::Level::error, range.text() + "; it is served up to there and behind it, its records there are lost");
+  notice(Notice::Level::error, range.text() + "; the records before and behind it are served");
   const auto at = std::ranges::upper_bound(damaged_, range.first_offset, {}, &DamagedRange::first_offset);
   damaged_.insert(at, std::move(range));
 }

@@ -19,9 +19,11 @@ Result<bool> Log::truncate_to(int64_t offset) {
     TRY_VOID(truncate_fully_and_start_at(offset));
     return true;
   }
+  TRY_VOID(finish_pending_swap());
   ++truncations_;
   unchanged_since_clean_stop_ = false;
-  // Whatever fails on the way leaves files and memory apart: then only a new start helps.
+  scrub_segment_.reset();
+  recovery_point_ = std::min(recovery_point_, offset);
   int64_t end = offset;
   const auto cut = [&]() -> Result<void> {
     const auto holding = segment_holding(offset);
@@ -38,28 +40,36 @@ Result<bool> Log::truncate_to(int64_t offset) {
       position = std::min(position, range.position);
       end = std::min(end, std::max(range.next_offset, log_start_offset_));
     }
+    recovery_point_ = std::min(recovery_point_, end);
     if (position < holding->second->size()) TRY_VOID(holding->second->truncate(position, end));
     std::vector<AbortedTransaction> kept;
     TRY(const auto* aborted, holding->second->aborted());
     std::ranges::copy_if(*aborted, std::back_inserter(kept), [end](const auto& entry) { return entry.last_offset < end; });
     if (kept.size() != aborted->size()) TRY_VOID(holding->second->write_aborted(std::move(kept)));
     log_end_offset_ = end;
-    if (leader_epochs_.truncate_from_end(end)) TRY_VOID(write_epochs());
+    if (leader_epochs_.truncate_from_end(end)) TRY_VOID(epochs_changed());
     TRY_VOID(remove_producer_snapshots([end](int64_t at) { return at > end; }));
     std::erase_if(damaged_, [end](const DamagedRange& range) { return range.first_offset >= end; });
     return planted(Fault::sequences_survive_cut) ? Result<void>{} : load_producers({});
   };
-  if (auto done = cut(); !done) {
-    failed_ = done.error();
-    return unexpected(std::move(done).error());
-  }
-  recovery_point_ = std::min(recovery_point_, end);
+  TRY_VOID(or_fail(cut()));
   set_high_watermark(high_watermark_);
   return true;
 }
 
+uint64_t Log::truncation_replay_bytes(int64_t offset) {
+  if (offset >= log_end_offset_ || offset < log_start_offset_) return 0;
+  uint64_t bytes = 0;
+  for (auto segment = segment_holding(offset);; --segment) {
+    bytes += segment->second->size();
+    if (segment == segments_.begin() || files_.exists(path(segment_file_name(segment->first, snapshot_suffix)))) return bytes;
+  }
+}
+
 Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   TRY_VOID(usable());
+  TRY_VOID(finish_pending_swap());
+  recovery_point_ = std::min({recovery_point_, segments_.begin()->first, offset});
   ++truncations_;
   unchanged_since_clean_stop_ = false;
   const auto cut = [&]() -> Result<void> {
@@ -69,17 +79,14 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
     segments_[offset] = std::move(segment);
     directory_dirty_ = true;
     leader_epochs_.clear();
-    TRY_VOID(write_epochs());
+    TRY_VOID(epochs_changed());
+    TRY_VOID(write_epochs_if_possible());
     return remove_producer_snapshots([](int64_t) { return true; });
   };
-  if (auto done = cut(); !done) {
-    failed_ = done.error();
-    return done;
-  }
+  TRY_VOID(or_fail(cut()));
   producers_.clear();
   damaged_.clear();
   log_start_offset_ = log_end_offset_ = high_watermark_ = offset;
-  recovery_point_ = std::min(recovery_point_, offset);
   return {};
 }
 

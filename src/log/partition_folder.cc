@@ -33,15 +33,15 @@ bool is_empty_folder(const io::FileSystem& files, const std::string& folder) {
   return entries && entries->empty();
 }
 
-bool has_never_had_records(io::FileSystem& files, const std::string& folder) {
+Result<bool> has_never_had_records(io::FileSystem& files, const std::string& folder) {
   const auto entries = files.list(folder);
-  if (!entries) return false;
+  if (!entries) return unexpected(entries.error());
   const std::string first = segment_file_name(0, log_suffix);
   const bool only_first =
       std::ranges::all_of(*entries, [&](const auto& entry) { return !is_segment(entry) || entry.name == first; });
   if (!only_first || std::ranges::none_of(*entries, is_segment)) return false;
   const auto file = files.open(io::join(folder, first), io::OpenMode::read_only);
-  if (!file) return false;
+  if (!file) return unexpected(file.error());
   const auto size = (*file)->size();
   return size && *size == 0;
 }

@@ -17,6 +17,6 @@ namespace castellan::log {
 bool is_partition_folder(const io::FileSystem& files, const std::string& folder);
 bool is_empty_folder(const io::FileSystem& files, const std::string& folder);
 // Its only segment is the first one, and empty.
-bool has_never_had_records(io::FileSystem& files, const std::string& folder);
+Result<bool> has_never_had_records(io::FileSystem& files, const std::string& folder);
 
 }  // namespace castellan::log

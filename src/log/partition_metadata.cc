@@ -35,6 +35,12 @@ Result<std::optional<TopicId>> read_partition_metadata(const io::FileSystem& fil
   return TopicId{*id};
 }
 
+Result<void> prepare_partition_folder(io::FileSystem& files, const std::string& folder, TopicId topic_id) {
+  TRY_VOID(files.make_directories(folder));
+  TRY(const auto file, files.open(io::join(folder, partition_metadata_name), io::OpenMode::create));
+  return file->write_at(0, as_bytes(fmt::format("version: 0\ntopic_id: {}", topic_id)));
+}
+
 Result<void> sync_partition_folder(io::FileSystem& files, const std::string& folder) {
   TRY(const auto file, files.open(io::join(folder, partition_metadata_name), io::OpenMode::read_write));
   TRY_VOID(file->sync());

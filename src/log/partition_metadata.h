@@ -20,5 +20,7 @@ Result<std::optional<TopicId>> read_partition_metadata(const io::FileSystem& fil
 // The file and its folder are on disk when this returns.
 Result<void> sync_partition_folder(io::FileSystem& files, const std::string& folder);
 Result<void> write_partition_metadata(io::FileSystem& files, const std::string& folder, TopicId topic_id);
+// Makes the folder of a partition that has no records yet, with its partition.metadata; not synced.
+Result<void> prepare_partition_folder(io::FileSystem& files, const std::string& folder, TopicId topic_id);
 
 }  // namespace castellan::log

@@ -56,6 +56,9 @@ class ProducerStates {
   // A snapshot has a producer's last batch only. True when this batch may be one of those before it, which only the log knows: find
   // them there, and add_history (log/producer_history.cc).
   bool wants_history(const record::BatchView& batch) const;
+  bool lacks_history(int64_t producer_id) const { return without_history_.contains(producer_id); }
+  // The log was searched for all of them.
+  void complete_history() { without_history_.clear(); }
   // `older`, oldest first, come before the batches that are known.
   void add_history(int64_t producer_id, std::vector<BatchMetadata> older);
   // May this batch of a client follow what is known of its producer? INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE.

@@ -12,9 +12,11 @@
 
 #include "base/check.h"
 #include "base/planted_fault.h"
+#include "log/folder_evidence.h"
 #include "log/leftovers.h"
 #include "log/log.h"
 #include "log/segment.h"
+#include "record/builder.h"
 #include "record/control.h"
 #include "record/reader.h"
 
@@ -26,9 +28,12 @@ class Recovery {
 
   Result<void> run() {
     TRY_VOID(log_.files_.make_directories(log_.directory_));
+    TRY(evidence_, read_folder_evidence(log_.files_, log_.directory_));
     TRY_VOID(remove_leftovers(log_.files_, log_.directory_, log_.notices_));
     TRY_VOID(open_segments());
     TRY_VOID(load_epochs());
+    check_for_lost_files();
+    log_.damaged_ = options_.known_damage;
     if (options_.clean_shutdown) {
       TRY_VOID(walk_tail());
     } else {
@@ -36,7 +41,13 @@ class Recovery {
     }
     TRY_VOID(place_positions());
     TRY_VOID(finish_producers());
-    if (!cut_) log_.let_go();  // what was cut is synced with the next flush
+    if (options_.rewrite_unsynced) TRY_VOID(log_.files_.remove(log_.path(failed_sync_mark)));
+    // A mark that stays because the flush failed only costs the next open the same scan.
+    if (!rescan_marks_.empty() && log_.flush()) {
+      for (const std::string& mark : rescan_marks_) TRY_VOID(log_.files_.remove(mark));
+    }
+    TRY_VOID(log_.usable());
+    log_.let_go();
     return {};
   }
 
@@ -45,15 +56,39 @@ class Recovery {
   Result<void> open_segments() {
     TRY(const auto entries, log_.files_.list(log_.directory_));
     for (const auto& entry : entries) {
+      if (entry.name == failed_sync_mark) {
+        options_.rewrite_unsynced = true;
+        options_.clean_shutdown = false;
+      }
       const auto offset = parse_segment_file_name(entry.name);
       if (!offset || entry.is_directory) continue;
       if (entry.name == segment_file_name(*offset, transaction_index_suffix)) TRY_VOID(check_transaction_index(*offset));
+      if (entry.name == segment_file_name(*offset, rescan_suffix)) {
+        rescan_marks_.push_back(log_.path(entry.name));
+        options_.clean_shutdown = false;
+        scan_from_ = std::min(scan_from_, *offset);
+      }
       if (entry.name != segment_file_name(*offset, log_suffix)) continue;
       TRY(log_.segments_[*offset], Segment::open(log_.files_, log_.directory_, *offset, false, options_.now.milliseconds));
     }
-    if (log_.segments_.empty()) TRY_VOID(add_segment(options_.log_start_offset));
+    if (log_.segments_.empty()) {
+      if (options_.had_records)
+        log_.notice(Notice::Level::error, fmt::format("{} has held records, but none of its segment files is there any more", log_.directory_));
+      TRY_VOID(add_segment(options_.log_start_offset));
+    }
     log_.set_segment_limits();
     return {};
+  }
+
+  // Files that went while the node was down leave traces in those that stayed.
+  void check_for_lost_files() {
+    const auto& epochs = log_.leader_epochs_.entries();
+    if (options_.only_replica) options_.known_end = std::max({options_.known_end, evidence_.end_offset, epochs.empty() ? 0 : epochs.back().start_offset});
+    const int64_t first_base = log_.segments_.begin()->first;
+    const int64_t known_start = std::max(options_.log_start_offset, epochs.empty() ? first_base : epochs.front().start_offset);
+    if (known_start >= first_base || evidence_.has_deleted_files || !log_.config_.removes_files_later) return;
+    log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing; the log starts at offset {} now", log_.directory_,
+                                                  known_start, first_base - 1, first_base));
   }
 
   // Only a scan can make it anew.
@@ -93,15 +128,18 @@ class Recovery {
         if (!batch) break;
         note_epoch(*batch);
       }
+      segment->let_go();
     }
     return {};
   }
 
   void note_epoch(const record::BatchView& batch) {
     drop_epochs_that_are_not_there(batch);
+    if (batch.leader_epoch() <= log_.leader_epochs_.epoch_for_offset(batch.base_offset()).value_or(-1)) return;
     const auto latest = log_.leader_epochs_.latest();
-    if (batch.leader_epoch() >= 0 && (!latest || batch.leader_epoch() > latest->epoch) && (!latest || batch.base_offset() > latest->start_offset))
-      epochs_changed_ |= log_.leader_epochs_.assign(batch.leader_epoch(), batch.base_offset());
+    if (planted(Fault::empty_epoch_kept) && latest && latest->start_offset == batch.base_offset()) return;
+    // The file is older than the batch. What it says from here on goes, and the batches that follow say it again.
+    epochs_changed_ |= log_.leader_epochs_.assign(batch.leader_epoch(), batch.base_offset());
   }
 
   // The file may know epochs that the log never got to disk: after a truncation and a power cut the old records can be back, where the file has the
@@ -158,41 +196,79 @@ class Recovery {
 
   // Step 4 after a crash: each segment that reaches beyond the recovery point is read whole.
   Result<void> scan_unsynced() {
-    auto first = log_.segment_holding(std::min(options_.recovery_point, scan_from_));
-    if (first == log_.segments_.end()) first = std::prev(log_.segments_.end());
+    auto first = scan_from_ < options_.recovery_point ? log_.segment_holding(scan_from_) : log_.first_unsynced_segment(options_.recovery_point);
+    if (!rescan_marks_.empty()) TRY_VOID(log_.remove_producer_snapshots([this](int64_t at) { return at > scan_from_; }));
+    // The process that ended may have left names and epochs in the page cache only.
+    log_.directory_dirty_ = true;
+    log_.epochs_unwritten_ = !log_.leader_epochs_.entries().empty();
     TRY_VOID(replay_up_to(first));
-    for (auto segment = first; segment != log_.segments_.end(); ++segment) TRY_VOID(scan(segment));
+    for (auto segment = first; segment != log_.segments_.end(); ++segment) {
+      TRY_VOID(scan(segment));
+      segment->second->let_go();
+    }
     return {};
+  }
+
+  Result<void> check_cancelled() const {
+    if (options_.cancelled && *options_.cancelled) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the recovery of {} was cancelled", log_.directory_);
+    return {};
+  }
+
+  // A marker may lie in damaged bytes, and then only the old index knows that its transaction was aborted.
+  Result<void> store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned, const std::vector<BadBytes>& bad) const {
+    const auto old = segment.aborted();
+    if (!old && old.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(old.error());
+    if (old && !bad.empty()) {
+      const int64_t end_offset = segment.limit_offset() == INT64_MAX ? options_.recovery_point : segment.limit_offset();
+      const auto is_lost = [&](const AbortedTransaction& entry) {
+        return std::ranges::any_of(bad, [&](const BadBytes& range) {
+          return entry.last_offset >= range.next_offset && entry.last_offset < (range.good_follows ? range.resumed_offset : end_offset);
+        });
+      };
+      std::ranges::copy_if(**old, std::back_inserter(scanned), is_lost);
+      std::ranges::sort(scanned, {}, &AbortedTransaction::last_offset);
+    }
+    if (old && **old == scanned && !options_.rewrite_unsynced) return {};
+    return segment.write_aborted(std::move(scanned));
   }
 
   Result<void> scan(Log::SegmentMap::iterator at) {
     Segment& segment = *at->second;
     TRY(const auto file, segment.file());
+    const bool is_last = std::next(at) == log_.segments_.end();
+    if (options_.rewrite_unsynced) TRY_VOID(segment.rewrite());
     TRY_VOID(segment.begin_rebuild());
+    if (!is_last) segment.time_index().file().hold_back();
     SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::checksums);
     std::vector<AbortedTransaction> aborted;
     int64_t next_offset = at->first;
     while (true) {
+      TRY_VOID(check_cancelled());
       TRY(const auto batch, scanner.next());
       if (!batch) break;
       TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
       const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
-      if (scanner.position() == 0 && epoch_before >= 0 && epoch_before != scanned_epoch_) doubt_seam(at->first, at->first);
+      if (scanner.position() == 0 && epoch_before >= 0 && epoch_before != scanned_epoch_ && !file_confirms_epoch_start(*batch)) doubt_seam(at->first, at->first);
       segment.verified().add(scanner.position(), scanner.end_position());
       note_epoch(*batch);
       replay(*batch, &aborted);
       next_offset = batch->next_offset();
     }
-    TRY_VOID(segment.write_aborted(std::move(aborted)));
+    TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad()));
     producers_at_ = next_offset;
-    const bool is_last = std::next(at) == log_.segments_.end();
     if (!is_last) TRY_VOID(segment.seal());
+    if (!is_last && !rescan_marks_.empty()) {
+      TRY_VOID(log_.take_producer_snapshot(std::next(at)->first));
+      log_.unsynced_snapshots_.clear();  // there may be thousands, and a lost one only costs time
+    }
     log_.log_end_offset_ = next_offset;
     if (is_last) {
       TRY_VOID(settle(at, scanner.bad(), next_offset));
     } else {
       const int64_t next_base = std::next(at)->first;
-      if (next_offset != next_base || !scanner.bad().empty()) doubt_seam(next_offset, next_base);
+      // Bad bytes are repaired where they are (log/repair.h).
+      const bool ends_in_damage = !scanner.bad().empty() && !scanner.bad().back().good_follows;
+      if (next_offset != next_base && !ends_in_damage) doubt_seam(next_offset, next_base);
       if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact)
         log_.notice(Notice::Level::warning, fmt::format("offsets {} to {} are missing behind the end of {}: it was not synced when the machine stopped", next_offset,
                                                         next_base - 1, segment.path()));
@@ -200,6 +276,14 @@ class Recovery {
       bad_.insert(bad_.end(), scanner.bad().begin(), scanner.bad().end());
     }
     return {};
+  }
+
+  // A file that knows of this batch was written after every truncation before it. If it agrees with all earlier batches, none of them is a
+  // truncated one that has come back.
+  bool file_confirms_epoch_start(const record::BatchView& batch) const {
+    const auto& entries = log_.leader_epochs_.entries();
+    const auto entry = std::ranges::find(entries, batch.leader_epoch(), &EpochEntry::epoch);
+    return !epochs_changed_ && entry != entries.end() && entry->start_offset == batch.base_offset();
   }
 
   // From the last batch before it: a cut there takes all behind it, and the leader checks what is left by its epoch.
@@ -248,14 +332,18 @@ class Recovery {
     if (log_.log_end_offset_ < options_.known_end) TRY_VOID(go_on_at_known_end());
     epochs_changed_ |= log_.leader_epochs_.truncate_from_end(log_.log_end_offset_);
     epochs_changed_ |= log_.leader_epochs_.truncate_from_start(log_.log_start_offset_);
-    if (epochs_changed_) TRY_VOID(log_.write_epochs_until_flush(log_.leader_epochs_));
+    if (epochs_changed_) {
+      log_.epochs_unwritten_ = true;
+      TRY_VOID(log_.write_epochs_if_possible());
+    }
     log_.high_watermark_ = std::clamp(options_.high_watermark < 0 ? log_.log_start_offset_ : options_.high_watermark, log_.log_start_offset_, log_.log_end_offset_);
     // What was found by a scan may still be in the page cache only, but for a clean stop.
-    log_.recovery_point_ = options_.clean_shutdown ? log_.log_end_offset_ : std::min(options_.recovery_point, log_.log_end_offset_);
+    log_.recovery_point_ = options_.clean_shutdown && !filled_ ? log_.log_end_offset_ : std::min({options_.recovery_point, scan_from_, filled_.value_or(log_.log_end_offset_)});
     log_.unchanged_since_clean_stop_ = options_.clean_shutdown && !cut_ && log_.truncations_ == 0;
     log_.set_segment_limits();
     log_.last_flush_ms_ = options_.now.milliseconds;
     for (size_t i = 0; i < bad_.size(); ++i) log_.add_damage(log_.segments_.find(damage_[i]), bad_[i]);
+    std::erase_if(log_.damaged_, [this](const DamagedRange& range) { return range.first_offset > log_.log_end_offset_; });
     return {};
   }
 
@@ -269,9 +357,19 @@ class Recovery {
       bad_.clear();
       epochs_changed_ = false;
     } else {
-      TRY_VOID(std::prev(log_.segments_.end())->second->seal());
-      log_.log_end_offset_ = options_.known_end;
-      TRY_VOID(add_segment(options_.known_end));
+      // Consumers and new replicas learn from an empty batch, as compaction leaves them, that nothing comes before the log's end.
+      const int64_t last = options_.known_end - 1;
+      epochs_changed_ |= log_.leader_epochs_.truncate_from_end(options_.known_end);
+      const int32_t epoch = log_.leader_epochs_.epoch_for_offset(last).value_or(record::no_leader_epoch);
+      const Bytes empty = record::BatchBuilder({.base_offset = last, .leader_epoch = epoch}).finish(last);
+      filled_ = lost;
+      if (options_.clean_shutdown) TRY_VOID(log_.load_producers(options_.now));  // a roll writes their snapshot
+      if (auto filled = log_.append_as_follower(empty, options_.now); !filled) {
+        if (log_.failed_ || !io::is_no_space(filled.error())) return unexpected(std::move(filled).error());
+        TRY_VOID(log_.active().seal());
+        log_.log_end_offset_ = options_.known_end;
+        TRY_VOID(add_segment(options_.known_end));
+      }
     }
     producers_at_ = options_.known_end;
     cut_ = true;
@@ -301,9 +399,11 @@ class Recovery {
     SegmentScanner scanner = segment.scan(*file, position, ScanDepth::headers);
     for (;;) {
       TRY(const auto batch, scanner.next());
-      if (!batch) return {};
+      if (!batch) break;
       if (batch->base_offset() >= from_offset) replay(*batch, nullptr);
     }
+    segment.let_go();
+    return check_cancelled();
   }
 
   void replay(const record::BatchView& batch, std::vector<AbortedTransaction>* aborted) {
@@ -356,6 +456,9 @@ class Recovery {
 
   Log& log_;
   OpenOptions options_;
+  FolderEvidence evidence_;
+  std::vector<std::string> rescan_marks_;
+  std::optional<int64_t> filled_;  // where the log ended before it was continued at known_end
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/parse_number.h"
+#include "base/planted_fault.h"
 
 namespace castellan::log {
 namespace {
@@ -65,15 +66,36 @@ Result<void> Segment::append(BytesView bytes, std::span<const BatchPlace> batche
     if (!log->truncate(size_)) broken_ = true;
     return written;
   }
+  if (auto indexed = index_appended(batches, index_interval_bytes); !indexed) {
+    if (planted(Fault::failed_append_kept)) size_ += batches.front().size;
+    else if (!log->truncate(size_)) broken_ = true;
+    return indexed;
+  }
   for (BatchPlace batch : batches) {
     batch.position = size_;
-    TRY_VOID(index_batch(batch, index_interval_bytes));
     size_ += batch.size;
     if (recent_.size() < recent_kept) recent_.push_back(batch);
     else recent_[recent_next_] = batch;
     recent_next_ = (recent_next_ + 1) % recent_kept;
   }
   verified_.add(size_ - bytes.size(), size_);
+  return {};
+}
+
+// Indexes all of the batches that lie behind size_, or none.
+Result<void> Segment::index_appended(std::span<const BatchPlace> batches, int32_t index_interval_bytes) {
+  TRY(const size_t offset_entries, offset_index_.file().count());
+  TRY(const size_t time_entries, time_index_.file().count());
+  const auto before = std::tuple(largest_, largest_known_, first_timestamp_, bytes_since_index_entry_);
+  uint64_t position = size_;
+  for (BatchPlace batch : batches) {
+    batch.position = std::exchange(position, position + batch.size);
+    auto indexed = index_batch(batch, index_interval_bytes);
+    if (indexed) continue;
+    std::tie(largest_, largest_known_, first_timestamp_, bytes_since_index_entry_) = before;
+    if (!offset_index_.file().truncate(offset_entries) || !time_index_.file().truncate(time_entries)) broken_ = true;
+    return indexed;
+  }
   return {};
 }
 
@@ -153,15 +175,20 @@ Result<void> Segment::seal() {
 
 Result<void> Segment::append_aborted(const AbortedTransaction& entry) {
   TRY_VOID(aborted());
-  TRY_VOID(TransactionIndex::append(files_, path_of(transaction_index_suffix), entry));
   aborted_->push_back(entry);
-  return {};
+  if (aborted_unwritten_) return {};
+  return postpone_aborted(TransactionIndex::append(files_, path_of(transaction_index_suffix), entry));
 }
 
 Result<void> Segment::write_aborted(std::vector<AbortedTransaction> entries) {
-  TRY_VOID(TransactionIndex::write(files_, path_of(transaction_index_suffix), entries));
   aborted_ = std::move(entries);
-  return {};
+  return postpone_aborted(TransactionIndex::write(files_, path_of(transaction_index_suffix), *aborted_));
+}
+
+Result<void> Segment::postpone_aborted(Result<void> written) {
+  aborted_unwritten_ = !written && !planted(Fault::aborted_entry_dropped);
+  if (!written && io::is_shortage(written.error())) return {};
+  return written;
 }
 
 Result<const std::vector<AbortedTransaction>*> Segment::aborted() {
@@ -189,6 +216,7 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   TRY(const auto log, file());
   TRY_VOID(offset_index_.truncate_to(offset));
   TRY_VOID(time_index_.truncate_to(offset));
+  truncated_ = true;
   TRY_VOID(log->truncate(position));
   size_ = position;
   taken_ = std::min(taken_, position);
@@ -210,6 +238,16 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
     if (batch->max_timestamp() > largest_.timestamp) largest_ = {batch->max_timestamp(), batch->last_offset()};
   }
   bytes_since_index_entry_ = static_cast<int64_t>(size_ - from);
+  return {};
+}
+
+Result<void> Segment::rewrite() {
+  TRY(const auto log, file());
+  Bytes block(std::min<uint64_t>(size_, 1 << 20));
+  for (uint64_t position = 0; position < size_; position += block.size()) {
+    TRY(const size_t got, log->read_at(position, block));
+    TRY_VOID(log->write_at(position, BytesView(block).first(got)));
+  }
   return {};
 }
 
@@ -235,7 +273,7 @@ std::vector<std::string> Segment::existing_paths() const {
 
 Result<void> Segment::files_to_sync(std::vector<std::shared_ptr<io::File>>& to, bool indexes) {
   // An empty one that was never opened since it was made has nothing that the folder's own sync does not bring to disk.
-  if (file_ || size_ > 0) {
+  if (file_ || size_ > 0 || truncated_) {
     TRY(const auto log, file());
     to.push_back(log);
   }
@@ -243,6 +281,10 @@ Result<void> Segment::files_to_sync(std::vector<std::shared_ptr<io::File>>& to, 
   for (IndexFile* index : {&offset_index_.file(), &time_index_.file()}) {
     TRY(auto written, index->file_to_sync());
     if (written) to.push_back(std::move(written));
+  }
+  if (aborted_unwritten_) {
+    TRY_VOID(TransactionIndex::write(files_, path_of(transaction_index_suffix), *aborted_));
+    aborted_unwritten_ = false;
   }
   if (files_.exists(path_of(transaction_index_suffix))) {
     TRY(std::shared_ptr<io::File> transactions, files_.open(path_of(transaction_index_suffix), io::OpenMode::read_write));

@@ -34,6 +34,8 @@ inline constexpr std::string_view snapshot_suffix = ".snapshot";
 inline constexpr std::string_view deleted_suffix = ".deleted";
 inline constexpr std::string_view cleaned_suffix = ".cleaned";
 inline constexpr std::string_view swap_suffix = ".swap";
+// Ours: an empty file that tells the next open to rebuild transaction indexes and producer state from this segment on (log/repair.h).
+inline constexpr std::string_view rescan_suffix = ".rescan";
 
 // Where a batch lies and what it says.
 struct BatchPlace {
@@ -74,6 +76,7 @@ class Segment {
   Result<int64_t> load_largest_timestamp();
   // The segment takes no more batches: last time index entry, indexes written out.
   Result<void> seal();
+  // Without space or a descriptor these two keep the entries in memory, and files_to_sync writes them or fails.
   Result<void> append_aborted(const AbortedTransaction& entry);
   Result<void> write_aborted(std::vector<AbortedTransaction> entries);
   // Read once, then kept.
@@ -86,14 +89,20 @@ class Segment {
   Result<std::optional<BatchPlace>> find_timestamp(int64_t timestamp, int64_t from_offset, std::vector<BadBytes>& bad);
   // The first index entry of a batch that begins at or behind `position`.
   Result<std::optional<OffsetIndex::Entry>> index_entry_from(uint64_t position);
+  // Where a batch begins shortly before `position`.
+  Result<uint64_t> position_before(uint64_t position);
   // The largest timestamp, and the last offset of the first batch that has it.
   Result<TimeIndex::Entry> largest();
 
   // --- shape
   Result<void> truncate(uint64_t position, int64_t offset);
+  // Writes every byte again, so that the next sync covers pages that a failed one has marked as clean.
+  Result<void> rewrite();
   // Indexes made anew: begin, then index_batch for each in order, then seal or go on appending.
   Result<void> begin_rebuild();
   Result<void> index_batch(const BatchPlace& batch, int32_t index_interval_bytes);
+  // All three steps for a segment that takes no more batches. Returns the bad bytes that it passed.
+  Result<std::vector<BadBytes>> rebuild_indexes(int32_t index_interval_bytes, ScanDepth depth);
   // The same for a batch that has its entry already.
   void count_indexed_batch(const BatchPlace& batch) { bytes_since_index_entry_ += batch.size; }
   // The state of an index that is trusted: what the last entry says, to walk on from. Nothing when it makes no sense.
@@ -119,6 +128,8 @@ class Segment {
  private:
   Segment(io::FileSystem& files, std::string directory, int64_t base_offset, std::string extra_suffix, int64_t now_ms);
   Result<void> sane_indexes();
+  Result<void> index_appended(std::span<const BatchPlace> batches, int32_t index_interval_bytes);
+  Result<void> postpone_aborted(Result<void> written);
   // From `position`, where a batch begins, to the first that is wanted.
   Result<std::optional<BatchPlace>> walk(uint64_t position, std::vector<BadBytes>& bad, const std::function<bool(const record::BatchView&)>& wanted);
 
@@ -138,6 +149,8 @@ class Segment {
   TimeIndex time_index_;
   bool indexes_checked_ = false;
   bool broken_ = false;
+  bool truncated_ = false;
+  bool aborted_unwritten_ = false;
   int64_t bytes_since_index_entry_ = 0;
   std::optional<std::vector<AbortedTransaction>> aborted_;
   TimeIndex::Entry largest_;

@@ -20,15 +20,33 @@ Result<void> Segment::sane_indexes() {
     return {};
   }
   const io::WaitingReads whole;
-  TRY_VOID(begin_rebuild());
+  TRY_VOID(rebuild_indexes(4096, ScanDepth::headers));
+  return {};
+}
+
+Result<std::vector<BadBytes>> Segment::rebuild_indexes(int32_t index_interval_bytes, ScanDepth depth) {
   TRY(const auto log, file());
-  SegmentScanner scanner = scan(*log, 0, ScanDepth::headers);
-  for (;;) {
-    TRY(const auto batch, scanner.next());
-    if (!batch) break;
-    TRY_VOID(index_batch({scanner.position(), static_cast<uint32_t>(batch->size()), batch->base_offset(), batch->last_offset(), batch->max_timestamp()}, 4096));
-  }
-  return seal();
+  SegmentScanner scanner = scan(*log, 0, depth);
+  auto rebuilt = [&]() -> Result<void> {
+    TRY_VOID(begin_rebuild());
+    // Retention goes by the last entry of the time index, so a part of that index must never pass for the whole.
+    time_index_.file().hold_back();
+    for (;;) {
+      TRY(const auto batch, scanner.next());
+      if (!batch) return seal();
+      TRY_VOID(index_batch({scanner.position(), static_cast<uint32_t>(batch->size()), batch->base_offset(), batch->last_offset(), batch->max_timestamp()},
+                           index_interval_bytes));
+    }
+  }();
+  if (rebuilt) return scanner.bad();
+  (void)time_index_.file().truncate(0);  // empty in memory even if this fails, which asks for the next rebuild
+  indexes_checked_ = largest_known_ = false;
+  return unexpected(std::move(rebuilt).error());
+}
+
+Result<uint64_t> Segment::position_before(uint64_t position) {
+  TRY_VOID(sane_indexes());
+  return offset_index_.position_before(position);
 }
 
 Result<std::optional<BatchPlace>> Segment::find(int64_t offset, std::vector<BadBytes>& bad) {

@@ -52,9 +52,8 @@ Result<void> TransactionIndex::write(io::FileSystem& files, const std::string& p
   if (entries.empty()) return files.remove(path);
   Bytes bytes(entries.size() * aborted_transaction_size);
   for (size_t i = 0; i < entries.size(); ++i) encode(bytes.data() + i * aborted_transaction_size, entries[i]);
-  TRY(const auto file, files.open(path, io::OpenMode::create));
-  TRY_VOID(file->truncate(0));
-  return file->write_at(0, bytes);
+  // An empty or shorter file would look valid, so the old one stays until the new one is complete.
+  return files.replace_file(path, bytes, ".tmp", false);
 }
 
 }  // namespace castellan::log

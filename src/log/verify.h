@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "log/segment_scan.h"
 
 namespace castellan::io {
 class FileSystem;
@@ -45,8 +46,12 @@ class VerifyTask {
   int64_t limit_offset_ = 0;
   uint64_t bytes_ = 0;
   std::vector<std::pair<uint64_t, uint64_t>> good_;
-  bool suspicious_ = false;           // something behind good_ is not a good batch
-  bool unreadable_ = false;
+  uint64_t size_ = 0;        // of the segment when the task was made
+  int64_t end_offset_ = 0;   // likewise
+  uint64_t truncations_ = 0;
+  bool scrub_ = false;
+  std::vector<BadBytes> bad_;
+  std::optional<Error> unreadable_;
 };
 
 }  // namespace castellan::log

@@ -50,6 +50,7 @@ void Server::start() {
     helper_thread_.start(*clock_);
     cleaner_thread_.start(*clock_);
     reader_thread_.start(*clock_);
+    recovery_thread_.start(*clock_);
   }
   raft_.drive(&metadata_->raft_loop());
   metadata_thread_.start(*clock_, &metadata_->metadata_loop());
@@ -150,7 +151,7 @@ void Server::shut_threads() {
   };
   shut(reactor_, reactor_thread_, broker_listeners_, broker_channel_.get());
   shut(quorum_reactor_, quorum_reactor_thread_, controller_listeners_, quorum_channel_.get());
-  for (auto* thread : {&reader_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
+  for (auto* thread : {&reader_thread_, &recovery_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
 }
 
 }  // namespace castellan::node

@@ -101,6 +101,7 @@ class Server : public io::Loop {
   WorkerThread helper_thread_{"helper"};  // the broker's syncs and deletions
   WorkerThread cleaner_thread_{"cleaner"};  // its compaction
   WorkerThread reader_thread_{"reader"};  // its cold reads
+  WorkerThread recovery_thread_{"recovery"};  // its recoveries, repairs and scrub
   // Apart: a crowd of clients must not hold up a voter, nor a slow Kerberos server or issuer anybody who comes here.
   net::Greeters client_greeters_{std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U)};
   net::Greeters node_greeters_{2};  // the controller's listeners, and that between brokers where clients have another

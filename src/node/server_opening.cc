@@ -250,7 +250,7 @@ Result<void> Server::open_broker() {
     limit_addresses(broker_address_rates_, image, config);
   };
   broker_ = std::make_unique<broker::Broker>(
-      broker::Surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *controller_, .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_},
+      broker::Surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *controller_, .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_},
       std::move(options));
   TRY_VOID(broker_->open_directories());
   broker_sink_.sink = std::make_unique<BrokerListener>(*broker_);

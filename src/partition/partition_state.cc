@@ -33,6 +33,22 @@ void Effects::add(Effects&& more) {
 void PartitionState::open(int64_t log_end, int64_t high_watermark) {
   log_end_ = log_end;
   high_watermark_ = std::min(high_watermark, log_end);
+  high_watermark_limit_ = INT64_MAX;
+}
+
+Effects PartitionState::reopen(MonotonicTime now, int64_t log_end, int64_t high_watermark) {
+  log_end_ = log_end;
+  high_watermark_ = std::min(high_watermark, log_end);
+  if (role_ != Role::LEADER) return {};
+  leader_epoch_start_ = log_end;
+  Effects effects = advance_high_watermark(now);
+  if (pending_) effects.alter = request_for(*pending_);  // it may have been dropped while the log was offline
+  return effects;
+}
+
+Effects PartitionState::limit_high_watermark(MonotonicTime now, int64_t limit) {
+  const bool raised = limit > std::exchange(high_watermark_limit_, limit);
+  return raised && role_ == Role::LEADER ? advance_high_watermark(now) : Effects{};
 }
 
 Effects PartitionState::apply(MonotonicTime now, const PartitionMetadata& metadata) {
@@ -225,7 +241,7 @@ Effects PartitionState::advance_high_watermark(MonotonicTime now) {
   Effects effects;
   // KIP-966: what fewer than the minimum hold is not committed.
   if (static_cast<int32_t>(metadata_.isr.size()) < min_isr() && !planted(Fault::isr_minimum_ignored)) return effects;
-  int64_t lowest = log_end_;
+  int64_t lowest = std::min(log_end_, high_watermark_limit_);
   const std::vector<NodeId> counted = followers_.empty() ? std::vector<NodeId>{} : maximal_isr();
   for (const auto& [id, follower] : followers_) {
     if (follower.log_end >= lowest) continue;

@@ -94,10 +94,15 @@ class PartitionState {
   // The log was opened: its end and the high watermark that was kept, before any metadata.
   void open(int64_t log_end, int64_t high_watermark);
 
+  // The same for a log that was offline when metadata came, or that was recovered.
+  Effects reopen(MonotonicTime now, int64_t log_end, int64_t high_watermark);
+
   // Metadata of an older partition epoch is ignored.
   Effects apply(MonotonicTime now, const PartitionMetadata& metadata);
   // The local log ends there now (appended as leader or follower, or truncated as follower).
   Effects on_log_end(MonotonicTime now, int64_t log_end);
+  // A leader's high watermark does not pass this offset, because what follows waits for a flush. INT64_MAX lifts the limit.
+  Effects limit_high_watermark(MonotonicTime now, int64_t limit);
   Effects on_follower_fetch(MonotonicTime now, const FollowerFetch& fetch);
   // A follower has a fetch answer: the leader's high watermark, bounded by what is here.
   Effects on_leader_high_watermark(int64_t high_watermark);
@@ -158,6 +163,7 @@ class PartitionState {
   int32_t leads_since_ = -1;
   int64_t log_end_ = 0;
   int64_t high_watermark_ = 0;
+  int64_t high_watermark_limit_ = INT64_MAX;
   int64_t leader_epoch_start_ = 0;  // where the log ended when this broker began to lead
 };
 

@@ -28,6 +28,15 @@ constexpr int64_t latest = -1;
 constexpr int64_t earliest = -2;
 constexpr std::chrono::milliseconds partition_pause_first{10};
 constexpr std::chrono::milliseconds throttle_pause{200};
+// Closing other files has not helped so many times: the replica resigns, as with a full disk.
+constexpr int attempts_without_descriptors = 4;
+
+// One of the two brokers has yet to hear of a change.
+bool is_stale_metadata(ErrorCode error) {
+  return error == ErrorCode::UNKNOWN_LEADER_EPOCH || error == ErrorCode::FENCED_LEADER_EPOCH ||
+         error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::UNKNOWN_TOPIC_ID ||
+         error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::INCONSISTENT_TOPIC_ID;
+}
 
 // Where the leader's log starts in the middle of a batch (DeleteRecords), the whole batch comes: an empty log that
 // starts there has to start with it.
@@ -63,9 +72,7 @@ void Fetcher::take(const Answer& answer, const Asked& asked) {
       if (!partition || !ends_as_in(*partition, *position))
         continue;  // an answer that comes late, when another was taken
       take(*partition, *followed(id), data);
-      // It may be gone: a disk may have failed.
-      if (!session_.position(key)) continue;
-      if (auto* there = partitions_.hosted(id); there && !there->offline()) session_.set(key, position_of(*there));
+      if (session_.position(key)) session_.set(key, position_of(*partition));  // not when it is paused or offline
     }
   }
 }
@@ -78,46 +85,63 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   const auto taken = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0
                          ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
                          : append(partition, data);
-  if (partition.offline()) return;  // and `followed` is gone
+  if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     if (throttle_.holds_back(partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
+    else if (!partition.checkpoints_pending.expired() || partition.flush.failed) fetch_again(partition);
+    else if (partition.awaits_flush()) flushing_.insert(id);
     return;
   }
   if (taken.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
-    partitions_.on_storage_error(partition, taken.error());
-    const auto* there = partitions_.hosted(id);
-    if (!there || there->offline() || !this->followed(id)) return;
+    partition.health.cannot_write |= followed.attempts >= attempts_without_descriptors;
+    partitions_.on_append_error(partition, taken.error());
+    if (partition.offline()) return;
   }
   pause(id, followed, taken.error());
 }
 
 Result<void> Fetcher::append(Partition& partition, const PartitionData& data) {
   log::Log& log = *partition.log();
-  if (data.records.view.size() > 0) {
+  partition.matches_leader_in_epoch = partition.leader_epoch();
+  auto appended = [&]() -> Result<void> {
+    if (data.records.view.empty()) return {};
     TRY_VOID(partitions_.seal(partition));
+    const int64_t start = log.log_start_offset();
     TRY_VOID(make_room_for_first_batch(log, data.records.view));
+    if (log.log_start_offset() < start) partitions_.after_truncation(partition);
     // A leader that was told of a later epoch meanwhile may have cut its log: what has that epoch is fetched under it.
-    TRY(const auto appended,
+    TRY(const auto result,
         log.append_as_follower(data.records.view, context_.now().wall, partition.leader_epoch() + 1));
-    metrics_.bytes_in.add(static_cast<uint64_t>(appended.bytes));
-    TRY_VOID(partitions_.flush_if_due(partition, context_.now().wall));  // before the next fetch says that it is here
-  }
+    metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));
+    return {};
+  }();
+  // A full disk needs both of these most: they let retention and DeleteRecords free it.
+  if (!appended && !(io::is_shortage(appended.error()) && !log.failed())) return appended;
   partitions_.after_fetch(partition, data.high_watermark);
-  if (partition.offline()) return {};
-  const int64_t start = std::min(data.log_start_offset, log.high_watermark());
+  TRY_VOID(advance_log_start(partition, data.log_start_offset));
+  if (appended && log.log_end_offset() >= data.high_watermark) partitions_.on_caught_up(partition);
+  return appended;
+}
+
+Result<void> Fetcher::advance_log_start(Partition& partition, int64_t leader_log_start) {
+  log::Log& log = *partition.log();
+  const int64_t start = std::min(leader_log_start, log.high_watermark());
   if (start <= log.log_start_offset()) return {};
   TRY_VOID(log.advance_log_start(start));
+  partitions_.update_resignation(partition);  // its damage may lie before the new start
   // The leader hears of it when it is on disk: what was deleted stays deleted, also when this replica leads after a
   // crash.
-  partitions_.store_log_start(partition, [weak = weak_from_this(), id = partition.id()](const Result<void>& stored) {
+  const auto tell_leader = [weak = weak_from_this(), id = partition.id()](const Result<void>& stored) {
     const auto self = weak.lock();
-    if (!self || !stored || !self->followed(id)) return;
+    const Followed* entry = self && stored ? self->followed(id) : nullptr;
+    if (!entry || entry->paused) return;
     self->fresh_.insert(id);
     self->send_soon();
-  });
+  };
+  partitions_.store_log_start(partition, tell_leader, store::Checkpoints::Wait::until_stored);
   return {};
 }
 
@@ -132,10 +156,7 @@ Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
     context_.lines.complain(fmt::format("{}: offsets {} to {} were committed here and are not in the log of leader {}",
                                         partition.name(), to, log.high_watermark() - 1, leader_));
   }
-  TRY_VOID(log.truncate_to(to));
-  if (!planted(Fault::replica_epochs_survive_cut)) TRY_VOID(log.forget_epochs_from(to));
-  partitions_.after_truncation(partition);
-  return {};
+  return partitions_.truncate(partition, to);
 }
 
 void Fetcher::pause(const PartitionId& id, Followed& followed, const Error& error) {
@@ -144,8 +165,10 @@ void Fetcher::pause(const PartitionId& id, Followed& followed, const Error& erro
   // Right after an election the leader may not know that it is one; that is over before anybody reads of it.
   if (++followed.attempts == 6) {
     const auto* partition = partitions_.hosted(id);
-    context_.lines.complain(fmt::format("{} is not copied from broker {}: {}",
-                                        partition ? partition->name() : "a partition", leader_, error.message));
+    auto line = fmt::format("{} is not copied from broker {}: {}", partition ? partition->name() : "a partition",
+                            leader_, error.message);
+    if (is_stale_metadata(error.code)) context_.lines.warn(std::move(line));
+    else context_.lines.complain(std::move(line));
   }
   pause_for(id, followed, delay);
 }
@@ -166,8 +189,7 @@ void Fetcher::resume(const PartitionId& id) {
   if (!entry || !entry->paused || !partition) return;
   if (throttle_.holds_back(*partition, entry->lag == 0)) return pause_for(id, *entry, throttle_pause);
   entry->paused = false;
-  fresh_.insert(id);
-  send_soon();
+  fetch_again(*partition);
 }
 
 // The leader does not have the offset behind our log. Its log may end before it, after an unclean election, or begin
@@ -182,10 +204,8 @@ void Fetcher::find_place(const PartitionId& id) {
     if (leader_end >= log.log_end_offset()) return begin_at_leaders_start(id);
     spdlog::warn("{}: the log of leader {} ends at {}, before ours at {}: cut there", there.name(), leader_, leader_end,
                  log.log_end_offset());
-    if (auto done = log.truncate_to(leader_end); !done) return partitions_.on_storage_error(there, done.error());
-    partitions_.after_truncation(there);
-    fresh_.insert(id);
-    send_soon();
+    if (auto done = partitions_.truncate(there, leader_end); !done) partitions_.on_storage_error(there, done.error());
+    fetch_again(there);
   });
 }
 
@@ -198,10 +218,9 @@ void Fetcher::begin_at_leaders_start(const PartitionId& id) {
     spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
                  there.name(), leader_, leader_start, log.log_end_offset());
     if (auto done = log.truncate_fully_and_start_at(leader_start); !done)
-      return partitions_.on_storage_error(there, done.error());
-    partitions_.after_truncation(there);
-    fresh_.insert(id);
-    send_soon();
+      partitions_.on_storage_error(there, done.error());
+    else partitions_.after_truncation(there);
+    fetch_again(there);
   });
 }
 
@@ -225,10 +244,7 @@ void Fetcher::ask_offset(Partition& partition, int64_t timestamp, std::function<
                   const auto self = weak.lock();
                   auto* there = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
                   if (!there) return;
-                  if (!self->ends_as_in(*there, asked)) {
-                    self->fresh_.insert(id);
-                    return self->send_soon();
-                  }
+                  if (!self->ends_as_in(*there, asked)) return self->fetch_again(*there);
                   auto response = answer ? wire::decode_exactly<wire::ListOffsetsResponse>(
                                                list_offsets_version, *answer, wire::DecodeMode::LENIENT)
                                          : unexpected(answer.error());

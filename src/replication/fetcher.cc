@@ -25,6 +25,7 @@ namespace {
 constexpr int16_t fetch_version = 17;
 constexpr int apart_most = 4;
 constexpr std::chrono::milliseconds retry_first{10};
+constexpr std::chrono::milliseconds disk_poll_interval{20};
 constexpr int64_t fenced_wait_ms = 25;
 
 }  // namespace
@@ -38,12 +39,31 @@ void Fetcher::add(const PartitionId& id) {
   followed_[id] = {};
   apart_.erase(id);
   session_.remove({id.topic.value, id.index});
-  fresh_.insert(id);
+  fetch_again(*partitions_.hosted(id));
+}
+
+bool Fetcher::waits_for_disk(const Partition& partition) {
+  return partition.awaits_flush() || !partition.checkpoints_pending.expired();
+}
+
+void Fetcher::fetch_again(Partition& partition) {
+  Followed* entry = followed(partition.id());
+  if (!entry) return;
+  if (waits_for_disk(partition)) return pause_for(partition.id(), *entry, disk_poll_interval);
+  fresh_.insert(partition.id());
+  send_soon();
+}
+
+void Fetcher::on_flushed(Partition& partition) {
+  if (partition.awaits_flush() && !partition.flush.failed) return;  // another flush has begun
+  if (flushing_.erase(partition.id()) == 0) return;
+  if (waits_for_disk(partition)) fetch_again(partition);
   send_soon();
 }
 
 void Fetcher::remove(const PartitionId& id) {
   followed_.erase(id);
+  if (flushing_.erase(id) > 0) send_soon();
   fresh_.erase(id);
   apart_.erase(id);
   session_.remove({id.topic.value, id.index});
@@ -84,7 +104,7 @@ void Fetcher::send_soon() {
 }
 
 void Fetcher::send() {
-  if (stopped_ || waits_) return;
+  if (stopped_ || waits_ || !flushing_.empty()) return;
   if (!under_way_) send_whole();
   else if (!fresh_.empty() && apart_under_way_ < apart_most) send_apart();
 }

@@ -50,6 +50,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   // From now on, under the partition's present leader epoch.
   void add(const PartitionId& id);
   void remove(const PartitionId& id);
+  // A flush of that partition has ended, well or not.
+  void on_flushed(Partition& partition);
   // The leader may have come back, or moved.
   void on_image();
   // Nothing is sent any more, and answers are dropped.
@@ -81,6 +83,10 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void take(Partition& partition, Followed& followed, const PartitionData& data);
   Result<void> append(Partition& partition, const PartitionData& data);
   Result<void> cut(Partition& partition, log::EpochEndOffset leader);
+  Result<void> advance_log_start(Partition& partition, int64_t leader_log_start);
+  // Its log end is not to be told yet, or it is not to be appended to.
+  static bool waits_for_disk(const Partition& partition);
+  void fetch_again(Partition& partition);
   void find_place(const PartitionId& id);
   void begin_at_leaders_start(const PartitionId& id);
   void ask_offset(Partition& partition, int64_t timestamp, std::function<void(Partition&, int64_t offset)> done);
@@ -101,8 +107,9 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   Throttle& throttle_;
   NodeId leader_;
   std::map<PartitionId, Followed> followed_;
-  std::set<PartitionId> fresh_;  // to be asked for in the next request, whichever that is
-  std::set<PartitionId> apart_;  // asked for apart now
+  std::set<PartitionId> fresh_;     // to be asked for in the next request, whichever that is
+  std::set<PartitionId> apart_;     // asked for apart now
+  std::set<PartitionId> flushing_;  // the next request says that they have their records, so it waits for them
   partition::LeaderSession session_;
   bool under_way_ = false;
   bool send_posted_ = false;

@@ -18,6 +18,7 @@
 #include "replication/fetcher.h"
 #include "replication/isr_changes.h"
 #include "replication/metrics.h"
+#include "replication/repairs.h"
 #include "replication/throttle.h"
 
 namespace castellan::replication {
@@ -46,7 +47,8 @@ class Replication {
   void on_new_leader(Partition& partition);
   void on_removed(const PartitionId& id);
   void unfollow(const PartitionId& id);
-  void heal(Partition& partition);
+  void follow(Partition& partition);
+  void truncate_if_doubtful(Partition& partition);
   void look_for_laggards();
 
   store::Context& context_;
@@ -56,6 +58,7 @@ class Replication {
   Throttle as_leader_;
   Throttle as_follower_;
   IsrChanges isr_changes_;
+  Repairs repairs_;
   std::map<NodeId, std::shared_ptr<Fetcher>> fetchers_;
   std::map<PartitionId, NodeId> followed_;  // whom each is copied from
   bool stopped_ = false;

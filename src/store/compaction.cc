@@ -7,6 +7,7 @@
 
 #include <thread>
 
+#include "base/planted_fault.h"
 #include "log/cleaner.h"
 #include "store/cold_reads.h"
 #include "store/context.h"
@@ -19,10 +20,20 @@ void Compaction::start() {
   if (context_.static_server().values.boolean("log.cleaner.enable")) look_later();
 }
 
-void Compaction::stop() { *cancelled_ = true; }
+void Compaction::stop() {
+  stopped_ = true;
+  *cancelled_ = true;
+}
+
+void Compaction::try_again(const PartitionId& id) {
+  uncleanable_.erase(id);
+  failures_.erase(id);
+  if (id == cleaning_) *cancelled_ = true;
+}
 
 void Compaction::look_later() {
-  context_.deadlines.add(context_.now().monotonic + context_.server().milliseconds("log.cleaner.backoff.ms"), [this] { look(); });
+  context_.deadlines.add(context_.now().monotonic + context_.server().milliseconds("log.cleaner.backoff.ms"),
+                         [this] { look(); });
 }
 
 void Compaction::look() {
@@ -37,117 +48,170 @@ void Compaction::look() {
         }
       },
       [this] {
-        if (!*cancelled_) clean_dirtiest();
+        if (!stopped_) maintenance_.delete_old_segments(true, [this] { choose(); });
       });
 }
 
 std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& partition) {
   auto* log = partition.log();
   // A tombstone that went during a move would never reach the copy, which has the key already.
-  if (partition.moving) return std::nullopt;
-  if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id())) return std::nullopt;
+  if (partition.moving || !partition.repair.expired()) return std::nullopt;
+  if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
+    return std::nullopt;
   auto* directory = partitions_.directories().by_path(partition.directory());
   if (!directory || !directory->online()) return std::nullopt;
   const auto& cleaned = directory->state->cleaned;
   const auto checkpoint = cleaned.find(partition.topic_partition());
-  return log->clean_candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second), context_.now().wall);
+  return log->clean_candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
+                              context_.now().wall);
 }
 
-void Compaction::clean_dirtiest() {
-  maintenance_.delete_old_segments(true);
-  Partition* dirtiest = nullptr;
-  std::optional<log::CleanCandidate> best;
+void Compaction::choose() {
+  std::vector<std::tuple<bool, double, PartitionId>> due;
   for (const auto& [id, partition] : partitions_.all()) {
     const auto found = candidate(*partition);
-    if (!found) continue;
-    if (!*found) {
-      spdlog::error("{} is not compacted: {}", partition->name(), found->error().message);
-      uncleanable_.insert(id);
-      continue;
-    }
-    const log::CleanCandidate& one = **found;
-    if (!one.due(partition->log()->config())) continue;
-    if (best && !one.lag_exceeded && one.dirty_ratio() <= best->dirty_ratio()) continue;
-    best = one;
-    dirtiest = partition.get();
+    if (found && !*found) on_failed(*partition, found->error());
+    else if (found && (*found)->due(partition->log()->config()))
+      due.emplace_back(!(*found)->lag_exceeded, -(*found)->dirty_ratio(), id);
   }
-  if (!best) return look_later();
-  clean(*dirtiest, *best);
+  std::ranges::sort(due);
+  for (const auto& one : due) due_.push_back(std::get<PartitionId>(one));
+  cleaned_any_ = false;
+  clean_next();
+}
+
+void Compaction::clean_next() {
+  while (!stopped_ && !due_.empty()) {
+    auto* partition = partitions_.hosted(due_.front());
+    due_.pop_front();
+    const auto found = partition ? candidate(*partition) : std::nullopt;
+    if (found && *found && (*found)->due(partition->log()->config())) return clean(*partition, **found);
+  }
+  if (stopped_) return;
+  if (cleaned_any_) look();
+  else look_later();
+}
+
+bool Compaction::backs_off(const Partition& partition) const {
+  const auto failure = failures_.find(partition.id());
+  if (failure == failures_.end() || planted(Fault::compaction_without_backoff)) return false;
+  const MonotonicTime now = context_.now().monotonic;
+  if (now < failure->second.retry_at) return true;
+  // Another attempt would fill the disk again, and producers would be refused meanwhile.
+  constexpr std::chrono::minutes max_wait_for_space{5};
+  const auto& too_few = failure->second.usable_bytes;
+  if (!too_few || now >= failure->second.retry_at + max_wait_for_space) return false;
+  const auto space = context_.files.disk_space(partition.directory());
+  return space && space->usable_bytes <= *too_few && space->usable_bytes < partition.log()->size();
+}
+
+void Compaction::on_failed(Partition& partition, const Error& error) {
+  const bool of_disk = error.code == ErrorCode::KAFKA_STORAGE_ERROR;
+  if (!of_disk || (io::is_too_many_open_files(error) && planted(Fault::compaction_ends_on_shortage))) {
+    spdlog::error("compaction of {} failed: {}", partition.name(), error.message);
+    uncleanable_.insert(partition.id());
+    if (error.code == ErrorCode::CORRUPT_MESSAGE) partitions_.suspect_damage(partition);
+    return;
+  }
+  Failure& failure = failures_[partition.id()];
+  failure.backoff = std::clamp<Duration>(failure.backoff * 2, std::chrono::seconds(1), std::chrono::seconds(10));
+  failure.retry_at = context_.now().monotonic + failure.backoff;
+  const auto space = context_.files.disk_space(partition.directory());
+  failure.usable_bytes = io::is_no_space(error) && space ? std::optional(space->usable_bytes) : std::nullopt;
+  cleaned_any_ |= planted(Fault::compaction_without_backoff);
+  context_.lines.complain(
+      fmt::format("compaction of {} failed and is tried again later: {}", partition.name(), error.message));
+  partitions_.on_storage_error(partition, error);
 }
 
 namespace {
 
-// One takes its transaction's last record, one gives it a horizon, one takes it.
-constexpr int rounds_of_a_marker = 3;
-
-// Where delete.retention.ms leaves nothing to wait for, those rounds do not wait for new records either.
-bool drops_markers_at_once(const log::Log& log) {
-  return log.config().delete_retention_ms == 0 &&
-         std::ranges::any_of(log.producers().all(), [](const auto& producer) { return producer.second.coordinator_epoch >= 0; });
-}
-
-// Waits until so many bytes may have been read and written at `rate` per second; none when the rate is without bound. A change of
-// the setting counts from the next log on.
+// Waits until so many bytes may have been read and written at `rate` per second; none when the rate is without bound. A
+// change of the setting counts from the next log on.
 log::CleanTask::Pace pace_of(double rate, const io::Clock& clock, const std::atomic<bool>* cancelled) {
   constexpr double unbounded = 1e15;
   if (rate >= unbounded) return {};
   return [rate = std::max(rate, 1.0), &clock, cancelled, start = clock.monotonic()](uint64_t bytes) {
-    const auto due = start + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(std::min(static_cast<double>(bytes) / rate, 86400.0)));
-    while (!*cancelled && clock.monotonic() < due) std::this_thread::sleep_for(std::min<Duration>(due - clock.monotonic(), std::chrono::milliseconds(50)));
+    const auto due = start + std::chrono::duration_cast<Duration>(
+                                 std::chrono::duration<double>(std::min(static_cast<double>(bytes) / rate, 86400.0)));
+    while (!*cancelled && clock.monotonic() < due)
+      std::this_thread::sleep_for(std::min<Duration>(due - clock.monotonic(), std::chrono::milliseconds(50)));
   };
 }
 
 }  // namespace
 
-void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate, int round) {
+void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate) {
   auto begun = partition.log()->begin_clean(candidate, context_.now().wall);
   if (!begun) {
-    spdlog::error("{} is not compacted: {}", partition.name(), begun.error().message);
-    uncleanable_.insert(partition.id());
-    return look_later();
+    on_failed(partition, begun.error());
+    return context_.loop.post([this] { clean_next(); });
   }
   std::shared_ptr<log::CleanTask> task = std::move(*begun);
   const auto memory = static_cast<size_t>(context_.server().values.integer("log.cleaner.dedupe.buffer.size"));
   const double load = context_.server().values.real("log.cleaner.io.buffer.load.factor");
   const double rate = context_.server().values.real("log.cleaner.io.max.bytes.per.second");
-  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory, load, rate, round,
-                         id = partition.log_id()]() mutable {
+  cleaning_ = partition.id();
+  cancelled_ = std::make_shared<std::atomic<bool>>(false);
+  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory,
+                         load, rate, id = partition.log_id(), lease = partition.folder_lease]() mutable {
     log::OffsetMap map(memory, load);
-    (void)task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // finish_clean tells
-    loop.post([this, cancelled, task = std::move(task), id, round] {
-      if (!*cancelled) finish(id, *task, round);
+    (void)task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap tells
+    loop.post([this, task = std::move(task), id, lease = std::move(lease)] {
+      if (stopped_) return;
+      if (begin_swap(id, task)) return;
+      // What was not swapped in goes before the next task begins, whose files have the same names.
+      context_.cleaners.run([task, lease] { task->discard(); });
+      clean_next();
     });
   });
 }
 
-void Compaction::finish(const LogId& log, log::CleanTask& task, int round) {
+// False when the task was for nothing.
+bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task) {
   auto* partition = partitions_.still_with(log);
-  if (!partition || partition->moving) {
-    task.discard();
-    return look();
+  if (!partition || partition->moving || !partition->repair.expired()) return false;
+  if (const auto begun = partition->log()->begin_swap(*task); !begun) {
+    if (begun.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
+      spdlog::info("{}", begun.error().message);
+      cleaned_any_ = true;  // it may be due again at once
+    } else {
+      on_failed(*partition, begun.error());
+    }
+    return false;
   }
-  auto stats = partition->log()->finish_clean(task, context_.now().wall);
-  task.discard();
-  context_.lines.print(partition->log()->take_notices());
-  if (!stats && stats.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
-    spdlog::info("{}", stats.error().message);
-    return look();
+  context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log, stats = task->stats(),
+                         folder = partition->log()->directory()] {
+    loop.post([this, log, stats, synced = files.sync_directory(folder)] {
+      finish_swap(log, stats, synced);
+      clean_next();
+    });
+  });
+  return true;
+}
+
+void Compaction::finish_swap(const LogId& log, const log::CleanStats& stats, const Result<void>& synced) {
+  auto* partition = partitions_.still_with(log);
+  if (!partition) return;
+  if (const auto swapped = partition->log()->finish_swap(synced, context_.now().wall); !swapped)
+    return on_failed(*partition, swapped.error());
+  partitions_.collect_removals(*partition);
+  failures_.erase(log.partition);
+  cleaned_any_ = true;
+  if (*cancelled_) return;  // a truncation has come between
+  spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition->name(),
+               stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_written, stats.bytes_read);
+  partitions_.directories().by_path(partition->directory())->state->cleaned[partition->topic_partition()] =
+      stats.end_offset;
+  partitions_.checkpoints().store(partition->directory(), Checkpoints::cleaned);
+  for (int round = 0;
+       round < 2 && planted(Fault::markers_dropped_at_once) && partition->log()->config().delete_retention_ms == 0;
+       ++round) {
+    auto task = partition->log()->begin_clean(
+        {.first_dirty_offset = stats.end_offset, .first_uncleanable_offset = stats.end_offset}, context_.now().wall);
+    log::OffsetMap map(1 << 16, 0.9);
+    if (!task || !(*task)->run(map) || !partition->log()->finish_clean(**task, context_.now().wall)) break;
   }
-  if (!stats) {
-    spdlog::error("compaction of {} failed: {}", partition->name(), stats.error().message);
-    if (stats.error().code == ErrorCode::KAFKA_STORAGE_ERROR) partitions_.on_storage_error(*partition, stats.error());
-    else uncleanable_.insert(log.partition);
-    return look();
-  }
-  spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition->name(), stats->end_offset, stats->records_kept,
-               stats->records_read, stats->bytes_written, stats->bytes_read);
-  if (auto* directory = partitions_.directories().by_path(partition->directory()); directory && directory->online()) {
-    directory->state->cleaned[partition->topic_partition()] = stats->end_offset;
-    if (auto written = directory->state->write_cleaned(); !written) partitions_.fail_directory(*directory, written.error());
-  }
-  if (!partition->offline() && round < rounds_of_a_marker && drops_markers_at_once(*partition->log()))
-    return clean(*partition, {.first_dirty_offset = stats->end_offset, .first_uncleanable_offset = stats->end_offset}, round + 1);
-  look();
 }
 
 }  // namespace castellan::store

@@ -45,7 +45,10 @@ struct Context {
   Metrics metrics;
   Deadlines deadlines;
   OperatorLines lines{clock};
+  io::Workers* recovery = nullptr;  // none: workers
 
+  // For recoveries, repairs and the scrub, which read whole segments.
+  io::Workers& recovery_workers() { return recovery ? *recovery : workers; }
   Now now() const { return clock.now(); }
   const config::ServerConfig& static_server() const { return *static_settings; }
   const config::ServerConfig& server() const { return *settings; }

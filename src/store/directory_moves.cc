@@ -57,14 +57,17 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
 Result<std::unique_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& partition, const std::string& directory) {
   const auto folder =
       io::join(directory, log::folder_name(partition.topic_partition(), log::FolderKind::future, context_.prng.uuid()));
-  TRY_VOID(context_.files.make_directories(folder));
-  TRY_VOID(log::write_partition_metadata(context_.files, folder, partition.id().topic));
   auto move = std::make_unique<Move>();
   move->directory = directory;
-  TRY(move->log, log::Log::open(context_.files, folder, partition.log()->config(),
-                                {.clean_shutdown = true, .now = context_.now().wall}));
-  TRY_VOID(move->log->truncate_fully_and_start_at(partition.log()->log_start_offset()));
-  return move;
+  const auto made = [&]() -> Result<void> {
+    TRY_VOID(log::prepare_partition_folder(context_.files, folder, partition.id().topic));
+    TRY(move->log, log::Log::open(context_.files, folder, partition.log()->config(),
+                                  {.clean_shutdown = true, .now = context_.now().wall}));
+    return move->log->truncate_fully_and_start_at(partition.log()->log_start_offset());
+  }();
+  if (made) return move;
+  partitions_.file_remover().remove_later(directory, {folder}, {});
+  return unexpected(made.error());
 }
 
 void DirectoryMoves::copy(PartitionId id) {
@@ -116,53 +119,68 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
 // over.
 void DirectoryMoves::settle(PartitionId id) {
   auto task = std::make_shared<log::FlushTask>(find(id)->log->begin_flush());
-  context_.workers.run([this, id, task, folder = find(id)->log->directory(), &loop = context_.loop] {
-    loop.post([this, id, task, folder, result = task->run()] {
-      auto* move = find(id);
-      auto* partition = partitions_.hosted(id);
-      if (stopped_ || !move || !partition) return;
-      if (move->log->directory() != folder) return;  // another move has taken its place
-      if (!result) return fail_move(id, result.error());
-      move->log->finish_flush(*task);
-      for (int slices = 0; slices < 8 && !partition->offline(); ++slices) {
-        const auto more = copy_slice(*partition, *move);
-        if (!more) return fail_move(id, more.error());
-        if (*more) continue;
-        if (auto done = swap(*partition, *move); !done) return fail_move(id, done.error());
-        return on_removed(id);
-      }
-      copy(id);
-    });
-  });
+  context_.workers.run(
+      [this, id, task, folder = find(id)->log->directory(), &loop = context_.loop, &files = context_.files] {
+        auto flushed = task->run();
+        if (flushed) flushed = log::sync_partition_folder(files, folder);
+        loop.post([this, id, task, folder, result = std::move(flushed)] {
+          auto* move = find(id);
+          auto* partition = partitions_.hosted(id);
+          if (stopped_ || !move || !partition) return;
+          if (move->log->directory() != folder) return;  // another move has taken its place
+          if (!result) return fail_move(id, result.error());
+          move->log->finish_flush(*task);
+          for (int slices = 0; slices < 8 && !partition->offline(); ++slices) {
+            const auto more = copy_slice(*partition, *move);
+            if (!more) return fail_move(id, more.error());
+            if (*more) continue;
+            if (auto done = swap(*partition, *move); !done) return fail_move(id, done.error());
+            return on_removed(id);
+          }
+          copy(id);
+        });
+      });
 }
 
 Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   auto* to = partitions_.directories().by_path(move.directory);
   if (!to || !to->online()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", move.directory);
   auto& old = *partition.log();
-  TRY_VOID(move.log->flush());
   TRY_VOID(move.log->close());
-  const std::string folder = to->state->folder_path(partition.topic_partition());
-  const auto config = old.config();  // the topic's settings may have changed
+  const auto name = partition.topic_partition();
+  const std::string folder = to->state->folder_path(name);
   // What DeleteRecords has taken meanwhile is still in the copy's files.
-  to->state->forget(partition.topic_partition());
-  TRY_VOID(to->state->purge_for(partition.topic_partition()));
+  to->state->forget(name);
+  TRY_VOID(to->state->purge_for(name));
   if (old.log_start_offset() > move.log->first_segment_offset()) {
-    to->state->log_starts[partition.topic_partition()] = old.log_start_offset();
+    to->state->log_starts[name] = old.log_start_offset();
     TRY_VOID(to->state->write_log_starts());
   }
   const std::string future = move.log->directory();
-  move.log.reset();
   TRY_VOID(context_.files.rename(future, folder));
-  TRY_VOID(to->state->make_partition(partition.topic_partition(), partition.id().topic));  // syncs the names
-  TRY(auto log, log::Log::open(context_.files, folder, config,
-                               {.clean_shutdown = true,
-                                .recovery_point = old.log_end_offset(),
-                                .log_start_offset = old.log_start_offset(),
-                                .high_watermark = old.high_watermark(),
-                                .now = context_.now().wall}));
-  spdlog::info("{} is in {} now", partition.name(), move.directory);
-  return partitions_.replace_log(partition, std::move(log), *to);
+  auto replaced = [&]() -> Result<void> {
+    TRY_VOID(context_.files.sync_directory(to->path));
+    TRY(auto log, log::Log::open(context_.files, folder, old.config(),
+                                 {.clean_shutdown = true,
+                                  .recovery_point = old.log_end_offset(),
+                                  .log_start_offset = old.log_start_offset(),
+                                  .high_watermark = old.high_watermark(),
+                                  .now = context_.now().wall}));
+    return partitions_.replace_log(partition, std::move(log), *to);
+  }();
+  if (!replaced) {
+    // Two folders of one partition must not stay: the next start could choose the one that is behind.
+    auto undone = context_.files.rename(folder, future);
+    if (!undone) undone = context_.files.remove_all(folder);
+    if (!undone) partitions_.give_directory_up(*to, undone.error());
+    return replaced;
+  }
+  spdlog::info("{} is in {} now", partition.name(), to->path);
+  if (auto* finished = find(partition.id())) finished->log.reset();
+  if (!to->online()) return {};
+  to->state->note_made({{partition.id().topic, partition.index()}});
+  partitions_.checkpoints().store(to->path, Checkpoints::folders);
+  return {};
 }
 
 void DirectoryMoves::fail_move(PartitionId id, const Error& error) {
@@ -187,9 +205,7 @@ void DirectoryMoves::on_removed(const PartitionId& id) {
 
 void DirectoryMoves::drop(std::unique_ptr<Move> move) {
   if (!move->log) return;
-  context_.workers.run([&files = context_.files, path = move->log->directory()] {
-    if (auto removed = files.remove_all(path); !removed) spdlog::warn("{}", removed.error().message);
-  });
+  partitions_.file_remover().remove_later(move->directory, {move->log->directory()}, {});
 }
 
 void DirectoryMoves::stop() { stopped_ = true; }

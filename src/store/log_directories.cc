@@ -3,11 +3,28 @@
 
 #include "store/log_directories.h"
 
+#include <filesystem>
 #include <spdlog/spdlog.h>
 
 #include "store/context.h"
 
 namespace castellan::store {
+
+namespace {
+
+// As Java's File.getAbsolutePath: "." and ".." stay, repeated and trailing slashes go.
+std::string absolute_path_of(const std::string& path) {
+  std::error_code error;
+  const std::string joined = std::filesystem::absolute(path, error).string();
+  std::string absolute;
+  for (const char c : error ? path : joined) {
+    if (c != '/' || !absolute.ends_with('/')) absolute += c;
+  }
+  if (absolute.size() > 1 && absolute.ends_with('/')) absolute.pop_back();
+  return absolute;
+}
+
+}  // namespace
 
 Result<void> LogDirectories::open() {
   std::optional<int64_t> epoch;
@@ -17,6 +34,7 @@ Result<void> LogDirectories::open() {
     if (!seen.insert(path).second) continue;
     auto& directory = *directories_.emplace_back(std::make_unique<Directory>());
     directory.path = path;
+    directory.absolute_path = absolute_path_of(path);
     auto& files = context_.files;
     if (auto made = files.make_directories(path); !made) {
       set_offline(directory, made.error().message);
@@ -62,6 +80,13 @@ LogDirectories::Directory* LogDirectories::by_path(std::string_view path) {
   return nullptr;
 }
 
+LogDirectories::Directory* LogDirectories::named_by_client(std::string_view path) {
+  for (auto& directory : directories_) {
+    if (directory->absolute_path == path) return directory.get();
+  }
+  return by_path(path);
+}
+
 LogDirectories::Directory* LogDirectories::roomiest() {
   Directory* best = nullptr;
   const auto load = [this](const Directory& directory) { return std::pair(is_cordoned(directory), directory.partitions); };
@@ -72,6 +97,13 @@ LogDirectories::Directory* LogDirectories::roomiest() {
 }
 
 bool LogDirectories::is_cordoned(const Directory& directory) const { return context_.server().is_cordoned(directory.path); }
+
+bool LogDirectories::is_full(const Directory& directory) const {
+  constexpr uint64_t almost_none = 1 << 20;
+  if (context_.now().monotonic < directory.full_until) return true;
+  const auto space = context_.files.disk_space(directory.path);
+  return space && space->usable_bytes < almost_none;
+}
 
 std::vector<DirectoryId> LogDirectories::online_ids() const {
   return ids_of([](const Directory& directory) { return directory.online(); });

@@ -23,11 +23,13 @@ struct Context;
 class LogDirectories {
  public:
   struct Directory {
-    std::string path;
+    std::string path;                          // as the configuration has it
+    std::string absolute_path;                 // as clients are told
     DirectoryId id;                            // zero when meta.properties could not be read
     std::unique_ptr<log::LogDirectory> state;  // none: offline
     std::string offline_reason;
     size_t partitions = 0;
+    MonotonicTime full_until{INT64_MIN};  // shortly after the last write that found no space
 
     bool online() const { return state != nullptr; }
   };
@@ -40,6 +42,8 @@ class LogDirectories {
   std::vector<std::unique_ptr<Directory>>& all() { return directories_; }
   Directory* by_id(DirectoryId id);
   Directory* by_path(std::string_view path);
+  // By either spelling.
+  Directory* named_by_client(std::string_view path);
   // For a new partition: the online one with the fewest, a cordoned one only when there is no other; none when all are offline.
   Directory* roomiest();
   std::vector<DirectoryId> online_ids() const;   // sorted
@@ -48,6 +52,9 @@ class LogDirectories {
   bool is_cordoned(const Directory& directory) const;
   // Of the clean stop before this start; -1 when any directory was not stopped cleanly, or not by the same broker epoch.
   int64_t previous_broker_epoch() const { return previous_broker_epoch_; }
+
+  // A write has found no space lately, or almost none is left.
+  bool is_full(const Directory& directory) const;
 
   void set_offline(Directory& directory, const std::string& reason);
 

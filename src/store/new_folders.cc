@@ -53,34 +53,27 @@ void NewFolders::synced(const std::string& path, const Result<Made>& made) {
   const Folders folders = std::exchange(directory.syncing, {});
   auto* there = directories_.by_path(path);
   if (!there || !there->online()) return directory.waiting.clear();
-  if (const auto noted = made ? there->state->note_made(*made) : unexpected(made.error()); !noted) {
+  if (!made) {
     directory.waiting.insert(folders.begin(), folders.end());
-    on_failed(*there, noted.error());
+    on_failed(*there, made.error());
     context_.deadlines.add(context_.now().monotonic + pause_after_shortage, [this, path] {
       if (!all_[path].under_way && !all_[path].waiting.empty()) sync(path);
     });
     return;
   }
+  there->state->note_made(*made);
+  checkpoints_.store(path, Checkpoints::folders);
   if (!directory.waiting.empty()) sync(path);
-}
-
-Result<void> NewFolders::finish(const Partition& partition) {
-  auto* directory = directories_.by_path(partition.directory());
-  if (!directory || !directory->online())
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", partition.directory());
-  if (directory->state->made(partition.id().topic, partition.index())) return {};
-  const Folders folders = {{partition.id(), partition.log()->directory()}};
-  TRY(const Made made, sync_folders(context_.files, directory->path, folders));
-  return directory->state->note_made(made);
 }
 
 Result<void> NewFolders::finish_all(LogDirectories::Directory& directory) {
   auto& left = all_[directory.path];
   left.waiting.merge(left.syncing);
   const Folders folders = std::exchange(left.waiting, {});
-  if (folders.empty()) return {};
+  if (folders.empty()) return directory.state->sync_made();
   TRY(const Made made, sync_folders(context_.files, directory.path, folders));
-  return directory.state->note_made(made);
+  directory.state->note_made(made);
+  return directory.state->sync_made();
 }
 
 }  // namespace castellan::store

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "log/directory.h"
+#include "store/checkpoints.h"
 #include "store/log_directories.h"
 #include "store/partition.h"
 
@@ -23,12 +24,11 @@ struct Context;
 
 class NewFolders {
  public:
-  NewFolders(Context& context, LogDirectories& directories) : context_(context), directories_(directories) {}
+  NewFolders(Context& context, LogDirectories& directories, Checkpoints& checkpoints)
+      : context_(context), directories_(directories), checkpoints_(checkpoints) {}
 
   void add(const Partition& partition);
-  // For who promises now that the records are on disk: waits for it.
-  Result<void> finish(const Partition& partition);
-  // The same of all that lie in the directory, before the node ends.
+  // Waits for all that lie in the directory, before the node ends.
   Result<void> finish_all(LogDirectories::Directory& directory);
 
   std::function<void(LogDirectories::Directory& directory, const Error& error)> on_failed;
@@ -45,6 +45,7 @@ class NewFolders {
 
   Context& context_;
   LogDirectories& directories_;
+  Checkpoints& checkpoints_;
   std::map<std::string, Directory> all_;
 };
 

@@ -28,6 +28,13 @@ Partition::EpochEnd Partition::end_offset_for_epoch(int32_t epoch) const {
   return {found, end};
 }
 
+std::span<const log::DamagedRange> Partition::damage() const {
+  if (!log_) return {};
+  std::span ranges(log_->damaged_ranges());
+  while (!ranges.empty() && ranges.front().end_offset <= log_->log_start_offset()) ranges = ranges.subspan(1);
+  return ranges;
+}
+
 void Partition::set_log(std::unique_ptr<log::Log> log, std::string directory) {
   static std::atomic<uint64_t> logs_opened;
   log_number_ = ++logs_opened;
@@ -35,6 +42,7 @@ void Partition::set_log(std::unique_ptr<log::Log> log, std::string directory) {
   directory_ = std::move(directory);
   offline_reason_.clear();
   stored_log_start_ = log_->log_start_offset();
+  flush = {.in_flight = flush.in_flight};
   state_.open(log_->log_end_offset(), log_->high_watermark());
 }
 
@@ -55,7 +63,9 @@ partition::Effects Partition::set_metadata(MonotonicTime now, const image::Parti
   to.replicas.reserve(metadata.replicas().size());
   for (const NodeId id : metadata.replicas()) {
     const auto* broker = cluster.broker(id);
-    to.replicas.push_back({id, broker ? broker->epoch.value : -1, broker && broker->active()});
+    // A replica that has resigned goes on fetching, and says itself when it may be in the ISR again.
+    const bool active = broker && broker->active() && metadata.directory_of(id) != directory_lost;
+    to.replicas.push_back({id, broker ? broker->epoch.value : -1, active});
   }
   if (metadata.partition_epoch() >= metadata_.partition_epoch()) metadata_ = metadata;
   return state_.apply(now, to);
@@ -95,6 +105,8 @@ log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id
   to.max_message_bytes = config.max_message_bytes;
   to.producer_id_expiration_ms = producer_id_expiration_ms;
   to.epochs_wait_for_flush = true;
+  to.removes_files_later = true;
+  to.marks_failed_syncs = true;
   return to;
 }
 

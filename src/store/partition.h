@@ -20,6 +20,7 @@
 #include "log/topic_partition.h"
 #include "partition/partition_state.h"
 #include "record/validate.h"
+#include "store/replica_health.h"
 #include "store/waiting.h"
 
 namespace castellan::image {
@@ -53,6 +54,18 @@ struct LogId {
   uint64_t number = 0;
 };
 
+struct Reopening;
+
+// What Flusher keeps of a partition.
+struct FlushState {
+  int64_t required = 0;    // flush.messages or flush.ms: no record below is acknowledged before it is on disk
+  uint64_t in_flight = 0;  // the number of the log whose flush is running
+  bool again = false;      // another one was asked for meanwhile
+  bool failed = false;     // the last one did, and the next has not begun
+  Duration backoff{};
+  MonotonicTime retry_at;
+};
+
 class Partition {
  public:
   Partition(PartitionId id, std::string topic_name, NodeId self, Duration lag_max);
@@ -74,6 +87,13 @@ class Partition {
     return std::min(log_->log_start_offset(), std::max(stored_log_start_, log_->first_segment_offset()));
   }
   void set_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
+  void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }
+  // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
+  bool awaits_flush(int64_t end_offset = INT64_MAX) const {
+    return log_ && std::min(flush.required, end_offset) > log_->recovery_point();
+  }
+  // Damage that a reader can still meet.
+  std::span<const log::DamagedRange> damage() const;
   NodeId leader() const { return state_.leader(); }
   // Of the last record of the metadata; the ISR as the leader knows it is state().isr().
   const image::Partition& metadata() const { return metadata_; }
@@ -104,6 +124,7 @@ class Partition {
 
   // --- changes, by Partitions
   void set_log(std::unique_ptr<log::Log> log, std::string directory);
+  void set_directory(std::string directory) { directory_ = std::move(directory); }
   void set_offline(std::string reason);
   const std::string& offline_reason() const { return offline_reason_; }
   // Also when only the brokers of its replicas have changed.
@@ -125,6 +146,22 @@ class Partition {
   bool moving = false;
   // Damaged ranges of the log that have been counted.
   size_t damage_noted = 0;
+  // This process has led it, or fetched it.
+  bool has_served = false;
+  // The last leader epoch in which a fetch has shown that this log does not diverge from the leader's.
+  int32_t matches_leader_in_epoch = -1;
+  ReplicaHealth health;
+  FlushState flush;
+  // Lives while checkpoints on disk claim more than the log has after a truncation. A follower does not fetch
+  // meanwhile.
+  std::weak_ptr<const void> checkpoints_pending;
+  // Each task that uses the folder on another thread holds a copy. The log is not opened again before they have ended.
+  std::shared_ptr<const void> folder_lease = std::make_shared<char>();
+  // The log is not compacted while this lives.
+  std::weak_ptr<const log::RepairTask> repair;
+  // It is offline, and comes back by itself (store/log_recovery.h).
+  std::shared_ptr<Reopening> reopening;
+  MonotonicTime recovered_at{INT64_MIN};
 
  private:
   int64_t stored_log_start_ = 0;

@@ -7,8 +7,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/planted_fault.h"
 #include "config/alter.h"
 #include "image/image.h"
+#include "log/partition_metadata.h"
 #include "store/context.h"
 #include "store/throttled_replicas.h"
 
@@ -20,6 +22,23 @@ namespace {
 constexpr std::chrono::milliseconds stretch_most{10};
 
 }  // namespace
+
+Partitions::Partitions(Context& context)
+    : context_(context),
+      directories_(context),
+      assignments_(context),
+      checkpoints_(context, directories_),
+      remover_(context),
+      flusher_(context, *this),
+      recovery_(context, *this),
+      new_folders_(context, directories_, checkpoints_),
+      write_back_(context) {
+  new_folders_.on_failed = [this](auto& directory, const Error& error) { fail_directory(directory, error); };
+  checkpoints_.on_failed = new_folders_.on_failed;
+  recovery_.on_opened = [this](Partition& partition, auto log) { return on_reopened(partition, std::move(log)); };
+  recovery_.on_failed = [this](Partition& partition, const Error& error) { on_open_failed(partition, error); };
+  recovery_.on_ended = [this] { resume_work(); };
+}
 
 Partition* Partitions::hosted(const PartitionId& id) {
   const auto found = by_id_.find(id);
@@ -66,6 +85,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
       work_.push_back(
           [this, after, topic, index = key.partition, metadata] { update(*topic, index, *metadata, true); });
     }
+    work_.push_back([this] { work_waits_for_ = [this] { return recovery_.running() == 0; }; });
     work_.push_back([this] {
       forget_departed();
       all_opened_ = true;
@@ -74,24 +94,29 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   }
   // What goes goes first: a topic that was made again has the same folders.
   std::vector<std::function<void()>> updates;
+  std::vector<log::TopicPartition> created;
   diff_partitions(
       before->topics, after->topics,
       [&](const image::Topic& topic, const image::PartitionKey& key, const image::Partition*,
           const image::Partition* now) {
         if (now && image::contains(now->replicas(), self)) {
+          if (!hosted({key.topic, key.partition})) created.push_back({topic.name, key.partition});
           updates.push_back([this, after, &topic, index = key.partition, now] { update(topic, index, *now, false); });
         } else {
           work_.push_back([this, id = PartitionId{key.topic, key.partition}] { remove(id); });
         }
       });
+  if (!created.empty()) work_.push_back([this, created = std::move(created)] { purge_before_creating(created); });
   std::ranges::move(updates, std::back_inserter(work_));
   if (!before->cluster.brokers.same_version(after->cluster.brokers)) work_.push_back([this] { on_brokers_changed(); });
   if (!before->features.version_or_minimum().directory_assignment_supported() &&
       after->features.version_or_minimum().directory_assignment_supported()) {
     work_.push_back([this] {
       for (const auto& [id, partition] : partitions_) {
-        if (partition->offline()) step_back(*partition);
-        else report(*partition, directories_.by_path(partition->directory())->id);
+        if (!partition->offline()) report(*partition, directories_.by_path(partition->directory())->id);
+        else if (!partition->reopening || partition->reopening->cause == Reopening::Cause::broken)
+          step_back(*partition);
+        update_resignation(*partition);
       }
     });
   }
@@ -114,8 +139,12 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
 void Partitions::work_on() {
   const MonotonicTime until = context_.now().monotonic + stretch_most;
   while (!work_.empty()) {
-    std::exchange(work_.front(), nullptr)();
+    work_paused_ = work_waits_for_ && !work_waits_for_();
+    if (work_paused_) return sync_renamed();
+    work_waits_for_ = nullptr;
+    const auto piece = std::move(work_.front());
     work_.pop_front();
+    piece();
     if (!work_.empty() && context_.now().monotonic >= until) {
       sync_renamed();
       context_.loop.post([this] {
@@ -128,13 +157,46 @@ void Partitions::work_on() {
   std::exchange(work_done_, nullptr)();
 }
 
-void Partitions::sync_renamed() {
-  for (const auto& path : std::exchange(renamed_in_, {})) {
-    auto* directory = directories_.by_path(path);
-    if (!directory || !directory->online()) continue;
-    if (auto synced = directory->state->sync_made(); !synced) spdlog::error("{}", synced.error().message);
-    if (auto synced = context_.files.sync_directory(path); !synced) spdlog::error("{}", synced.error().message);
+void Partitions::resume_work() {
+  if (work_done_ && work_paused_) work_on();
+}
+
+// The checkpoints must not tell a new partition of an earlier one with its name. Its first append would wait for that.
+void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& names) {
+  const auto left = std::make_shared<size_t>(0);
+  for (const auto& directory : directories_.all()) {
+    const auto is_stale = [&](const auto& name) { return directory->state->needs_purge(name); };
+    if (!directory->online() || std::ranges::none_of(names, is_stale)) continue;
+    if (checkpoints_.is_failing(directory->path)) continue;  // no metadata waits for space
+    ++*left;
+    const auto ended = [this, left](const Result<void>& /*stored*/) {
+      --*left;
+      resume_work();
+    };
+    checkpoints_.store(directory->path, Checkpoints::purge, ended, Checkpoints::Wait::one_attempt);
   }
+  work_waits_for_ = [left] { return *left == 0; };
+}
+
+void Partitions::sync_renamed() {
+  for (const auto& path : std::exchange(renamed_in_, {})) checkpoints_.store(path, Checkpoints::folders);
+}
+
+void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
+                                    PartitionId from) {
+  const MonotonicTime until = context_.now().monotonic + stretch_most;
+  for (auto at = partitions_.lower_bound(from); at != partitions_.end();) {
+    visit(*at->second);
+    if (++at == partitions_.end() || context_.now().monotonic < until) continue;
+    return context_.loop.post([this, visit = std::move(visit), done = std::move(done), next = at->first] {
+      for_each_in_slices(visit, done, next);
+    });
+  }
+  done();
+}
+
+log::LogConfig Partitions::log_config_of(const Partition& partition) const {
+  return log_config(partition.config(), context_.server().values.integer("producer.id.expiration.ms"));
 }
 
 void Partitions::on_settings_changed() {
@@ -153,7 +215,7 @@ void Partitions::apply_config(Partition& partition) {
   partition.throttled_as_follower = throttled("follower.replication.throttled.replicas");
   if (auto reason = partition.offline() ? std::nullopt : why_not_served(partition)) {
     spdlog::error("{} is offline: {}", partition.name(), *reason);
-    if (auto flushed = partition.log()->flush(); !flushed) spdlog::error("{}", flushed.error().message);
+    flusher_.flush(partition);
     take_offline(partition, std::move(*reason));
     return step_back(partition);
   }
@@ -182,7 +244,7 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
       slot->metadata().directory_of(context_.node_id) == directory_lost)
     report(*slot, assigned);
   apply_metadata(*slot, metadata);
-  if (made_anew && on_new_leader) on_new_leader(*slot);
+  if (made_anew) resume_serving(*slot);
 }
 
 void Partitions::apply_metadata(Partition& partition, const image::Partition& metadata) {
@@ -196,9 +258,8 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   act(partition, std::move(effects));
   if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch)))
     on_leadership(partition, leads);
-  // What is damaged can be copied anew as soon as this replica is out of the ISR.
-  const bool damaged = !leads && partition.log() && !partition.log()->damaged_ranges().empty();
-  if (on_new_leader && (new_epoch || leader_before != partition.leader() || damaged)) on_new_leader(partition);
+  if (on_new_leader && (new_epoch || leader_before != partition.leader())) on_new_leader(partition);
+  update_resignation(partition);
   partition.waiting.look();
 }
 
@@ -218,6 +279,12 @@ void Partitions::on_brokers_changed() {
 }
 
 void Partitions::remove(const PartitionId& id) {
+  if (const auto* offline = hosted(id); offline && offline->reopening && offline->reopening->running) {
+    // A worker is in its folder, whose name a new topic may take.
+    offline->reopening->cancelled = true;
+    work_waits_for_ = [reopening = offline->reopening] { return !reopening->running; };
+    return work_.push_front([this, id] { remove(id); });
+  }
   auto found = partitions_.extract(id);
   if (found.empty()) return;
   by_id_.erase(id);
@@ -233,47 +300,7 @@ void Partitions::remove(const PartitionId& id) {
   if (on_removed) on_removed(id);
   if (led && partition->is_internal() && on_leadership) on_leadership(*partition, false);
   partition->waiting.look();
-  delete_log(*partition, partition->take_log());
-}
-
-void Partitions::delete_log(Partition& partition, std::unique_ptr<log::Log> log) {
-  auto* directory = directories_.by_path(partition.directory());
-  if (!log || !directory || !directory->online()) return;
-  --directory->partitions;
-  directory->state->forget(partition.topic_partition());
-  const auto& id = partition.id();
-  if (auto forgotten = directory->state->forget_made(id.topic, id.index); !forgotten)
-    spdlog::warn("{}", forgotten.error().message);
-  auto renamed = log->rename_for_deletion(context_.prng.uuid());
-  if (!renamed) {
-    spdlog::error("{} is deleted, but its folder could not be renamed: {}", partition.name(), renamed.error().message);
-    return;
-  }
-  spdlog::info("{} is deleted from {}; its folder is {} until its files are removed", partition.name(), directory->path,
-               *renamed);
-  log.reset();
-  renamed_in_.insert(directory->path);
-  remove_folder_later(*renamed, partition.config().file_delete_delay_ms);
-}
-
-Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::Log> log,
-                                     LogDirectories::Directory& directory) {
-  delete_log(partition, partition.take_log());
-  sync_renamed();
-  ++directory.partitions;
-  partition.set_log(std::move(log), directory.path);
-  report(partition, directory.id);
-  start_leader_epoch(partition);  // the copy knows only the epochs of its batches
-  partition.waiting.look();
-  return {};
-}
-
-void Partitions::store_log_start(Partition& partition, LogStarts::Stored stored) {
-  log_starts_.store(partition, [this, id = partition.log_id(), start = partition.log()->log_start_offset(),
-                                stored = std::move(stored)](const Result<void>& result) {
-    if (auto* there = result ? still_with(id) : nullptr) there->set_stored_log_start(start);
-    stored(result);
-  });
+  delete_folders(*partition);
 }
 
 void Partitions::release_files() {
@@ -282,9 +309,13 @@ void Partitions::release_files() {
   }
 }
 
-void Partitions::take_offline(Partition& partition, std::string reason) {
+void Partitions::stop_serving(Partition& partition) {
   if (partition.leads() && partition.is_internal() && on_leadership) on_leadership(partition, false);
   if (on_removed) on_removed(partition.id());
+}
+
+void Partitions::take_offline(Partition& partition, std::string reason) {
+  stop_serving(partition);
   if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
   retired_logs_.push_back(partition.take_log());  // the caller may still stand in one of its functions
   partition.set_offline(std::move(reason));

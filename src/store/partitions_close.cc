@@ -24,6 +24,12 @@ size_t closed_together() {
   return std::clamp<size_t>(limit.rlim_cur / 16, synced_together_from, 500);
 }
 
+// Of an offline partition: its folder there has changed since a shutdown was last clean.
+bool needs_recovery(const Partition& partition, const LogDirectories::Directory& directory, const io::FileSystem& files) {
+  if (partition.log_id().number != 0) return partition.directory() == directory.path;
+  return !directory.state->clean_shutdown() && files.is_directory(directory.state->folder_path(partition.topic_partition()));
+}
+
 }  // namespace
 
 void Partitions::note_offsets(LogDirectories::Directory& directory) {
@@ -52,7 +58,6 @@ bool Partitions::close_logs(std::span<Partition*> partitions) {
   int handle = -1;
   for (Partition* partition : partitions) {
     auto begun = partition->log()->begin_close();
-    if (begun && begun->failed()) begun = unexpected(*begun->failed());
     if (!begun) {
       complain(*partition, begun.error());
       continue;
@@ -63,7 +68,7 @@ bool Partitions::close_logs(std::span<Partition*> partitions) {
   // Each log has half a dozen files: one sync of the file system for all of them is a matter of moments, one by one of minutes.
   const bool synced = tasks.size() >= synced_together_from && handle >= 0 && ::syncfs(handle) == 0;
   for (auto& [partition, task] : tasks) {
-    if (auto done = synced ? Result<void>{} : task.run(); !done) {
+    if (auto done = synced && !task.failed() ? Result<void>{} : task.run(); !done) {
       complain(*partition, done.error());
       continue;
     }
@@ -80,7 +85,10 @@ void Partitions::close(int64_t broker_epoch) {
     bool clean = all_opened_ || directory->state->clean_shutdown();
     std::vector<Partition*> open;
     for (auto& [id, partition] : partitions_) {
-      if (partition->log() && partition->directory() == directory->path) open.push_back(partition.get());
+      if (partition->directory() == directory->path && partition->log()) open.push_back(partition.get());
+      if (partition->log() || !needs_recovery(*partition, *directory, context_.files)) continue;
+      spdlog::warn("{} is offline, so the next start recovers the logs of {}", partition->name(), directory->path);
+      clean = false;
     }
     const size_t together = closed_together();
     for (size_t first = 0; first < open.size(); first += together) {

@@ -9,21 +9,11 @@
 #include "image/image.h"
 #include "log/partition_folder.h"
 #include "log/partition_metadata.h"
+#include "log/segment.h"
 #include "store/context.h"
 #include "store/partitions.h"
 
 namespace castellan::store {
-
-namespace {
-
-// A folder for a partition that has no records yet; not synced.
-Result<void> prepare_folder(io::FileSystem& files, const std::string& folder, TopicId topic_id) {
-  TRY_VOID(files.make_directories(folder));
-  TRY(const auto file, files.open(io::join(folder, log::partition_metadata_name), io::OpenMode::create));
-  return file->write_at(0, as_bytes(fmt::format("version: 0\ntopic_id: {}", topic_id)));
-}
-
-}  // namespace
 
 log::OpenOptions Partitions::open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                           const image::Partition& metadata) const {
@@ -31,25 +21,101 @@ log::OpenOptions Partitions::open_options(const LogDirectories::Directory& direc
   // Only with no other replica: what a follower lacks at its end it fetches, and a gap there would part it from its
   // leader.
   if (metadata.replicas().size() <= 1) options.known_end = std::max(options.recovery_point, options.high_watermark);
+  options.only_replica = metadata.replicas().size() <= 1;
+  options.had_records = directory.state->made(partition.id().topic, partition.index());
   return options;
 }
 
-void Partitions::open(Partition& partition, LogDirectories::Directory& directory, const image::Partition& metadata,
-                      const log::OpenOptions& options) {
+void Partitions::place(Partition& partition, LogDirectories::Directory& directory) {
+  if (partition.directory() == directory.path) return;
+  if (auto* before = directories_.by_path(partition.directory())) --before->partitions;
   ++directory.partitions;
-  auto opened = log::Log::open(
-      context_.files, directory.state->folder_path(partition.topic_partition()),
-      log_config(partition.config(), context_.server().values.integer("producer.id.expiration.ms")), options);
-  if (!opened) return refuse(partition, opened.error().message);
-  partition.set_log(std::move(*opened), directory.path);
-  note_damage(partition);
-  lower_cleaner_checkpoint(partition);
-  if (options.clean_shutdown) note_loss(partition, metadata, partition.log()->log_end_offset(), options.recovery_point);
-  if (metadata.directory_of(context_.node_id) != directory.id) report(partition, directory.id);
+  partition.set_directory(directory.path);
 }
 
-LogDirectories::Directory* Partitions::find_folder(Partition& partition, const image::Partition& metadata,
-                                                   std::string& refusal) {
+void Partitions::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
+  place(partition, directory);
+  partition.set_log(std::move(log), directory.path);
+  collect_removals(partition);
+  note_damage(partition);
+  lower_checkpoints(partition);
+  const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
+  if (metadata && metadata->directory_of(context_.node_id) != directory.id && !partition.health.resigned)
+    report(partition, directory.id);
+}
+
+Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& directory,
+                              const image::Partition& metadata) {
+  auto& files = context_.files;
+  const auto name = partition.topic_partition();
+  const auto folder = directory.state->folder_path(name);
+  place(partition, directory);
+  if (const auto topic_id = log::read_partition_metadata(files, folder); !topic_id || !*topic_id) {
+    if (!topic_id && io::is_shortage(topic_id.error())) return unexpected(topic_id.error());
+    // Lost or unreadable: the metadata tells the id, since the name fits and there is no other claim to it.
+    TRY_VOID(log::write_partition_metadata(files, folder, partition.id().topic));
+    spdlog::warn("{}/{} is {}; written anew with topic id {} of the metadata", folder, log::partition_metadata_name,
+                 topic_id ? "missing" : "not readable", partition.id().topic);
+  }
+  // Made, but a crash came before its first record: what checkpoints say is of an earlier one of that name.
+  if (!directory.state->made(partition.id().topic, partition.index())) {
+    TRY(const bool never_used, log::has_never_had_records(files, folder));
+    if (never_used) directory.state->forget(name);
+  }
+  const auto options = open_options(directory, partition, metadata);
+  if (!options.clean_shutdown) {
+    if (!partition.reopening) partition.reopening = std::make_shared<Reopening>();
+    partition.reopening->options = options;
+    partition.set_offline("its log is being recovered");
+    recovery_.start(partition);
+    return {};
+  }
+  TRY(auto opened, log::Log::open(files, folder, log_config_of(partition), options));
+  note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
+  serve(partition, std::move(opened), directory);
+  return {};
+}
+
+Result<void> Partitions::create(Partition& partition, LogDirectories::Directory& first) {
+  const auto name = partition.topic_partition();
+  std::vector<LogDirectories::Directory*> candidates = {&first};
+  for (const auto& other : directories_.all()) {
+    if (other.get() != &first && !directories_.is_cordoned(*other)) candidates.push_back(other.get());
+  }
+  Error last;
+  for (auto* directory : candidates) {
+    if (!directory->online()) continue;
+    directory->state->forget(name);  // what a checkpoint still says is of an earlier one of that name
+    const auto folder = directory->state->folder_path(name);
+    const auto make = [&]() -> Result<std::unique_ptr<log::Log>> {
+      TRY_VOID(log::prepare_partition_folder(context_.files, folder, partition.id().topic));
+      return log::Log::open(context_.files, folder, log_config_of(partition),
+                            {.clean_shutdown = true, .now = context_.now().wall});
+    };
+    auto made = make();
+    if (!made && io::is_too_many_open_files(made.error())) {
+      release_files();
+      made = make();
+    }
+    if (made) {
+      serve(partition, std::move(*made), *directory);
+      return {};
+    }
+    last = made.error();
+    // Without its topic id, a folder that stays would be taken for that of the next topic with this name.
+    for (const std::string& file :
+         {log::segment_file_name(0, log::log_suffix), std::string(log::partition_metadata_name)}) {
+      if (!context_.files.remove(io::join(folder, file))) break;
+    }
+    const bool removed = context_.files.remove(folder).has_value();
+    fail_directory(*directory, last);
+    if (!removed && directory->online()) break;  // the next attempt opens it
+  }
+  return unexpected(std::move(last));
+}
+
+Result<LogDirectories::Directory*> Partitions::find_folder(Partition& partition, const image::Partition& metadata,
+                                                           std::string& refusal) {
   const auto name = partition.topic_partition();
   const auto assigned = metadata.directory_of(context_.node_id);
   std::vector<LogDirectories::Directory*> found;
@@ -66,6 +132,7 @@ LogDirectories::Directory* Partitions::find_folder(Partition& partition, const i
       continue;
     }
     const auto topic_id = log::read_partition_metadata(context_.files, folder);
+    if (!topic_id && io::is_shortage(topic_id.error())) return unexpected(topic_id.error());
     const bool other = topic_id && *topic_id && **topic_id != partition.id().topic;
     if (other && directory->state->made(partition.id().topic, partition.index())) {
       refusal = fmt::format(
@@ -98,26 +165,29 @@ LogDirectories::Directory* Partitions::find_folder(Partition& partition, const i
 }
 
 void Partitions::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
-  auto& files = context_.files;
-  const auto name = partition.topic_partition();
-  if (auto reason = why_not_served(partition)) return refuse(partition, std::move(*reason));
-  std::string refusal;
-  if (auto* directory = find_folder(partition, metadata, refusal)) {
-    const auto folder = directory->state->folder_path(name);
-    const auto topic_id = log::read_partition_metadata(files, folder);
-    if (!topic_id || !*topic_id) {
-      // Lost or unreadable: the metadata tells the id, since the name fits and there is no other claim to it.
-      spdlog::warn("{}/{} is {}; written anew with topic id {} of the metadata", folder, log::partition_metadata_name,
-                   topic_id ? "missing" : "not readable", partition.id().topic);
-      if (auto written = log::write_partition_metadata(files, folder, partition.id().topic); !written)
-        return refuse(partition, written.error().message);
-    }
-    // Made, but a crash came before its first record: what checkpoints say is of an earlier one of that name.
-    if (!directory->state->made(partition.id().topic, partition.index()) && log::has_never_had_records(files, folder))
-      directory->state->forget(name);
-    return open(partition, *directory, metadata, open_options(*directory, partition, metadata));
+  auto opened = try_open_or_create(partition, metadata, old);
+  if (!opened && io::is_too_many_open_files(opened.error())) {
+    release_files();
+    opened = try_open_or_create(partition, metadata, old);
   }
-  if (!refusal.empty()) return refuse(partition, std::move(refusal));
+  if (opened) return;
+  if (!partition.reopening) partition.reopening = std::make_shared<Reopening>();
+  partition.reopening->old = old;
+  on_open_failed(partition, opened.error());
+}
+
+// An error is worth another attempt. What is refused stays offline.
+Result<void> Partitions::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+  const auto name = partition.topic_partition();
+  const auto refused = [&](std::string reason) {
+    refuse(partition, std::move(reason));
+    return Result<void>{};
+  };
+  if (auto reason = why_not_served(partition)) return refused(std::move(*reason));
+  std::string refusal;
+  TRY(auto* found, find_folder(partition, metadata, refusal));
+  if (found) return open(partition, *found, metadata);
+  if (!refusal.empty()) return refused(std::move(refusal));
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     const bool made = directory->state->made(partition.id().topic, partition.index());
@@ -131,7 +201,7 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
     const auto* way_out = metadata.replicas().size() > 1
                               ? "It is copied anew when another replica leads, which may take an unclean election"
                               : "To go on without its records make the folder by hand and restart, or delete the topic";
-    return refuse(partition, fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
+    return refused(fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
   }
   const auto assigned = metadata.directory_of(context_.node_id);
   auto* directory = directories_.by_id(assigned);
@@ -141,50 +211,22 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
   // records. The assignment alone does not tell, since it is reported a while after the folder was made.
   const bool some_away = std::ranges::any_of(directories_.all(), [](const auto& one) { return !one->online(); });
   if (!directory && some_away && (old || !anywhere)) {
-    return refuse(partition, "no online log directory has it, and a log directory is offline");
+    return refused("no online log directory has it, and a log directory is offline");
   }
-  if (directory && !directory->online())
-    return refuse(partition, fmt::format("log directory {} is offline", directory->path));
+  if (directory && !directory->online()) return refused(fmt::format("log directory {} is offline", directory->path));
   if (const auto preferred = preferred_directories_.extract(name); preferred && !directory) {
     auto* wanted = directories_.by_path(preferred.mapped());
     if (wanted->online() && !directories_.is_cordoned(*wanted)) directory = wanted;
   }
   if (!directory) directory = directories_.roomiest();
-  if (!directory) return refuse(partition, "no log directory is left");
-  directory->state->forget(name);  // what a checkpoint still says is of an earlier one of that name
-  auto made = prepare_folder(files, directory->state->folder_path(name), partition.id().topic);
-  if (!made && io::is_too_many_open_files(made.error())) {
-    release_files();
-    made = prepare_folder(files, directory->state->folder_path(name), partition.id().topic);
-  }
-  if (!made) {
-    refuse(partition, made.error().message);
-    if (made.error().code == ErrorCode::KAFKA_STORAGE_ERROR) fail_directory(*directory, made.error());
-    return;
-  }
-  open(partition, *directory, metadata,
-       {.clean_shutdown = true,
-        .recovery_point = 0,
-        .log_start_offset = 0,
-        .high_watermark = -1,
-        .now = context_.now().wall});
+  if (!directory) return refused("no log directory is left");
+  return create(partition, *directory);
 }
 
 void Partitions::prefer_directory(log::TopicPartition name, std::string path) {
   constexpr size_t remembered = 100'000;  // of wishes that may never come true
   if (preferred_directories_.size() >= remembered) preferred_directories_.clear();
   preferred_directories_[std::move(name)] = std::move(path);
-}
-
-void Partitions::remove_folder_later(std::string path, int64_t delay_ms) {
-  context_.deadlines.add(context_.now().monotonic + std::chrono::milliseconds(std::max<int64_t>(delay_ms, 0)),
-                         [this, path = std::move(path)] {
-                           auto& files = context_.files;
-                           context_.workers.run([&files, path] {
-                             if (auto removed = files.remove_all(path); !removed)
-                               spdlog::warn("{}", removed.error().message);
-                           });
-                         });
 }
 
 void Partitions::look_at_folder(const std::string& directory_path, const log::PartitionFolder& folder) {
@@ -195,11 +237,11 @@ void Partitions::look_at_folder(const std::string& directory_path, const log::Pa
   // A name alone makes no partition: other programs have folders that are called postgres-15.
   if (!log::is_partition_folder(files, path)) return spdlog::debug("{} holds no partition and is left alone", path);
   if (folder.kind == log::FolderKind::deleted)
-    return remove_folder_later(path, context_.server().values.integer("log.segment.delete.delay.ms"));
+    return remove_later(*directory, {path}, context_.server().values.integer("log.segment.delete.delay.ms"));
   if (folder.kind == log::FolderKind::future) {
     if (promote(*directory, folder)) return;
     unfinished_moves_[folder.partition] = directory_path;
-    return remove_folder_later(path, 0);
+    return remove_later(*directory, {path}, 0);
   }
   if (folder.kind != log::FolderKind::live) return;
   const auto& topics = context_.image().topics;
@@ -250,8 +292,8 @@ void Partitions::forget_departed() {
     const auto made = directory->state->made_partitions();
     for (const auto& [topic, index] : made) {
       if (hosted({topic, index})) continue;
-      if (auto forgotten = directory->state->forget_made(topic, index); !forgotten)
-        spdlog::warn("{}", forgotten.error().message);
+      directory->state->forget_made(topic, index);
+      renamed_in_.insert(directory->path);
     }
   }
 }

@@ -7,6 +7,7 @@
 // controller understands:
 //
 //   offline                    the replica's directory is reported as lost (KIP-858): it is not elected
+//   full disk, damage          the same, until it is well again (store/replica_health.h)
 //   eligible, and lacks some   the broker registers anew, as after a crash (KIP-966): it is not eligible any more
 
 #include <spdlog/spdlog.h>
@@ -19,16 +20,32 @@
 
 namespace castellan::store {
 
+namespace {
+
+// Leaders and followers need this long to act on a resignation. One that is taken back earlier only churns the ISR.
+constexpr std::chrono::seconds min_resignation_time{1};
+// So long after a write has found no space, deleted files are removed without delay.
+constexpr std::chrono::seconds full_disk_memory{10};
+
+}  // namespace
+
 void Partitions::on_storage_error(Partition& partition, const Error& error) {
   auto* directory = directories_.by_path(partition.directory());
   if (!directory || !directory->online()) return;
-  // In-sync replicas elsewhere take over as soon as this node has left, and need nobody to make room first.
-  const bool others_can_lead = partition.leads() && partition.state().isr().size() > 1;
-  if (!others_can_lead || !io::is_no_space(error)) fail_directory(*directory, error);
-  else give_directory_up(*directory, error);
-  if (!directory->online() || !partition.log() || !partition.log()->failed()) return;
-  take_offline(partition, partition.log()->failed()->message);
-  step_back(partition);
+  fail_directory(*directory, error);
+  if (partition.log() && partition.log()->failed()) recover(partition);
+}
+
+void Partitions::on_append_error(Partition& partition, const Error& error) {
+  auto* directory = directories_.by_path(partition.directory());
+  if (io::is_no_space(error) && directory && directory->online()) {
+    // Below metadata.version 3.7-IV2 the replicas in sync can take over only when this broker gives the directory up.
+    if (!can_resign() && partition.leads() && partition.state().isr().size() > 1)
+      return give_directory_up(*directory, error);
+    partition.health.cannot_write = true;
+  }
+  on_storage_error(partition, error);
+  update_resignation(partition);
 }
 
 void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
@@ -38,19 +55,66 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
     return context_.lines.complain(
         fmt::format("{}. Raise the limit of open files (ulimit -n, LimitNOFILE)", error.message));
   }
-  if (io::is_no_space(error) && directories_.online_ids().size() == 1) {
-    return context_.lines.complain(
-        fmt::format("{}. The node serves what it has and refuses what it has no room for: delete topics or records, or "
-                    "enlarge the disk of {}",
-                    error.message, directory.path));
+  if (!io::is_no_space(error)) return give_directory_up(directory, error);
+  context_.lines.complain(
+      fmt::format("{}. The node serves what it has and refuses what it has no room for: delete topics or records, or "
+                  "enlarge the disk of {}",
+                  error.message, directory.path));
+  directory.full_until = context_.now().monotonic + full_disk_memory;
+  remover_.remove_now(directory.path);
+  if (on_disk_full) on_disk_full();
+}
+
+bool Partitions::can_resign() const {
+  return context_.image().features.version_or_minimum().directory_assignment_supported();
+}
+
+void Partitions::update_resignation(Partition& partition) {
+  ReplicaHealth& health = partition.health;
+  const auto* reopening = partition.reopening.get();
+  if (partition.offline() && (!reopening || reopening->cause != Reopening::Cause::failure)) return;
+  const bool suspect = health.cannot_write || health.incomplete || partition.offline() || !partition.damage().empty();
+  if ((!suspect && !health.resigned) || !can_resign()) return;
+  const image::Partition& metadata = partition.metadata();
+  const NodeId self = context_.node_id;
+  ReplicaHealth now = health;
+  now.cannot_write |= partition.offline();
+  const ReplicaSet set{.self = self,
+                       .leader = metadata.leader(),
+                       .isr = metadata.isr(),
+                       .replicas = metadata.replicas().size(),
+                       .unclean_election = partition.config().unclean_leader_election_enable};
+  if (should_resign(now, partition.damage(), set)) {
+    // A leader of Apache Kafka takes a replica back into the ISR whatever its directory is.
+    const bool readmitted = image::contains(metadata.isr(), self) && metadata.directory_of(self) == directory_lost &&
+                            metadata.partition_epoch() > health.resigned_in_partition_epoch;
+    if (health.resigned && !readmitted) return;
+    if (!health.resigned) {
+      spdlog::warn("{} gives up its leadership and its place in the ISR until {}", partition.name(),
+                   now.cannot_write ? "it can be written again" : "it is repaired");
+      context_.metrics.resignations.add();
+    }
+    return report(partition, directory_lost);
   }
-  give_directory_up(directory, error);
+  // An offline replica stays out: another one may still be able to lead.
+  if (!health.resigned || partition.offline()) return;
+  const MonotonicTime earliest = health.resigned_at + min_resignation_time;
+  if (metadata.leader() != no_node && context_.now().monotonic < earliest) {
+    context_.deadlines.add(earliest, [this, id = partition.log_id()] {
+      if (auto* same = still_with(id)) update_resignation(*same);
+    });
+    return;
+  }
+  spdlog::info("{} may join the ISR again", partition.name());
+  report(partition, directories_.by_path(partition.directory())->id);
 }
 
 void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
   directories_.set_offline(directory, error.message);
   for (auto& [id, partition] : partitions_) {
-    if (partition->directory() != directory.path || partition->offline()) continue;
+    if (partition->directory() != directory.path) continue;
+    if (partition->reopening) partition->reopening->cancelled = true;
+    if (partition->offline()) continue;
     take_offline(*partition, fmt::format("log directory {} is offline: {}", directory.path, error.message));
   }
   if (!directories_.roomiest()) {
@@ -62,13 +126,14 @@ void Partitions::give_directory_up(LogDirectories::Directory& directory, const E
 }
 
 void Partitions::refuse(Partition& partition, std::string reason) {
+  partition.reopening.reset();
   spdlog::error("{} is offline: {}", partition.name(), reason);
   context_.metrics.metadata_errors.add();
   partition.set_offline(std::move(reason));
   step_back(partition);
 }
 
-void Partitions::step_back(const Partition& partition) {
+void Partitions::step_back(Partition& partition) {
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
   // Alone it keeps the lead, and tells its clients what is wrong.
   if (!metadata || metadata->replicas().size() < 2) return;
@@ -77,9 +142,13 @@ void Partitions::step_back(const Partition& partition) {
   if (!directory || directory->online()) report(partition, directory_lost);
 }
 
-void Partitions::report(const Partition& partition, DirectoryId directory) {
-  if (!directory.value.is_zero() && context_.image().features.version_or_minimum().directory_assignment_supported())
-    assignments_.report(partition.id(), directory);
+void Partitions::report(Partition& partition, DirectoryId directory) {
+  if (directory.value.is_zero() || !can_resign()) return;
+  assignments_.report(partition.id(), directory);
+  ReplicaHealth& health = partition.health;
+  health.resigned = directory == directory_lost;
+  health.resigned_in_partition_epoch = partition.metadata().partition_epoch();
+  health.resigned_at = context_.now().monotonic;
 }
 
 void Partitions::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {

@@ -21,32 +21,41 @@ constexpr std::chrono::milliseconds pause_most{1000};
 
 void Verification::start() {
   for (const auto& [id, partition] : partitions_.all()) {
-    if (!partition->offline()) waiting_.push_back(id);
+    if (!partition->offline()) waiting_.insert(id);
   }
+  running_ = true;
   next();
 }
 
+void Verification::add(const PartitionId& id) {
+  waiting_.insert(id);
+  if (!busy_) next();
+}
+
 void Verification::next() {
-  while (!waiting_.empty()) {
-    const PartitionId id = waiting_.front();
+  busy_ = false;
+  while (running_ && !waiting_.empty()) {
+    const PartitionId id = *waiting_.begin();
     auto* partition = partitions_.hosted(id);
     auto begun = partition && !partition->offline() ? partition->log()->begin_verify(checked_at_once) : std::nullopt;
     if (!begun) {
-      waiting_.pop_front();
+      waiting_.erase(id);
       continue;
     }
     auto task = std::make_shared<log::VerifyTask>(std::move(*begun));
-    context_.workers.run([this, &loop = context_.loop, &clock = context_.clock, task, log = partition->log_id()] {
-      const MonotonicTime start = clock.monotonic();
-      task->run();
-      loop.post([this, log, task, took = clock.monotonic() - start] { finish(log, *task, took); });
-    });
+    busy_ = true;
+    context_.recovery_workers().run(
+        [this, &loop = context_.loop, &clock = context_.clock, task, log = partition->log_id()] {
+          const MonotonicTime start = clock.monotonic();
+          task->run();
+          loop.post([this, log, task, took = clock.monotonic() - start] { finish(log, *task, took); });
+        });
     return;
   }
 }
 
 void Verification::finish(const LogId& log, log::VerifyTask& task, Duration took) {
-  if (waiting_.empty()) return;  // stopped
+  if (!running_) return;
   if (auto* partition = partitions_.still_with(log)) {
     if (auto finished = partition->log()->finish_verify(task); !finished)
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));

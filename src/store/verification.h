@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Finds damage before a reader does: segments that an earlier process wrote are checked once after a start, a piece at a time on
-// a worker, with pauses that leave the disk to clients. Damage goes to the node's log by file and position, at a bounded rate,
-// and to the metrics. When all is checked nothing runs any more.
+// Finds damage before a reader does: segments that an earlier process wrote are checked once after a start, a piece at
+// a time on a worker, with pauses that leave the disk to clients. Damage goes to the node's log by file and position,
+// at a bounded rate, and to the metrics. When all is checked nothing runs any more.
 //
 // Owner: broker/. One loop; only VerifyTask::run is elsewhere.
 
 #pragma once
 
-#include <deque>
+#include <set>
 
 #include "store/partition.h"
 
@@ -24,7 +24,9 @@ class Verification {
 
   // The partitions whose logs are open now.
   void start();
-  void stop() { waiting_.clear(); }
+  // One more, whose log was opened since or is under suspicion.
+  void add(const PartitionId& id);
+  void stop() { running_ = false; }
 
  private:
   void next();
@@ -32,7 +34,9 @@ class Verification {
 
   Context& context_;
   Partitions& partitions_;
-  std::deque<PartitionId> waiting_;
+  std::set<PartitionId> waiting_;
+  bool running_ = false;
+  bool busy_ = false;  // with a piece, or with the pause after it
 };
 
 }  // namespace castellan::store

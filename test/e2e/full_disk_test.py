@@ -103,7 +103,7 @@ class Disks(unittest.TestCase):
         self.assertTrue(on_small and on_large, "topics spread over both directories")
         return node, small, on_small, on_large
 
-    def test_one_full_directory_of_two_goes_offline_and_the_other_serves(self):
+    def test_one_full_directory_of_two_refuses_writes_and_the_other_serves(self):
         node, small, on_small, on_large = self.two_directories(16)
         acknowledged, error = self.fill(node, on_small)
         self.assertTrue(acknowledged)

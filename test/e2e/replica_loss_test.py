@@ -74,7 +74,7 @@ class ReplicaLoss(unittest.TestCase):
             self.assert_all_have_all()
             self.assertIn(f"t-0: the records from offset 0 to {RECORDS - 1} are gone here", loser.log_text())
 
-    def test_what_is_damaged_is_copied_anew_but_not_while_its_replica_is_eligible(self):
+    def test_what_is_damaged_is_repaired_also_while_its_replica_is_eligible(self):
         self.begin()
         damaged, segment = self.nodes[1], self.nodes[1].data / "t-0" / f"{0:020}.log"
         self.need_in_sync(3)
@@ -84,12 +84,8 @@ class ReplicaLoss(unittest.TestCase):
         content[len(content) // RECORDS * 5 + MAGIC_AT] ^= 0x40  # in a header: found at the start
         segment.write_bytes(content)
         self.start(damaged)
-        self.cluster.wait_all_in_sync()
-        self.assertIn("is damaged at byte", damaged.log_text())
-        self.assertEqual(segment.read_bytes(), content)
-        self.need_in_sync(2)
-        damaged.restart()
         self.assert_all_have_all()
+        self.assertIn("is damaged at byte", damaged.log_text())
 
     def test_the_last_leader_without_its_folder_gives_way_and_copies_anew(self):
         self.begin()

@@ -163,7 +163,10 @@ class Cluster:
 
     def log_bytes(self, node, topic, partition=0):
         """The partition's segments on that node's disk, behind one another."""
-        return b"".join(path.read_bytes() for path in sorted((node.data / f"{topic}-{partition}").glob("*.log")))
+        try:
+            return b"".join(path.read_bytes() for path in sorted((node.data / f"{topic}-{partition}").glob("*.log")))
+        except FileNotFoundError:  # a segment was replaced meanwhile
+            return self.log_bytes(node, topic, partition)
 
 
 class Writer(threading.Thread):

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/folder_evidence.h"
+
+#include <algorithm>
+
+#include "log/segment.h"
+
+namespace castellan::log {
+
+namespace {
+
+// The end of a segment by its two indexes, as far as they make sense.
+Result<int64_t> indexed_end(io::FileSystem& files, const std::string& folder, int64_t base) {
+  OffsetIndex offsets(files, io::join(folder, segment_file_name(base, index_suffix)), base);
+  TimeIndex times(files, io::join(folder, segment_file_name(base, time_index_suffix)), base);
+  int64_t end = base;
+  TRY(const bool offsets_sane, offsets.sane(UINT32_MAX));
+  TRY(const auto last_offset, offsets.last());
+  if (offsets_sane && last_offset) end = last_offset->offset + 1;
+  TRY(const bool times_sane, times.sane());
+  TRY(const auto last_time, times.last());
+  if (times_sane && last_time.timestamp >= 0) end = std::max(end, last_time.offset + 1);
+  return end;
+}
+
+}  // namespace
+
+Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder) {
+  TRY(const auto entries, files.list(folder));
+  FolderEvidence evidence;
+  std::optional<int64_t> last_indexed;
+  std::optional<int64_t> last_segment;
+  for (const auto& entry : entries) {
+    const auto offset = parse_segment_file_name(entry.name);
+    if (!offset || entry.is_directory) continue;
+    const std::string_view suffix = std::string_view(entry.name).substr(entry.name.find('.'));
+    if (suffix.ends_with(deleted_suffix)) evidence.has_deleted_files = true;
+    else if (suffix == snapshot_suffix) evidence.end_offset = *offset;
+    else if (suffix == index_suffix || suffix == time_index_suffix) last_indexed = offset;
+    else if (suffix == log_suffix) last_segment = offset;
+  }
+  if (last_indexed > last_segment && *last_indexed < INT64_MAX - INT32_MAX) {
+    TRY(const int64_t end, indexed_end(files, folder, *last_indexed));
+    evidence.end_offset = std::max(evidence.end_offset, end);
+  }
+  return evidence;
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the files beside the segments tell of a log whose .log files may be gone. Read before recovery removes the
+// leftovers. Any thread; errors are the disk's.
+
+#pragma once
+
+#include <string>
+
+#include "io/file.h"
+
+namespace castellan::log {
+
+struct FolderEvidence {
+  // The log has reached this offset, by the names of producer snapshots and by indexes without a segment.
+  int64_t end_offset = 0;
+  // Retention or a truncation was at work shortly before the node stopped.
+  bool has_deleted_files = false;
+};
+
+Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder);
+
+}  // namespace castellan::log

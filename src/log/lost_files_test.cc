@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a log makes of files that are gone or cannot be written, and what salvage makes of damage.
+
+#include <gtest/gtest.h>
+
+#include "log/log_testing.h"
+#include "log/salvage.h"
+#include "log/segment.h"
+#include "record/control.h"
+
+namespace castellan::log {
+namespace lost_files_test {
+
+using Operation = io::MemoryFileSystem::Operation;
+
+class LostFiles : public LogTest {
+ protected:
+  LostFiles() {
+    bench_.config.segment_bytes = 200;  // two batches
+    bench_.config.epochs_wait_for_flush = bench_.config.removes_files_later = true;
+  }
+  // Offsets 0 to 5 in three segments, flushed and not closed.
+  void fill() {
+    const auto log = bench_.open();
+    for (int i = 0; i < 6; ++i) bench_.append(*log, 1);
+    ASSERT_EQ(log->segments().size(), 3U);
+    ASSERT_TRUE(log->flush());
+  }
+  void remove(int64_t base, std::initializer_list<std::string_view> suffixes) {
+    for (const auto suffix : suffixes) ASSERT_TRUE(bench_.files.remove(bench_.path(segment_file_name(base, suffix))));
+  }
+  void flip_last_byte_of(int64_t base) {
+    const auto file = *bench_.files.open(bench_.path(segment_file_name(base, log_suffix)), io::OpenMode::read_write);
+    Bytes byte(1);
+    ASSERT_TRUE(file->read_at(*file->size() - 1, byte));
+    byte[0] ^= 1;
+    ASSERT_TRUE(file->write_at(*file->size() - 1, byte));
+  }
+  static std::string errors_of(Log& log) {
+    std::string text;
+    for (const Notice& notice : log.take_notices()) text += notice.level == Notice::Level::error ? notice.text : "";
+    return text;
+  }
+};
+
+TEST_F(LostFiles, offsets_go_on_where_the_other_files_tell_the_end) {
+  fill();
+  for (const int64_t base : {0, 2, 4}) remove(base, {log_suffix});
+  bench_.options.only_replica = bench_.options.had_records = true;
+  const auto log = bench_.open();
+  EXPECT_EQ(log->log_end_offset(), 4);  // nothing was written about the active segment's end
+  EXPECT_TRUE(errors_of(*log).contains("none of its segment files"));
+}
+
+TEST_F(LostFiles, a_lost_first_segment_is_named_and_one_that_retention_took_is_not) {
+  fill();
+  {
+    const auto log = bench_.open();
+    log->set_high_watermark(6);
+    ASSERT_TRUE(log->advance_log_start(2));
+    ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
+    log->remove_deleted_files(WallTime{1'000'000});
+  }
+  EXPECT_EQ(errors_of(*bench_.open()), "");
+  remove(2, {log_suffix, index_suffix, time_index_suffix, snapshot_suffix});
+  EXPECT_TRUE(errors_of(*bench_.open()).contains("offsets 2 to 3 are missing"));
+}
+
+TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) {
+  fill();
+  remove(4, {log_suffix});
+  bench_.options.known_end = 6;
+  const auto log = bench_.open();
+  bench_.options.known_end = 0;
+  const auto follower = bench_.open("copy-0");
+  for (const Bytes& batch : bench_.read_all(*log)) ASSERT_TRUE(follower->append_as_follower(batch, WallTime{1000}));
+  EXPECT_EQ(follower->log_end_offset(), 6);
+  EXPECT_EQ(bench_.records(*follower).size(), 4U);
+}
+
+TEST_F(LostFiles, a_later_epoch_replaces_one_without_records_at_the_same_offset) {
+  {
+    const auto log = bench_.open();
+    bench_.append(*log, 1);
+    ASSERT_TRUE(log->start_leader_epoch(1) && log->flush());
+    Bytes batch = bench_.batch(1);
+    ASSERT_TRUE(log->append_as_leader(batch, 2, WallTime{1000}));
+  }
+  EXPECT_EQ(bench_.open()->leader_epochs().epoch_for_offset(1), 2);
+}
+
+// The real file system says so when the descriptor that it got is above the partitions' share.
+TEST_F(LostFiles, a_roll_whose_file_was_made_before_the_open_failed_leaves_no_segment) {
+  const auto log = bench_.open();
+  bench_.append(*log, 1);
+  const std::string next = bench_.path(segment_file_name(1, log_suffix));
+  ASSERT_TRUE(bench_.files.open(next, io::OpenMode::create));
+  bench_.files.fail_when([&](Operation operation, const std::string& path) {
+    return operation == Operation::open && path == next ? std::optional(EMFILE) : std::nullopt;
+  });
+  EXPECT_FALSE(log->roll(WallTime{1000}));
+  bench_.files.fail_when(nullptr);
+  bench_.append(*log, 1);
+  EXPECT_EQ(bench_.records(*bench_.open()).size(), 2U);
+}
+
+TEST_F(LostFiles, after_a_failed_sync_the_recovery_point_moves_only_over_bytes_that_were_written_again) {
+  auto log = bench_.open();
+  bench_.append(*log, 1);
+  bench_.files.fail_when([](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::sync ? std::optional(ENOSPC) : std::nullopt;
+  });
+  EXPECT_FALSE(log->flush());
+  bench_.files.fail_when(nullptr);
+  EXPECT_FALSE(log->flush());
+  EXPECT_EQ(log->recovery_point(), 0);
+  bench_.options = log->recovery_options(WallTime{1000});
+  log = bench_.open();
+  EXPECT_EQ(log->recovery_point(), 1);
+  log.reset();
+  bench_.files.crash();
+  EXPECT_EQ(bench_.records(*bench_.open()).size(), 1U);
+}
+
+TEST_F(LostFiles, one_scan_finds_the_earlier_batches_of_all_producers) {
+  bench_.config.segment_bytes = 1 << 20;
+  const auto of = [](int64_t producer, int32_t sequence) {
+    return record::BatchOptions{.producer_id = producer, .producer_epoch = 0, .base_sequence = sequence};
+  };
+  auto log = bench_.open();
+  for (int i = 0; i < 30; ++i) bench_.append(*log, 1, of(i % 10, i / 10));
+  ASSERT_TRUE(log->close());
+  bench_.options.clean_shutdown = true;
+  log = bench_.open();
+  EXPECT_TRUE(bench_.append(*log, 1, of(0, 0)).duplicate);
+  bench_.files.fail_when([](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::read ? std::optional(EIO) : std::nullopt;
+  });
+  for (int producer = 1; producer < 10; ++producer)
+    EXPECT_EQ(bench_.append(*log, 1, of(producer, 1)).first_offset, 10 + producer);
+}
+
+TEST_F(LostFiles, salvage_gives_up_the_damaged_batch_only_when_told_and_keeps_its_bytes) {
+  fill();
+  flip_last_byte_of(2);
+  ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->size(), 1U);
+  const auto damage = *salvage(bench_.files, bench_.directory, bench_.options, true);
+  ASSERT_EQ(damage.size(), 1U);
+  EXPECT_EQ(bench_.files.read_file(salvaged_bytes_path(damage[0]))->size(), bench_.batch(1).size());
+  bench_.files.crash();
+  const auto log = bench_.open();
+  EXPECT_TRUE(log->damaged_ranges().empty());
+  EXPECT_EQ(bench_.records(*log).size(), 5U);
+  EXPECT_EQ(log->log_end_offset(), 6);
+}
+
+TEST_F(LostFiles, a_transaction_stays_aborted_when_its_marker_is_damaged_and_salvaged) {
+  {
+    const auto log = bench_.open();
+    bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+    Bytes marker = record::end_transaction_batch(1000, 7, 0, {false, 0});
+    ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
+    bench_.append(*log, 1);
+    ASSERT_TRUE(log->flush());
+  }
+  flip_last_byte_of(0);
+  ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, true)->size(), 1U);
+  const auto log = bench_.open();
+  log->set_high_watermark(3);
+  EXPECT_EQ(log->last_stable_offset(), 3);
+  EXPECT_EQ(log->aborted_transactions(0, *log->read(0, 1000, 3, true))->size(), 1U);
+}
+
+}  // namespace lost_files_test
+}  // namespace castellan::log

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/repair.h"
+
+#include <algorithm>
+
+#include "log/segment.h"
+#include "record/builder.h"
+#include "record/control.h"
+
+namespace castellan::log {
+
+namespace {
+
+// It ends as the cleaner's files do, so that both Apache Kafka and we remove what a crash leaves.
+constexpr std::string_view repair_suffix = ".repair.cleaned";
+constexpr uint64_t copy_block_bytes = 1 << 20;
+
+}  // namespace
+
+Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range, WallTime now) {
+  TRY_VOID(usable());
+  TRY_VOID(finish_pending_swap());
+  const auto at = std::ranges::find_if(segments_, [&](const auto& one) { return one.second->path() == range.file; });
+  if (at == segments_.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", range.file);
+  if (std::next(at) == segments_.end()) {
+    if (log_end_offset_ == at->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", range.file);
+    TRY_VOID(roll(now));
+  }
+  Segment& segment = *at->second;
+  std::unique_ptr<RepairTask> task(new RepairTask);
+  task->files_ = &files_;
+  task->directory_ = directory_;
+  task->segment_ = at->second;
+  task->truncations_ = truncations_;
+  TRY(task->source_, segment.file());
+  task->source_path_ = segment.path();
+  task->source_size_ = segment.size();
+  TRY(task->modified_ms_, files_.modified_ms(segment.path()));
+  task->base_offset_ = at->first;
+  task->end_offset_ = end_of(at);
+  task->log_start_offset_ = log_start_offset_;
+  task->index_interval_bytes_ = config_.index_interval_bytes;
+  task->epochs_ = leader_epochs_;
+  TRY(const auto* aborted, segment.aborted());
+  task->aborted_ = *aborted;
+  for (const AbortedTransaction& entry : *aborted) {
+    if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
+  }
+  std::ranges::copy_if(damaged_, std::back_inserter(task->ranges_),
+                       [&](const DamagedRange& one) { return one.file == segment.path(); });
+  std::ranges::sort(task->ranges_, {}, &DamagedRange::position);
+  // Ranges that touch were found from different sides, and only together do they know their offsets.
+  for (size_t i = 1; i < task->ranges_.size();) {
+    DamagedRange& before = task->ranges_[i - 1];
+    const DamagedRange& next = task->ranges_[i];
+    if (before.position + before.length < next.position) {
+      ++i;
+      continue;
+    }
+    before.length = std::max(before.length, next.position + next.length - before.position);
+    before.end_offset = std::max(before.end_offset, next.end_offset);
+    task->ranges_.erase(task->ranges_.begin() + static_cast<ptrdiff_t>(i));
+  }
+  task->next_offset_ = task->ranges_.front().first_offset;
+  return task;
+}
+
+bool Log::is_current(const RepairTask& task) const {
+  const auto found = segments_.find(task.base_offset_);
+  return !failed_ && task.truncations_ == truncations_ && found != segments_.end() &&
+         found->second == task.segment_.lock();
+}
+
+std::optional<int64_t> RepairTask::wanted() const {
+  if (range_ == ranges_.size()) return std::nullopt;
+  return std::max(next_offset_, log_start_offset_);
+}
+
+Result<void> RepairTask::write(BytesView bytes) {
+  if (!copy_) {
+    for (const std::string_view suffix : {log_suffix, index_suffix, time_index_suffix, transaction_index_suffix})
+      TRY_VOID(files_->remove(io::join(directory_, segment_file_name(base_offset_, suffix).append(repair_suffix))));
+    TRY(copy_, Segment::open(*files_, directory_, base_offset_, true, modified_ms_, std::string(repair_suffix)));
+    copy_->set_limit_offset(end_offset_);
+  }
+  if (copy_->size() + bytes.size() > INT32_MAX)
+    return fail(ErrorCode::INVALID_RECORD, "{} would grow beyond the 2 GiB that a segment may have", source_path_);
+  TRY(const auto file, copy_->file());
+  TRY_VOID(file->write_at(copy_->size(), bytes));
+  copy_->set_size(copy_->size() + bytes.size());
+  return {};
+}
+
+Result<void> RepairTask::copy_up_to(uint64_t position) {
+  Bytes block;
+  while (copied_ < position) {
+    block.resize(std::min(copy_block_bytes, position - copied_));
+    TRY(const size_t got, source_->read_at(copied_, block));
+    if (got < block.size())
+      return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} was truncated during its repair", source_path_);
+    TRY_VOID(write(block));
+    copied_ += got;
+  }
+  return {};
+}
+
+Result<void> RepairTask::end_range(bool replaced) {
+  const DamagedRange& range = ranges_[range_];
+  if (replaced) {
+    TRY_VOID(copy_up_to(range.position));
+    copied_ = range.position + range.length;
+    improved_ = true;
+  }
+  if (++range_ < ranges_.size()) next_offset_ = ranges_[range_].first_offset;
+  return {};
+}
+
+Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epochs) {
+  const DamagedRange& range = ranges_[range_];
+  // The same epoch at the same offset is the same batch on every replica.
+  const auto epoch = epochs_.epoch_for_offset(std::max(batch.base_offset(), log_start_offset_));
+  if (batch.base_offset() < next_offset_ || batch.next_offset() > range.end_offset ||
+      (compare_epochs && epoch != batch.leader_epoch())) {
+    return fail(ErrorCode::INVALID_RECORD,
+                "the batch of offsets {} to {} and epoch {} does not fit offsets {} to {} of {}", batch.base_offset(),
+                batch.last_offset(), batch.leader_epoch(), next_offset_, range.end_offset - 1, source_path_);
+  }
+  TRY_VOID(copy_up_to(range.position));
+  TRY_VOID(write(batch.bytes()));
+  next_offset_ = batch.next_offset();
+  has_transactions_ |= batch.is_transactional();
+  improved_ = true;
+  return {};
+}
+
+Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
+  const int64_t end = ranges_[range_].end_offset;
+  record::BatchScanner scanner(batches);
+  for (bool first = true; *wanted() < end; first = false) {
+    auto batch = scanner.next();
+    if (batch && *batch && !(*batch)->crc_valid())
+      batch = fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has a wrong checksum", (*batch)->base_offset());
+    if (!batch && first) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", batch.error().message);
+    if (!batch || !*batch) return {};
+    if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
+    TRY_VOID(take(**batch, compare_epochs));
+  }
+  return end_range(true);
+}
+
+Result<void> RepairTask::keep() { return end_range(false); }
+
+Result<void> RepairTask::drop() {
+  // Without its marker, the next recovery would commit an aborted transaction with its producer's next one.
+  for (const AbortedTransaction& entry : aborted_) {
+    if (entry.last_offset < next_offset_ || entry.last_offset >= ranges_[range_].end_offset) continue;
+    const ProducerState& producer = producers_[entry.producer_id];
+    Bytes marker = record::end_transaction_batch(modified_ms_, entry.producer_id, std::max<int16_t>(producer.epoch, 0),
+                                                 {false, std::max(producer.coordinator_epoch, 0)});
+    record::set_base_offset(marker, entry.last_offset);
+    record::set_leader_epoch(marker, epochs_.epoch_for_offset(entry.last_offset).value_or(record::no_leader_epoch));
+    TRY_VOID(take(record::BatchView(marker), false));
+  }
+  has_transactions_ = false;  // the producers' states know more than a scan of what is left would find
+  if (const int64_t last = ranges_[range_].end_offset - 1; last >= next_offset_) {
+    const int32_t epoch = epochs_.epoch_for_offset(last).value_or(record::no_leader_epoch);
+    const Bytes empty = record::BatchBuilder({.base_offset = last, .leader_epoch = epoch}).finish(last);
+    TRY_VOID(take(record::BatchView(empty), false));
+  }
+  return end_range(true);
+}
+
+Result<void> RepairTask::finish() {
+  TRY_VOID(write({}));
+  TRY_VOID(copy_up_to(source_size_));
+  TRY(const auto bad, copy_->rebuild_indexes(index_interval_bytes_, ScanDepth::checksums));
+  for (const BadBytes& bytes : bad) {
+    remaining_.push_back({.first_offset = bytes.next_offset,
+                          .end_offset = bytes.good_follows ? bytes.resumed_offset : end_offset_,
+                          .file = source_path_,
+                          .position = bytes.position,
+                          .length = bytes.end - bytes.position,
+                          .reason = bytes.reason});
+  }
+  TRY_VOID(copy_->write_aborted(aborted_));
+  std::vector<std::shared_ptr<io::File>> files;
+  TRY_VOID(copy_->files_to_sync(files, true));
+  for (const auto& file : files) TRY_VOID(file->sync());
+  copy_->let_go();
+  return files_->set_modified_ms(copy_->path(), modified_ms_);
+}
+
+Result<void> RepairTask::install() {
+  source_.reset();
+  // A recovery that passed over the damage has missed these batches, and has taken later transactions for others.
+  if (has_transactions_) {
+    TRY_VOID(files_->open(io::join(directory_, segment_file_name(base_offset_, rescan_suffix)), io::OpenMode::create));
+    TRY_VOID(files_->sync_directory(directory_));
+  }
+  installed_ = true;  // a set that is renamed in part is for the next open to remove
+  return copy_->change_suffix(swap_suffix);
+}
+
+void RepairTask::discard() {
+  if (!copy_ || installed_) return;
+  for (const std::string& path : copy_->existing_paths()) {
+    if (!files_->remove(path)) break;  // the next open removes it
+  }
+  copy_.reset();
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Replaces the damaged bytes of one segment. The task writes a copy of the segment with other batches in their place,
+// and the copy takes over as a compacted segment does (doc/formats/log-directory.md). The old file is not touched
+// before the copy is on disk.
+//
+//   TRY(auto task, log.begin_repair(log.damaged_ranges().front(), now));
+//   while (const auto offset = task->wanted()) TRY_VOID(task->add(batches_from(*offset)));   // or keep(), or drop()
+//   TRY_VOID(task->finish());
+//   ... if log.is_current(*task): the log is closed ...
+//   TRY_VOID(task->install());                                                               // Log::open does the rest
+//
+// Threads: one at a time, any. The log may be appended to meanwhile. After an error only discard() is left to do.
+
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "log/log.h"
+
+namespace castellan::log {
+
+class RepairTask {
+ public:
+  // The next offset that it needs; nothing when every damaged range of the segment has been dealt with.
+  std::optional<int64_t> wanted() const;
+  // False when the range lacks nothing (its bytes held no offset, or deleted ones): add() takes no batches then.
+  bool needs_batches() const { return *wanted() < ranges_[range_].end_offset; }
+  // Batches of another replica from wanted() on; those behind the range are ignored. CORRUPT_MESSAGE when the first
+  // one is damaged too. INVALID_RECORD when they do not fit this log's offsets or, with `compare_epochs`, its epochs.
+  Result<void> add(BytesView batches, bool compare_epochs);
+  // The rest of the range cannot be had: its bytes stay as they are.
+  Result<void> keep();
+  // The rest of the range is given up. The abort markers that the transaction index knows, and an empty batch,
+  // take its place.
+  Result<void> drop();
+  // Copies the rest of the segment, builds its indexes, and syncs the copy.
+  Result<void> finish();
+  // No Log may have the folder open. From here on the next open replaces the segment, also after a crash.
+  Result<void> install();
+  // Removes the copy, unless it was installed.
+  void discard();
+
+  // False when it has only kept what there was.
+  bool improved() const { return improved_; }
+  const std::string& file() const { return source_path_; }
+  int64_t base_offset() const { return base_offset_; }
+  int64_t end_offset() const { return end_offset_; }
+  // After finish(): the damage that the copy still has.
+  const std::vector<DamagedRange>& remaining() const { return remaining_; }
+
+ private:
+  friend class Log;
+  RepairTask() = default;
+
+  Result<void> copy_up_to(uint64_t position);
+  Result<void> write(BytesView bytes);
+  Result<void> take(const record::BatchView& batch, bool compare_epochs);
+  Result<void> end_range(bool replaced);
+
+  io::FileSystem* files_ = nullptr;
+  std::string directory_;
+  std::weak_ptr<Segment> segment_;  // the log's: only its identity is used
+  uint64_t truncations_ = 0;
+  std::shared_ptr<const io::File> source_;
+  std::string source_path_;
+  uint64_t source_size_ = 0;
+  int64_t modified_ms_ = 0;
+  int64_t base_offset_ = 0;
+  int64_t end_offset_ = 0;
+  int64_t log_start_offset_ = 0;
+  int32_t index_interval_bytes_ = 0;
+  LeaderEpochCache epochs_;
+  std::vector<AbortedTransaction> aborted_;
+  std::map<int64_t, ProducerState> producers_;  // of those transactions
+  std::vector<DamagedRange> ranges_;            // by position
+
+  std::shared_ptr<Segment> copy_;
+  uint64_t copied_ = 0;  // of the source
+  size_t range_ = 0;
+  int64_t next_offset_ = 0;  // in that range
+  bool improved_ = false;
+  bool has_transactions_ = false;
+  bool installed_ = false;
+  std::vector<DamagedRange> remaining_;
+};
+
+}  // namespace castellan::log

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/salvage.h"
+
+#include "log/repair.h"
+
+namespace castellan::log {
+
+namespace {
+
+Result<void> keep_bytes(io::FileSystem& files, const DamagedRange& range) {
+  TRY(const auto segment, files.open(range.file, io::OpenMode::read_only));
+  Bytes bytes(range.length);
+  TRY_VOID(segment->read_at(range.position, bytes));
+  return files.replace_file(salvaged_bytes_path(range), bytes);
+}
+
+Result<std::unique_ptr<Log>> open_and_verify(io::FileSystem& files, const std::string& folder,
+                                             const OpenOptions& options) {
+  // The topic's settings are in the metadata. No producer expires by these.
+  TRY(auto log, Log::open(files, folder, {.producer_id_expiration_ms = INT64_MAX}, options));
+  while (auto task = log->begin_verify(uint64_t{64} << 20)) {
+    task->run();
+    TRY_VOID(log->finish_verify(*task));
+  }
+  return log;
+}
+
+}  // namespace
+
+std::string salvaged_bytes_path(const DamagedRange& range) {
+  return io::join(io::parent(range.file), fmt::format("damaged-offset-{}-byte-{}", range.first_offset, range.position));
+}
+
+Result<std::vector<DamagedRange>> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options,
+                                          bool apply) {
+  TRY(auto log, open_and_verify(files, folder, options));
+  const std::vector<DamagedRange> damage = log->damaged_ranges();
+  std::vector<std::unique_ptr<RepairTask>> tasks;
+  for (const DamagedRange& range : apply ? damage : std::vector<DamagedRange>{}) {
+    TRY_VOID(keep_bytes(files, range));
+    if (!tasks.empty() && tasks.back()->file() == range.file) continue;
+    TRY(auto task, log->begin_repair(range, options.now));
+    while (task->wanted()) TRY_VOID(task->drop());
+    TRY_VOID(task->finish());
+    tasks.push_back(std::move(task));
+  }
+  // The directory may say that it was shut down cleanly, which must stay true.
+  TRY_VOID(log->close());
+  if (tasks.empty()) return damage;
+  options.clean_shutdown = true;
+  options.recovery_point = log->log_end_offset();
+  log.reset();
+  for (const auto& task : tasks) TRY_VOID(task->install());
+  TRY(log, Log::open(files, folder, {.producer_id_expiration_ms = INT64_MAX}, options));
+  TRY_VOID(log->close());
+  TRY_VOID(files.sync_directory(folder));
+  return damage;
+}
+
+}  // namespace castellan::log

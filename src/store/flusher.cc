@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "store/flusher.h"
+
+#include "base/planted_fault.h"
+#include "log/partition_metadata.h"
+#include "store/context.h"
+#include "store/partitions.h"
+
+namespace castellan::store {
+
+namespace {
+
+constexpr std::chrono::milliseconds first_flush_backoff{100};
+constexpr std::chrono::milliseconds max_flush_backoff{2000};
+
+}  // namespace
+
+void Flusher::flush_if_due(Partition& partition) {
+  log::Log& log = *partition.log();
+  const Now now = context_.now();
+  if (log.flush_due(now.wall, partition.flush.required)) {
+    // A lower limit has no effects.
+    if (!partition.awaits_flush()) partition.state().limit_high_watermark(now.monotonic, partition.state().log_end());
+    partition.flush.required = log.log_end_offset();
+    start(partition);
+  } else if (partition.flush.failed && partition.awaits_flush() && !planted(Fault::failed_flush_not_retried)) {
+    start(partition);  // a producer's retry does not sit out the backoff
+  }
+}
+
+void Flusher::flush(Partition& partition) {
+  if (!partition.flush.failed) start(partition);
+}
+
+void Flusher::on_truncated(Partition& partition) {
+  partition.flush.required = std::min(partition.flush.required, partition.log()->log_end_offset());
+  release_high_watermark(partition);
+}
+
+void Flusher::start(Partition& partition) {
+  if (stopped_) return;
+  const LogId id = partition.log_id();
+  partition.flush.again = partition.flush.in_flight == id.number;
+  if (partition.flush.again) return;
+  partition.flush.in_flight = id.number;
+  partition.flush.failed = false;
+  const auto* directory = partitions_.directories().by_path(partition.directory());
+  const bool new_folder = !directory->state->made(partition.id().topic, partition.index());
+  auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
+  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id, task, new_folder,
+                        folder = partition.log()->directory(), lease = partition.folder_lease]() mutable {
+    auto result = task->run();
+    if (result && new_folder) result = log::sync_partition_folder(files, folder);
+    if (result && new_folder) result = files.sync_directory(io::parent(folder));
+    loop.post([this, id, task = std::move(task), result, lease = std::move(lease)]() mutable {
+      lease.reset();
+      finish(id, *task, result);
+    });
+  });
+}
+
+void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<void>& result) {
+  auto* partition = partitions_.still_with(log);
+  if (!partition) return;
+  partition->flush.in_flight = 0;
+  if (result) {
+    partition->log()->finish_flush(task);
+    partition->flush.backoff = {};
+    release_high_watermark(*partition);
+    if (partition->flush.again || partition->awaits_flush()) start(*partition);
+  } else {
+    partition->log()->fail_flush(task, result.error());
+    partition->flush.failed = true;
+    if (partition->awaits_flush()) partitions_.on_append_error(*partition, result.error());
+    else partitions_.on_storage_error(*partition, result.error());
+    if (partition->offline()) return;
+    retry_later(*partition);
+  }
+  partition->waiting.look();
+  if (partitions_.on_flushed) partitions_.on_flushed(*partition);
+}
+
+void Flusher::retry_later(Partition& partition) {
+  if (planted(Fault::failed_flush_not_retried)) return;
+  auto& backoff = partition.flush.backoff;
+  backoff = std::clamp<Duration>(backoff * 2, first_flush_backoff, max_flush_backoff);
+  const MonotonicTime due = context_.now().monotonic + backoff;
+  partition.flush.retry_at = due;
+  context_.deadlines.add(due, [this, id = partition.log_id(), due] {
+    auto* failed = partitions_.still_with(id);
+    if (failed && failed->flush.failed && failed->flush.retry_at == due) start(*failed);
+  });
+}
+
+void Flusher::release_high_watermark(Partition& partition) {
+  const int64_t limit = partition.awaits_flush() ? partition.log()->recovery_point() : INT64_MAX;
+  partitions_.act(partition, partition.state().limit_high_watermark(context_.now().monotonic, limit));
+}
+
+}  // namespace castellan::store
