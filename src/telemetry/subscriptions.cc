@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/parse_number.h"
+#include "base/re2_syntax.h"
 #include "base/trimmed.h"
 #include "config/table.h"
 
@@ -32,7 +33,7 @@ void Subscriptions::add(const std::string& name, const config::ConfigMap& settin
   options.set_max_mem(256 << 10);
   for (const std::string_view item : config::split_list(text_of("match"))) {
     const size_t equals = item.find('=');
-    auto pattern = std::make_shared<const RE2>(std::string(trimmed(item.substr(equals + 1))), options);
+    auto pattern = std::make_shared<const RE2>(in_re2_syntax(trimmed(item.substr(equals + 1))), options);
     if (!pattern->ok()) {
       warnings_.push_back(fmt::format(
           "client metrics subscription {} matches no client: {}: {}. Write it in RE2's syntax, which has no "

@@ -5,6 +5,8 @@
 
 #include <re2/re2.h>
 
+#include "base/re2_syntax.h"
+
 namespace castellan::transaction {
 
 wire::DescribeTransactionsResponse::TransactionState describe(const runtime::Shards<Shard>& shards, int32_t partition,
@@ -29,7 +31,7 @@ wire::DescribeTransactionsResponse::TransactionState describe(const runtime::Sha
 wire::ListTransactionsResponse list(const runtime::Shards<Shard>& shards, const wire::ListTransactionsRequest& request,
                                     WallTime now) {
   if (!shards.loading().empty()) return {.error_code = static_cast<int16_t>(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)};
-  const RE2 pattern(request.transactional_id_pattern.value_or(""), RE2::Quiet);
+  const RE2 pattern(in_re2_syntax(request.transactional_id_pattern.value_or("")), RE2::Quiet);
   if (!pattern.ok()) return {.error_code = static_cast<int16_t>(ErrorCode::INVALID_REGULAR_EXPRESSION)};
   wire::ListTransactionsResponse response;
   std::set<State> states;

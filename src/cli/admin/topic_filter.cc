@@ -7,6 +7,7 @@
 
 #include <re2/re2.h>
 
+#include "base/re2_syntax.h"
 #include "base/trimmed.h"
 #include "cli/exceptions.h"
 
@@ -30,7 +31,7 @@ size_t find_outside_groups(std::string_view pattern, char wanted) {
 }  // namespace
 
 struct TopicFilter::Rule {
-  Rule(const std::string& text, bool must_match) : pattern(text, RE2::Quiet), wanted(must_match) {}
+  Rule(const std::string& text, bool must_match) : pattern(in_re2_syntax(text), RE2::Quiet), wanted(must_match) {}
   RE2 pattern;
   bool wanted;
 };

@@ -5,6 +5,8 @@
 
 #include <re2/re2.h>
 
+#include "base/re2_syntax.h"
+
 #include "cli/groups/group_offsets.h"
 #include "client/admin/topics.h"
 
@@ -151,13 +153,14 @@ Result<Reset> reset_consumer_group(Invocation& run, const std::string& id) {
 }
 
 void validate_regex(Invocation& run) {
-  const RE2 pattern(run.value("validate-regex"), RE2::Quiet);
+  const RE2 pattern(in_re2_syntax(run.value("validate-regex")), RE2::Quiet);
   std::string why = pattern.error().substr(0, pattern.error().find(':'));
   // RE2/J has other words for these.
   if (why.starts_with("missing ")) why.replace(0, 7, "missing closing");
   if (pattern.error_code() == RE2::ErrorRepeatArgument) why = "missing argument to repetition operator";
   if (pattern.error_code() == RE2::ErrorBadPerlOp) why = "invalid or unsupported Perl syntax";
-  run.print("The regular expression `{}` is {}.\n", pattern.pattern(), pattern.ok() ? "valid" : "invalid: " + why);
+  run.print("The regular expression `{}` is {}.\n", run.value("validate-regex"),
+            pattern.ok() ? "valid" : "invalid: " + why);
 }
 
 Result<void> act_on_consumer_groups(Invocation& run) {

@@ -5,6 +5,7 @@
 
 #include <re2/re2.h>
 
+#include "base/re2_syntax.h"
 #include "wire/messages/consumer_group_regular_expression_value.h"
 
 namespace castellan::group::consumer {
@@ -20,7 +21,7 @@ RE2::Options expression_options() {
 }
 
 std::vector<std::string> topics_matching(const std::string& expression, const image::Topics& topics) {
-  const RE2 compiled(expression, expression_options());
+  const RE2 compiled(in_re2_syntax(expression), expression_options());
   std::string first, last;
   const bool is_bounded = compiled.ok() && compiled.PossibleMatchRange(&first, &last, 32);
   std::vector<std::string> names;
@@ -35,7 +36,7 @@ std::vector<std::string> topics_matching(const std::string& expression, const im
 }  // namespace
 
 Result<void> check_expression(const std::string& expression) {
-  const RE2 compiled(expression, expression_options());
+  const RE2 compiled(in_re2_syntax(expression), expression_options());
   if (compiled.ok()) return {};
   return fail(ErrorCode::INVALID_REGULAR_EXPRESSION, "SubscribedTopicRegex `{}` is not a valid regular expression: {}.",
               expression.substr(0, 500), compiled.error());
