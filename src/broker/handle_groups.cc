@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/commit_refusal.h"
+#include "broker/group_request.h"
 #include "broker/handlers.h"
 #include "coordinator/groups.h"
 #include "group/describe.h"
@@ -25,7 +26,8 @@ group::ApiRequest for_groups(Broker& broker, const RequestPtr& request, group::A
 
 void ask_groups(Broker& broker, RequestPtr request, group::ApiRequestBody body) {
   group::ApiRequest input = for_groups(broker, request, std::move(body));
-  broker.groups().handle(std::move(input), [request = std::move(request)](const group::ApiResponseBody& answer) {
+  const RequestPtr asked = std::move(request);
+  pass_to_groups(broker, asked, std::move(input), [request = asked](const group::ApiResponseBody& answer) {
     std::visit(
         [&](const auto& response) {
           if constexpr (requires { response.info(); }) reply(*request, response);
@@ -38,12 +40,12 @@ void ask_groups(Broker& broker, RequestPtr request, group::ApiRequestBody body) 
 template <class Response, class Amend>
 void ask_groups_and_amend(Broker& broker, RequestPtr request, group::ApiRequestBody body, Amend amend) {
   if (!broker.authorizer()) return ask_groups(broker, std::move(request), std::move(body));
-  broker.groups().handle(for_groups(broker, request, std::move(body)),
-                         [&broker, request, amend = std::move(amend)](const group::ApiResponseBody& answer) {
-                           Response response = std::get<Response>(answer);
-                           amend(broker.rights(*request), response);
-                           reply(*request, response);
-                         });
+  pass_to_groups(broker, request, for_groups(broker, request, std::move(body)),
+                 [&broker, request, amend = std::move(amend)](const group::ApiResponseBody& answer) {
+                   Response response = std::get<Response>(answer);
+                   amend(broker.rights(*request), response);
+                   reply(*request, response);
+                 });
 }
 
 template <class Heartbeat>

@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/commit_refusal.h"
+#include "broker/group_request.h"
 #include "broker/handlers.h"
 #include "coordinator/groups.h"
 #include "coordinator/transaction_verifier.h"
@@ -25,7 +26,8 @@ void commit_offsets(Broker& broker, const RequestPtr& request, wire::TxnOffsetCo
     refusal = ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
   if (refusal == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS && request->version() < commit_version_knows_loading)
     refusal = ErrorCode::COORDINATOR_NOT_AVAILABLE;
-  broker.groups().handle(
+  pass_to_groups(
+      broker, request,
       {.version = request->version(), .body = std::move(body), .refusal = refusal, .rights = broker.rights(*request)},
       [request](const group::ApiResponseBody& answer) {
         reply(*request, std::get<wire::TxnOffsetCommitResponse>(answer));

@@ -24,6 +24,7 @@ Groups::~Groups() = default;
 
 void Groups::configure() {
   if (!coordinator_) coordinator_ = std::make_unique<group::Coordinator>(group::Configuration{}, context_.prng.next());
+  coordinator_->set_node_id(context_.node_id);
   coordinator_->set_image(context_.metadata);
   if (settings_ == context_.settings && coordinator_->configuration().offsets_partitions == partition_count()) return;
   settings_ = context_.settings;
@@ -33,6 +34,7 @@ void Groups::configure() {
 }
 
 void Groups::on_image(const image::Image* before, const image::Image& after) {
+  former_coordinators_.on_image();
   if (!before) return;
   group::TopicsDeleted deleted;
   diff(before->topics.by_id, after.topics.by_id,

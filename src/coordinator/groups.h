@@ -12,6 +12,7 @@
 #include <memory>
 
 #include "config/server_config.h"
+#include "coordinator/former_coordinators.h"
 #include "coordinator/runtime.h"
 #include "group/coordinator.h"
 
@@ -38,6 +39,7 @@ class Groups : public Runtime {
   void configure() override;
   // For what is only read, and answered at once.
   const group::Coordinator& coordinator() const { return *coordinator_; }
+  FormerCoordinators& former_coordinators() { return former_coordinators_; }
   void update_metrics();  // group_metrics.cc
 
  private:
@@ -52,6 +54,7 @@ class Groups : public Runtime {
   Peers& peers_;
   SharePersister& persister_;
   metrics::Registry& registry_;
+  FormerCoordinators former_coordinators_{context_, peers_};
   config::ServerConfigPtr settings_;  // that the coordinator has
   std::unique_ptr<group::Coordinator> coordinator_;
   std::map<group::Token, Reply> waiting_;

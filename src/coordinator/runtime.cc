@@ -55,7 +55,7 @@ void Runtime::settle() {
   alarm_due_ = due;
   alarm_ = context_.deadlines.add(due, [this] {
     alarm_due_ = MonotonicTime::never();
-    tell(runtime::Tick{});
+    tell(runtime::Tick{.one_shard = true});
   });
 }
 

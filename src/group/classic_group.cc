@@ -40,6 +40,7 @@ ClassicGroup::ClassicGroup(std::string id, int32_t generation, std::optional<std
     const std::string member_id = member.id;
     members_.insert_or_assign(member_id, std::move(member));
   }
+  for (const auto& [member_id, member] : members_) count(member, 1);
   if (!leader_ && !members_.empty()) leader_ = members_.begin()->first;
   subscribed_topics_ = compute_subscribed_topics();
 }
@@ -64,8 +65,21 @@ const std::string* ClassicGroup::static_member(const std::string& instance_id) c
   return found == static_members_.end() ? nullptr : &found->second;
 }
 
-size_t ClassicGroup::joining_count() const {
-  return static_cast<size_t>(std::ranges::count_if(members_, [](const auto& entry) { return entry.second.join.has_value(); }));
+void ClassicGroup::count(const ClassicMember& member, int by) {
+  if (member.join) joining_ += static_cast<size_t>(by);
+  std::set<std::string_view> counted;  // a member may name a protocol twice
+  for (const Protocol& protocol : member.protocols)
+    if (counted.insert(protocol.name).second && (supporters_[protocol.name] += static_cast<size_t>(by)) == 0) supporters_.erase(protocol.name);
+}
+
+bool ClassicGroup::all_support(const std::string& protocol) const {
+  const auto found = supporters_.find(protocol);
+  return (found == supporters_.end() ? 0 : found->second) == members_.size();
+}
+
+std::optional<Waiting> ClassicGroup::take_join(ClassicMember& member) {
+  if (member.join) --joining_;
+  return std::exchange(member.join, std::nullopt);
 }
 
 int32_t ClassicGroup::rebalance_timeout_ms() const {
@@ -83,6 +97,7 @@ void ClassicGroup::add(ClassicMember member, const std::string& protocol_type) {
   if (members_.empty()) protocol_type_ = protocol_type;
   if (!leader_) leader_ = member.id;
   pending_.erase(member.id);
+  count(member, 1);
   const std::string member_id = member.id;
   members_.emplace(member_id, std::move(member));
 }
@@ -90,6 +105,7 @@ void ClassicGroup::add(ClassicMember member, const std::string& protocol_type) {
 void ClassicGroup::remove(const std::string& id) {
   if (const auto found = members_.find(id); found != members_.end()) {
     if (found->second.instance_id) static_members_.erase(*found->second.instance_id);
+    count(found->second, -1);
     members_.erase(found);
   }
   if (is_leader(id)) {
@@ -102,17 +118,19 @@ void ClassicGroup::remove(const std::string& id) {
 
 void ClassicGroup::update(ClassicMember& member, std::vector<Protocol> protocols, int32_t rebalance_timeout_ms, int32_t session_timeout_ms,
                           std::optional<Waiting> join) {
+  count(member, -1);
   member.protocols = std::move(protocols);
   member.rebalance_timeout_ms = rebalance_timeout_ms;
   member.session_timeout_ms = session_timeout_ms;
   member.join = join;
+  count(member, 1);
 }
 
 ClassicGroup::Fenced ClassicGroup::replace_static_member(const std::string& instance_id, const std::string& old_id, const std::string& new_id) {
   auto node = members_.extract(old_id);
   CHECK(!node.empty(), "group {} has no member {} to replace", id_, old_id);
   ClassicMember& member = node.mapped();
-  const Fenced fenced{std::exchange(member.join, std::nullopt), std::exchange(member.sync, std::nullopt)};
+  const Fenced fenced{take_join(member), std::exchange(member.sync, std::nullopt)};
   member.id = new_id;
   member.is_new = false;
   node.key() = new_id;
@@ -135,16 +153,11 @@ ErrorCode ClassicGroup::validate_member(const std::string& id, const std::option
 bool ClassicGroup::supports(const std::string& protocol_type, const std::vector<Protocol>& protocols) const {
   if (state_ == ClassicState::EMPTY) return !protocol_type.empty() && !protocols.empty();
   if (protocol_type_ != protocol_type) return false;
-  return std::ranges::any_of(protocols, [&](const Protocol& protocol) {
-    return std::ranges::all_of(members_, [&](const auto& entry) { return entry.second.metadata(protocol.name) != nullptr; });
-  });
+  return std::ranges::any_of(protocols, [&](const Protocol& protocol) { return all_support(protocol.name); });
 }
 
 std::string ClassicGroup::select_protocol() const {
   CHECK(!members_.empty(), "group {} has no member that could vote", id_);
-  const auto all_support = [&](const std::string& name) {
-    return std::ranges::all_of(members_, [&](const auto& entry) { return entry.second.metadata(name) != nullptr; });
-  };
   std::map<std::string, int> votes;
   for (const auto& [id, member] : members_) {
     const auto choice = std::ranges::find_if(member.protocols, [&](const Protocol& protocol) { return all_support(protocol.name); });

@@ -43,7 +43,7 @@ struct ClassicMember {
   int32_t session_timeout_ms = 0;
   std::vector<Protocol> protocols;  // in the member's order of preference
   Bytes assignment;
-  std::optional<Waiting> join;  // its JoinGroup that waits for the phase to end
+  std::optional<Waiting> join;  // its JoinGroup that waits for the phase to end; in a group, only the group changes it
   std::optional<Waiting> sync;  // its SyncGroup that waits for the leader's
   bool is_new = false;          // has not completed a rebalance yet: only the join timeout keeps it
 
@@ -87,7 +87,7 @@ class ClassicGroup {
   bool has_member(const std::string& id) const { return members_.contains(id); }
   // The member that holds the instance id now; nullptr when none does.
   const std::string* static_member(const std::string& instance_id) const;
-  size_t joining_count() const;  // members whose JoinGroup waits
+  size_t joining_count() const { return joining_; }  // members whose JoinGroup waits
   bool all_joined() const { return pending_.empty() && joining_count() == members_.size(); }
   int32_t rebalance_timeout_ms() const;  // the longest of the members
 
@@ -109,6 +109,8 @@ class ClassicGroup {
   void remove(const std::string& id);
   void update(ClassicMember& member, std::vector<Protocol> protocols, int32_t rebalance_timeout_ms, int32_t session_timeout_ms,
               std::optional<Waiting> join);
+  // The caller responds to it.
+  std::optional<Waiting> take_join(ClassicMember& member);
   // Gives the instance a new member id; the waiting requests of the old one are taken out and must be answered by the caller.
   struct Fenced {
     std::optional<Waiting> join;
@@ -133,6 +135,9 @@ class ClassicGroup {
 
  private:
   std::optional<std::set<std::string>> compute_subscribed_topics() const;
+  // Adds a member to the two counts below, or with -1 removes it.
+  void count(const ClassicMember& member, int by);
+  bool all_support(const std::string& protocol) const;
 
   std::string id_;
   ClassicState state_ = ClassicState::EMPTY;
@@ -148,6 +153,8 @@ class ClassicGroup {
   std::set<std::string> pending_sync_;
   std::optional<std::set<std::string>> subscribed_topics_;
   bool new_member_added_ = false;
+  size_t joining_ = 0;
+  std::map<std::string, size_t> supporters_;  // members, by protocol
 };
 
 }  // namespace castellan::group

@@ -99,7 +99,10 @@ void Coordinator::end(uint64_t id) {
 }
 
 void Coordinator::ask(uint64_t waiting, const ApiRequest& request, std::string_view group, size_t index, RequestBody body) {
-  if (!may_be_moving(group)) return ask_partition(waiting, request, partition_for(group), index, std::move(body));
+  // DescribeGroups is how the group's new coordinator asks for it. Other requests must send their clients there.
+  const bool is_held_here = std::holds_alternative<DescribeGroups>(body) && may_hold_for_other_broker(group);
+  if (!is_held_here && !request.held_elsewhere.contains(group) && !may_be_moving(group))
+    return ask_partition(waiting, request, partition_for(group), index, std::move(body));
   ResponseBody error = error_response(body, request.version, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
   merge(waiting_.at(waiting), index, error);
 }

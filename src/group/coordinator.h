@@ -53,6 +53,8 @@ struct ApiRequest {
   // Of a TxnOffsetCommit whose transaction was not confirmed: the answer for each partition that exists.
   ErrorCode refusal = ErrorCode::NONE;
   security::Rights rights;  // good during the step that brings the request
+  // Groups whose offsets are still at another broker (coordinator/former_coordinators.h).
+  std::set<std::string, std::less<>> held_elsewhere;
 };
 
 using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, ShareStateChange, Move, runtime::Event>;
@@ -88,6 +90,11 @@ class Coordinator {
   Result<GroupPointer> committed_group(const std::string& id) const;
   Census take_census();
 
+  // For groups that an earlier release kept in another partition; strays.cc.
+  void set_node_id(NodeId id) { node_id_ = id; }
+  // The partition at another broker that may still have a group that is served here and unknown so far; else null.
+  const image::Partition* former_partition_elsewhere(const std::string& group) const;
+
  private:
   // A request that waits for its shards.
   struct Waiting {
@@ -113,6 +120,10 @@ class Coordinator {
   void move_strays();
   // Its partition is served here, but its offsets may still be in another of this node.
   bool may_be_moving(std::string_view group) const;
+  // Its partition is served elsewhere, but this node has its offsets, or has yet to read whether it does.
+  bool may_hold_for_other_broker(std::string_view group) const;
+  // The partition is not being loaded, and will not be in its current leader epoch.
+  bool is_unavailable(int32_t partition) const;
 
   // One for each request, in routing.cc.
   void route(const ApiRequest& request, const wire::JoinGroupRequest& body);
@@ -158,6 +169,12 @@ class Coordinator {
   runtime::Shards<Shard> shards_;
   std::map<std::string, std::shared_ptr<const Stray>> strays_;  // in the logs of active shards
   std::multimap<MonotonicTime, Move> moves_;                    // their next steps, by when they are due
+  struct Unavailable {
+    Epoch epoch;
+    std::set<std::string, std::less<>> strays;  // that were read before the load failed
+  };
+  std::map<int32_t, Unavailable> unavailable_;
+  NodeId node_id_ = no_node;
   std::map<uint64_t, Waiting> waiting_;
   std::map<Token, Part> parts_;
   uint64_t next_waiting_ = 1;

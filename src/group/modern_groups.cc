@@ -110,6 +110,7 @@ Shard::Operation ModernGroups::operation_of(Edit& edit) {
   if (as_classic(previous)) shard_.remove_group(after.id, operation);
   std::ranges::move(edit.take_records(), std::back_inserter(operation.records));
   shard_.state_.set_group(after.id, next, operation.journal);
+  if (after.type == GroupType::SHARE) share_groups_.insert(after.id);
 
   const ModernGroup blank("", after.type);
   const ModernGroup& before = as_modern(previous) ? *as_modern(previous) : blank;
@@ -149,6 +150,7 @@ void ModernGroups::follow_member(const ModernGroup& group, const std::string& id
 }
 
 void ModernGroups::take_up(const ModernGroup& group) {
+  if (group.type == GroupType::SHARE) share_groups_.insert(group.id);
   for (const auto& [id, member] : group.members) follow_member(group, id, nullptr, member.get());
 }
 

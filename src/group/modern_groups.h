@@ -27,6 +27,7 @@ class ModernGroups {
   void on_intent_recorded(const std::string& group, ErrorCode error);
   void on_share_state(const ShareStateChange& done);
   void on_topics_deleted(const TopicsDeleted& deleted);
+  void forget_deleted_share_groups();
   void resign();
 
  private:
@@ -72,6 +73,7 @@ class ModernGroups {
   Shard& shard_;
   const Metadata& metadata_;
   std::map<std::string, UnderWay> under_way_;
+  std::set<std::string> share_groups_;  // may also name groups that have been deleted
 };
 
 }  // namespace castellan::group

@@ -94,12 +94,24 @@ void ModernGroups::on_share_state(const ShareStateChange& done) {
 }
 
 void ModernGroups::on_topics_deleted(const TopicsDeleted& deleted) {
-  for (const auto& [id, group] : shard_.state_.groups()) {
-    if (type_of(*group) != GroupType::SHARE) continue;
-    Edit edit = edit_of(*as_modern(group));
-    share::forget_topics(edit, deleted.topics);
-    store(edit);
+  if (share_groups_.empty()) return;
+  std::set<Uuid> ids;
+  for (const DeletedTopic& topic : deleted.topics) ids.insert(topic.id);
+  for (const std::string& id : share_groups_) {
+    auto edit = open(id, GroupType::SHARE, false);
+    if (!edit) continue;
+    std::vector<DeletedTopic> own;
+    for (const auto& [topic_id, topic] : edit->group().shared_topics)
+      if (ids.contains(topic_id)) own.push_back({topic.name, topic_id});
+    if (own.empty()) continue;
+    share::forget_topics(*edit, own);
+    store(*edit);
   }
+}
+
+void ModernGroups::forget_deleted_share_groups() {
+  if (shard_.writes_.batches() > 0) return;  // a deletion may still be rolled back
+  std::erase_if(share_groups_, [&](const std::string& id) { return !shard_.state_.find(id); });
 }
 
 void ModernGroups::resign() {

@@ -19,8 +19,15 @@ const TopicOffsets* Offsets::find_group(const std::string& group) const {
   return found == by_group_.end() ? nullptr : &found->second;
 }
 
+const std::set<std::string>* Offsets::groups_of(const std::string& topic) const {
+  const auto found = groups_by_topic_.find(topic);
+  return found == groups_by_topic_.end() ? nullptr : &found->second;
+}
+
 std::optional<OffsetAndMetadata> Offsets::put(const OffsetKey& key, OffsetAndMetadata value) {
-  auto [slot, is_new] = by_group_[key.group][key.topic].try_emplace(key.partition);
+  PartitionOffsets& partitions = by_group_[key.group][key.topic];
+  if (partitions.empty()) groups_by_topic_[key.topic].insert(key.group);
+  auto [slot, is_new] = partitions.try_emplace(key.partition);
   std::optional<OffsetAndMetadata> previous;
   if (!is_new) previous = std::move(slot->second);
   slot->second = std::move(value);
@@ -36,7 +43,12 @@ std::optional<OffsetAndMetadata> Offsets::remove(const OffsetKey& key) {
   if (partition == topic->second.end()) return std::nullopt;
   std::optional<OffsetAndMetadata> previous = std::move(partition->second);
   topic->second.erase(partition);
-  if (topic->second.empty()) group->second.erase(topic);
+  if (topic->second.empty()) {
+    const auto groups = groups_by_topic_.find(key.topic);
+    groups->second.erase(key.group);
+    if (groups->second.empty()) groups_by_topic_.erase(groups);
+    group->second.erase(topic);
+  }
   if (group->second.empty()) by_group_.erase(group);
   return previous;
 }

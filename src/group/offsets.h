@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -53,6 +54,8 @@ class Offsets {
   // All offsets of a group, nullptr when it has none.
   const TopicOffsets* find_group(const std::string& group) const;
   const std::map<std::string, TopicOffsets>& all() const { return by_group_; }
+  // The groups that have offsets of a topic; nullptr when none has.
+  const std::set<std::string>* groups_of(const std::string& topic) const;
 
   // Each answers what was there before.
   std::optional<OffsetAndMetadata> put(const OffsetKey& key, OffsetAndMetadata value);
@@ -71,6 +74,7 @@ class Offsets {
 
  private:
   std::map<std::string, TopicOffsets> by_group_;
+  std::unordered_map<std::string, std::set<std::string>> groups_by_topic_;
   std::map<int64_t, std::map<OffsetKey, OffsetAndMetadata>> pending_;
   std::map<OffsetKey, std::set<int64_t>> pending_producers_;
 };

@@ -59,15 +59,15 @@ void Shard::on_list(const Request& request, const wire::ListGroupsRequest& list)
   const auto states = lower_case_set(list.states_filter);
   const auto types = lower_case_set(list.types_filter);
   wire::ListGroupsResponse response;
-  for (const auto& [id, group] : committed().groups()) {
-    const ClassicGroup* classic = as_classic(group);
+  for (const Group* group : committed().groups()) {
+    const auto* classic = std::get_if<ClassicGroup>(group);
     const std::string_view state = state_of(*group);
     const GroupType type = type_of(*group);
     // Apache Kafka's filter spells one state in a way of its own.
     if (!states.empty() && !states.contains(words::lower_case(state)) && !(state == "NotReady" && states.contains("not_ready"))) continue;
     if (!types.empty() && !types.contains(std::string(type_name(type)))) continue;
     auto& entry = response.groups.emplace_back();
-    entry.group_id = id;
+    entry.group_id = id_of(*group);
     entry.protocol_type = classic ? classic->protocol_type().value_or("") : std::string(type_name(type));
     entry.group_state = state;
     entry.group_type = type_name(type);

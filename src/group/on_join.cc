@@ -78,8 +78,7 @@ void Shard::join_classic(const Request& request, const wire::JoinGroupRequest& j
   }
   ClassicGroup& classic = *as_classic(group);
   if (!accepts(classic, join.member_id)) {
-    classic.remove(join.member_id);
-    cancel(TimerKey::Kind::HEARTBEAT, classic.id(), join.member_id);
+    expel(classic, join.member_id);
     refuse_join(waiting_of(request), "", ErrorCode::GROUP_MAX_SIZE_REACHED);
     return maybe_complete_join(group);  // it may have been the last one to be waited for
   }
@@ -204,7 +203,7 @@ void Shard::finish_replacement(ReplaceStaticMember& replace, ErrorCode error) {
   // A rebalance has begun meanwhile, and the members may no longer share the old protocol. The request is part of that
   // rebalance, which also stores the new member id.
   if (!classic.is(ClassicState::STABLE) && !planted(Fault::join_protocol_unchecked)) return;
-  member->join.reset();
+  classic.take_join(*member);
   if (error != ErrorCode::NONE) {
     wire::JoinGroupResponse response = current_generation(classic, "", false);
     response.leader = replace.leader_before.value_or("");

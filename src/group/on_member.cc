@@ -97,13 +97,7 @@ void Shard::on_leave(const Request& request, const wire::LeaveGroupRequest& leav
     }
     if (error == ErrorCode::NONE) {
       anybody_left = true;
-      cancel(TimerKey::Kind::HEARTBEAT, classic->id(), member_id);
-      if (ClassicMember* member = classic->member(member_id)) {
-        if (const auto waiting = std::exchange(member->join, std::nullopt)) refuse_join(*waiting, "", ErrorCode::UNKNOWN_MEMBER_ID);
-        if (const auto waiting = std::exchange(member->sync, std::nullopt))
-          answer(waiting->token, error_response(wire::SyncGroupRequest{}, waiting->version, ErrorCode::UNKNOWN_MEMBER_ID));
-      }
-      classic->remove(member_id);
+      expel(*classic, member_id);
     }
     auto& answer = response.members.emplace_back();
     answer.member_id = identity.member_id;

@@ -119,7 +119,8 @@ void Shard::on_offset_fetch(const Request& request, const OffsetFetch& fetch) {
   const auto& asked = fetch.group;
   // Stable offsets are read from the latest state and answered once that is committed; others from what is committed now.
   const bool stable = fetch.require_stable;
-  const CommittedView view = stable ? CommittedView(state_, {}) : committed();
+  static const Uncommitted no_changes;
+  const CommittedView view = stable ? CommittedView(state_, no_changes) : committed();
   const GroupPointer group = view.find(asked.group_id);
   bool is_known = group != nullptr;
   if (const ModernGroup* modern = as_modern(group)) {
@@ -134,7 +135,7 @@ void Shard::on_offset_fetch(const Request& request, const OffsetFetch& fetch) {
   response.group_id = asked.group_id;
   const auto result_of = [&](const OffsetKey& key, const OffsetAndMetadata* value) {
     if (stable && is_known && state_.offsets().has_pending(key)) return fetched(key.partition, nullptr, ErrorCode::UNSTABLE_OFFSET_COMMIT);
-    return fetched(key.partition, value);
+    return fetched(key.partition, value && is_about_to_be_removed(key, *value) ? nullptr : value);
   };
   if (asked.topics) {
     for (const auto& topic : *asked.topics) {

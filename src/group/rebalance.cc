@@ -71,10 +71,7 @@ void Shard::complete_join(const GroupPointer& group) {
   std::vector<std::string> missing;
   for (const auto& [id, member] : classic.members())
     if (!member.join && !member.is_static()) missing.push_back(id);
-  for (const std::string& id : missing) {
-    classic.remove(id);
-    cancel(TimerKey::Kind::HEARTBEAT, classic.id(), id);
-  }
+  for (const std::string& id : missing) expel(classic, id);
   if (!classic.elect_joined_leader() && !classic.members().empty()) {
     // Only static members are left, and none of them has come back yet: their session timeouts decide. Not at once again,
     // whatever timeout they have.
@@ -90,7 +87,7 @@ void Shard::complete_join(const GroupPointer& group) {
   for (const auto& [id, member] : classic.members()) ids.push_back(id);
   for (const std::string& id : ids) {
     ClassicMember& member = *classic.member(id);
-    if (const auto waiting = std::exchange(member.join, std::nullopt))
+    if (const auto waiting = classic.take_join(member))
       answer_join(*waiting, current_generation(classic, id, classic.is_leader(id)));
     schedule_heartbeat(classic, member);
     member.is_new = false;
@@ -104,10 +101,7 @@ void Shard::on_sync_timeout(const std::string& id) {
   if (!classic || classic->pending_sync().empty()) return;
   if (!classic->is(ClassicState::COMPLETING_REBALANCE) && !classic->is(ClassicState::STABLE)) return;
   const auto silent = classic->pending_sync();
-  for (const std::string& member : silent) {
-    classic->remove(member);
-    cancel(TimerKey::Kind::HEARTBEAT, id, member);
-  }
+  for (const std::string& member : silent) expel(*classic, member);
   prepare_rebalance(group);
 }
 
@@ -124,13 +118,19 @@ void Shard::on_heartbeat_timeout(const std::string& id, const std::string& membe
   if (member && !member->heartbeat_satisfied()) remove_member(group, member_id);
 }
 
+void Shard::expel(ClassicGroup& group, const std::string& member_id) {
+  if (ClassicMember* member = group.member(member_id)) {
+    if (const auto waiting = group.take_join(*member)) refuse_join(*waiting, "", ErrorCode::UNKNOWN_MEMBER_ID);
+    if (const auto waiting = std::exchange(member->sync, std::nullopt))
+      answer(waiting->token, error_response(wire::SyncGroupRequest{}, waiting->version, ErrorCode::UNKNOWN_MEMBER_ID));
+  }
+  cancel(TimerKey::Kind::HEARTBEAT, group.id(), member_id);
+  group.remove(member_id);
+}
+
 void Shard::remove_member(const GroupPointer& group, const std::string& member_id) {
   ClassicGroup& classic = *as_classic(group);
-  ClassicMember& member = *classic.member(member_id);
-  if (const auto waiting = std::exchange(member.join, std::nullopt)) refuse_join(*waiting, "", ErrorCode::UNKNOWN_MEMBER_ID);
-  if (const auto waiting = std::exchange(member.sync, std::nullopt))
-    answer(waiting->token, error_response(wire::SyncGroupRequest{}, waiting->version, ErrorCode::UNKNOWN_MEMBER_ID));
-  classic.remove(member_id);
+  expel(classic, member_id);
   switch (classic.state()) {
     case ClassicState::STABLE:
     case ClassicState::COMPLETING_REBALANCE: return prepare_rebalance(group);
@@ -146,7 +146,7 @@ void Shard::fail_waiting(ClassicGroup& group, ErrorCode error) {
   for (const auto& [id, member] : group.members()) ids.push_back(id);
   for (const std::string& id : ids) {
     ClassicMember& member = *group.member(id);
-    if (const auto waiting = std::exchange(member.join, std::nullopt)) refuse_join(*waiting, "", error);
+    if (const auto waiting = group.take_join(member)) refuse_join(*waiting, "", error);
     if (const auto waiting = std::exchange(member.sync, std::nullopt))
       answer(waiting->token, error_response(wire::SyncGroupRequest{}, waiting->version, error));
   }

@@ -11,7 +11,7 @@
 namespace castellan::group {
 
 Shard::Shard(const Configuration& configuration, const Metadata& metadata, Activity& activity, uint64_t seed)
-    : configuration_(configuration), activity_(activity), prng_(seed), modern_(std::make_unique<ModernGroups>(*this, metadata)) {}
+    : configuration_(configuration), metadata_(metadata), activity_(activity), prng_(seed), modern_(std::make_unique<ModernGroups>(*this, metadata)) {}
 
 Shard::~Shard() = default;
 
@@ -19,7 +19,8 @@ void Shard::step(Now now, Input input) {
   now_ = now;
   std::visit([this](auto& alternative) { on(alternative); }, input);
   settle();
-  run_timers();
+  // The result of an append comes in the same turn: timers that append in turn would keep that turn from ending.
+  if (!std::holds_alternative<Appended>(input)) run_timers();
   settle();
   if (auto append = writes_.hand_out()) actions_.push_back(std::move(*append));
 }
@@ -91,7 +92,17 @@ void Shard::finish_reply(SendReply& reply, ErrorCode error) {
   answer(reply.token, std::move(reply.response));
 }
 
-CommittedView Shard::committed() const { return CommittedView(state_, writes_.uncommitted()); }
+CommittedView Shard::committed() const {
+  uncommitted_.groups.update(writes_, [](const Change& change) {
+    const auto* group = std::get_if<GroupChange>(&change);
+    return group ? &group->id : nullptr;
+  });
+  uncommitted_.offsets.update(writes_, [](const Change& change) {
+    const auto* offset = std::get_if<OffsetChange>(&change);
+    return offset ? &offset->key : nullptr;
+  });
+  return {state_, uncommitted_};
+}
 
 void Shard::schedule(TimerKey::Kind kind, const std::string& group, const std::string& member, int64_t timeout_ms) {
   // A member may name any timeout, a negative one too.
@@ -101,12 +112,17 @@ void Shard::schedule(TimerKey::Kind kind, const std::string& group, const std::s
 void Shard::cancel(TimerKey::Kind kind, const std::string& group, const std::string& member) { timers_.cancel({kind, group, member}); }
 
 void Shard::run_timers() {
-  while (const auto due = timers_.take_due(now_.monotonic)) {
+  constexpr int timers_per_step = 256;  // the rest stays due, and runs after other clients were served
+  constexpr size_t removed_per_step = 100;
+  for (int i = 0; i < timers_per_step; ++i) {
+    const auto due = timers_.take_due(now_.monotonic);
+    if (!due) return;
     switch (due->kind) {
       case TimerKey::Kind::HEARTBEAT: on_heartbeat_timeout(due->group, due->member); break;
       case TimerKey::Kind::JOIN: on_join_timeout(due->group); break;
       case TimerKey::Kind::SYNC: on_sync_timeout(due->group); break;
-      case TimerKey::Kind::RETENTION: on_retention_check(); break;
+      case TimerKey::Kind::RETENTION: on_retention_check(due->group); break;
+      case TimerKey::Kind::DELETED_TOPICS: remove_offsets_of_deleted_topics(removed_per_step); break;
       case TimerKey::Kind::SESSION:
       case TimerKey::Kind::REBALANCE: modern_->on_timeout(*due); break;
     }

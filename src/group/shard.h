@@ -46,7 +46,7 @@ using runtime::Tick;
 
 struct TimerKey {
   // The last two are of members of modern groups.
-  enum class Kind { HEARTBEAT, JOIN, SYNC, RETENTION, SESSION, REBALANCE };
+  enum class Kind { HEARTBEAT, JOIN, SYNC, RETENTION, DELETED_TOPICS, SESSION, REBALANCE };
   Kind kind;
   std::string group;
   std::string member;  // empty: of the whole group
@@ -164,6 +164,7 @@ class Shard : public runtime::Loadable {
   void maybe_complete_join(const GroupPointer& group);
   void complete_join(const GroupPointer& group);
   void remove_member(const GroupPointer& group, const std::string& member_id);
+  void expel(ClassicGroup& group, const std::string& member_id);  // without a rebalance; its waiting requests get a response
   void fail_waiting(ClassicGroup& group, ErrorCode error);
   void take_up(const GroupPointer& group);             // starts the timers of a group that has none
   void abandon(ClassicGroup& group, ErrorCode error);  // ends its timers and its waiting requests
@@ -196,9 +197,13 @@ class Shard : public runtime::Loadable {
   void finish_move(Move& move, ErrorCode error);
 
   // retention.cc
-  void on_retention_check();
+  // These two do a bounded amount of work, and set a timer for the rest.
+  void on_retention_check(const std::string& first_group);
+  void remove_offsets_of_deleted_topics(size_t budget);
+  bool is_about_to_be_removed(const OffsetKey& key, const OffsetAndMetadata& value) const;
 
   Configuration configuration_;
+  const Metadata& metadata_;
   Activity& activity_;
   Prng prng_;
   Now now_;
@@ -211,6 +216,9 @@ class Shard : public runtime::Loadable {
   };
   std::map<std::string, InitialDelay> initial_delays_;
   Writes writes_{configuration_.batch_size_max};
+  mutable Uncommitted uncommitted_;
+  std::deque<DeletedTopic> deleted_topics_;  // whose offsets are still being removed
+  std::string next_group_of_deleted_topic_;  // where the first of them continues
   std::vector<Action> actions_;
   std::unique_ptr<ModernGroups> modern_;
 };

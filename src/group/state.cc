@@ -83,32 +83,29 @@ void State::roll_back(const Journal& journal, std::vector<GroupPointer>& discard
   }
 }
 
-CommittedView::CommittedView(const State& state, const std::vector<const Journal*>& uncommitted) : state_(state) {
-  for (const Journal* journal : uncommitted) {
-    for (const Change& change : *journal) {
-      // The oldest change of a thing says what is committed of it: emplace keeps the first.
-      if (const auto* offset = std::get_if<OffsetChange>(&change)) offsets_.emplace(offset->key, offset->previous);
-      else if (const auto* group = std::get_if<GroupChange>(&change)) groups_.emplace(group->id, group->previous);
-    }
-  }
-}
-
 GroupPointer CommittedView::find(const std::string& id) const {
-  const auto changed = groups_.find(id);
-  return changed == groups_.end() ? state_.find(id) : changed->second;
+  const Change* change = uncommitted_.groups.oldest(id);
+  return change ? std::get<GroupChange>(*change).previous : state_.find(id);
 }
 
-std::map<std::string, GroupPointer> CommittedView::groups() const {
-  auto groups = state_.groups();
-  for (const auto& [id, group] : groups_) {
-    if (group) groups[id] = group;
-    else groups.erase(id);
+std::vector<const Group*> CommittedView::groups() const {
+  std::vector<const Group*> groups;
+  const auto& changes = uncommitted_.groups.entries();
+  auto change = changes.begin();
+  for (auto latest = state_.groups().begin(); latest != state_.groups().end() || change != changes.end();) {
+    if (change == changes.end() || (latest != state_.groups().end() && latest->first < change->first)) {
+      groups.push_back((latest++)->second.get());
+      continue;
+    }
+    if (latest != state_.groups().end() && latest->first == change->first) ++latest;
+    if (const GroupPointer& previous = std::get<GroupChange>(*change->second).previous) groups.push_back(previous.get());
+    change = changes.upper_bound(change->first);
   }
   return groups;
 }
 
 std::optional<OffsetAndMetadata> CommittedView::offset(const OffsetKey& key) const {
-  if (const auto changed = offsets_.find(key); changed != offsets_.end()) return changed->second;
+  if (const Change* change = uncommitted_.offsets.oldest(key)) return std::get<OffsetChange>(*change).previous;
   const OffsetAndMetadata* value = state_.offsets().find(key);
   return value ? std::optional(*value) : std::nullopt;
 }
@@ -116,8 +113,10 @@ std::optional<OffsetAndMetadata> CommittedView::offset(const OffsetKey& key) con
 TopicOffsets CommittedView::offsets_of(const std::string& group) const {
   TopicOffsets offsets;
   if (const TopicOffsets* now = state_.offsets().find_group(group)) offsets = *now;
-  for (auto at = offsets_.lower_bound({group, "", INT32_MIN}); at != offsets_.end() && at->first.group == group; ++at) {
-    const auto& [key, value] = *at;
+  const auto& changes = uncommitted_.offsets.entries();
+  for (auto at = changes.lower_bound({group, "", INT32_MIN}); at != changes.end() && at->first.group == group; at = changes.upper_bound(at->first)) {
+    const OffsetKey& key = at->first;
+    const auto& value = std::get<OffsetChange>(*at->second).previous;
     if (value) {
       offsets[key.topic][key.partition] = *value;
     } else if (const auto topic = offsets.find(key.topic); topic != offsets.end()) {

@@ -20,6 +20,7 @@
 #include "group/classic_group.h"
 #include "group/modern/group.h"
 #include "group/offsets.h"
+#include "runtime/change_index.h"
 
 namespace castellan::group {
 
@@ -83,21 +84,25 @@ class State {
   int64_t last_record_offset_ = -1;
 };
 
-// The state without the changes of these journals, oldest first; cheap when there are none. Views, valid until the next
-// change.
+struct Uncommitted {
+  runtime::ChangeIndex<std::string, Change> groups;
+  runtime::ChangeIndex<OffsetKey, Change> offsets;
+};
+
+// The state without these changes. A view, valid until the next change.
 class CommittedView {
  public:
-  CommittedView(const State& state, const std::vector<const Journal*>& uncommitted);
+  CommittedView(const State& state, const Uncommitted& uncommitted) : state_(state), uncommitted_(uncommitted) {}
 
   GroupPointer find(const std::string& id) const;
-  std::map<std::string, GroupPointer> groups() const;
+  // Ordered by id.
+  std::vector<const Group*> groups() const;
   std::optional<OffsetAndMetadata> offset(const OffsetKey& key) const;
   TopicOffsets offsets_of(const std::string& group) const;
 
  private:
   const State& state_;
-  std::map<std::string, GroupPointer> groups_;
-  std::map<OffsetKey, std::optional<OffsetAndMetadata>> offsets_;
+  const Uncommitted& uncommitted_;
 };
 
 }  // namespace castellan::group

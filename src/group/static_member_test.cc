@@ -93,6 +93,19 @@ TEST(StaticMember, RestartJoinsARebalanceThatBeginsBeforeItsWriteEnds) {
   }
 }
 
+TEST(StaticMember, RestartThatWaitsForItsWriteGetsAResponseWhenTheSyncTimeoutRemovesIt) {
+  Harness h(Harness::without_delay());
+  const std::string leader = h.reply<JoinResponse>(h.send(h.join_request("g", "", "leader"), 9)).member_id;
+  h.send(h.join_request("g", "", "silent"), 9);
+  h.send(h.join_request("g", leader, "leader"), 9);
+  h.sync("g", leader, 2, {}, "leader");
+  h.advance(19'000);
+  h.commits_at_once = false;
+  const Token restarted = h.send(h.join_request("g", "", "silent"), 9);
+  h.advance(1'000);
+  EXPECT_EQ(Harness::error(h.reply<JoinResponse>(restarted).error_code), ErrorCode::UNKNOWN_MEMBER_ID);
+}
+
 TEST(StaticMember, WaitingRequestsOfTheReplacedMemberAreFenced) {
   Static s;
   const auto b = s.h.begin_join("g", "b");

@@ -30,10 +30,13 @@ TopicOffsets of_existing_partitions(const TopicOffsets& offsets, const Metadata&
   return existing;
 }
 
+const image::Partition* offsets_partition(const Metadata& metadata, int32_t index) {
+  return metadata.image().topics.partition("__consumer_offsets", index);
+}
+
 bool have_one_leader(const Metadata& metadata, int32_t one, int32_t other) {
-  const auto* topic = metadata.image().topics.by_name("__consumer_offsets");
-  const auto* first = topic ? topic->partition(one) : nullptr;
-  const auto* second = topic ? topic->partition(other) : nullptr;
+  const auto* first = offsets_partition(metadata, one);
+  const auto* second = offsets_partition(metadata, other);
   return first && second && first->leader() == second->leader();
 }
 
@@ -94,8 +97,23 @@ void Coordinator::follow_strays(const runtime::Event& event) {
   const auto give_up = [&](int32_t partition) {
     std::erase_if(strays_, [&](const auto& entry) { return entry.second->from == partition; });
   };
-  if (const auto* resigned = std::get_if<runtime::Resigned>(&event)) give_up(resigned->partition);
-  if (const auto* leader = std::get_if<runtime::BecameLeader>(&event)) give_up(leader->partition);
+  const auto set_unavailable = [&](int32_t partition) {
+    const auto* known = offsets_partition(metadata_, partition);
+    if (known) unavailable_[partition].epoch = known->leader_epoch();
+  };
+  if (const auto* resigned = std::get_if<runtime::Resigned>(&event)) {
+    give_up(resigned->partition);
+    set_unavailable(resigned->partition);
+  }
+  if (const auto* leader = std::get_if<runtime::BecameLeader>(&event)) {
+    give_up(leader->partition);
+    unavailable_.erase(leader->partition);
+  }
+  if (const auto* failed = std::get_if<runtime::LoadFailed>(&event); failed && shards_.loading(failed->partition)) {
+    set_unavailable(failed->partition);
+    for (const Stray& stray : shards_.loading(failed->partition)->take_strays(failed->partition, now_.wall))
+      unavailable_[failed->partition].strays.insert(stray.group.id());
+  }
   const auto* loaded = std::get_if<runtime::LoadFinished>(&event);
   Shard* shard = loaded ? shards_.loading(loaded->partition) : nullptr;
   if (!shard) return;
@@ -148,8 +166,35 @@ bool Coordinator::may_be_moving(std::string_view group) const {
   if (strays_.contains(id)) return true;
   // The metadata knows before BecameLeader comes: a broker takes up its partitions one by one.
   if (shards_.active(twin) || !have_one_leader(metadata_, partition, twin)) return false;
+  if (is_unavailable(twin) && !unavailable_.at(twin).strays.contains(id)) return false;
   const GroupPointer here = home->state().find(id);
   return !here || is_empty(*here);  // one that runs here is not disturbed by the loading of another partition
+}
+
+bool Coordinator::is_unavailable(int32_t partition) const {
+  const auto found = unavailable_.find(partition);
+  const auto* known = found == unavailable_.end() ? nullptr : offsets_partition(metadata_, partition);
+  return known && known->leader_epoch() == found->second.epoch;
+}
+
+bool Coordinator::may_hold_for_other_broker(std::string_view group) const {
+  const int32_t home = partition_for(group);
+  const int32_t twin = runtime::former_partition_of(group, configuration_.offsets_partitions);
+  if (twin == home || shards_.active(home)) return false;
+  if (shards_.active(twin)) return strays_.contains(std::string(group));
+  // By the replica, not the leader: the broker that asks may have newer metadata.
+  const auto* former = offsets_partition(metadata_, twin);
+  return former && former->replicas().size() == 1 && former->replicas()[0] == node_id_ && !is_unavailable(twin);
+}
+
+const image::Partition* Coordinator::former_partition_elsewhere(const std::string& group) const {
+  const int32_t home = partition_for(group);
+  const int32_t twin = runtime::former_partition_of(group, configuration_.offsets_partitions);
+  const Shard* shard = twin == home ? nullptr : shards_.active(home);
+  const auto* former = shard ? offsets_partition(metadata_, twin) : nullptr;
+  // Those releases had no replication.
+  if (!former || former->replicas().size() != 1 || former->replicas()[0] == node_id_) return nullptr;
+  return shard->state().find(group) ? nullptr : former;
 }
 
 }  // namespace castellan::group

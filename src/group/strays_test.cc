@@ -97,6 +97,40 @@ TEST_F(Strays, AreNeverSeenWithoutTheirOffsets) {
   EXPECT_EQ(told[0].step, Move::Step::DONE);
 }
 
+TEST_F(Strays, DoNotBlockOtherGroupsWhenTheirFormerPartitionIsUnavailable) {
+  start({to});
+  step(runtime::BecameLeader{from});
+  EXPECT_EQ(fetch(), loading);
+  step(runtime::LoadFailed{from});
+  EXPECT_EQ(fetch(), -1);
+  step(runtime::BecameLeader{from});
+  EXPECT_EQ(fetch(), loading);
+  step(runtime::Resigned{from});  // its log directory is offline
+  EXPECT_EQ(fetch(), -1);
+}
+
+TEST_F(Strays, ThatWereReadBeforeALoadFailedAreNotServedWithoutTheirOffsets) {
+  start({to});
+  step(runtime::BecameLeader{from});
+  ASSERT_TRUE(
+      coordinator->loading_shard(from)->load({.key = logs[from][0].key, .value = logs[from][0].value}, now.wall));
+  step(runtime::LoadFailed{from});
+  EXPECT_EQ(fetch(), loading);
+}
+
+TEST_F(Strays, AreReportedToTheirNewCoordinatorUntilItHasTakenThem) {
+  const auto described = [&] {
+    step(ApiRequest{.version = 5, .body = wire::DescribeGroupsRequest{{id}}});
+    return ErrorCode{std::get<wire::DescribeGroupsResponse>(answer).groups.at(0).error_code};
+  };
+  start({from});
+  EXPECT_EQ(described(), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  EXPECT_EQ(fetch(), -static_cast<int64_t>(ErrorCode::NOT_COORDINATOR));
+  step(told.at(0));
+  write();
+  EXPECT_EQ(described(), ErrorCode::NOT_COORDINATOR);
+}
+
 TEST_F(Strays, KeepTheNewerCommitThroughACrashAtAnyRecord) {
   put(from, 1, 8, 100);
   put(to, 0, 70, 99);

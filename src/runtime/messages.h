@@ -61,7 +61,10 @@ struct CommittedUpTo {
   int64_t offset = 0;
 };
 
-struct Tick {};
+struct Tick {
+  // For all shards of a coordinator: only the most overdue one runs, so that the loop can serve clients between them.
+  bool one_shard = false;
+};
 
 // Views, good during the call.
 struct LoadedRecord {

@@ -56,6 +56,10 @@ class Shards {
       loading_.erase(failed->partition);
     } else if (const auto* resigned = std::get_if<Resigned>(&event)) {
       resign(resigned->partition);
+    } else if (std::get<Tick>(event).one_shard) {
+      const auto first =
+          std::ranges::min_element(active_, {}, [](const auto& entry) { return entry.second->next_deadline(); });
+      if (first != active_.end() && first->second->next_deadline() <= now.monotonic) tell(first->first, Tick{});
     } else {
       for (const auto& [partition, shard] : active_)
         if (shard->next_deadline() <= now.monotonic) tell(partition, Tick{});

@@ -20,6 +20,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <queue>
 
 #include "base/check.h"
 #include "runtime/messages.h"
@@ -51,8 +52,8 @@ class Writes {
     if (is_marker || !operation.records.empty()) gather(std::move(operation), is_marker);
     if (!outcome) return;
     if (batches_.empty()) return settled_.push_back({std::move(*outcome)});
-    batches_.back().waiting.push_back({std::move(*outcome), deadline});
-    next_deadline_ = std::min(next_deadline_, deadline);
+    if (deadline != MonotonicTime::never()) deadlines_.emplace(deadline, first_waiting_ + waiting_.size());
+    waiting_.push_back({std::move(outcome), batches_.back().id});
   }
 
   std::optional<Append> hand_out() {
@@ -76,10 +77,14 @@ class Writes {
   void on_committed(int64_t high_watermark) {
     committed_up_to_ = std::max(committed_up_to_, high_watermark);
     for (; written_ > 0 && batches_.front().end_offset <= committed_up_to_; --written_) {
-      settle(batches_.front(), ErrorCode::NONE);
+      const Batch& batch = batches_.front();
+      for (; !waiting_.empty() && waiting_.front().batch <= batch.id; waiting_.pop_front(), ++first_waiting_)
+        settle(waiting_.front(), ErrorCode::NONE);
+      for (size_t i = 0; i < batch.changes; ++i) journal_.pop_front();
+      committed_changes_ += batch.changes;
       batches_.pop_front();
     }
-    if (batches_.empty()) next_deadline_ = MonotonicTime::never();
+    expire({});
   }
 
   // The partition is led by another: all that waits is settled with NOT_COORDINATOR.
@@ -90,7 +95,7 @@ class Writes {
   }
 
   std::optional<Settled> take_settled(MonotonicTime now) {
-    if (next_deadline_ <= now) expire(now);
+    expire(now);
     if (settled_.empty()) return std::nullopt;
     std::optional<Settled> first = std::move(settled_.front());
     settled_.pop_front();
@@ -98,29 +103,29 @@ class Writes {
   }
 
   // No outcome expires before.
-  MonotonicTime next_deadline() const { return next_deadline_; }
+  MonotonicTime next_deadline() const { return deadlines_.empty() ? MonotonicTime::never() : deadlines_.top().first; }
   size_t batches() const { return batches_.size(); }
 
-  // Oldest first, for reads of what is committed; good until the next change.
-  std::vector<const Journal*> uncommitted() const {
-    std::vector<const Journal*> journals;
-    journals.reserve(batches_.size());
-    for (const Batch& batch : batches_) journals.push_back(&batch.journal);
-    return journals;
-  }
+  // The changes that are not committed, oldest first. The two counters let a ChangeIndex follow them.
+  const std::deque<Change>& uncommitted() const { return journal_; }
+  uint64_t committed_changes() const { return committed_changes_; }
+  uint64_t roll_backs() const { return roll_backs_; }
 
  private:
   struct Waiting {
-    Outcome outcome;
-    MonotonicTime deadline;
+    std::optional<Outcome> outcome;  // none: settled
+    uint64_t batch = 0;
   };
-  struct Batch : Operation {
+  struct Batch {
     uint64_t id = 0;
+    std::vector<Record> records;
+    std::optional<Transactional> transactional;
+    size_t changes = 0;  // in the journal
     size_t size = 0;
     size_t offsets = 0;       // that it takes in the log
     int64_t end_offset = -1;  // once it is written
-    std::vector<Waiting> waiting;
   };
+  using Deadline = std::pair<MonotonicTime, uint64_t>;  // and the number of the waiting outcome
 
   void gather(Operation operation, bool is_marker) {
     size_t size = 0;
@@ -133,37 +138,47 @@ class Writes {
     batch.offsets += is_marker ? 1 : operation.records.size();
     batch.transactional = operation.transactional;
     std::ranges::move(operation.records, std::back_inserter(batch.records));
-    std::ranges::move(operation.journal, std::back_inserter(batch.journal));
+    batch.changes += operation.journal.size();
+    std::ranges::move(operation.journal, std::back_inserter(journal_));
   }
 
-  void settle(Batch& batch, ErrorCode error) {
-    for (Waiting& waiting : batch.waiting) settled_.push_back({std::move(waiting.outcome), error});
+  void settle(Waiting& waiting, ErrorCode error) {
+    if (waiting.outcome) settled_.push_back({std::move(*waiting.outcome), error});
+    waiting.outcome.reset();
   }
 
   Journal fail_from(size_t first, ErrorCode error) {
-    Journal journal;
+    if (first == batches_.size()) return {};
+    auto waiting = std::ranges::lower_bound(waiting_, batches_[first].id, {}, &Waiting::batch);
+    size_t changes = 0;
     for (size_t i = first; i < batches_.size(); ++i) {
-      std::ranges::move(batches_[i].journal, std::back_inserter(journal));
-      settle(batches_[i], error);
+      changes += batches_[i].changes;
+      for (; waiting != waiting_.end() && waiting->batch == batches_[i].id; ++waiting) {
+        settle(*waiting, error);
+        // It keeps its number, and the order holds for those that wait for the earlier batch after it.
+        waiting->batch = first > 0 ? batches_[first - 1].id : 0;
+      }
       // What the log has against one producer is nothing that the clients behind it should hear.
       if (batches_[i].transactional && error != ErrorCode::NOT_COORDINATOR)
         error = ErrorCode::COORDINATOR_NOT_AVAILABLE;
     }
-    while (batches_.size() > first) batches_.pop_back();
+    batches_.resize(first);
+    for (; !waiting_.empty() && !waiting_.front().outcome; waiting_.pop_front()) ++first_waiting_;
+    expire({});
+    ++roll_backs_;
+    Journal journal(std::move_iterator(journal_.end() - static_cast<ptrdiff_t>(changes)),
+                    std::move_iterator(journal_.end()));
+    for (; changes > 0; --changes) journal_.pop_back();
     return journal;
   }
 
+  // Also drops the deadlines of settled outcomes from the front.
   void expire(MonotonicTime now) {
-    next_deadline_ = MonotonicTime::never();
-    for (Batch& batch : batches_) {
-      for (Waiting& waiting : std::exchange(batch.waiting, {})) {
-        if (waiting.deadline <= now) {
-          settled_.push_back({std::move(waiting.outcome), response_error(ErrorCode::REQUEST_TIMED_OUT)});
-          continue;
-        }
-        next_deadline_ = std::min(next_deadline_, waiting.deadline);
-        batch.waiting.push_back(std::move(waiting));
-      }
+    for (; !deadlines_.empty(); deadlines_.pop()) {
+      const auto [deadline, number] = deadlines_.top();
+      if (number < first_waiting_ || !waiting_[number - first_waiting_].outcome) continue;
+      if (deadline > now) return;
+      settle(waiting_[number - first_waiting_], response_error(ErrorCode::REQUEST_TIMED_OUT));
     }
   }
 
@@ -172,7 +187,12 @@ class Writes {
   size_t written_ = 0;
   bool handed_out_ = false;
   std::deque<Settled> settled_;
-  MonotonicTime next_deadline_ = MonotonicTime::never();
+  std::deque<Change> journal_;  // of all batches
+  uint64_t committed_changes_ = 0;
+  uint64_t roll_backs_ = 0;
+  std::deque<Waiting> waiting_;  // in the order of their batches
+  uint64_t first_waiting_ = 0;   // the number of the first of them
+  std::priority_queue<Deadline, std::vector<Deadline>, std::greater<>> deadlines_;
   uint64_t last_id_ = 0;
   int64_t committed_up_to_ = 0;
 };

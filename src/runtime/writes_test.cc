@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "runtime/change_index.h"
+
 namespace castellan::runtime {
 namespace writes_test {
 
@@ -49,6 +51,16 @@ TEST_F(WritesTest, AFailedAppendTakesBackWhatCameAfterItAndKeepsItsReasonToItsel
   EXPECT_EQ(settled(), (Outcomes{{1, NOT_COORDINATOR}}));
 }
 
+TEST_F(WritesTest, AnOutcomeAfterAFailedAppendWaitsForTheBatchBeforeIt) {
+  write(1);
+  append(0);
+  write(2);
+  append(fail(NOT_ENOUGH_REPLICAS, ""));
+  writes.add({}, 3);
+  writes.on_committed(1);
+  EXPECT_EQ(settled(), (Outcomes{{2, COORDINATOR_NOT_AVAILABLE}, {1, NONE}, {3, NONE}}));
+}
+
 TEST_F(WritesTest, AMarkerTakesAnOffset) {
   writes.add({.transactional = Transactional{7, 0, Marker{}}}, 1);
   append(0);
@@ -64,6 +76,30 @@ TEST_F(WritesTest, AnOutcomeWhoseTimeIsOverIsSettledOnce) {
   EXPECT_EQ(settled(writes.next_deadline().nanoseconds), (Outcomes{{1, COORDINATOR_NOT_AVAILABLE}}));
   writes.on_committed(1);
   EXPECT_EQ(settled(2000), (Outcomes{{2, NONE}}));
+}
+
+TEST_F(WritesTest, AnIndexFindsTheOldestUncommittedChangeAndLooksAtEachOnce) {
+  const std::array keys{0, 1};
+  ChangeIndex<int, int> index;
+  int looks = 0;
+  const auto oldest = [&](int key) {
+    index.update(writes, [&](int change) { return ++looks, &keys.at(change % 2); });
+    return index.oldest(key) ? *index.oldest(key) : -1;
+  };
+  write(2);
+  append(0);
+  write(4);
+  EXPECT_EQ(oldest(0), 2);
+  EXPECT_EQ(oldest(1), -1);
+  write(5);
+  writes.on_committed(1);
+  EXPECT_EQ(oldest(0), 4);
+  EXPECT_EQ(oldest(1), 5);
+  EXPECT_EQ(looks, 3);
+  append(fail(NOT_ENOUGH_REPLICAS, ""));
+  write(7);
+  EXPECT_EQ(oldest(0), -1);
+  EXPECT_EQ(oldest(1), 7);
 }
 
 }  // namespace writes_test

@@ -50,9 +50,8 @@ Transaction* Shard::find(const std::string& id) {
 }
 
 const Transaction* Shard::committed(const std::string& id) const {
-  for (const auto* journal : writes_.uncommitted())
-    for (const Entry& before : *journal)
-      if (before.id == id) return before.transaction ? &*before.transaction : nullptr;
+  uncommitted_.update(writes_, [](const Entry& entry) { return &entry.id; });
+  if (const Entry* before = uncommitted_.oldest(id)) return before->transaction ? &*before->transaction : nullptr;
   const auto found = transactions_.find(id);
   return found == transactions_.end() ? nullptr : &found->second;
 }

@@ -13,6 +13,7 @@
 
 #include <map>
 
+#include "runtime/change_index.h"
 #include "runtime/timers.h"
 #include "runtime/writes.h"
 #include "transaction/rules.h"
@@ -119,6 +120,7 @@ class Shard : public runtime::Loadable {
   std::map<std::string, Transaction> transactions_;
   std::map<std::string, std::vector<Request>> waiting_;  // for the markers of the transaction before
   runtime::Writes<Entry, Outcome> writes_;
+  mutable runtime::ChangeIndex<std::string, Entry> uncommitted_;
   runtime::Timers<std::pair<Timer, std::string>> timers_;
   std::vector<Action> actions_;
 };

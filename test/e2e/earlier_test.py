@@ -101,6 +101,18 @@ class GroupsInTheirFormerPartition(unittest.TestCase):
             self.assertEqual(self.first_offsets_told(node.restart()), [10, 11])
         self.assertEqual(node.log_text().count(f"moved group {self.GROUP}"), 1)
 
+    def test_their_new_coordinator_waits_for_the_broker_that_has_them(self):
+        cluster = self.enterContext(Cluster(properties=self.PROPERTIES))
+        cluster.create("t", 2)
+        cluster.ask(lambda c: not call(cluster.nodes[0], "FindCoordinator", 2, Key=self.GROUP)["ErrorCode"])
+        former, proper = (cluster.leader(self.TOPIC, partition) for partition in (self.FORMER, self.PROPER))
+        self.write_as_before(former)
+        former.stop()
+        proper.kill()
+        former.start()
+        wait_until(lambda: "wait to be moved" in former.log_text(), 60, former.log_tail)
+        self.assertEqual(self.first_offsets_told(proper.start()), [10, 11])
+
     def test_another_broker_is_given_what_it_lacks_when_it_is_back(self):
         cluster = self.enterContext(Cluster(properties=self.PROPERTIES))
         cluster.create("t", 2)

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Sequences of well-formed requests to the share coordinator, with commits, roll-backs, timers and failovers between
+// them.
+
+#include "share/fuzz_driver.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  castellan::share::FuzzDriver({data, size}).run();
+  return 0;
+}
