@@ -181,30 +181,42 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
 
 bool knows_end(const Outcome& outcome) { return !outcome.partition || outcome.partition->offline() || outcome.partition->log()->end_known(); }
 
-// The first records after a start: what their logs' ends look like is still on disk.
-void handle_when_ends_are_known(Broker& broker, RequestPtr request, wire::ProduceRequest& body, const std::vector<Outcome>& outcomes) {
-  std::vector<PartitionId> ids;
-  for (const auto& outcome : outcomes)
-    if (!knows_end(outcome)) ids.push_back(outcome.id);
-  auto kept = std::make_shared<wire::ProduceRequest>(std::move(body));
+// Takes the partitions from the back of `ids`, a few in each turn of the loop.
+void read_ends(Broker& broker, const std::shared_ptr<std::vector<PartitionId>>& ids, std::function<void()> done) {
+  constexpr size_t ends_per_turn = 128;
+  const size_t rest = ids->size() - std::min(ids->size(), ends_per_turn);
   store::look_up_without_waiting(
       broker.context(),
-      [&broker, ids = std::move(ids)] {
-        for (const PartitionId& id : ids)
+      [&broker, ids, rest] {
+        for (const PartitionId& id : std::span(*ids).subspan(rest))
           if (auto* partition = broker.partitions().hosted(id); partition && !partition->offline()) partition->log()->read_end();
       },
-      [&broker, request = std::move(request), kept] { handle_produce(broker, request, *kept); });
+      [&broker, ids, rest, done = std::move(done)] {
+        if (rest == 0) return done();
+        ids->resize(rest);
+        broker.context().loop.post([&broker, ids, done] { read_ends(broker, ids, done); });
+      });
 }
 
+// The first records after a start: what their logs' ends look like is still on disk.
+void handle_when_ends_are_known(Broker& broker, RequestPtr request, wire::ProduceRequest& body, const std::vector<Outcome>& outcomes) {
+  auto ids = std::make_shared<std::vector<PartitionId>>();
+  for (const auto& outcome : outcomes)
+    if (!knows_end(outcome)) ids->push_back(outcome.id);
+  auto kept = std::make_shared<wire::ProduceRequest>(std::move(body));
+  read_ends(broker, ids, [&broker, request = std::move(request), kept] { handle_produce(broker, request, *kept); });
+}
+
+using TopicPlaces = std::map<std::pair<std::string_view, Uuid>, size_t>;
+
 // The place of a topic in the answer: in the order in which they were first named.
-size_t place_of(wire::ProduceResponse& response, const wire::ProduceRequest::TopicProduceData& topic) {
-  for (size_t place = 0; place < response.responses.size(); ++place) {
-    if (response.responses[place].name == topic.name && response.responses[place].topic_id == topic.topic_id) return place;
-  }
+size_t place_of(wire::ProduceResponse& response, const wire::ProduceRequest::TopicProduceData& topic, TopicPlaces* places) {
+  const size_t next = response.responses.size();
+  if (const size_t place = places ? places->try_emplace({topic.name, topic.topic_id}, next).first->second : next; place != next) return place;
   auto& added = response.responses.emplace_back();
   added.name = topic.name;
   added.topic_id = topic.topic_id;
-  return response.responses.size() - 1;
+  return next;
 }
 
 // What the request asks for, partition by partition: where it goes, or why it goes nowhere.
@@ -243,9 +255,10 @@ Resolved resolve(Broker& broker, const Rights& rights, int16_t version, wire::Pr
   const bool lacks_id = transactional && !(body.transactional_id && rights.allow(AclOperation::WRITE, Resource::transactional_id(*body.transactional_id)));
   Resolved resolved;
   std::map<PartitionId, size_t> positions;  // a partition that comes twice: the later records count
+  TopicPlaces places;
   for (auto& topic : body.topic_data) {
     if (topic.partition_data.empty()) continue;
-    const size_t place = place_of(resolved.response, topic);
+    const size_t place = place_of(resolved.response, topic, body.topic_data.size() > 1 ? &places : nullptr);
     for (auto& data : topic.partition_data) {
       Outcome outcome;
       outcome.topic = place;
@@ -277,24 +290,40 @@ void end_unacknowledged(Request& request, const wire::ProduceResponse& response,
   request.send_nothing();
 }
 
-void produce_resolved(Broker& broker, RequestPtr request, wire::ProduceRequest& body, Resolved resolved, const coordinator::Verdicts* verdicts) {
+// The partition may have gone since an earlier turn of the loop.
+void find_again(Broker& broker, Outcome& outcome) {
+  if (!outcome.partition) return;
+  outcome.partition = broker.partitions().hosted(outcome.id);
+  if (outcome.partition) return;
+  refuse(outcome.response, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  outcome.required_offset = -1;
+}
+
+// A request for many partitions takes several turns of the loop; `first` is where this one continues. Not so in a
+// transaction: no marker may come between its verification and the append.
+void append_from(size_t first, Broker& broker, RequestPtr request, wire::ProduceRequest& body, Resolved resolved, const coordinator::Verdicts* verdicts) {
+  constexpr std::chrono::milliseconds slice{5};
   auto& [response, outcomes, records] = resolved;
-  // Nothing has been appended yet.
-  if (!std::ranges::all_of(outcomes, knows_end)) return handle_when_ends_are_known(broker, std::move(request), body, outcomes);
-  if (request->charge) {
-    constexpr size_t header_bytes = 10;  // beside the client id
-    request->charge->add_bytes(header_bytes + request->start().client_id.size() + request->body().size());
-    if (body.acks == 0) request->charge->exempt_time();
-  }
-  bool waits = false;
-  for (size_t i = 0; i < outcomes.size(); ++i) {
+  const bool may_yield = outcomes.size() > 1 && !body.transactional_id;
+  const MonotonicTime yield_at = may_yield ? broker.context().clock.monotonic() + slice : MonotonicTime::never();
+  for (size_t i = first; i < outcomes.size(); ++i) {
+    if (may_yield && i > first && broker.context().clock.monotonic() > yield_at) {
+      // Moved, the body keeps its records where they are.
+      return broker.context().loop.post(
+          [i, &broker, request = std::move(request), kept = std::make_shared<wire::ProduceRequest>(std::move(body)), rest = std::move(resolved)]() mutable {
+            append_from(i, broker, std::move(request), *kept, std::move(rest), nullptr);
+          });
+    }
     auto& outcome = outcomes[i];
+    if (first > 0) find_again(broker, outcome);
     if (!outcome.partition) continue;
     append(broker, *request, body.acks, *records[i], verdicts, outcome);
     const bool committed = outcome.required_offset >= 0 && outcome.partition->log() && outcome.partition->high_watermark() >= outcome.required_offset;
     if (committed) outcome.required_offset = -1;
-    waits |= outcome.required_offset >= 0;
   }
+  for (size_t i = 0; i < first; ++i)
+    if (outcomes[i].required_offset >= 0) find_again(broker, outcomes[i]);
+  const bool waits = std::ranges::any_of(outcomes, [](const Outcome& outcome) { return outcome.required_offset >= 0; });
   broker.metrics().produce_requests.add(outcomes.size());
   const auto failed = std::ranges::count_if(outcomes, [](const Outcome& outcome) { return outcome.response.error_code != 0; });
   if (failed > 0) broker.metrics().failed_produce_requests.add(static_cast<uint64_t>(failed));
@@ -305,6 +334,17 @@ void produce_resolved(Broker& broker, RequestPtr request, wire::ProduceRequest& 
   waiting->watch_all();
   waiting->start(broker.deadlines(), broker.now().monotonic + std::chrono::milliseconds(std::max(body.timeout_ms, 0)));
   waiting->look();
+}
+
+void produce_resolved(Broker& broker, RequestPtr request, wire::ProduceRequest& body, Resolved resolved, const coordinator::Verdicts* verdicts) {
+  // Nothing has been appended yet.
+  if (!std::ranges::all_of(resolved.outcomes, knows_end)) return handle_when_ends_are_known(broker, std::move(request), body, resolved.outcomes);
+  if (request->charge) {
+    constexpr size_t header_bytes = 10;  // beside the client id
+    request->charge->add_bytes(header_bytes + request->start().client_id.size() + request->body().size());
+    if (body.acks == 0) request->charge->exempt_time();
+  }
+  append_from(0, broker, std::move(request), body, std::move(resolved), verdicts);
 }
 
 }  // namespace
@@ -325,11 +365,7 @@ void handle_produce(Broker& broker, RequestPtr request, wire::ProduceRequest& bo
   // Moved, the body keeps its records where they are. Its partitions may go meanwhile.
   auto kept = std::make_shared<wire::ProduceRequest>(std::move(body));
   broker.transaction_verifier().verify(claim.take(), [&broker, request, kept, resolved = std::move(resolved)](const coordinator::Verdicts& verdicts) mutable {
-    for (auto& outcome : resolved.outcomes) {
-      if (!outcome.partition) continue;
-      outcome.partition = broker.partitions().hosted(outcome.id);
-      if (!outcome.partition) refuse(outcome.response, ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    }
+    for (auto& outcome : resolved.outcomes) find_again(broker, outcome);
     produce_resolved(broker, request, *kept, std::move(resolved), &verdicts);
   });
 }
