@@ -111,6 +111,7 @@ void Server::stop() {
     wait_for([this](auto left) {
       reactor_.post([this, left] {
         for (auto& listener : broker_listeners_) listener->stop_accepting();
+        heartbeat_keeper_->stop();
         broker_->begin_shutdown(left);
       });
     });
@@ -142,6 +143,7 @@ void Server::shut_threads() {
         if (&reactor == &quorum_reactor_) observability_->close();
         for (auto& listener : listeners) listener->close();
         if (channel) channel->close();
+        if (&reactor == &quorum_reactor_ && heartbeat_channel_) heartbeat_channel_->close();
         if (&reactor == &reactor_ && replica_channel_) replica_channel_->close();
         closed();
       });

@@ -32,6 +32,7 @@
 #include "net/tcp_connector.h"
 #include "node/active_controller.h"
 #include "node/directories.h"
+#include "node/heartbeat_keeper.h"
 #include "node/listener_security.h"
 #include "node/observability.h"
 #include "node/reactor_executor.h"
@@ -67,6 +68,7 @@ class Server : public io::Loop {
   Result<void> bind_listeners();
   Result<void> open_broker();
   void export_turns();
+  void open_heartbeat_keeper();
   // By the dynamic settings, whether or not a broker is here. On the metadata thread.
   void limit_controller_listeners(const image::Image& image);
   // Likewise by request_percentage and connection_creation_rate.
@@ -115,6 +117,8 @@ class Server : public io::Loop {
   std::unique_ptr<net::TcpChannel> broker_channel_;   // to the active controller
   std::unique_ptr<net::TcpChannel> replica_channel_;  // to brokers that lead what is kept here
   std::unique_ptr<ActiveController> controller_;
+  std::unique_ptr<net::TcpChannel> heartbeat_channel_;  // on the quorum's reactor
+  std::unique_ptr<HeartbeatKeeper> heartbeat_keeper_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<quorum::ImageReader> reader_;
 

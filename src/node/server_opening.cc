@@ -216,6 +216,24 @@ void Server::export_turns() {
   });
 }
 
+void Server::open_heartbeat_keeper() {
+  heartbeat_channel_ = std::make_unique<net::TcpChannel>(
+      quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id),
+                                              .post = [](const std::function<void()>& work) { work(); },
+                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+  const Duration interval = config_->milliseconds("broker.heartbeat.interval.ms");
+  const auto send = [this](const io::ControllerRequest& heartbeat) {
+    const auto ignore = [](const Result<Bytes>&) {};
+    if (const auto view = metadata_->view(); view.active || view.is_leader) {
+      metadata_->handle({.api_key = heartbeat.api_key, .api_version = heartbeat.api_version, .body = heartbeat.body}, ignore);
+    } else if (view.leader_endpoint) {
+      heartbeat_channel_->send({view.leader_endpoint->host, view.leader_endpoint->port}, heartbeat.api_key, heartbeat.api_version,
+                               heartbeat.body, config_->milliseconds("broker.session.timeout.ms") / 2, ignore);
+    }
+  };
+  heartbeat_keeper_ = std::make_unique<HeartbeatKeeper>(*controller_, quorum_reactor_, *clock_, interval, send);
+}
+
 Result<void> Server::open_broker() {
   const auto as_turn = [this](const char* what) {
     return [this, what](const std::function<void()>& work) { reactor_.turns().run(work, [what] { return what; }); };
@@ -231,6 +249,7 @@ Result<void> Server::open_broker() {
                                                    ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
                                                                             .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});
   metadata_->on_view_changed([this](const quorum::QuorumView& view) { controller_->on_view(view); });
+  open_heartbeat_keeper();
   Prng prng(entropy_->next());
   broker::Options options;
   options.server = config_;
@@ -250,7 +269,7 @@ Result<void> Server::open_broker() {
     limit_addresses(broker_address_rates_, image, config);
   };
   broker_ = std::make_unique<broker::Broker>(
-      broker::Surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *controller_, .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_},
+      broker::Surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_, .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_},
       std::move(options));
   TRY_VOID(broker_->open_directories());
   broker_sink_.sink = std::make_unique<BrokerListener>(*broker_);
