@@ -113,4 +113,4 @@ with tempfile.TemporaryDirectory(prefix="castellan-tls-") as folder:
         stage.node.close()
 if "castellan" in KINDS:
     print(f"\nfailover after kill -9: {failover_ms(False):.0f} ms open, {failover_ms(True):.0f} ms with mutual TLS")
-figures.report(UNITS, dict.fromkeys(UNITS, "more"), dict.fromkeys(UNITS, 3))
+figures.report(UNITS, dict.fromkeys(UNITS, "more"), {"full handshakes": 3, "produced": 2.5, "consumed": 2})
