@@ -205,7 +205,7 @@ Result<void> CleanTask::clean_group(Group& group, const OffsetMap& map, Transact
 Result<Bytes> CleanTask::filter(const record::BatchView& batch, const OffsetMap& map, bool discard, bool marker_of_nothing) {
   const auto horizon = batch.delete_horizon();
   const bool horizon_passed = horizon && *horizon <= now_.milliseconds;
-  const bool discard_records = discard && (!batch.is_control() || horizon_passed);
+  const bool discard_records = discard && (!batch.is_control() || (horizon_passed && !keeps_markers_));
 
   std::vector<bool> kept;
   size_t count = 0;

@@ -35,6 +35,7 @@ struct CleanCandidate {
   uint64_t clean_bytes = 0;
   uint64_t cleanable_bytes = 0;
   bool lag_exceeded = false;             // max.compaction.lag.ms
+  bool keeps_markers = false;            // whatever delete.retention.ms says: another replica may still lack them
 
   double dirty_ratio() const;
   bool due(const LogConfig& config) const;
@@ -117,6 +118,7 @@ class CleanTask {
   WallTime now_;
   int64_t high_watermark_ = 0;
   int64_t first_dirty_offset_ = 0;
+  bool keeps_markers_ = false;
   uint64_t truncations_ = 0;
   std::vector<Source> sources_;
   std::vector<AbortedTransaction> aborted_;

@@ -102,6 +102,14 @@ TEST(Cleaner, aborted_data_goes_at_once_and_its_marker_after_its_horizon) {
   EXPECT_EQ(markers(), 2);
   bench.now.milliseconds += 1000;
   fill();
+  // Not while another replica may lack it.
+  auto candidate = log->clean_candidate(std::nullopt, bench.now).value();
+  candidate.keeps_markers = true;
+  const auto task = log->begin_clean(candidate, bench.now).value();
+  OffsetMap map(1 << 16, 0.9);
+  ASSERT_TRUE(task->run(map) && log->finish_clean(*task, bench.now));
+  EXPECT_EQ(markers(), 2);
+  fill();
   ASSERT_TRUE(bench.clean(*log).has_value());
   EXPECT_EQ(markers(), 1);  // the committed one's data is there, so its marker stays
 }

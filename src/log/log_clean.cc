@@ -53,6 +53,7 @@ Result<std::unique_ptr<CleanTask>> Log::begin_clean(const CleanCandidate& candid
   task->now_ = now;
   task->high_watermark_ = high_watermark_;
   task->first_dirty_offset_ = candidate.first_dirty_offset;
+  task->keeps_markers_ = candidate.keeps_markers;
   task->truncations_ = truncations_;
   for (auto segment = segments_.begin(); segment != segments_.end(); ++segment) {
     // An abort marker may lie behind what is cleaned.

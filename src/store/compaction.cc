@@ -62,8 +62,11 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   if (!directory || !directory->online()) return std::nullopt;
   const auto& cleaned = directory->state->cleaned;
   const auto checkpoint = cleaned.find(partition.topic_partition());
-  return log->clean_candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
-                              context_.now().wall);
+  auto found = log->clean_candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
+                                    context_.now().wall);
+  // A replica that has a transaction's records and never gets its marker ends them with the producer's next marker.
+  if (found) found->keeps_markers = partition.state().isr().size() < partition.metadata().replicas().size();
+  return found;
 }
 
 void Compaction::choose() {
