@@ -31,6 +31,7 @@ const FetchPosition* LeaderSession::position(const FollowedKey& key) const {
 }
 
 void LeaderSession::fill(wire::FetchRequest& request) {
+  if (std::exchange(restarts_, false)) next_epoch_ = epoch_of_a_new_session;
   const bool anew = next_epoch_ == epoch_of_a_new_session;
   request.session_id = session_id_;  // of a session that is given up, so that the leader drops it
   request.session_epoch = next_epoch_;

@@ -59,6 +59,8 @@ class LeaderSession {
   // False when the leader does not know the session (any more): the next request begins a new one.
   bool on_answer(ErrorCode error, int32_t session_id);
   void on_no_answer();
+  // The next request begins a new session, whose first response has every partition.
+  void restart() { restarts_ = true; }
 
  private:
   static constexpr int32_t epoch_of_a_new_session = 0;
@@ -68,6 +70,7 @@ class LeaderSession {
   uint64_t requests_ = 0;
   std::set<FollowedKey> changed_;    // since the last request
   std::set<FollowedKey> forgotten_;  // the leader still has them
+  bool restarts_ = false;
   int32_t session_id_ = 0;
   int32_t next_epoch_ = epoch_of_a_new_session;
 };

@@ -61,6 +61,17 @@ TEST(LeaderSession, begins_anew_when_the_leader_has_forgotten_it_and_after_silen
   EXPECT_EQ(next(session), "45/0 0@5") << "the leader is told which session to drop";
 }
 
+TEST(LeaderSession, restarts_with_the_next_request_also_while_one_is_in_flight) {
+  LeaderSession session;
+  session.set(first, {.offset = 5});
+  next(session);
+  session.restart();
+  session.on_answer(ErrorCode::NONE, 44);
+  EXPECT_EQ(next(session), "44/0 0@5");
+  session.on_answer(ErrorCode::NONE, 45);
+  EXPECT_EQ(next(session), "45/1");
+}
+
 TEST(LeaderSession, asks_for_everything_each_time_while_the_leader_has_no_room_for_it) {
   LeaderSession session;
   session.set(first, {.offset = 5});

@@ -69,9 +69,9 @@ void Fetcher::take(const Answer& answer, const Asked& asked) {
       const partition::FollowedKey key{topic.topic_id, data.partition_index};
       const auto* position = asked(key);
       auto* partition = position ? still_followed(id, position->leader_epoch) : nullptr;
-      if (!partition || !ends_as_in(*partition, *position))
-        continue;  // an answer that comes late, when another was taken
-      take(*partition, *followed(id), data);
+      if (!partition) continue;
+      // Otherwise the response is late, or the log was replaced by a move. The session needs the new position then too.
+      if (ends_as_in(*partition, *position)) take(*partition, *followed(id), data);
       if (session_.position(key)) session_.set(key, position_of(*partition));  // not when it is paused or offline
     }
   }
@@ -82,11 +82,13 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   const auto error = static_cast<ErrorCode>(data.error_code);
   if (error == ErrorCode::OFFSET_OUT_OF_RANGE) return find_place(id);
   if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
-  const auto taken = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0
-                         ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
-                         : append(partition, data);
+  const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
+  const auto taken = diverges ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
+                              : append(partition, data);
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
+    // Only a response tells the replica that it has caught up, and a session has none for a partition without news.
+    if (diverges && (partition.health.cannot_write || partition.health.incomplete)) session_.restart();
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
