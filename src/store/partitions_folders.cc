@@ -235,6 +235,9 @@ void Partitions::look_at_folder(const std::string& directory_path, const log::Pa
   if (!directory || !directory->online()) return;
   const auto path = io::join(directory->path, folder.name);
   // A name alone makes no partition: other programs have folders that are called postgres-15.
+  // An empty one with our suffix is what a crash has left of a move or of a removal.
+  const bool is_ours = folder.kind == log::FolderKind::deleted || folder.kind == log::FolderKind::future;
+  if (is_ours && log::is_empty_folder(files, path)) return remove_later(*directory, {path}, 0);
   if (!log::is_partition_folder(files, path)) return spdlog::debug("{} holds no partition and is left alone", path);
   if (folder.kind == log::FolderKind::deleted)
     return remove_later(*directory, {path}, context_.server().values.integer("log.segment.delete.delay.ms"));
