@@ -5,8 +5,6 @@
 // seed that is clean without it.
 
 #include <gtest/gtest.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -34,22 +32,31 @@ uint64_t seed_on_page(const PlantedFault& fault) {
   return 1;
 }
 
-std::vector<PlantedFault> simulated_faults() {
-  std::vector<PlantedFault> faults;
-  std::ranges::copy_if(planted_faults(), std::back_inserter(faults), [](const PlantedFault& fault) { return !fault.of_cluster(); });
-  return faults;
-}
-
-// In another process, since some faults of the whole cluster end it by a signal.
-bool crashes(Fault fault, const Options& options) {
-  const pid_t pid = fork();
-  if (pid == 0) {
-    const ScopedFault planted(fault);
-    run_seed(options);
-    _exit(0);
+// A run of the whole cluster is expensive. So the search skips the seeds whose plan lacks what the fault needs.
+bool may_find(Fault fault, uint64_t seed) {
+  using enum cluster::Disturbance;
+  using cluster::Ending;
+  const cluster::Plan plan = cluster::make_plan(seed, {});
+  const bool shortage = plan.has(full_disk) || plan.has(descriptor_limit);
+  switch (fault) {
+    case Fault::failed_append_kept: return plan.has(full_disk) && plan.index_interval_bytes == 1 && plan.high_rate;
+    case Fault::aborted_entry_dropped: return shortage && plan.transactions && plan.ending == Ending::stop;
+    case Fault::retention_needs_space: return plan.has(full_disk) && plan.retention_ms >= 0 && plan.segment_bytes <= 2048;
+    case Fault::offline_log_not_reopened: return shortage;
+    case Fault::offline_replica_not_deleted: return plan.has(failed_sync) && plan.has(topic_churn);
+    case Fault::compaction_without_backoff: return plan.has(full_disk);
+    case Fault::compaction_ends_on_shortage: return plan.has(descriptor_limit) && plan.segment_bytes <= 2048 && plan.ending == Ending::none;
+    case Fault::failed_flush_not_retried: return shortage && plan.flushes;
+    case Fault::failed_sync_trusted: return plan.has(failed_sync) && plan.ending == Ending::power;
+    case Fault::completion_reenters: return plan.has(move) && plan.flushes;
+    case Fault::repair_truncates_first:
+    case Fault::damaged_replica_leads: return plan.damages_records();
+    case Fault::empty_epoch_kept: return plan.ending == Ending::kill && (plan.has(stop) || plan.has(election)) && !plan.flushes;
+    case Fault::markers_dropped_at_once: return plan.transactions && !plan.keeps_tombstones && plan.min_isr < plan.replication_factor && plan.segment_bytes <= 2048;
+    case Fault::silence_taken_for_pause: return plan.has(controller_pause) && (plan.slow_timers || plan.has(pause));
+    case Fault::join_protocol_unchecked: return plan.classic_members >= 3;
+    default: return true;
   }
-  int status = 0;
-  return pid > 0 && waitpid(pid, &status, 0) == pid && status != 0;
 }
 
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
@@ -59,8 +66,8 @@ TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());
-    const auto violation = [&]() -> std::optional<Violation> {
-      if (GetParam().fault == Fault::completion_reenters && crashes(GetParam().fault, {.seed = seed, .profile = profile})) return Violation{"crash", "the process has ended"};
+    if (turn > 0 && !may_find(GetParam().fault, seed)) continue;
+    const auto violation = [&] {
       const ScopedFault fault(GetParam().fault);
       return run_seed({.seed = seed, .profile = profile}).violation;
     }();
@@ -78,11 +85,11 @@ TEST(PlantedFaults, are_all_on_their_page) {
     if (!line.starts_with("| ") || line.starts_with("| Name ")) continue;
     rows.emplace(line, 0, line.find(" | ", line.find(" | ") + 1));  // without what found it
   }
-  for (const PlantedFault& fault : simulated_faults()) expected.insert(fmt::format("| {} | {}", fault.name, fault.sentence));
+  for (const PlantedFault& fault : planted_faults()) expected.insert(fmt::format("| {} | {}", fault.name, fault.sentence));
   EXPECT_EQ(rows, expected);
 }
 
-INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(simulated_faults()), [](const auto& info) {
+INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults().begin(), planted_faults().end()), [](const auto& info) {
   std::string name(info.param.name);
   std::ranges::replace(name, '-', '_');
   return name;

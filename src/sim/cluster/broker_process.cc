@@ -121,7 +121,8 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
       connections_(environment, *this, [this](broker::RequestPtr request) { broker_->handle(std::move(request)); }),
       helper_(std::make_unique<Thread>(*this, "helper")),
       cleaner_(std::make_unique<Thread>(*this, "cleaner")),
-      reader_(std::make_unique<Thread>(*this, "reader")) {
+      reader_(std::make_unique<Thread>(*this, "reader")),
+      recovery_(std::make_unique<Thread>(*this, "recovery")) {
   controller_ = std::make_unique<node::ActiveController>(
       observer_.metadata(), *this, *channel_, [this](const io::Endpoint& leader) { channel_->keep_only(leader); },
       observer_.clock(),
@@ -140,7 +141,8 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
                                                                   .controller = *controller_,
                                                                   .brokers = *channel_,
                                                                   .readers = reader_.get(),
-                                                                  .cleaners = cleaner_.get()},
+                                                                  .cleaners = cleaner_.get(),
+                                                                  .recovery = recovery_.get()},
                                              std::move(options));
   disk_.before_operation = std::bind_front(&BrokerProcess::before_file_operation, this);
 }
@@ -152,7 +154,7 @@ BrokerProcess::~BrokerProcess() {
   if (images_) observer_.metadata().remove_reader(images_.get());
   loop_.reset();
   channel_->clear();
-  for (Thread* thread : {helper_.get(), cleaner_.get(), reader_.get()}) thread->clear();
+  for (Thread* thread : {helper_.get(), cleaner_.get(), reader_.get(), recovery_.get()}) thread->clear();
 }
 
 void BrokerProcess::start() {

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // One life of a simulated broker: broker::Broker and node::ActiveController, wired as node::Server wires them, over an
-// observer of the quorum. The event loop is a lane. The three background threads are queues whose tasks let the rest
+// observer of the quorum. The event loop is a lane. The background threads are queues whose tasks let the rest
 // of the world run between their file operations.
 //
 // Owner: BrokerMachine. One thread.
@@ -59,7 +59,7 @@ class BrokerProcess final : public io::Loop {
   std::unique_ptr<Schedule::Lane> loop_;
   std::unique_ptr<Channel> channel_;
   Connections connections_;
-  std::unique_ptr<Thread> helper_, cleaner_, reader_;
+  std::unique_ptr<Thread> helper_, cleaner_, reader_, recovery_;
   Thread* running_thread_ = nullptr;  // null: the loop
   MonotonicTime alarm_ = MonotonicTime::never();
   MonotonicTime paused_until_;

@@ -165,6 +165,8 @@ Result<void> DataDisk::remove(const std::string& path) {
   const uint64_t freed = file.faults.free_pages ? pages_of(path) : 0;
   const bool is_segment = (path.ends_with(".log") || path.ends_with(".log.deleted")) && memory_.exists(path);
   TRY_VOID(memory_.remove(path));
+  if (environment_.trace && is_segment)
+    environment_.trace("disk of broker {}: {} is removed", environment_.running_broker, path);
   if (is_segment) environment_.coverage.count(Feature::segments_deleted);
   release_pages(file.faults, freed);
   return {};
@@ -183,6 +185,8 @@ Result<void> DataDisk::rename(const std::string& from, const std::string& to) {
   TRY_VOID(begin(FileOperation::rename, file));
   const uint64_t freed = file.faults.free_pages ? pages_of(to) : 0;
   TRY_VOID(memory_.rename(from, to));
+  if (environment_.trace && (from.contains(".log") || file.kind == FileKind::partition_folder))
+    environment_.trace("disk of broker {}: {} is renamed to {}", environment_.running_broker, from, io::base_name(to));
   release_pages(file.faults, freed);
   if (from.ends_with(".log.swap")) environment_.coverage.count(Feature::segments_compacted);
   if (from.ends_with("-future") && !to.ends_with("-delete")) environment_.coverage.count(Feature::moves_finished);

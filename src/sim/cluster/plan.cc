@@ -25,6 +25,7 @@ constexpr std::array<std::string_view, disturbance_count> disturbance_names{"kil
                                                                             "full-disk",
                                                                             "descriptor-limit",
                                                                             "bit-flip",
+                                                                            "bit-rot",
                                                                             "slow-sync",
                                                                             "failed-sync",
                                                                             "disk-error",
@@ -43,16 +44,17 @@ T one_of(Prng& random, std::initializer_list<T> choices) {
 }
 
 void plan_topics(Plan& plan, Prng& random) {
-  const std::map<std::string, std::string> common{
-      {"min.insync.replicas", std::to_string(plan.min_isr)},
-      {"internal.segment.bytes", std::to_string(one_of(random, {1024, 2048, 8192}))},
-      {"index.interval.bytes", std::to_string(one_of(random, {1, 200, 4096}))},
-      {"file.delete.delay.ms", std::to_string(one_of(random, {0, 500}))},
-      {"min.cleanable.dirty.ratio", "0"}};
-  const bool flushes = random.chance(0.25);
+  plan.segment_bytes = one_of(random, {1024, 2048, 8192, 262144});
+  plan.index_interval_bytes = one_of(random, {1, 1, 200, 4096});
+  const std::map<std::string, std::string> common{{"min.insync.replicas", std::to_string(plan.min_isr)},
+                                                  {"internal.segment.bytes", std::to_string(plan.segment_bytes)},
+                                                  {"index.interval.bytes", std::to_string(plan.index_interval_bytes)},
+                                                  {"file.delete.delay.ms", std::to_string(one_of(random, {0, 500}))},
+                                                  {"min.cleanable.dirty.ratio", "0"}};
+  plan.flushes = random.chance(0.25);
   const auto add = [&](std::string_view name, int32_t partitions, std::map<std::string, std::string> configs) {
     configs.insert(common.begin(), common.end());
-    if (flushes && !store::is_internal_topic(name)) configs["flush.messages"] = "1";
+    if (plan.flushes && !store::is_internal_topic(name)) configs["flush.messages"] = "1";
     plan.topics.push_back({std::string(name), partitions, std::move(configs)});
   };
   plan.retention_ms = one_of(random, {-1, 1500, 4000});
@@ -66,6 +68,10 @@ void plan_topics(Plan& plan, Prng& random) {
   add(table_topic, 1, compact_user_topic);
   const bool compacts_transactions = random.chance(0.6);
   if (plan.transactions) {
+    // A replica that loses a marker finds it nowhere else if delete.retention.ms is 0.
+    const bool loses_records = plan.has(Disturbance::power) || plan.damages_records() ||
+                               plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error);
+    if (loses_records) compact_user_topic = compact;
     add(ClientSide::topic, 2, compacts_transactions ? compact_user_topic : std::map<std::string, std::string>{});
     add(store::transactions_topic, 1, compact);
   }
@@ -84,8 +90,8 @@ void plan_disturbances(Plan& plan, Prng& random) {
   if (plan.slow_timers) weight(idle_clients) = weight(controller_pause) = 3;
   // These destroy one copy of committed records, so there must be another. A damaged batch and the loss of its only
   // intact copy would be two.
-  if (plan.replication_factor < 2) weight(bit_flip) = 0;
-  if (plan.min_isr < 2 || plan.has(bit_flip)) weight(power) = weight(failed_sync) = weight(disk_error) = 0;
+  if (plan.replication_factor < 2) weight(bit_flip) = weight(bit_rot) = 0;
+  if (plan.min_isr < 2 || plan.damages_records()) weight(power) = weight(failed_sync) = weight(disk_error) = 0;
   if (plan.log_directories < 2) weight(move) = 0;
 }
 
@@ -110,20 +116,22 @@ Plan make_plan(uint64_t seed, Disturbances without) {
   plan.brokers = std::max(plan.replication_factor + static_cast<int>(random.chance(0.4)), 2);
   plan.min_isr = std::min(plan.replication_factor, plan.replication_factor == 2 && random.chance(0.6) ? 1 : 2);
   plan.log_directories = one_of(random, {1, 2});
-  plan.page_bytes = one_of(random, {32U, 256U, 1024U});
+  plan.page_bytes = one_of(random, {32U, 256U, 1024U, 4096U});
   plan.interleaving = one_of(random, {0.0, 0.05, 0.3});
   plan.slow_timers = random.chance(0.08);
   plan.producers = one_of(random, {1, 1, 2});
   plan.acks_one = random.chance(0.5);
   plan.transactions = random.chance(0.5) && !plan.slow_timers;
-  plan.classic_members = one_of(random, {0, 0, 1, 2, 2, 3});
+  plan.classic_members = one_of(random, {0, 0, 1, 2, 3, 5});
   plan.consumer_members = members(0.3);
   plan.mixed_group = random.chance(0.3);
   plan.share_members = members(0.2);
   plan.streams_members = members(0.2);
   plan.steps = static_cast<int>(random.between(5, 14));
-  plan_topics(plan, random);
   plan_disturbances(plan, random);
+  plan_topics(plan, random);
+  plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
+  plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (without.test(kind)) plan.weights[kind] = 0;
   }

@@ -28,6 +28,7 @@ enum class Disturbance : uint8_t {
   full_disk,
   descriptor_limit,
   bit_flip,
+  bit_rot,
   slow_sync,
   failed_sync,
   disk_error,
@@ -52,6 +53,9 @@ inline constexpr std::string_view events_topic = "events";
 // Few keys and tombstones, compacted.
 inline constexpr std::string_view table_topic = "table";
 
+// What happens to all brokers after they have recovered: much that is wrong on disk shows only then.
+enum class Ending : uint8_t { none, stop, kill, power };
+
 struct TopicPlan {
   std::string name;
   int32_t partitions = 1;
@@ -68,13 +72,17 @@ struct Plan {
   double interleaving = 0;    // the chance that the event loop runs between two file operations of a background task
   bool slow_timers = false;   // an idle broker has nothing to do for longer than half a session timeout
 
+  int segment_bytes = 1024;
+  int index_interval_bytes = 4096;
+  bool flushes = false;       // flush.messages=1
   int64_t retention_ms = -1;  // of the events topic
   int64_t retention_bytes = -1;
   bool keeps_tombstones = true;  // else delete.retention.ms=0
   std::vector<TopicPlan> topics;
 
   int producers = 1;
-  bool acks_one = false;  // one more producer, whose records may be lost
+  bool acks_one = false;   // one more producer, whose records may be lost
+  bool high_rate = false;  // of that producer: hundreds of batches in a segment, and indexes of several blocks
   bool transactions = false;
   int classic_members = 0;
   int consumer_members = 0;
@@ -83,9 +91,11 @@ struct Plan {
   int streams_members = 0;
 
   int steps = 0;
+  Ending ending = Ending::none;
   std::array<int, disturbance_count> weights{};
 
   bool has(Disturbance disturbance) const { return weights[static_cast<size_t>(disturbance)] > 0; }
+  bool damages_records() const { return has(Disturbance::bit_flip) || has(Disturbance::bit_rot); }
   // Lines of server.properties.
   std::string quorum_properties() const;
   std::string broker_properties() const;

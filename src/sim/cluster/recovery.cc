@@ -3,6 +3,7 @@
 
 #include "sim/cluster/recovery.h"
 
+#include "sim/cluster/durability.h"
 #include "sim/cluster/replica_files.h"
 #include "store/topic_names.h"
 
@@ -32,6 +33,12 @@ class Recovery {
     await(environment_, "progress", [&] { return workloads_.unfinished(); });
     await_files("equal replicas", [&] { return difference(); });
     if (environment_.report.clean()) check_records();
+    await_files("cleanup", [&] { return leftovers(); });  // a restart would remove them, or rename them as stray
+    if (environment_.report.clean() && environment_.plan.ending == Ending::power) {
+      for (const auto& broker : cluster_.brokers) cut_power_and_check(environment_, cluster_, *broker);
+      return;  // all copies of what was not synced are gone
+    }
+    if (environment_.report.clean()) restart_brokers();
     await_files("cleanup", [&] { return pending_cleanup(); });
   }
 
@@ -48,6 +55,21 @@ class Recovery {
 
   ReplicaFiles files_of(NodeId broker, const PartitionName& name) {
     return read_replica(cluster_.broker(broker.value).disk().memory(), *cluster_.log_of(broker.value, name));
+  }
+
+  void restart_brokers() {
+    const Ending ending = environment_.plan.ending;
+    if (ending != Ending::stop && ending != Ending::kill) return;
+    for (const auto& broker : cluster_.brokers) {
+      if (ending == Ending::stop) broker->stop([] {});
+      else broker->kill();
+    }
+    await(environment_, "recovery", [&] {
+      cluster_.start_all();
+      return cluster_.unhealthy_because();
+    });
+    await_files("equal replicas", [&] { return difference(); });
+    if (environment_.report.clean()) check_records();
   }
 
   void check_transactions() {
@@ -98,11 +120,16 @@ class Recovery {
     }
   }
 
-  std::string pending_cleanup() {
+  std::string leftovers() {
     for (const auto& broker : cluster_.brokers) {
       if (std::string text = leftover(*broker); !text.empty())
         return fmt::format("broker {} keeps {}", broker->id(), text);
     }
+    return {};
+  }
+
+  std::string pending_cleanup() {
+    if (std::string text = leftovers(); !text.empty()) return text;
     for (const PartitionName& name : cluster_.partitions()) {
       for (const NodeId id : cluster_.metadata(name).state().replicas) {
         const std::string text = name.topic == events_topic  ? pending_retention(*cluster_.log_of(id.value, name), name)

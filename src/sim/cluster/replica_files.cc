@@ -22,20 +22,21 @@ void walk_segments(io::FileSystem& files, const std::string& folder,
       const bool has_header = rest.size() >= record::batch_header_size;
       at.size = has_header ? std::min(record::BatchView(rest).size(), rest.size()) : rest.size();
       at.base_offset = has_header ? record::BatchView(rest).base_offset() : -1;
-      visit(at, rest.first(at.size));
+      const record::BatchView batch(rest.first(at.size));
+      at.intact = has_header && at.size >= record::batch_header_size && at.size == batch.size() &&
+                  batch.magic() == record::current_magic && batch.crc_valid();
+      visit(at, batch.bytes());
     }
   }
 }
 
 class ReplicaReader {
  public:
-  ReplicaReader(io::FileSystem& files, const log::Log& log) : log_(log) {
+  ReplicaReader(io::FileSystem& files, log::Log& log) : log_(log) {
     replica_.start_offset = log.log_start_offset();
     replica_.end_offset = log.log_end_offset();
     replica_.active_segment = log.segments().back().base_offset;
-    for (const io::DirectoryEntry& entry : files.list(log.directory()).value_or(std::vector<io::DirectoryEntry>{})) {
-      if (entry.name.ends_with(".txnindex")) read_index(files.read_file(io::join(log.directory(), entry.name)).value());
-    }
+    read_aborted(log);
     walk_segments(files, log.directory(), std::bind_front(&ReplicaReader::on_batch, this));
     end_damage(replica_.end_offset);
     for (const auto& [producer, offsets] : open_) replica_.invisible.insert(offsets.begin(), offsets.end());
@@ -44,10 +45,15 @@ class ReplicaReader {
   ReplicaFiles take() { return std::move(replica_); }
 
  private:
-  void read_index(BytesView bytes) {
-    constexpr size_t entry_bytes = 34;  // version, producer id, first offset, last offset, last stable offset
-    for (; bytes.size() >= entry_bytes; bytes = bytes.subspan(entry_bytes))
-      first_by_marker_[load_big_endian<int64_t>(&bytes[18])] = load_big_endian<int64_t>(&bytes[10]);
+  // As a fetch of each segment gets them. Entries that found no space are in memory only.
+  void read_aborted(log::Log& log) {
+    for (const log::SegmentInfo& segment : log.segments()) {
+      const log::FetchData whole{.length = static_cast<uint32_t>(segment.size),
+                                 .segment_base_offset = segment.base_offset};
+      const auto aborted = log.aborted_transactions(segment.base_offset, whole);
+      if (!aborted) return inconsistent("{}", aborted.error().message);
+      for (const log::AbortedTransaction& entry : *aborted) first_by_marker_[entry.last_offset] = entry.first_offset;
+    }
   }
 
   template <class... Args>
@@ -63,8 +69,7 @@ class ReplicaReader {
 
   void on_batch(const BatchPosition& at, BytesView bytes) {
     const record::BatchView batch(bytes);
-    if (at.base_offset < 0 || bytes.size() < record::batch_header_size || bytes.size() != batch.size() ||
-        batch.magic() != record::current_magic || !batch.crc_valid()) {
+    if (!at.intact) {
       damage_ = fmt::format("{} is damaged at byte {}, offset {}", at.path, at.position, at.base_offset);
       return;
     }
@@ -125,7 +130,7 @@ std::vector<BatchPosition> find_batches(io::FileSystem& files, const std::string
   return batches;
 }
 
-ReplicaFiles read_replica(io::FileSystem& files, const log::Log& log) { return ReplicaReader(files, log).take(); }
+ReplicaFiles read_replica(io::FileSystem& files, log::Log& log) { return ReplicaReader(files, log).take(); }
 
 std::string difference_between(const ReplicaFiles& replica, const ReplicaFiles& leader, bool compacted,
                                bool keeps_tombstones) {

@@ -19,6 +19,7 @@ struct BatchPosition {
   uint64_t position = 0;
   uint64_t size = 0;
   int64_t base_offset = 0;
+  bool intact = false;
 };
 
 struct ReplicaFiles {
@@ -36,7 +37,7 @@ struct ReplicaFiles {
 
 // All batches of a partition's folder, in the order of their offsets, whether or not a broker runs.
 std::vector<BatchPosition> find_batches(io::FileSystem& files, const std::string& folder);
-ReplicaFiles read_replica(io::FileSystem& files, const log::Log& log);
+ReplicaFiles read_replica(io::FileSystem& files, log::Log& log);
 // Empty if both have the same records from the later of their start offsets on. Compaction may have removed other
 // records from each of them.
 std::string difference_between(const ReplicaFiles& replica, const ReplicaFiles& leader, bool compacted,

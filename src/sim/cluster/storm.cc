@@ -5,6 +5,8 @@
 
 #include <numeric>
 
+#include "sim/cluster/durability.h"
+
 namespace castellan::sim::cluster {
 
 Duration Storm::up_to(int64_t milliseconds) { return std::chrono::milliseconds(random_.between(1, milliseconds)); }
@@ -55,10 +57,14 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const Partitio
     case full_disk:
     case descriptor_limit:
     case bit_flip:
+    case bit_rot:
     case slow_sync:
     case failed_sync:
     case disk_error:
-    case cold_cache: return disturb_disk(disturbance, victim, partition);
+    case cold_cache:
+      if (!disturb_disk(disturbance, victim, partition)) return false;
+      administer_meanwhile(victim, partition);
+      return true;
     default: return administer(disturbance, victim, partition);
   }
 }
@@ -82,7 +88,7 @@ bool Storm::disturb_process(Disturbance disturbance, BrokerMachine& victim) {
   } else if (disturbance == Disturbance::power) {
     if (!risk_unsynced_records(victim)) return false;
     risk_->epoch = cluster_.image()->cluster.broker(NodeId{victim.id()})->epoch;
-    victim.lose_power();
+    cut_power_and_check(environment_, cluster_, victim);
     later(up_to(3000), [&victim] { victim.start(); });
   } else if (has_risk()) {
     // A broker that was killed is not eligible any more (KIP-966): the one that has lost records could be elected.
@@ -129,6 +135,15 @@ void Storm::partition_network(const BrokerMachine& victim) {
   later(up_to(4000), [this] { environment_.network.heal(); });
 }
 
+// An administrator's requests reach code that no client does, and they would seldom meet a disk fault by chance.
+void Storm::administer_meanwhile(const BrokerMachine& victim, const PartitionName& partition) {
+  using enum Disturbance;
+  for (const Disturbance kind : {reassignment, election, move, delete_records, topic_churn, config_change}) {
+    if (environment_.plan.has(kind) && random_.chance(0.5) && administer(kind, victim, partition))
+      environment_.coverage.count(kind);
+  }
+}
+
 bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, const PartitionName& partition) {
   Admin& admin = workloads_.admin;
   switch (disturbance) {
@@ -148,7 +163,10 @@ bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, con
       return true;
     case Disturbance::config_change: admin.change_segment_size(); return true;
     case Disturbance::delete_records: admin.delete_records(); return true;
-    default: admin.create_or_delete_topic(); return true;
+    default:
+      for (auto requests = random_.between(1, 40); requests > 0; --requests)
+        later(up_to(3000), [&admin] { admin.churn_topic(); });
+      return true;
   }
 }
 

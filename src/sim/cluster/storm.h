@@ -32,6 +32,7 @@ class Storm {
   bool disturb_controllers(Disturbance disturbance);
   void partition_network(const BrokerMachine& victim);
   bool administer(Disturbance disturbance, const BrokerMachine& victim, const PartitionName& partition);
+  void administer_meanwhile(const BrokerMachine& victim, const PartitionName& partition);
   // Not after the calm has begun.
   void later(Duration delay, std::function<void()> work);
   Duration up_to(int64_t milliseconds);
@@ -41,7 +42,7 @@ class Storm {
   bool disturb_disk(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition);
   void fill_disk(BrokerMachine& victim, const std::string& directory);
   void free_pages(DataDisk::Faults& faults, int pages_left);
-  bool flip_bits(const PartitionName& partition);
+  bool flip_bits(const PartitionName& partition, bool while_running);
   void flip_bit(BrokerMachine& victim, const PartitionName& partition, int64_t committed_end);
   // Whether `victim` may lose what it has not synced. If so, the other brokers keep their records until it is back.
   bool risk_unsynced_records(BrokerMachine& victim);
@@ -58,6 +59,7 @@ class Storm {
   };
   std::optional<Risk> risk_;
   std::map<PartitionName, std::set<int64_t>> damaged_;  // base offsets of batches
+  std::map<PartitionName, int> damaged_replica_;        // of a compacted partition
   std::set<PartitionName> reassigned_;
 };
 

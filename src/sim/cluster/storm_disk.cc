@@ -55,7 +55,7 @@ bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const P
     case Disturbance::failed_sync:
       if (!risk_unsynced_records(victim)) return false;
       faults.sync_failure = random_.chance(0.5) ? 1 : 0.1;
-      later(up_to(2000), [&faults] { faults.sync_failure = 0; });
+      later(up_to(4000), [&faults] { faults.sync_failure = 0; });
       return true;
     case Disturbance::disk_error:
       if (!risk_unsynced_records(victim)) return false;
@@ -68,7 +68,7 @@ bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const P
       });
       return true;
     case Disturbance::cold_cache: disk.memory().drop_cache(); return true;
-    default: return flip_bits(partition);
+    default: return flip_bits(partition, disturbance == Disturbance::bit_rot);
   }
 }
 
@@ -90,21 +90,29 @@ void Storm::free_pages(DataDisk::Faults& faults, int pages_left) {
   later(up_to(100), [this, &faults, pages_left] { free_pages(faults, pages_left - 1); });
 }
 
-// On one replica or on several, each while its broker is down.
-bool Storm::flip_bits(const PartitionName& partition) {
+// On one replica or on several.
+bool Storm::flip_bits(const PartitionName& partition, bool while_running) {
   if (reassigned_.contains(partition)) return false;
   const auto replicas = cluster_.metadata(partition).state().replicas;
   int64_t committed_end = INT64_MAX;
+  bool compacted = false;
   for (const NodeId id : replicas) {
     const log::Log* log = cluster_.log_of(id.value, partition);
     if (!log || cluster_.broker(id.value).ending()) return false;
     committed_end = std::min(committed_end, log->high_watermark());
+    compacted = log->config().cleanup_compact;
   }
   damaged_[partition];
   const size_t first = random_.below(replicas.size());
   for (size_t position = 0; position < replicas.size(); ++position) {
     if (position != first && random_.chance(0.5)) continue;
     BrokerMachine& victim = cluster_.broker(replicas[position].value);
+    // Between gaps nobody knows which offsets a damaged batch had, so two replicas may seem to lack the same ones.
+    if (compacted && damaged_replica_.try_emplace(partition, victim.id()).first->second != victim.id()) continue;
+    if (while_running) {
+      flip_bit(victim, partition, committed_end);
+      continue;
+    }
     victim.while_down = [this, &victim, partition, committed_end] { flip_bit(victim, partition, committed_end); };
     restart(victim, random_.chance(0.6));
   }

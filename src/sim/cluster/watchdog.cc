@@ -11,8 +11,6 @@ namespace {
 
 // Producers ask for one second. A transaction's verification and a pause of the process may each add to that.
 constexpr std::chrono::seconds produce_time_max{5};
-// More than twice the longest log.retention.check.interval.ms.
-constexpr std::chrono::milliseconds retention_delay_max{4500};
 
 }  // namespace
 
@@ -44,6 +42,8 @@ void Watchdog::check_responses(BrokerMachine& broker) {
 // On a full disk too.
 void Watchdog::check_retention(BrokerMachine& broker) {
   const int64_t retention_ms = environment_.plan.retention_ms;
+  // More than twice log.retention.check.interval.ms.
+  const std::chrono::milliseconds retention_delay_max{environment_.plan.slow_timers ? 4500 : 1500};
   const MonotonicTime now = environment_.schedule.now();
   for (const int32_t index : {0, 1}) {
     const PartitionName name{std::string(events_topic), index};
@@ -66,9 +66,10 @@ void Watchdog::check_retention(BrokerMachine& broker) {
 // Once in each life: retention, compaction or truncation may soon remove what a recovery got wrong.
 void Watchdog::check_recovered_logs(BrokerMachine& broker) {
   if (!broker.ready() || broker.disk().is_full() || broker.disk().is_failing() || broker.may_fail) return;
+  if (broker.disk().changes_until_kill) return;  // the check opens files
   if (std::exchange(checked_life_[broker.id()], broker.life()) == broker.life()) return;
   for (const PartitionName& name : cluster_.partitions()) {
-    const log::Log* log = cluster_.log_of(broker.id(), name);
+    log::Log* log = cluster_.log_of(broker.id(), name);
     if (!log || log->failed() || storm_.was_damaged(name)) continue;
     const ReplicaFiles files = read_replica(broker.disk().memory(), *log);
     if (!files.inconsistency.empty() && files.damage.empty())

@@ -66,7 +66,9 @@ bool TransactionWorkload::take(Reading& reading, const wire::FetchResponse& resp
   auto aborted = data.aborted_transactions.value();
   std::set<int64_t> skipped;
   record::BatchScanner scanner(data.records.view);
-  while (const auto batch = scanner.next().value()) {
+  for (auto next = scanner.next(); !next || *next; next = scanner.next()) {
+    if (!next || !(*next)->crc_valid()) return false;  // it is fetched again, until the replica is repaired
+    const auto& batch = *next;
     std::erase_if(aborted, [&](const auto& transaction) {
       const bool has_begun = transaction.first_offset <= batch->last_offset();
       if (has_begun) skipped.insert(transaction.producer_id);

@@ -3,6 +3,7 @@
 
 #include "sim/workloads/admin.h"
 
+#include "record/builder.h"
 #include "wire/messages/alter_partition_reassignments_request.h"
 #include "wire/messages/alter_partition_reassignments_response.h"
 #include "wire/messages/alter_replica_log_dirs_request.h"
@@ -17,6 +18,8 @@
 #include "wire/messages/elect_leaders_response.h"
 #include "wire/messages/incremental_alter_configs_request.h"
 #include "wire/messages/incremental_alter_configs_response.h"
+#include "wire/messages/produce_request.h"
+#include "wire/messages/produce_response.h"
 
 namespace castellan::sim::cluster {
 
@@ -75,9 +78,17 @@ bool Admin::has_planned_topics() const {
   });
 }
 
-void Admin::create_or_delete_topic() {
-  const std::string name = fmt::format("scratch{}", clients_.random.below(2));
-  if (!clients_.metadata.image()->topics.by_name(name)) return create({{.name = name, .partitions = 2}});
+void Admin::churn_topic() {
+  const std::string name = fmt::format("scratch{}", scratch_topic_);
+  if (!clients_.metadata.image()->topics.by_name(name)) return create({{name, 1, {{"flush.messages", "1"}}}});
+  if (clients_.random.chance(0.6)) {
+    record::BatchBuilder builder({});
+    builder.append(clients_.environment.wall_ms(), std::nullopt, as_bytes(name));
+    wire::ProduceRequest request{.acks = 1, .timeout_ms = 1000};
+    request.topic_data.push_back({.name = name, .partition_data = {{0, wire::Records::of_bytes(builder.finish())}}});
+    return send<wire::ProduceResponse>(clients_.leader_of(name, 0), request, 12);
+  }
+  scratch_topic_ += clients_.random.chance(0.7);  // else the next topic has the same name
   send<wire::DeleteTopicsResponse>(any_broker(), wire::DeleteTopicsRequest{.topic_names = {name}, .timeout_ms = 1000},
                                    5, [this](const wire::DeleteTopicsResponse& response) {
                                      clients_.count(Feature::topics_deleted, response.responses.at(0).error_code == 0);
@@ -115,6 +126,12 @@ void Admin::change_segment_size() {
   send<wire::IncrementalAlterConfigsResponse>(any_broker(), request, 1);
 }
 
+std::optional<int32_t> Admin::epoch_with_full_isr(const RecordLedger& ledger) const {
+  const image::Partition& partition = *clients_.metadata.image()->topics.partition(ledger.topic, ledger.index);
+  if (partition.isr().size() < partition.replicas().size()) return std::nullopt;
+  return partition.partition_epoch();
+}
+
 void Admin::delete_records() {
   for (RecordLedger& ledger : ledgers_) {
     if (ledger.compacted() || clients_.random.chance(0.3)) continue;
@@ -122,12 +139,14 @@ void Admin::delete_records() {
     ledger.deletion_requested(offset);
     wire::DeleteRecordsRequest request{.timeout_ms = 1000};
     request.topics.push_back({.name = ledger.topic, .partitions = {{ledger.index, offset}}});
-    send<wire::DeleteRecordsResponse>(clients_.leader_of(ledger.topic, ledger.index), request, 2,
-                                      [this, &ledger, offset](const wire::DeleteRecordsResponse& response) {
-                                        if (response.topics.at(0).partitions.at(0).error_code != 0) return;
-                                        ledger.deletion_acknowledged(offset);
-                                        clients_.count(Feature::records_deleted);
-                                      });
+    send<wire::DeleteRecordsResponse>(
+        clients_.leader_of(ledger.topic, ledger.index), request, 2,
+        [this, &ledger, offset, epoch = epoch_with_full_isr(ledger)](const wire::DeleteRecordsResponse& response) {
+          if (response.topics.at(0).partitions.at(0).error_code != 0) return;
+          // The response does not wait for a replica that is down, and that one may lead next.
+          if (epoch && epoch == epoch_with_full_isr(ledger)) ledger.deletion_acknowledged(offset);
+          clients_.count(Feature::records_deleted);
+        });
   }
 }
 

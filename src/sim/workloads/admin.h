@@ -19,8 +19,8 @@ class Admin {
 
   void create_planned_topics();
   bool has_planned_topics() const;
-  // Topics that no client uses.
-  void create_or_delete_topic();
+  // Creates a topic that no other client uses, writes a record to it, or deletes it.
+  void churn_topic();
   void reassign(const std::string& topic, int32_t index);
   void elect_preferred_leaders();
   // To a log directory of that broker, which may be the one that has it.
@@ -35,6 +35,7 @@ class Admin {
   template <class Response, class Request>
   void send(int broker, const Request& request, int16_t version, std::function<void(const Response&)> done = nullptr);
   void create(const std::vector<TopicPlan>& topics);
+  std::optional<int32_t> epoch_with_full_isr(const RecordLedger& ledger) const;
   int any_broker();
   std::vector<int32_t> any_replicas();
 
@@ -42,6 +43,7 @@ class Admin {
   std::deque<RecordLedger>& ledgers_;
   std::deque<ClientConnection> connections_;
   int in_flight_ = 0;
+  int scratch_topic_ = 0;
 };
 
 }  // namespace castellan::sim::cluster

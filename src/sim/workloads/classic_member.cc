@@ -49,7 +49,7 @@ void ClassicMember::restart() {
   heartbeats_ = 0;
   assignors_ = {"range", "cooperative-sticky"};
   if (misbehaves(0.1)) std::swap(assignors_[0], assignors_[1]);
-  if (misbehaves(0.5)) assignors_.erase(assignors_.begin() + static_cast<ptrdiff_t>(clients_.random.below(2)));
+  if (misbehaves(0.25)) assignors_.erase(assignors_.begin() + static_cast<ptrdiff_t>(clients_.random.below(2)));
   join();
 }
 

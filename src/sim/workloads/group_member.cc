@@ -19,7 +19,7 @@ bool GroupMember::note(ErrorCode error) {
 
 void GroupMember::commit_offset(const std::string& member_id, int32_t epoch,
                                 const std::optional<std::string>& instance_id, std::function<void()> done) {
-  if (clients_.finishing) return done();
+  if (clients_.finishing || number_ > 2) return done();
   wire::OffsetCommitRequest request{.group_id = group_,
                                     .generation_id_or_member_epoch = epoch,
                                     .member_id = member_id,

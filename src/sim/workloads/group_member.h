@@ -14,7 +14,7 @@ namespace castellan::sim::cluster {
 
 class GroupMember {
  public:
-  // `number` is one of 0 to 2, and no other member of the group has it.
+  // No other member of the group has that number. The members 0 to 2 commit offsets.
   GroupMember(Clients& clients, std::string group, int number)
       : clients_(clients),
         group_(std::move(group)),

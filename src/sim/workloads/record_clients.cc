@@ -26,6 +26,25 @@ wire::ListOffsetsRequest list_offsets(const RecordLedger& ledger, int64_t timest
   return request;
 }
 
+// A replica that is current and future in one log directory shows a move that is half done.
+void describe_log_dirs(Clients& clients, ClientConnection& connection, int broker) {
+  const auto check = [&clients, broker](const wire::DescribeLogDirsResponse* response) {
+    if (!response) return;
+    for (const auto& directory : response->results) {
+      for (const auto& topic : directory.topics) {
+        std::set<int32_t> seen;
+        for (const auto& partition : topic.partitions) {
+          if (seen.insert(partition.partition_index).second) continue;
+          clients.environment.report.violate("no half-done change", "broker {} describes {}-{} twice in {}", broker,
+                                             topic.name, partition.partition_index, directory.log_dir);
+        }
+      }
+    }
+  };
+  clients.send<wire::DescribeLogDirsResponse>(connection, broker, wire::DescribeLogDirsRequest{.topics = std::nullopt},
+                                              4, check);
+}
+
 }  // namespace
 
 Producer::Producer(Clients& clients, ClientConnection& connection, RecordLedger& ledger,
@@ -62,8 +81,10 @@ void Producer::send() {
   wire::ProduceRequest request{.acks = static_cast<int16_t>(producer_id_ ? -1 : 1), .timeout_ms = 1000};
   request.topic_data.push_back(
       {.name = ledger_.topic, .partition_data = {{ledger_.index, wire::Records::of_bytes(builder.finish())}}});
-  clients_.send<wire::ProduceResponse>(connection_, clients_.leader_of(ledger_.topic, ledger_.index), request, 12,
-                                       std::bind_front(&Producer::on_response, this));
+  const int broker = clients_.leader_of(ledger_.topic, ledger_.index);
+  clients_.send<wire::ProduceResponse>(connection_, broker, request, 12, std::bind_front(&Producer::on_response, this));
+  if (clients_.environment.plan.has(Disturbance::move))
+    clients_.after(0, 1, [this, broker] { describe_log_dirs(clients_, connection_, broker); });
 }
 
 void Producer::on_response(const wire::ProduceResponse* response) {
@@ -85,7 +106,8 @@ void Producer::on_response(const wire::ProduceResponse* response) {
     return clients_.after(20, 150, [this] { send(); });
   }
   batch_.clear();
-  clients_.after(0, clients_.random.chance(0.4) ? 5 : 300, [this] { next_batch(); });
+  const bool hurries = !producer_id_ && clients_.environment.plan.high_rate && !clients_.calm;
+  clients_.after(0, hurries || clients_.random.chance(0.4) ? 5 : 300, [this] { next_batch(); });
 }
 
 Consumer::Consumer(Clients& clients, RecordLedger& ledger)
@@ -112,7 +134,7 @@ void Consumer::fetch() {
   if (random.chance(0.7)) clients_.after(1, 2, [this, broker] { pipeline_request(broker); });
 }
 
-// The responses do not matter: the broker must survive the requests, whatever has just completed the fetch.
+// The broker must cope with these, whatever has just completed the fetch.
 void Consumer::pipeline_request(int broker) {
   const auto ignore = [](const auto*) {};
   switch (clients_.random.below(4)) {
@@ -123,9 +145,7 @@ void Consumer::pipeline_request(int broker) {
     case 1:
       return clients_.send<wire::DescribeProducersResponse>(
           connection_, broker, wire::DescribeProducersRequest{.topics = {{ledger_.topic, {ledger_.index}}}}, 0, ignore);
-    default:
-      return clients_.send<wire::DescribeLogDirsResponse>(
-          connection_, broker, wire::DescribeLogDirsRequest{.topics = std::nullopt}, 4, ignore);
+    default: return describe_log_dirs(clients_, connection_, broker);
   }
 }
 
@@ -136,9 +156,13 @@ void Consumer::on_response(int broker, const wire::FetchResponse* response) {
   if (last_error_ != ErrorCode::NONE) return clients_.after(20, 200, [this] { fetch(); });
   Report& report = clients_.environment.report;
   record::BatchScanner scanner(data->records.view);
-  while (const auto batch = scanner.next().value()) {
-    if (!batch->crc_valid())
+  for (auto next = scanner.next(); !next || *next; next = scanner.next()) {
+    if (!next || !(*next)->crc_valid()) {
+      // A broker does not check again what it has written or checked since its start.
+      if (clients_.environment.plan.has(Disturbance::bit_rot)) break;
       return report.violate("no damage served", "broker {} has sent {} a damaged batch", broker, text());
+    }
+    const auto& batch = *next;
     if (!ledger_.compacted() && batch->base_offset() > position_)
       return report.violate("acknowledged records", "broker {} has sent {} to offset {}", broker, text(),
                             batch->base_offset());

@@ -53,7 +53,7 @@ void Workloads::start_groups() {
   const Plan& plan = clients.environment.plan;
   for (int number = 0; number < plan.classic_members; ++number)
     members_.push_back(std::make_unique<ClassicMember>(clients, "classic", number));
-  const bool mixed = plan.mixed_group && plan.classic_members + plan.consumer_members <= 3;
+  const bool mixed = plan.mixed_group;
   for (int number = 0; number < plan.consumer_members; ++number) {
     members_.push_back(std::make_unique<HeartbeatMember>(clients, consumer, mixed ? "classic" : "consumer",
                                                          mixed ? plan.classic_members + number : number));

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A power cut, and what it must not take. One thread, at the top level.
+
+#pragma once
+
+#include "sim/cluster/cluster.h"
+
+namespace castellan::sim::cluster {
+
+// The broker loses its power. Of each log that is not compacted, the batches before the recovery point must still be
+// intact. Repair would hide their loss from the other checkers.
+void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachine& broker);
+
+}  // namespace castellan::sim::cluster
