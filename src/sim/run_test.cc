@@ -68,6 +68,14 @@ TEST(Run, seeds_of_transactions_that_failed_stay_clean) {
   }
 }
 
+TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
+  for (const uint64_t seed : std::initializer_list<uint64_t>{
+           2267,  // a broker skipped the image in which it had resigned, did not report its directory twice, and nobody was elected
+       }) {
+    EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
+  }
+}
+
 // Each found a fault once.
 TEST(Run, seeds_that_failed_stay_clean) {
   for (const uint64_t seed : std::initializer_list<uint64_t>{

@@ -240,8 +240,12 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   const bool made_anew = !fresh && make_lost_folder(*slot, metadata);
   // The controller elects when it is told of a directory, but by what it knew before: so it is told twice.
   const auto assigned = metadata.directory_of(context_.node_id);
-  if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost &&
-      slot->metadata().directory_of(context_.node_id) == directory_lost)
+  // Images can be skipped, and with them the state in which the directory was lost.
+  const bool may_have_been_lost =
+      slot->metadata().directory_of(context_.node_id) == directory_lost ||
+      (metadata.partition_epoch() > slot->metadata().partition_epoch() + 1 && !slot->health.resigned &&
+       directories_.by_id(assigned) == directories_.by_path(slot->directory()));
+  if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost && may_have_been_lost)
     report(*slot, assigned);
   apply_metadata(*slot, metadata);
   if (made_anew) resume_serving(*slot);

@@ -96,7 +96,9 @@ class BrokerProcess::Thread final : public io::Workers {
     const MonotonicTime now = process_.environment_.schedule.now();
     failed_tasks_.push_back(now);
     while (now - failed_tasks_.front() > std::chrono::seconds(1)) failed_tasks_.pop_front();
-    if (failed_tasks_.size() <= failed_tasks_per_second_max) return;
+    // With flush.messages=1 each Produce request asks for a flush of its own.
+    const Plan& plan = process_.environment_.plan;
+    if (failed_tasks_.size() <= failed_tasks_per_second_max || (plan.high_rate && plan.flushes)) return;
     process_.environment_.report.violate("backoff",
                                          "{} tasks of the {} thread of broker {} have failed within a second",
                                          failed_tasks_.size(), name_, process_.observer_.id());
