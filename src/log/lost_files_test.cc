@@ -92,6 +92,24 @@ TEST_F(LostFiles, a_later_epoch_replaces_one_without_records_at_the_same_offset)
 }
 
 // The real file system says so when the descriptor that it got is above the partitions' share.
+TEST_F(LostFiles, an_append_that_fails_after_a_roll_beyond_a_gap_leaves_the_end_in_the_new_segment) {
+  const auto log = bench_.open();
+  bench_.append(*log, 1);
+  const auto batch_at = [](int64_t offset) {
+    record::BatchBuilder builder({.base_offset = offset});
+    builder.append(1000, std::nullopt, Bytes(200));
+    return builder.finish();
+  };
+  bench_.files.fail_when([](Operation operation, const std::string& path) {
+    return operation == Operation::write && path.ends_with(log_suffix) ? std::optional(ENOSPC) : std::nullopt;
+  });
+  EXPECT_FALSE(log->append_as_follower(batch_at(20), WallTime{1000}));
+  bench_.files.fail_when(nullptr);
+  EXPECT_EQ(log->log_end_offset(), 20);
+  EXPECT_FALSE(log->append_as_follower(batch_at(1), WallTime{1000}));
+  EXPECT_TRUE(log->append_as_follower(batch_at(20), WallTime{1000}));
+}
+
 TEST_F(LostFiles, a_roll_whose_file_was_made_before_the_open_failed_leaves_no_segment) {
   const auto log = bench_.open();
   bench_.append(*log, 1);
