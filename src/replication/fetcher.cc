@@ -56,6 +56,8 @@ void Fetcher::fetch_again(Partition& partition) {
 
 void Fetcher::on_flushed(Partition& partition) {
   if (partition.awaits_flush() && !partition.flush.failed) return;  // another flush has begun
+  // It has resigned for a flush that failed. Only a response ends that, and a session has none without news.
+  if (partition.health.cannot_write && !partition.flush.failed) session_.restart();
   if (flushing_.erase(partition.id()) == 0) return;
   if (waits_for_disk(partition)) fetch_again(partition);
   send_soon();
