@@ -16,8 +16,12 @@ from runner.tally import Tally
 
 SKIPPED = 77  # the exit code of a script that cannot do its work here
 # The same seeds everywhere: five minutes of one core in a debug build, or a fifth of them.
-SOAK_SEEDS = {"short": effort(500, 3_000), "replicas": effort(500, 2_000), "transactions": effort(400, 1_500),
-              "cluster": effort(150, 2_000)}
+SOAK_SEEDS = {
+    "short": effort(500, 3_000),
+    "replicas": effort(500, 2_000),
+    "transactions": effort(400, 1_500),
+    "cluster": effort(150, 2_000),
+}
 
 
 def unit(program: Path, timeout_s: float) -> Job:

@@ -238,6 +238,7 @@ void BrokerProcess::before_file_operation(FileOperation operation, FileKind kind
   Thread* thread = std::exchange(running_thread_, nullptr);
   if (!may_hold_lock && environment_.interleave(time)) environment_.coverage.count(Feature::interleaved_steps);
   else if (slow) thread->delay += time;
+  stalled_until_ = std::max(stalled_until_, now + thread->delay);
   running_thread_ = thread;
 }
 

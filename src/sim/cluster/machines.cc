@@ -93,8 +93,9 @@ void BrokerMachine::start() {
   if (running()) return;
   if (while_down) std::exchange(while_down, nullptr)();
   if (!start_node()) return;
-  may_fail = std::ranges::any_of(environment_.plan.directories(),
-                                 [&](const std::string& directory) { return disk_.faults(directory).io_error > 0; });
+  may_fail = std::ranges::any_of(environment_.plan.directories(), [&](const std::string& directory) {
+    return disk_.faults(directory).io_error > 0 || disk_.faults(directory).sync_failure > 0;
+  });
   process_ = std::make_unique<BrokerProcess>(environment_, node_, disk_, config_,
                                              std::bind_front(&BrokerMachine::on_failure, this));
   starting_ = true;

@@ -60,7 +60,7 @@ class BrokerMachine final : public Machine {
   // Null if the broker is down or does not have it. It may be offline.
   store::Partition* replica(TopicId topic, int32_t index);
 
-  // The disk has returned EIO since the start: the broker may give up a log directory, or exit.
+  // The disk has returned EIO, or its syncs failed at the start: the broker may give up a log directory, or exit.
   bool may_fail = false;
   // Called once, when the process has ended and before the next one starts.
   std::function<void()> while_down;

@@ -177,10 +177,11 @@ class Recovery {
         const std::string path = io::join(directory, folder.name);
         if (!folder.is_directory || path.ends_with("-stray")) continue;
         const auto entries = files.list(path).value();
-        // What a power cut has left of a new folder cannot be told from another program's.
+        // What a crash has left of a new folder cannot be told from another program's.
         const bool has_segment =
             std::ranges::any_of(entries, [](const auto& entry) { return entry.name.ends_with(".log"); });
-        if (!assigned.contains(path) && (has_segment || !environment_.plan.has(Disturbance::power))) return path;
+        if (!assigned.contains(path) && (has_segment || path.ends_with("-delete") || path.ends_with("-future")))
+          return path;
         for (const io::DirectoryEntry& entry : entries) {
           const std::string file = io::join(path, entry.name);
           const FileKind kind = kind_of_file(file);

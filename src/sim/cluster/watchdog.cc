@@ -53,8 +53,8 @@ void Watchdog::check_retention(BrokerMachine& broker) {
     const bool is_due = retention_ms >= 0 && !oldest.active && oldest.end_offset <= log->high_watermark() &&
                         oldest.largest_timestamp >= 0 &&
                         oldest.largest_timestamp + retention_ms < environment_.wall_ms();
-    if (!is_due || broker.disk().is_failing() || broker.may_fail || expired.life != broker.life() ||
-        expired.base_offset != oldest.base_offset) {
+    if (!is_due || broker.disk().is_failing() || broker.may_fail || broker.process().sync_time_max > Duration::zero() ||
+        expired.life != broker.life() || expired.base_offset != oldest.base_offset) {
       expired = {broker.life(), oldest.base_offset, now};
     } else if (now - std::max(expired.since, broker.process().stalled_until()) > retention_delay_max) {
       environment_.report.violate("retention", "broker {} keeps the expired segment {} of {}{}", broker.id(),
