@@ -11,7 +11,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from lib import wire  # noqa: E402
 from lib.cluster import Cluster  # noqa: E402
-from lib.node import Node, wait_until  # noqa: E402
+from lib.node import wait_until  # noqa: E402
 from lib.preload import preload  # noqa: E402
 from lib.watching import metrics, watched  # noqa: E402
 
@@ -30,22 +30,28 @@ ssize_t pwrite(int fd, const void* bytes, size_t size, off_t at) {
 class BusyLoop(unittest.TestCase):
     def test_a_stall_longer_than_the_session_is_reported_and_costs_no_leadership(self):
         session = {"broker.session.timeout.ms": "2000", "broker.heartbeat.interval.ms": "250"}
-        node = self.enterContext(watched(Node("castellan", session, start=False)))
-        node.format()
-        node.start(prefix=["env", f"LD_PRELOAD={preload(node.folder, SLOW_WRITE)}"])
-        node.create_topic("t")
-        node.produce("t", 0, wire.record_batch([(None, b"first")]))
-        connection = self.enterContext(node.connect(timeout=30))
-        connection.send_produce("t", 0, wire.record_batch([(None, b"a slow write")]))
+        cluster = self.enterContext(Cluster(["castellan"] * 3, session, start=False))
+        library = preload(cluster.nodes[0].folder, SLOW_WRITE)
+        for node in cluster.nodes:
+            watched(node).format()
+            node.start(wait=False, prefix=["env", f"LD_PRELOAD={library}"])
+        # All three stall at once: one has the active controller in its process, and two reach it over the network.
+        connections = [self.enterContext(node.wait_ready().connect(timeout=30)) for node in cluster.nodes]
+        self.assertEqual(connections[0].create_topic("t", replicas=[[node.node_id] for node in cluster.nodes]), 0)
+        for partition, node in enumerate(cluster.nodes):
+            node.produce("t", partition, wire.record_batch([(None, b"first")]))
+        for partition, connection in enumerate(connections):
+            connection.send_produce("t", partition, wire.record_batch([(None, b"a slow write")]))
 
-        def stall_is_over():
+        def stall_is_over(node):
             now = metrics(node)
             self.assertEqual(now["kafka_controller_kafkacontroller_fencedbrokercount"], 0)
             return now['castellan_event_loop_longest_turn_seconds{loop="broker"}'] >= 4
 
-        wait_until(stall_is_over, 30, "the stall is measured", interval=0.1)
-        self.assertEqual(connection.produce_answer(), (0, 1))
-        wait_until(lambda: "ms were spent in a Produce request of" in node.log_text(), 10, node.log_tail)
+        wait_until(lambda: all(map(stall_is_over, cluster.nodes)), 30, "the stalls are measured", interval=0.1)
+        self.assertEqual([connection.produce_answer() for connection in connections], [(0, 1)] * 3)
+        first = cluster.nodes[0]
+        wait_until(lambda: "ms were spent in a Produce request of" in first.log_text(), 10, first.log_tail)
 
     def test_thousands_of_pipelined_produces_complete_when_a_follower_resumes(self):
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
