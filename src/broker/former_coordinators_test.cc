@@ -68,6 +68,7 @@ TEST_F(FormerCoordinator, of_an_earlier_release_holds_a_group_back_while_it_has_
   start(true);
   EXPECT_EQ(fetch_when_described(NONE, "Empty"), COORDINATOR_LOAD_IN_PROGRESS);
   EXPECT_EQ(fetch_when_described(NONE, "Dead"), NONE);
+  EXPECT_EQ(fetch_when_described(NOT_COORDINATOR), COORDINATOR_LOAD_IN_PROGRESS) << "it is shutting down";
   EXPECT_EQ(fetch_when_described(std::nullopt), COORDINATOR_LOAD_IN_PROGRESS);
 }
 

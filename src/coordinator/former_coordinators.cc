@@ -21,11 +21,16 @@ bool is_handover(const group::ApiRequest& request) {
   return request.client_id.starts_with("broker-") && request.client_id.ends_with("-fetcher-0");
 }
 
-// An earlier release describes the group. This one asks for a retry until it has handed the group over. Then it
-// responds with NOT_COORDINATOR, as Apache Kafka does.
-bool still_has(const wire::DescribeGroupsResponse::DescribedGroup& group) {
-  const auto error = static_cast<ErrorCode>(group.error_code);
-  return error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || (error == ErrorCode::NONE && group.group_state != "Dead");
+// An earlier release describes the group, unless it is starting or shutting down. This one asks for a retry until it
+// has handed the group over. Then it responds with NOT_COORDINATOR, as Apache Kafka does.
+bool still_has(const wire::DescribeGroupsResponse::DescribedGroup& group, bool is_earlier_release) {
+  switch (static_cast<ErrorCode>(group.error_code)) {
+    case ErrorCode::NONE: return group.group_state != "Dead";
+    case ErrorCode::COORDINATOR_LOAD_IN_PROGRESS: return true;
+    case ErrorCode::NOT_COORDINATOR:
+    case ErrorCode::COORDINATOR_NOT_AVAILABLE: return is_earlier_release;
+    default: return false;
+  }
 }
 
 }  // namespace
@@ -87,11 +92,12 @@ void FormerCoordinators::ask(const Questions& questions, std::function<void(Grou
   inquiry->timeout = context_.deadlines.add(context_.now().monotonic + former_coordinator_timeout, finish);
   for (const auto& [broker, groups] : questions) {
     if (known_[broker].may_hold_groups) inquiry->held.insert(groups.begin(), groups.end());
-    const auto on_response = [inquiry, finish](const Result<wire::DescribeGroupsResponse>& response) {
+    const auto on_response = [this, inquiry, finish,
+                              asked = broker](const Result<wire::DescribeGroupsResponse>& response) {
       if (!inquiry->done) return;
       if (response) {
         for (const auto& described : response->groups) {
-          if (still_has(described)) inquiry->held.insert(described.group_id);
+          if (still_has(described, known_[asked].may_hold_groups)) inquiry->held.insert(described.group_id);
           else inquiry->held.erase(described.group_id);
         }
       }

@@ -194,7 +194,7 @@ const image::Partition* Coordinator::former_partition_elsewhere(const std::strin
   const auto* former = shard ? offsets_partition(metadata_, twin) : nullptr;
   // Those releases had no replication.
   if (!former || former->replicas().size() != 1 || former->replicas()[0] == node_id_) return nullptr;
-  return shard->state().find(group) ? nullptr : former;
+  return shard->committed().find(group) ? nullptr : former;
 }
 
 }  // namespace castellan::group
