@@ -68,17 +68,29 @@ TEST_F(IdlePartition, a_follower_whose_empty_log_has_moved_fetches_the_next_reco
 
 // No record can come while it is out of the ISR, and a fetch session omits a partition without news.
 TEST_F(IdlePartition, a_leader_that_resigns_in_an_epoch_without_records_joins_the_isr_again) {
-  BrokerMachine& preferred = cluster.broker(cluster.metadata(name).replicas()[0].value);
+  const PartitionName table{std::string(table_topic), 0};  // retention would be news
+  BrokerMachine& preferred = cluster.broker(cluster.metadata(table).replicas()[0].value);
+  // It leads every partition, so that its first fetch from the other broker begins a session.
+  for (const PartitionName& each : cluster.partitions()) {
+    ASSERT_TRUE(environment.run_until(
+        [&] {
+          if (!workloads.admin.idle()) return false;
+          if (cluster.metadata(each).replicas()[0].value == preferred.id()) return true;
+          workloads.admin.reassign(each.topic, each.index);
+          return false;
+        },
+        seconds(10)));
+  }
   workloads.clients.idle_until = environment.schedule.now() + seconds(8);
   environment.run_for(seconds(1));
   preferred.stop([&] { preferred.start(); });
   ASSERT_TRUE(becomes_healthy());
   workloads.admin.elect_preferred_leaders();
   ASSERT_TRUE(
-      environment.run_until([&] { return cluster.metadata(name).leader().value == preferred.id(); }, seconds(2)));
+      environment.run_until([&] { return cluster.metadata(table).leader().value == preferred.id(); }, seconds(2)));
   for (const std::string& directory : environment.plan.directories())
     preferred.disk().faults(directory) = {.free_pages = 0, .loses_freed_pages = true};
-  ASSERT_TRUE(environment.run_until([&] { return cluster.metadata(name).isr().size() == 1; }, seconds(10)));
+  ASSERT_TRUE(environment.run_until([&] { return cluster.metadata(table).isr().size() == 1; }, seconds(10)));
   environment.run_for(seconds(2));
   preferred.disk().clear_faults();
   EXPECT_TRUE(becomes_healthy()) << cluster.unhealthy_because();
