@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""A replica of ours resigns and repairs itself among nodes of Apache Kafka, and one of theirs follows ours through it."""
+"""A replica of ours resigns and repairs itself among nodes of Apache Kafka, as their leader and as their follower."""
 
 import unittest
 
