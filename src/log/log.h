@@ -34,7 +34,9 @@
 #include "base/uuid.h"
 #include "io/file.h"
 #include "log/config.h"
+#include "log/flush_task.h"
 #include "log/leader_epochs.h"
+#include "log/open_options.h"
 #include "log/producer_states.h"
 #include "log/transaction_index.h"
 #include "log/verify.h"
@@ -49,41 +51,6 @@ struct BadBytes;
 struct CleanCandidate;
 struct CleanStats;
 struct BatchPlace;
-
-// Offsets that cannot be read any more, and where the bad bytes lie.
-struct DamagedRange {
-  int64_t first_offset = 0;
-  int64_t end_offset = 0;
-  std::string file;
-  uint64_t position = 0;
-  uint64_t length = 0;
-  std::string reason;
-
-  std::string text() const;
-};
-
-struct OpenOptions {
-  // The clean marker was there: nothing is scanned but the end of the last segment.
-  bool clean_shutdown = false;
-  // Of recovery-point-offset-checkpoint; 0 when unknown. What lies below was synced.
-  int64_t recovery_point = 0;
-  // Of log-start-offset-checkpoint; 0 when unknown.
-  int64_t log_start_offset = 0;
-  // Of replication-offset-checkpoint; -1 when unknown (then the log start). Clipped to what is there.
-  int64_t high_watermark = -1;
-  // Offsets below were given out, and no other replica has them: if the files end before, the log goes on here. 0: nothing is known.
-  int64_t known_end = 0;
-  WallTime now;
-  // No other replica has the records: known_end is raised to the end that any file in the folder still tells.
-  bool only_replica = false;
-  // The folder is known to have held records.
-  bool had_records = false;
-  // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point is written again.
-  bool rewrite_unsynced = false;
-  std::vector<DamagedRange> known_damage;
-  // Once it is set, a scan ends with OPERATION_NOT_ATTEMPTED.
-  const std::atomic<bool>* cancelled = nullptr;
-};
 
 // Files that have left a log, and when they may be removed.
 struct PendingRemoval {
@@ -141,31 +108,6 @@ struct SegmentInfo {
   uint64_t size = 0;
   int64_t largest_timestamp = -1;
   bool active = false;
-};
-
-// An empty file in a partition's folder (LogConfig::marks_failed_syncs).
-inline constexpr std::string_view failed_sync_mark = "castellan.sync-failed";
-
-// Syncs what was written before it was made. run() may be called on any thread, once.
-class FlushTask {
- public:
-  Result<void> run();
-  // Another way to the same: the caller syncs the whole file system of this descriptor, which is cheaper for many tasks. -1: there is none.
-  int native_handle() const;
-  const std::optional<Error>& failed() const { return failed_; }
-  int64_t offset() const { return offset_; }
-
- private:
-  friend class Log;
-  int64_t offset_ = 0;
-  std::vector<std::shared_ptr<io::File>> files_;
-  io::FileSystem* file_system_ = nullptr;
-  std::string directory_;
-  bool sync_directory_ = false;
-  uint64_t truncations_ = 0;
-  std::optional<Error> failed_;
-  std::shared_ptr<std::atomic<bool>> sync_failed_;
-  bool marks_failure_ = false;
 };
 
 class Log {

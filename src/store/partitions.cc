@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// How the partitions follow the image, and what becomes of them when a disk fails.
+// How the partitions follow the image.
 
 #include "store/partitions.h"
 
 #include <spdlog/spdlog.h>
 
-#include "base/planted_fault.h"
 #include "config/alter.h"
 #include "image/image.h"
-#include "log/partition_metadata.h"
 #include "store/context.h"
 #include "store/throttled_replicas.h"
 
@@ -305,24 +303,6 @@ void Partitions::remove(const PartitionId& id) {
   if (led && partition->is_internal() && on_leadership) on_leadership(*partition, false);
   partition->waiting.look();
   delete_folders(*partition);
-}
-
-void Partitions::release_files() {
-  for (auto& [id, partition] : partitions_) {
-    if (partition->log()) partition->log()->let_go();
-  }
-}
-
-void Partitions::stop_serving(Partition& partition) {
-  if (partition.leads() && partition.is_internal() && on_leadership) on_leadership(partition, false);
-  if (on_removed) on_removed(partition.id());
-}
-
-void Partitions::take_offline(Partition& partition, std::string reason) {
-  stop_serving(partition);
-  if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
-  retired_logs_.push_back(partition.take_log());  // the caller may still stand in one of its functions
-  partition.set_offline(std::move(reason));
 }
 
 }  // namespace castellan::store

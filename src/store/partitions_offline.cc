@@ -109,6 +109,24 @@ void Partitions::update_resignation(Partition& partition) {
   report(partition, directories_.by_path(partition.directory())->id);
 }
 
+void Partitions::release_files() {
+  for (auto& [id, partition] : partitions_) {
+    if (partition->log()) partition->log()->let_go();
+  }
+}
+
+void Partitions::stop_serving(Partition& partition) {
+  if (partition.leads() && partition.is_internal() && on_leadership) on_leadership(partition, false);
+  if (on_removed) on_removed(partition.id());
+}
+
+void Partitions::take_offline(Partition& partition, std::string reason) {
+  stop_serving(partition);
+  if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
+  retired_logs_.push_back(partition.take_log());  // the caller may still stand in one of its functions
+  partition.set_offline(std::move(reason));
+}
+
 void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
   directories_.set_offline(directory, error.message);
   for (auto& [id, partition] : partitions_) {

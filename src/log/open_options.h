@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the owner of a log knows of it before it is opened (Log::open). Values only.
+
+#pragma once
+
+#include <atomic>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+
+namespace castellan::log {
+
+// Offsets that cannot be read any more, and where the bad bytes lie.
+struct DamagedRange {
+  int64_t first_offset = 0;
+  int64_t end_offset = 0;
+  std::string file;
+  uint64_t position = 0;
+  uint64_t length = 0;
+  std::string reason;
+
+  std::string text() const;
+};
+
+struct OpenOptions {
+  // The clean marker was there: nothing is scanned but the end of the last segment.
+  bool clean_shutdown = false;
+  // Of recovery-point-offset-checkpoint; 0 when unknown. What lies below was synced.
+  int64_t recovery_point = 0;
+  // Of log-start-offset-checkpoint; 0 when unknown.
+  int64_t log_start_offset = 0;
+  // Of replication-offset-checkpoint; -1 when unknown (then the log start). Clipped to what is there.
+  int64_t high_watermark = -1;
+  // Offsets below were given out, and no other replica has them: if the files end before, the log goes on here. 0:
+  // nothing is known.
+  int64_t known_end = 0;
+  WallTime now;
+  // No other replica has the records: known_end is raised to the end that any file in the folder still tells.
+  bool only_replica = false;
+  // The folder is known to have held records.
+  bool had_records = false;
+  // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point
+  // is written again.
+  bool rewrite_unsynced = false;
+  std::vector<DamagedRange> known_damage;
+  // Once it is set, a scan ends with OPERATION_NOT_ATTEMPTED.
+  const std::atomic<bool>* cancelled = nullptr;
+};
+
+}  // namespace castellan::log

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Opening a log: leftovers of a crash are put right, then what the files say is taken, checked or made anew;
+// doc/formats/log-directory.md has what each kind of damage ends in.
+//
+//   leftovers -> segments -> epochs -> the end of the log, or all behind the recovery point -> producers -> start and
+//   high watermark
+//
+// The rule for bytes that are no batch: when nothing good follows them in the last segment they are a torn write and
+// are cut, with a notice; when something good follows, or when they lie below the recovery point (what was synced once
+// cannot tear), they are damage: nothing behind is dropped and the range is known.
+//
+// Used by Log::open alone, on the thread that opens. After an error the log is of no use, and opening it again is safe.
+
+#pragma once
+
+#include "log/folder_evidence.h"
+#include "log/log.h"
+#include "log/segment.h"
+
+namespace castellan::log {
+
+class Recovery {
+ public:
+  Recovery(Log& log, OpenOptions options) : log_(log), options_(std::move(options)) {}
+
+  Result<void> run();
+
+ private:
+  Result<void> open_segments();
+  void check_for_lost_files();
+  Result<void> check_transaction_index(int64_t base);
+  Result<void> add_segment(int64_t base);
+  Result<void> load_epochs();
+  void note_epoch(const record::BatchView& batch);
+  void drop_epochs_that_are_not_there(const record::BatchView& batch);
+  Result<void> place_positions();
+  Result<void> go_on_at_known_end();
+
+  // --- recovery_scan.cc
+  static BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batch);
+  Result<std::optional<OffsetIndex::Entry>> trusted_index_end(Segment& segment);
+  Result<void> walk_tail();
+  Result<void> scan_unsynced();
+  Result<void> check_cancelled() const;
+  Result<void> store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned,
+                             const std::vector<BadBytes>& bad) const;
+  Result<void> scan(Log::SegmentMap::iterator at);
+  bool file_confirms_epoch_start(const record::BatchView& batch) const;
+  void doubt_seam(int64_t end, int64_t next_base);
+  Result<void> settle(Log::SegmentMap::iterator last, const std::vector<BadBytes>& bad, int64_t next_offset);
+
+  // --- recovery_producers.cc
+  Result<void> replay_up_to(Log::SegmentMap::iterator first);
+  Result<void> replay_segment(Log::SegmentMap::iterator at, int64_t from_offset);
+  void replay(const record::BatchView& batch, std::vector<AbortedTransaction>* aborted);
+  Result<int64_t> load_snapshot(int64_t limit);
+  Result<void> finish_producers();
+
+  friend class Log;
+
+  Log& log_;
+  OpenOptions options_;
+  FolderEvidence evidence_;
+  std::vector<std::string> rescan_marks_;
+  std::optional<int64_t> filled_;  // where the log ended before it was continued at known_end
+  int64_t scan_from_ = INT64_MAX;
+  bool epochs_changed_ = false;
+  bool cut_ = false;
+  int32_t scanned_epoch_ = -1;  // of the last batch
+  int64_t producers_at_ = 0;
+  std::vector<int64_t> damage_;  // the segment of each of bad_
+  std::vector<BadBytes> bad_;
+};
+
+}  // namespace castellan::log

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Where a log ends: by the tail of its last segment after a clean shutdown, by a scan of what was not synced after a
+// crash.
+
+#include "base/planted_fault.h"
+#include "log/recovery.h"
+
+namespace castellan::log {
+
+BatchPlace Recovery::place_of(const SegmentScanner& scanner, const record::BatchView& batch) {
+  return {scanner.position(), static_cast<uint32_t>(batch.size()), batch.base_offset(), batch.last_offset(),
+          batch.max_timestamp()};
+}
+
+// Where the segment's index ends, when there really is the batch that its last entry means.
+Result<std::optional<OffsetIndex::Entry>> Recovery::trusted_index_end(Segment& segment) {
+  TRY(const auto indexed, segment.trusted_index_end());
+  if (!indexed || indexed->position == 0) return indexed;
+  TRY(const auto file, segment.file());
+  SegmentScanner probe = segment.scan(*file, indexed->position, ScanDepth::headers);
+  TRY(const auto batch, probe.next());
+  if (!batch || probe.position() != indexed->position || batch->last_offset() != indexed->offset) return std::nullopt;
+  return indexed;
+}
+
+// Step 4 after a clean stop: only the batches behind the last index entry are walked, by their headers.
+Result<void> Recovery::walk_tail() {
+  const auto last = std::prev(log_.segments_.end());
+  Segment& segment = *last->second;
+  log_.log_end_offset_ = last->first;
+  if (segment.size() == 0) return {};
+  TRY(const auto file, segment.file());
+  TRY(const auto trusted, trusted_index_end(segment));
+  if (!trusted) {
+    log_.notice(Notice::Level::warning,
+                fmt::format("the indexes of {} make no sense and are made anew", segment.path()));
+    TRY_VOID(segment.begin_rebuild());
+  }
+  const OffsetIndex::Entry indexed = trusted.value_or(OffsetIndex::Entry{last->first - 1, 0});
+  SegmentScanner scanner = segment.scan(*file, indexed.position, ScanDepth::headers);
+  int64_t next_offset = last->first;
+  for (;;) {
+    TRY(const auto batch, scanner.next());
+    if (!batch) break;
+    if (batch->last_offset() <= indexed.offset) segment.count_indexed_batch(place_of(scanner, *batch));
+    else TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
+    note_epoch(*batch);
+    next_offset = batch->next_offset();
+  }
+  return settle(last, scanner.bad(), next_offset);
+}
+
+// Step 4 after a crash: each segment that reaches beyond the recovery point is read whole.
+Result<void> Recovery::scan_unsynced() {
+  auto first = scan_from_ < options_.recovery_point ? log_.segment_holding(scan_from_)
+                                                    : log_.first_unsynced_segment(options_.recovery_point);
+  if (!rescan_marks_.empty()) TRY_VOID(log_.remove_producer_snapshots([this](int64_t at) { return at > scan_from_; }));
+  // The process that ended may have left names and epochs in the page cache only.
+  log_.directory_dirty_ = true;
+  log_.epochs_unwritten_ = !log_.leader_epochs_.entries().empty();
+  TRY_VOID(replay_up_to(first));
+  for (auto segment = first; segment != log_.segments_.end(); ++segment) {
+    TRY_VOID(scan(segment));
+    segment->second->let_go();
+  }
+  return {};
+}
+
+Result<void> Recovery::check_cancelled() const {
+  if (options_.cancelled && *options_.cancelled)
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the recovery of {} was cancelled", log_.directory_);
+  return {};
+}
+
+// A marker may lie in damaged bytes, and then only the old index knows that its transaction was aborted.
+Result<void> Recovery::store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned,
+                                     const std::vector<BadBytes>& bad) const {
+  const auto old = segment.aborted();
+  if (!old && old.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(old.error());
+  if (old && !bad.empty()) {
+    const int64_t end_offset = segment.limit_offset() == INT64_MAX ? options_.recovery_point : segment.limit_offset();
+    const auto is_lost = [&](const AbortedTransaction& entry) {
+      return std::ranges::any_of(bad, [&](const BadBytes& range) {
+        return entry.last_offset >= range.next_offset &&
+               entry.last_offset < (range.good_follows ? range.resumed_offset : end_offset);
+      });
+    };
+    std::ranges::copy_if(**old, std::back_inserter(scanned), is_lost);
+    std::ranges::sort(scanned, {}, &AbortedTransaction::last_offset);
+  }
+  if (old && **old == scanned && !options_.rewrite_unsynced) return {};
+  return segment.write_aborted(std::move(scanned));
+}
+
+Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
+  Segment& segment = *at->second;
+  TRY(const auto file, segment.file());
+  const bool is_last = std::next(at) == log_.segments_.end();
+  if (options_.rewrite_unsynced) TRY_VOID(segment.rewrite());
+  TRY_VOID(segment.begin_rebuild());
+  if (!is_last) segment.time_index().file().hold_back();
+  SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::checksums);
+  std::vector<AbortedTransaction> aborted;
+  int64_t next_offset = at->first;
+  while (true) {
+    TRY_VOID(check_cancelled());
+    TRY(const auto batch, scanner.next());
+    if (!batch) break;
+    TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
+    const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
+    if (scanner.position() == 0 && epoch_before >= 0 && epoch_before != scanned_epoch_ &&
+        !file_confirms_epoch_start(*batch))
+      doubt_seam(at->first, at->first);
+    segment.verified().add(scanner.position(), scanner.end_position());
+    note_epoch(*batch);
+    replay(*batch, &aborted);
+    next_offset = batch->next_offset();
+  }
+  TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad()));
+  producers_at_ = next_offset;
+  if (!is_last) TRY_VOID(segment.seal());
+  if (!is_last && !rescan_marks_.empty()) {
+    TRY_VOID(log_.take_producer_snapshot(std::next(at)->first));
+    log_.unsynced_snapshots_.clear();  // there may be thousands, and a lost one only costs time
+  }
+  log_.log_end_offset_ = next_offset;
+  if (is_last) {
+    TRY_VOID(settle(at, scanner.bad(), next_offset));
+  } else {
+    const int64_t next_base = std::next(at)->first;
+    // Bad bytes are repaired where they are (log/repair.h).
+    const bool ends_in_damage = !scanner.bad().empty() && !scanner.bad().back().good_follows;
+    if (next_offset != next_base && !ends_in_damage) doubt_seam(next_offset, next_base);
+    if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact)
+      log_.notice(
+          Notice::Level::warning,
+          fmt::format("offsets {} to {} are missing behind the end of {}: it was not synced when the machine stopped",
+                      next_offset, next_base - 1, segment.path()));
+    damage_.insert(damage_.end(), scanner.bad().size(), at->first);
+    bad_.insert(bad_.end(), scanner.bad().begin(), scanner.bad().end());
+  }
+  return {};
+}
+
+// A file that knows of this batch was written after every truncation before it. If it agrees with all earlier batches,
+// none of them is a truncated one that has come back.
+bool Recovery::file_confirms_epoch_start(const record::BatchView& batch) const {
+  const auto& entries = log_.leader_epochs_.entries();
+  const auto entry = std::ranges::find(entries, batch.leader_epoch(), &EpochEntry::epoch);
+  return !epochs_changed_ && entry != entries.end() && entry->start_offset == batch.base_offset();
+}
+
+// From the last batch before it: a cut there takes all behind it, and the leader checks what is left by its epoch.
+void Recovery::doubt_seam(int64_t end, int64_t next_base) {
+  if (log_.doubtful_from_ || next_base <= options_.recovery_point) return;
+  log_.doubtful_from_ = std::max({end - 1, options_.log_start_offset, log_.segments_.begin()->first});
+}
+
+// The end of the last segment is known: bad bytes there are a tear or damage.
+Result<void> Recovery::settle(Log::SegmentMap::iterator last, const std::vector<BadBytes>& bad, int64_t next_offset) {
+  Segment& segment = *last->second;
+  log_.log_end_offset_ = next_offset;
+  for (const BadBytes& range : bad) {
+    if (range.good_follows) {
+      damage_.push_back(last->first);
+      bad_.push_back(range);
+    } else if (next_offset < options_.recovery_point) {
+      // It was whole once. What was there is gone, but its offsets were given out: the log goes on behind them, in a
+      // new segment.
+      damage_.push_back(last->first);
+      bad_.push_back(range);
+      TRY_VOID(segment.seal());
+      log_.log_end_offset_ = options_.recovery_point;
+      TRY_VOID(add_segment(options_.recovery_point));
+    } else {
+      log_.notice(Notice::Level::warning,
+                  fmt::format("{} has a torn tail: cut at byte {} from offset {} on, {} bytes ({})", segment.path(),
+                              range.position, next_offset, range.end - range.position, range.reason));
+      cut_ = true;
+      if (!planted(Fault::torn_tail_kept)) TRY_VOID(segment.truncate(range.position, next_offset));
+    }
+  }
+  return {};
+}
+
+}  // namespace castellan::log
