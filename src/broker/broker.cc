@@ -107,6 +107,7 @@ Broker::Broker(Surroundings surroundings, Options options)
     compaction_->try_again(partition.id());
   };
   partitions_->on_unverified = [this](Partition& partition) { verification_->add(partition.id()); };
+  partitions_->on_online = [this](Partition& partition) { moves_->on_reopened(partition); };
   partitions_->on_disk_full = [this] { maintenance_->make_room(); };
 }
 

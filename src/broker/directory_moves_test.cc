@@ -109,6 +109,20 @@ TEST_F(DirectoryMoves, go_on_where_the_log_begins_when_what_they_lack_is_deleted
   EXPECT_EQ(values_of(test_->call<wire::FetchResponse>(fetch("t", 0, 3, 0), 12)), (Values{"d"}));
 }
 
+TEST_F(DirectoryMoves, that_a_recovery_has_interrupted_begin_again) {
+  begin();
+  ASSERT_EQ(test_->broker->moves().begin(partition(), to_), ErrorCode::NONE);
+  disk_->fail_when([](auto operation, const std::string& /*path*/) {
+    return operation == io::MemoryFileSystem::Operation::sync ? std::optional(ENOSPC) : std::nullopt;
+  });
+  const auto flushed = partition().log()->flush();
+  disk_->fail_when(nullptr);
+  test_->broker->partitions().on_storage_error(partition(), flushed.error());
+  ASSERT_TRUE(partition().offline());
+  wait_until_moved();
+  EXPECT_EQ(values(), (Values{"a", "b"}));
+}
+
 TEST_F(DirectoryMoves, that_a_crash_has_interrupted_go_on) {
   settings_["replica.alter.log.dirs.io.max.bytes.per.second"] = "1";
   begin();

@@ -209,6 +209,44 @@ TEST(FullReplica, a_follower_is_freed_by_delete_records_at_the_leader) {
   EXPECT_FALSE(cluster.disk(2).exists(std::string(first_segment) + ".deleted"));
 }
 
+// Broker 1's sync fails, and the page cache has dropped the bytes before they could be written again.
+void lose_unsynced_records(Replicas& cluster) {
+  cluster.disk(1).fail_when([](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::sync ? std::optional(ENOSPC) : std::nullopt;
+  });
+  cluster.at(1).partitions().flusher().flush(cluster.partition(1, "t"));
+  cluster.disk(1).fail_when(nullptr);
+  (*cluster.disk(1).open(first_segment, io::OpenMode::read_only))->forget_cached(0);
+  cluster.run_for(milliseconds(4000));
+}
+
+TEST(FullReplica, a_leader_that_has_lost_records_in_a_failed_sync_fetches_them_from_the_next_one) {
+  Replicas cluster;
+  lose_unsynced_records(cluster);
+  EXPECT_EQ(cluster.leader("t"), 2);
+  cluster.expect_whole({1, 2});
+}
+
+TEST(FullReplica, the_only_replica_goes_on_behind_what_a_failed_sync_has_lost) {
+  Replicas cluster({1});
+  lose_unsynced_records(cluster);
+  EXPECT_EQ(cluster.partition(1, "t").high_watermark(), 10);
+  cluster.put();
+}
+
+TEST(FullReplica, a_follower_without_descriptors_resigns_too) {
+  Replicas cluster;
+  cluster.at(2).partitions().release_files();
+  cluster.disk(2).fail_when([](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::open ? std::optional(EMFILE) : std::nullopt;
+  });
+  cluster.put();
+  EXPECT_EQ(cluster.isr("t"), (Brokers{1}));
+  cluster.disk(2).fail_when(nullptr);
+  cluster.run_for(milliseconds(3000));
+  cluster.expect_whole({1, 2});
+}
+
 TEST(FullReplica, a_leader_stays_where_an_unclean_election_could_follow) {
   Replicas cluster({1, 2, 3}, {{"unclean.leader.election.enable", "true"}});
   cluster.cut_off(3);

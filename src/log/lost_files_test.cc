@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "log/log_testing.h"
+#include "log/repair.h"
 #include "log/salvage.h"
 #include "log/segment.h"
 #include "record/control.h"
@@ -189,6 +190,33 @@ TEST_F(LostFiles, a_transaction_stays_aborted_when_its_marker_is_damaged_and_sal
   log->set_high_watermark(3);
   EXPECT_EQ(log->last_stable_offset(), 3);
   EXPECT_EQ(log->aborted_transactions(0, *log->read(0, 1000, 3, true))->size(), 1U);
+}
+
+TEST_F(LostFiles, a_repair_that_brings_a_marker_back_corrects_what_recovery_made_of_its_absence) {
+  Bytes marker = record::end_transaction_batch(1000, 7, 0, {false, 0});
+  {
+    const auto log = bench_.open();
+    bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+    ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
+    for (int i = 0; i < 4; ++i) bench_.append(*log, 1);
+  }
+  flip_last_byte_of(0);
+  remove(0, {transaction_index_suffix});
+  auto log = bench_.open();
+  ASSERT_EQ(log->producers().first_undecided_offset(), 0);
+  ASSERT_TRUE(log->close());
+  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  Bytes of_other_epoch = marker;
+  record::set_leader_epoch(of_other_epoch, 3);
+  EXPECT_EQ(task->add(of_other_epoch, true).error().code, ErrorCode::INVALID_RECORD);
+  ASSERT_TRUE(task->add(marker, true) && task->finish() && log->is_current(*task));
+  log.reset();
+  ASSERT_TRUE(task->install());
+  bench_.options = {.clean_shutdown = true, .recovery_point = 6, .high_watermark = 6, .now = WallTime{1000}};
+  log = bench_.open();
+  EXPECT_EQ(log->last_stable_offset(), 6);
+  EXPECT_EQ(log->aborted_transactions(0, *log->read(0, 1000, 6, true))->size(), 1U);
+  EXPECT_FALSE(bench_.files.exists(bench_.path(segment_file_name(0, rescan_suffix))));
 }
 
 }  // namespace lost_files_test

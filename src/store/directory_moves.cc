@@ -39,7 +39,7 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
     return ErrorCode::INVALID_REPLICA_ASSIGNMENT;
   const PartitionId id = partition.id();
   if (const auto* under_way = find(id); under_way && under_way->directory == directory) return ErrorCode::NONE;
-  on_removed(id);  // a move elsewhere ends
+  end(id);  // a move elsewhere ends
   if (partition.directory() == directory) return ErrorCode::NONE;
   auto made = make(partition, directory);
   if (!made) {
@@ -135,7 +135,7 @@ void DirectoryMoves::settle(PartitionId id) {
             if (!more) return fail_move(id, more.error());
             if (*more) continue;
             if (auto done = swap(*partition, *move); !done) return fail_move(id, done.error());
-            return on_removed(id);
+            return end(id);
           }
           copy(id);
         });
@@ -187,7 +187,7 @@ void DirectoryMoves::fail_move(PartitionId id, const Error& error) {
   const auto* partition = partitions_.hosted(id);
   context_.lines.complain(
       fmt::format("{} stays where it is: {}", partition ? partition->name() : "a partition", error.message));
-  on_removed(id);
+  end(id);
 }
 
 void DirectoryMoves::on_truncated(Partition& partition) {
@@ -198,6 +198,16 @@ void DirectoryMoves::on_truncated(Partition& partition) {
 }
 
 void DirectoryMoves::on_removed(const PartitionId& id) {
+  if (!partitions_.hosted(id)) interrupted_.erase(id);
+  else if (const auto* move = find(id)) interrupted_[id] = move->directory;
+  end(id);
+}
+
+void DirectoryMoves::on_reopened(Partition& partition) {
+  if (const auto move = interrupted_.extract(partition.id()); move && !stopped_) begin(partition, move.mapped());
+}
+
+void DirectoryMoves::end(const PartitionId& id) {
   auto move = moves_.extract(id);
   if (!move.empty()) drop(std::move(move.mapped()));
   if (auto* partition = partitions_.hosted(id)) partition->moving = false;

@@ -33,7 +33,9 @@ class DirectoryMoves {
   ErrorCode begin(Partition& partition, const std::string& directory);
   // Its log was cut: so is the copy, before records come that would hide the difference.
   void on_truncated(Partition& partition);
+  // The partition is gone, or offline. One that comes back begins its move again.
   void on_removed(const PartitionId& id);
+  void on_reopened(Partition& partition);
   void stop();
 
   struct Move {
@@ -50,6 +52,7 @@ class DirectoryMoves {
   void settle(PartitionId id);
   Result<void> swap(Partition& partition, Move& move);
   void fail_move(PartitionId id, const Error& error);
+  void end(const PartitionId& id);
   void drop(std::unique_ptr<Move> move);
   Move* find(const PartitionId& id);
 
@@ -57,6 +60,7 @@ class DirectoryMoves {
   Partitions& partitions_;
   ByteRate rate_;
   std::map<PartitionId, std::unique_ptr<Move>> moves_;
+  std::map<PartitionId, std::string> interrupted_;  // and where they were going
   bool stopped_ = false;
 };
 

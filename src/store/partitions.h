@@ -176,6 +176,8 @@ class Partitions {
   std::function<void(Partition& partition)> on_flushed;
   // Its log has other damaged ranges than before.
   std::function<void(Partition& partition)> on_damaged;
+  // It is online again, or for the first time after a recovery.
+  std::function<void(Partition& partition)> on_online;
   // Its log has bytes that nobody has checked for damage.
   std::function<void(Partition& partition)> on_unverified;
   // A write has found no space: retention should not wait for its interval.

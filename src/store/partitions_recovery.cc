@@ -155,6 +155,7 @@ void Partitions::resume_serving(Partition& partition) {
   if (partition.is_internal() && partition.leads() && on_leadership) on_leadership(partition, true);
   if (on_new_leader) on_new_leader(partition);
   if (on_unverified && !partition.offline()) on_unverified(partition);
+  if (on_online && !partition.offline()) on_online(partition);
   update_resignation(partition);
   partition.waiting.look();
 }
