@@ -33,9 +33,10 @@ struct Replicas : TestCluster {
     ASSERT_EQ(produce(leader("t"), "t", sent.back()), ErrorCode::NONE);
   }
   // In the last byte of that batch of the first segment.
-  void flip(int32_t broker, size_t batch) {
+  void flip(int32_t broker, size_t batch) { flip_at(broker, batch, batch_of({"00"}).size() - 1); }
+  void flip_at(int32_t broker, size_t batch, size_t byte_of_batch) {
     const auto file = *disk(broker).open(first_segment, io::OpenMode::read_write);
-    const size_t position = (batch + 1) * batch_of({"00"}).size() - 1;
+    const size_t position = batch * batch_of({"00"}).size() + byte_of_batch;
     Bytes byte(1);
     TestBroker::must(file->read_at(position, byte));
     byte[0] ^= 1;
@@ -100,6 +101,45 @@ TEST(ReplicaRepair, what_both_have_lost_stays_as_it_is_and_they_stop_trying) {
     EXPECT_EQ(damage[0].end_offset, 6);
   }
   cluster.put();
+}
+
+const config::ConfigMap four_batches_a_segment = {{"internal.segment.bytes", "300"}};
+
+// Base offset and length lie outside the checksum. The leader epoch does too, and nothing can check it.
+TEST(ReplicaRepair, a_flipped_bit_in_any_field_of_a_header_is_repaired) {
+  for (const size_t batch : {0, 1, 3}) {
+    for (const size_t byte : {5, 7, 10, 11, 16, 20, 24, 26, 60}) {
+      SCOPED_TRACE(fmt::format("batch {}, byte {}", batch, byte));
+      Replicas cluster({1, 2}, four_batches_a_segment);
+      const Bytes before = *cluster.disk(2).read_file(first_segment);
+      cluster.flip_at(2, batch, byte);
+      cluster.at(2).partitions().suspect_damage(cluster.partition(2, "t"));
+      cluster.run_for(milliseconds(2000));
+      EXPECT_EQ(*cluster.disk(2).read_file(first_segment), before);
+      cluster.expect_whole({1, 2});
+    }
+  }
+}
+
+TEST(ReplicaRepair, a_damaged_last_offset_that_stays_in_a_repaired_segment_costs_no_later_segment) {
+  Replicas cluster({1, 2}, four_batches_a_segment);
+  for (const int32_t broker : {1, 2}) cluster.flip_at(broker, 3, 24);
+  cluster.flip(2, 1);
+  cluster.run_for(scrub_and_repair);
+  EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 1U);
+  EXPECT_EQ(cluster.partition(2, "t").log()->segments().size(), 3U);
+}
+
+TEST(ReplicaRepair, ranges_that_overlap_shrink_to_what_both_have_lost) {
+  Replicas cluster;
+  cluster.flip(1, 4), cluster.flip(1, 5);
+  cluster.flip(2, 5), cluster.flip(2, 6);
+  cluster.run_for(scrub_and_repair);
+  for (const int32_t broker : {1, 2}) {
+    const auto damage = cluster.partition(broker, "t").damage();
+    ASSERT_EQ(damage.size(), 1U);
+    EXPECT_EQ(std::pair(damage[0].first_offset, damage[0].end_offset), std::pair(int64_t{5}, int64_t{6}));
+  }
 }
 
 TEST(ReplicaRepair, the_only_intact_replica_of_three_comes_to_lead) {

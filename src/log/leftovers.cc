@@ -16,7 +16,7 @@ bool has_suffix(std::string_view name, std::string_view suffix) { return name.si
 Result<void> complete_swap(io::FileSystem& files, const std::string& directory, int64_t base, const std::set<std::string>& names) {
   TRY(const auto segment, Segment::open(files, directory, base, false, 0, std::string(swap_suffix)));
   TRY(const auto file, segment->file());
-  SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
+  SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::checksums);
   for (;;) {
     TRY(const auto batch, scanner.next());
     if (!batch) break;

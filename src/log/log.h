@@ -223,7 +223,7 @@ class Log {
   Result<void> begin_swap(CleanTask& task);
   Result<void> finish_swap(const Result<void>& synced, WallTime now);
 
-  void set_config(const LogConfig& config) { config_ = config; }
+  void set_config(const LogConfig& config);
   const LogConfig& config() const { return config_; }
   const std::string& directory() const { return directory_; }
   const std::optional<Error>& failed() const { return failed_; }  // set: a change could neither be ended nor undone, and nothing is written any more
@@ -244,6 +244,8 @@ class Log {
   void forget_verified();
   // For the segment that holds `range`, which is rolled if it is the active one (log/repair.h).
   Result<std::unique_ptr<RepairTask>> begin_repair(const DamagedRange& range, WallTime now);
+  // The leader has the same gap behind that segment.
+  void dismiss_gap(const std::string& file);
   // False when that segment was truncated or deleted since.
   bool is_current(const RepairTask& task) const;
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
@@ -299,6 +301,8 @@ class Log {
   std::unexpected<Error> damaged(const DamagedRange& range, int64_t offset) const;
   const DamagedRange* damage_holding(int64_t offset) const;
   void add_damage(SegmentMap::const_iterator segment, const BadBytes& bad);
+  // The last batch of a sealed segment ends at `next_offset`.
+  void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset);
   void notice(Notice::Level level, std::string text) { notices_.push_back({level, std::move(text)}); }
   std::string path(std::string_view name) const { return io::join(directory_, name); }
 
@@ -322,6 +326,9 @@ class Log {
   std::set<int64_t> unverifiable_;                          // segments whose check came to nothing
   std::optional<std::pair<int64_t, Bytes>> unwritten_snapshot_;
   std::optional<PendingSwap> swap_;
+  std::set<int64_t> reported_gaps_;  // by their end offsets
+  bool repairs_gaps_ = false;
+  bool was_compacted_ = false;       // batches inside a segment do not follow one another
   // Where the scrub goes on. The position counts only in that very segment.
   int64_t scrub_offset_ = -1;
   std::weak_ptr<Segment> scrub_segment_;

@@ -87,14 +87,19 @@ Result<void> Log::begin_swap(CleanTask& task) {
     for (const CleanTask::Source& source : group.sources) {
       const auto there = segments_.find(source.base_offset);
       same = same && there != segments_.end() && there->second == source.segment;
-      // Damage that was found after the task had read the segment is for the repair.
-      same = same && (!task.outcome_ || std::ranges::find(damaged_, source.path, &DamagedRange::file) == damaged_.end());
     }
     // Somebody who needs room may have removed them.
     for (const auto& cleaned : group.cleaned) same = same && (!task.outcome_ || files_.exists(cleaned->path()));
   }
   if (!same) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} changed while it was compacted; nothing was swapped in", directory_);
   TRY_VOID(task.outcome_);
+  // Damage that was found after the task had read the segment is for the repair.
+  for (const CleanTask::Group& group : task.groups_) {
+    for (const CleanTask::Source& source : group.sources) {
+      const auto range = std::ranges::find(damaged_, source.path, &DamagedRange::file);
+      if (range != damaged_.end()) return fail(ErrorCode::CORRUPT_MESSAGE, "{}; it is not compacted", range->text());
+    }
+  }
 
   task.finished_ = true;
   PendingSwap swap;

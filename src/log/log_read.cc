@@ -29,7 +29,7 @@ std::unexpected<Error> Log::damaged(const DamagedRange& range, int64_t offset) c
 
 const DamagedRange* Log::damage_holding(int64_t offset) const {
   for (const DamagedRange& range : damaged_)
-    if (range.first_offset <= offset && offset < range.end_offset) return &range;
+    if (!range.is_gap() && range.first_offset <= offset && offset < range.end_offset) return &range;
   return nullptr;
 }
 

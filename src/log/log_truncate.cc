@@ -15,6 +15,8 @@ Result<bool> Log::truncate_to(int64_t offset) {
   TRY_VOID(usable());
   CHECK(offset >= 0, "{}: cannot truncate to {}", directory_, offset);
   if (offset >= log_end_offset_) return false;
+  for (const DamagedRange& range : damaged_)
+    if (range.is_gap() && range.first_offset < offset && offset < range.end_offset) offset = std::max(range.first_offset, std::min(offset, log_start_offset_));
   if (segments_.begin()->first > offset || offset < log_start_offset_) {
     TRY_VOID(truncate_fully_and_start_at(offset));
     return true;
@@ -42,6 +44,12 @@ Result<bool> Log::truncate_to(int64_t offset) {
     }
     recovery_point_ = std::min(recovery_point_, end);
     if (position < holding->second->size()) TRY_VOID(holding->second->truncate(position, end));
+    // The batch that went began behind the offset. Without compaction its base offset was wrong, and the log lacks what it really held.
+    if (place && place->base_offset >= offset && !config_.cleanup_compact && config_.removes_files_later) {
+      TRY(const int64_t kept_end, holding->second->read_next_offset());
+      end = std::min(end, std::max(kept_end, log_start_offset_));
+      recovery_point_ = std::min(recovery_point_, end);
+    }
     std::vector<AbortedTransaction> kept;
     TRY(const auto* aborted, holding->second->aborted());
     std::ranges::copy_if(*aborted, std::back_inserter(kept), [end](const auto& entry) { return entry.last_offset < end; });

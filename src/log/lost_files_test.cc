@@ -206,6 +206,7 @@ TEST_F(LostFiles, a_repair_that_brings_a_marker_back_corrects_what_recovery_made
   ASSERT_EQ(log->producers().first_undecided_offset(), 0);
   ASSERT_TRUE(log->close());
   const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  ASSERT_TRUE(task->scan());
   Bytes of_other_epoch = marker;
   record::set_leader_epoch(of_other_epoch, 3);
   EXPECT_EQ(task->add(of_other_epoch, true).error().code, ErrorCode::INVALID_RECORD);

@@ -22,6 +22,8 @@ struct DamagedRange {
   uint64_t length = 0;
   std::string reason;
 
+  // No bytes are wrong: the segment ends before the next one begins. Readers pass over it.
+  bool is_gap() const { return length == 0; }
   std::string text() const;
 };
 
@@ -40,6 +42,8 @@ struct OpenOptions {
   WallTime now;
   // No other replica has the records: known_end is raised to the end that any file in the folder still tells.
   bool only_replica = false;
+  // Other replicas may have what is missing between two segments, so that counts as damage unless the log is compacted.
+  bool repairs_gaps = false;
   // The folder is known to have held records.
   bool had_records = false;
   // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point

@@ -16,8 +16,9 @@ Result<void> Recovery::run() {
   TRY_VOID(remove_leftovers(log_.files_, log_.directory_, log_.notices_));
   TRY_VOID(open_segments());
   TRY_VOID(load_epochs());
-  check_for_lost_files();
+  TRY_VOID(check_for_lost_files());
   log_.damaged_ = options_.known_damage;
+  log_.repairs_gaps_ = options_.repairs_gaps;
   if (options_.clean_shutdown) {
     TRY_VOID(walk_tail());
   } else {
@@ -64,14 +65,18 @@ Result<void> Recovery::open_segments() {
 }
 
 // Files that went while the node was down leave traces in those that stayed.
-void Recovery::check_for_lost_files() {
+Result<void> Recovery::check_for_lost_files() {
   const auto& epochs = log_.leader_epochs_.entries();
   if (options_.only_replica) options_.known_end = std::max({options_.known_end, evidence_.end_offset, epochs.empty() ? 0 : epochs.back().start_offset});
   const int64_t first_base = log_.segments_.begin()->first;
   const int64_t known_start = std::max(options_.log_start_offset, epochs.empty() ? first_base : epochs.front().start_offset);
-  if (known_start >= first_base || evidence_.has_deleted_files || !log_.config_.removes_files_later) return;
-  log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing; the log starts at offset {} now", log_.directory_,
-                                                known_start, first_base - 1, first_base));
+  if (known_start >= first_base || evidence_.has_deleted_files || !log_.config_.removes_files_later) return {};
+  log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing", log_.directory_, known_start, first_base - 1));
+  if (!options_.repairs_gaps || log_.config_.cleanup_compact) return {};
+  // The log start stays, or the followers of this replica would delete those records too.
+  TRY_VOID(add_segment(known_start));
+  log_.set_segment_limits();
+  return {};
 }
 
 // Only a scan can make it anew.
@@ -162,6 +167,10 @@ Result<void> Recovery::place_positions() {
   log_.set_segment_limits();
   log_.last_flush_ms_ = options_.now.milliseconds;
   for (size_t i = 0; i < bad_.size(); ++i) log_.add_damage(log_.segments_.find(damage_[i]), bad_[i]);
+  for (auto segment = log_.segments_.begin(); segment != log_.segments_.end(); ++segment) {
+    if (segment->second->size() == 0) log_.check_for_gap(segment, segment->first);
+    else if (const auto end = scanned_ends_.find(segment->first); end != scanned_ends_.end()) log_.check_for_gap(segment, end->second);
+  }
   std::erase_if(log_.damaged_, [this](const DamagedRange& range) { return range.first_offset > log_.log_end_offset_; });
   return {};
 }

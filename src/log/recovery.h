@@ -29,7 +29,7 @@ class Recovery {
 
  private:
   Result<void> open_segments();
-  void check_for_lost_files();
+  Result<void> check_for_lost_files();
   Result<void> check_transaction_index(int64_t base);
   Result<void> add_segment(int64_t base);
   Result<void> load_epochs();
@@ -72,6 +72,7 @@ class Recovery {
   int64_t producers_at_ = 0;
   std::vector<int64_t> damage_;  // the segment of each of bad_
   std::vector<BadBytes> bad_;
+  std::map<int64_t, int64_t> scanned_ends_;  // of sealed segments that end with a good batch
 };
 
 }  // namespace castellan::log

@@ -116,6 +116,7 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     segment.verified().add(scanner.position(), scanner.end_position());
     note_epoch(*batch);
     replay(*batch, &aborted);
+    log_.was_compacted_ |= batch->base_offset() > next_offset && scanner.bad().empty();
     next_offset = batch->next_offset();
   }
   TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad()));
@@ -132,8 +133,10 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     const int64_t next_base = std::next(at)->first;
     // Bad bytes are repaired where they are (log/repair.h).
     const bool ends_in_damage = !scanner.bad().empty() && !scanner.bad().back().good_follows;
+    if (!ends_in_damage) scanned_ends_[at->first] = next_offset;
     if (next_offset != next_base && !ends_in_damage) doubt_seam(next_offset, next_base);
-    if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact)
+    if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact &&
+        next_base > options_.recovery_point)
       log_.notice(
           Notice::Level::warning,
           fmt::format("offsets {} to {} are missing behind the end of {}: it was not synced when the machine stopped",

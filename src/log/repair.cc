@@ -17,6 +17,20 @@ namespace {
 constexpr std::string_view repair_suffix = ".repair.cleaned";
 constexpr uint64_t copy_block_bytes = 1 << 20;
 
+std::vector<DamagedRange> ranges_of(const std::vector<BadBytes>& bad, const std::string& file, int64_t end_offset) {
+  std::vector<DamagedRange> ranges;
+  ranges.reserve(bad.size());
+  for (const BadBytes& bytes : bad) {
+    ranges.push_back({.first_offset = bytes.next_offset,
+                      .end_offset = bytes.good_follows ? bytes.resumed_offset : end_offset,
+                      .file = file,
+                      .position = bytes.position,
+                      .length = bytes.end - bytes.position,
+                      .reason = bytes.reason});
+  }
+  return ranges;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range, WallTime now) {
@@ -48,22 +62,8 @@ Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range,
   for (const AbortedTransaction& entry : *aborted) {
     if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
   }
-  std::ranges::copy_if(damaged_, std::back_inserter(task->ranges_),
-                       [&](const DamagedRange& one) { return one.file == segment.path(); });
-  std::ranges::sort(task->ranges_, {}, &DamagedRange::position);
-  // Ranges that touch were found from different sides, and only together do they know their offsets.
-  for (size_t i = 1; i < task->ranges_.size();) {
-    DamagedRange& before = task->ranges_[i - 1];
-    const DamagedRange& next = task->ranges_[i];
-    if (before.position + before.length < next.position) {
-      ++i;
-      continue;
-    }
-    before.length = std::max(before.length, next.position + next.length - before.position);
-    before.end_offset = std::max(before.end_offset, next.end_offset);
-    task->ranges_.erase(task->ranges_.begin() + static_cast<ptrdiff_t>(i));
-  }
-  task->next_offset_ = task->ranges_.front().first_offset;
+  task->ends_in_gap_ =
+      std::ranges::any_of(damaged_, [&](const auto& one) { return one.file == segment.path() && one.is_gap(); });
   return task;
 }
 
@@ -73,9 +73,25 @@ bool Log::is_current(const RepairTask& task) const {
          found->second == task.segment_.lock();
 }
 
+Result<void> RepairTask::scan() {
+  SegmentScanner scanner(*source_, 0, source_size_, base_offset_, base_offset_, end_offset_, ScanDepth::checksums);
+  for (bool more = true; more;) {
+    TRY(const auto batch, scanner.next());
+    more = batch.has_value();
+  }
+  ranges_ = ranges_of(scanner.bad(), source_path_, end_offset_);
+  const bool reaches_end =
+      scanner.next_offset() == end_offset_ || (!ranges_.empty() && ranges_.back().end_offset == end_offset_);
+  if (ends_in_gap_ && !reaches_end)
+    ranges_.push_back({.first_offset = scanner.next_offset(), .end_offset = end_offset_, .position = source_size_});
+  if (ranges_.empty()) improved_ = true;  // the disk returns good bytes again: a copy is written all the same
+  else next_offset_ = ranges_.front().first_offset;
+  return {};
+}
+
 std::optional<int64_t> RepairTask::wanted() const {
   if (range_ == ranges_.size()) return std::nullopt;
-  return std::max(next_offset_, log_start_offset_);
+  return std::max(next_offset_, log_start_offset_) + skipped_;
 }
 
 Result<void> RepairTask::write(BytesView bytes) {
@@ -93,26 +109,41 @@ Result<void> RepairTask::write(BytesView bytes) {
   return {};
 }
 
-Result<void> RepairTask::copy_up_to(uint64_t position) {
+Result<void> RepairTask::copy_bytes(uint64_t begin, uint64_t end) {
   Bytes block;
-  while (copied_ < position) {
-    block.resize(std::min(copy_block_bytes, position - copied_));
-    TRY(const size_t got, source_->read_at(copied_, block));
+  for (; begin < end; begin += block.size()) {
+    block.resize(std::min(copy_block_bytes, end - begin));
+    TRY(const size_t got, source_->read_at(begin, block));
     if (got < block.size())
       return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} was truncated during its repair", source_path_);
     TRY_VOID(write(block));
-    copied_ += got;
   }
   return {};
 }
 
-Result<void> RepairTask::end_range(bool replaced) {
+Result<void> RepairTask::copy_up_to(uint64_t position) {
+  const uint64_t from = std::exchange(copied_, std::max(copied_, position));
+  return copy_bytes(from, position);
+}
+
+// The damaged bytes stand where offsets were skipped, or a reader would pass over them without an error.
+Result<void> RepairTask::copy_kept_bytes() {
   const DamagedRange& range = ranges_[range_];
-  if (replaced) {
-    TRY_VOID(copy_up_to(range.position));
+  TRY_VOID(copy_up_to(range.position));
+  return std::exchange(skipped_, 0) > 0 ? copy_bytes(range.position, range.position + range.length) : Result<void>{};
+}
+
+Result<void> RepairTask::end_range() {
+  const DamagedRange& range = ranges_[range_];
+  if (took_any_ || (skipped_ == 0 && !range.is_gap())) {
+    TRY_VOID(copy_kept_bytes());
     copied_ = range.position + range.length;
     improved_ = true;
+  } else if (skipped_ == 0) {
+    gap_confirmed_ = true;
   }
+  skipped_ = 0;
+  took_any_ = false;
   if (++range_ < ranges_.size()) next_offset_ = ranges_[range_].first_offset;
   return {};
 }
@@ -127,11 +158,11 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
                 "the batch of offsets {} to {} and epoch {} does not fit offsets {} to {} of {}", batch.base_offset(),
                 batch.last_offset(), batch.leader_epoch(), next_offset_, range.end_offset - 1, source_path_);
   }
-  TRY_VOID(copy_up_to(range.position));
+  TRY_VOID(copy_kept_bytes());
   TRY_VOID(write(batch.bytes()));
   next_offset_ = batch.next_offset();
   has_transactions_ |= batch.is_transactional();
-  improved_ = true;
+  took_any_ = true;
   return {};
 }
 
@@ -147,10 +178,16 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
     if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
     TRY_VOID(take(**batch, compare_epochs));
   }
-  return end_range(true);
+  return end_range();
 }
 
-Result<void> RepairTask::keep() { return end_range(false); }
+Result<void> RepairTask::keep() {
+  const DamagedRange& range = ranges_[range_];
+  const int64_t left = range.end_offset - 1 - *wanted();
+  const bool goes_on = left > 0 && !range.is_gap();
+  skipped_ += goes_on ? std::clamp<int64_t>(skipped_, 1, left) : 1;
+  return goes_on ? Result<void>{} : end_range();
+}
 
 Result<void> RepairTask::drop() {
   // Without its marker, the next recovery would commit an aborted transaction with its producer's next one.
@@ -169,22 +206,14 @@ Result<void> RepairTask::drop() {
     const Bytes empty = record::BatchBuilder({.base_offset = last, .leader_epoch = epoch}).finish(last);
     TRY_VOID(take(record::BatchView(empty), false));
   }
-  return end_range(true);
+  return end_range();
 }
 
 Result<void> RepairTask::finish() {
   TRY_VOID(write({}));
   TRY_VOID(copy_up_to(source_size_));
   TRY(const auto bad, copy_->rebuild_indexes(index_interval_bytes_, ScanDepth::checksums));
-  for (const BadBytes& bytes : bad) {
-    remaining_.push_back({.first_offset = bytes.next_offset,
-                          .end_offset = bytes.good_follows ? bytes.resumed_offset : end_offset_,
-                          .file = source_path_,
-                          .position = bytes.position,
-                          .length = bytes.end - bytes.position,
-                          .reason = bytes.reason});
-  }
-  TRY_VOID(copy_->write_aborted(aborted_));
+  remaining_ = ranges_of(bad, source_path_, end_offset_);
   std::vector<std::shared_ptr<io::File>> files;
   TRY_VOID(copy_->files_to_sync(files, true));
   for (const auto& file : files) TRY_VOID(file->sync());
@@ -195,16 +224,22 @@ Result<void> RepairTask::finish() {
 Result<void> RepairTask::install() {
   source_.reset();
   // A recovery that passed over the damage has missed these batches, and has taken later transactions for others.
-  if (has_transactions_) {
-    TRY_VOID(files_->open(io::join(directory_, segment_file_name(base_offset_, rescan_suffix)), io::OpenMode::create));
-    TRY_VOID(files_->sync_directory(directory_));
-  }
-  installed_ = true;  // a set that is renamed in part is for the next open to remove
-  return copy_->change_suffix(swap_suffix);
+  const auto path_of = [this](std::string_view suffix) {
+    return io::join(directory_, segment_file_name(base_offset_, suffix));
+  };
+  if (has_transactions_) TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
+  // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.
+  for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files_->remove(path_of(suffix)));
+  TRY_VOID(files_->sync_directory(directory_));
+  TRY_VOID(files_->rename(copy_->path(), source_path_));
+  TRY_VOID(files_->sync_directory(directory_));
+  for (const std::string_view suffix : {index_suffix, time_index_suffix})
+    TRY_VOID(files_->rename(copy_->path_of(suffix), path_of(suffix)));
+  return {};
 }
 
 void RepairTask::discard() {
-  if (!copy_ || installed_) return;
+  if (!copy_) return;
   for (const std::string& path : copy_->existing_paths()) {
     if (!files_->remove(path)) break;  // the next open removes it
   }

@@ -2,14 +2,15 @@
 // Castellan authors
 
 // Replaces the damaged bytes of one segment. The task writes a copy of the segment with other batches in their place,
-// and the copy takes over as a compacted segment does (doc/formats/log-directory.md). The old file is not touched
+// and one rename puts the copy in its place (doc/formats/log-directory.md). The old file is not touched
 // before the copy is on disk.
 //
 //   TRY(auto task, log.begin_repair(log.damaged_ranges().front(), now));
+//   TRY_VOID(task->scan());
 //   while (const auto offset = task->wanted()) TRY_VOID(task->add(batches_from(*offset)));   // or keep(), or drop()
 //   TRY_VOID(task->finish());
 //   ... if log.is_current(*task): the log is closed ...
-//   TRY_VOID(task->install());                                                               // Log::open does the rest
+//   TRY_VOID(task->install());                                                               // then Log::open
 //
 // Threads: one at a time, any. The log may be appended to meanwhile. After an error only discard() is left to do.
 
@@ -26,6 +27,8 @@ namespace castellan::log {
 
 class RepairTask {
  public:
+  // Finds all damage of the segment. The log may know only a part of it, or have blamed the wrong batch.
+  Result<void> scan();
   // The next offset that it needs; nothing when every damaged range of the segment has been dealt with.
   std::optional<int64_t> wanted() const;
   // False when the range lacks nothing (its bytes held no offset, or deleted ones): add() takes no batches then.
@@ -33,20 +36,22 @@ class RepairTask {
   // Batches of another replica from wanted() on; those behind the range are ignored. CORRUPT_MESSAGE when the first
   // one is damaged too. INVALID_RECORD when they do not fit this log's offsets or, with `compare_epochs`, its epochs.
   Result<void> add(BytesView batches, bool compare_epochs);
-  // The rest of the range cannot be had: its bytes stay as they are.
+  // wanted() cannot be had: the damaged bytes stay. It moves on by growing steps, since later batches may be intact.
   Result<void> keep();
   // The rest of the range is given up. The abort markers that the transaction index knows, and an empty batch,
   // take its place.
   Result<void> drop();
   // Copies the rest of the segment, builds its indexes, and syncs the copy.
   Result<void> finish();
-  // No Log may have the folder open. From here on the next open replaces the segment, also after a crash.
+  // No Log may have the folder open. After an error or a crash the segment is the old or the new one.
   Result<void> install();
-  // Removes the copy, unless it was installed.
+  // Removes what is left of the copy.
   void discard();
 
   // False when it has only kept what there was.
   bool improved() const { return improved_; }
+  // The other replica lacks the offsets behind the segment's last batch too: they never had records.
+  bool gap_confirmed() const { return gap_confirmed_; }
   const std::string& file() const { return source_path_; }
   int64_t base_offset() const { return base_offset_; }
   int64_t end_offset() const { return end_offset_; }
@@ -57,10 +62,12 @@ class RepairTask {
   friend class Log;
   RepairTask() = default;
 
+  Result<void> copy_bytes(uint64_t begin, uint64_t end);
   Result<void> copy_up_to(uint64_t position);
+  Result<void> copy_kept_bytes();
   Result<void> write(BytesView bytes);
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
-  Result<void> end_range(bool replaced);
+  Result<void> end_range();
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
@@ -83,9 +90,12 @@ class RepairTask {
   uint64_t copied_ = 0;  // of the source
   size_t range_ = 0;
   int64_t next_offset_ = 0;  // in that range
+  int64_t skipped_ = 0;      // offsets from there on that could not be had
+  bool took_any_ = false;    // of that range
   bool improved_ = false;
   bool has_transactions_ = false;
-  bool installed_ = false;
+  bool ends_in_gap_ = false;
+  bool gap_confirmed_ = false;
   std::vector<DamagedRange> remaining_;
 };
 

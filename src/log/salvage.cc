@@ -42,6 +42,7 @@ Result<std::vector<DamagedRange>> salvage(io::FileSystem& files, const std::stri
     TRY_VOID(keep_bytes(files, range));
     if (!tasks.empty() && tasks.back()->file() == range.file) continue;
     TRY(auto task, log->begin_repair(range, options.now));
+    TRY_VOID(task->scan());
     while (task->wanted()) TRY_VOID(task->drop());
     TRY_VOID(task->finish());
     tasks.push_back(std::move(task));

@@ -96,6 +96,8 @@ class Segment {
 
   // --- shape
   Result<void> truncate(uint64_t position, int64_t offset);
+  // Behind its last batch; its base offset when it has none.
+  Result<int64_t> read_next_offset();
   // Writes every byte again, so that the next sync covers pages that a failed one has marked as clean.
   Result<void> rewrite();
   // Indexes made anew: begin, then index_batch for each in order, then seal or go on appending.

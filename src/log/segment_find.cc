@@ -44,6 +44,16 @@ Result<std::vector<BadBytes>> Segment::rebuild_indexes(int32_t index_interval_by
   return unexpected(std::move(rebuilt).error());
 }
 
+Result<int64_t> Segment::read_next_offset() {
+  TRY(const uint64_t position, position_before(size_));
+  TRY(const auto log, file());
+  SegmentScanner scanner = scan(*log, position, ScanDepth::headers);
+  for (;;) {
+    TRY(const auto batch, scanner.next());
+    if (!batch) return scanner.next_offset();
+  }
+}
+
 Result<uint64_t> Segment::position_before(uint64_t position) {
   TRY_VOID(sane_indexes());
   return offset_index_.position_before(position);

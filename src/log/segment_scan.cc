@@ -75,6 +75,8 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
   const uint64_t behind = position + size;
   if (end_ - behind < record::batch_header_size) return false;
   TRY(const BytesView here, load(position, record::batch_header_size));
+  // It follows the batch before it without a gap, so it is not too high. If the two overlap, the next one is too low.
+  if (record::BatchView(here).base_offset() == next_offset_) return false;
   const int64_t follows = record::BatchView(here).next_offset();
   uint8_t header[record::batch_header_size];
   if (behind + sizeof header <= window_position_ + window_.size()) {

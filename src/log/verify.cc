@@ -16,6 +16,7 @@ void VerifyTask::run() {
   }
   SegmentScanner scanner(**file, begin_, size_, base_offset_, base_offset_, limit_offset_, ScanDepth::checksums);
   while (bytes_ < most_ && scanner.end_position() < end_) {
+    const int64_t expected = scanner.next_offset();
     const auto batch = scanner.next();
     if (!batch) {
       unreadable_ = batch.error();
@@ -23,10 +24,12 @@ void VerifyTask::run() {
     }
     bytes_ = scanner.end_position() - begin_;
     if (!*batch) break;
+    has_gaps_ |= (begin_ == 0 || !good_.empty()) && scanner.bad().empty() && (*batch)->base_offset() > expected;
     if (!good_.empty() && good_.back().second == scanner.position()) good_.back().second = scanner.end_position();
     else good_.emplace_back(scanner.position(), scanner.end_position());
   }
   bad_ = scanner.bad();
+  next_offset_ = scanner.next_offset();
 }
 
 VerifyTask Log::verify_task(SegmentMap::const_iterator segment, uint64_t begin, uint64_t end, uint64_t max_bytes) {
@@ -82,6 +85,8 @@ Result<void> Log::finish_verify(VerifyTask& task) {
     }
     add_damage(found, bad);
   }
+  was_compacted_ |= task.has_gaps_;
+  if (!task.good_.empty() && task.good_.back().second == segment.size()) check_for_gap(found, task.next_offset_);
   if (task.scrub_) {
     scrub_position_ = task.begin_ + task.bytes_;
     // A pass must end, also where appends are faster than the scrub.
@@ -91,6 +96,28 @@ Result<void> Log::finish_verify(VerifyTask& task) {
   }
   if (task.unreadable_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} cannot be checked for damage: {}", task.path_, task.unreadable_->message);
   return {};
+}
+
+void Log::check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset) {
+  const auto next = std::next(segment);
+  if (next == segments_.end() || std::max(next_offset, log_start_offset_) >= next->first || config_.cleanup_compact || was_compacted_) return;
+  if (!config_.removes_files_later || !reported_gaps_.insert(next->first).second) return;
+  const Segment& bytes = *segment->second;
+  DamagedRange gap{.first_offset = next_offset, .end_offset = next->first, .file = bytes.path(), .position = bytes.size(), .reason = "the file ends before them"};
+  const auto is_known = [&](const DamagedRange& range) { return range.file == gap.file && range.end_offset == gap.end_offset; };
+  if (std::ranges::any_of(damaged_, is_known)) return;
+  notice(Notice::Level::error, fmt::format("offsets {} to {} are missing behind the end of {}", next_offset, next->first - 1, gap.file));
+  if (repairs_gaps_) damaged_.insert(std::ranges::upper_bound(damaged_, next_offset, {}, &DamagedRange::first_offset), std::move(gap));
+}
+
+void Log::dismiss_gap(const std::string& file) {
+  std::erase_if(damaged_, [&](const DamagedRange& range) { return range.is_gap() && range.file == file; });
+}
+
+void Log::set_config(const LogConfig& config) {
+  config_ = config;
+  was_compacted_ |= config.cleanup_compact;
+  if (was_compacted_) std::erase_if(damaged_, [](const DamagedRange& range) { return range.is_gap(); });
 }
 
 void Log::forget_verified() {

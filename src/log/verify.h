@@ -50,6 +50,8 @@ class VerifyTask {
   int64_t end_offset_ = 0;   // likewise
   uint64_t truncations_ = 0;
   bool scrub_ = false;
+  bool has_gaps_ = false;    // between its batches
+  int64_t next_offset_ = 0;  // behind its last batch
   std::vector<BadBytes> bad_;
   std::optional<Error> unreadable_;
 };

@@ -54,7 +54,7 @@ bool Repairs::start(store::Partition& partition) {
   const auto repair = std::make_shared<Repair>(Repair{partition.log_id(), partition.leader(), std::move(*task)});
   partition.repair = repair->task;
   repairs_[partition.id()] = repair;
-  go_on(repair, partition);
+  on_worker(repair, [](log::RepairTask& same) { return same.scan(); }, &Repairs::go_on);
   return true;
 }
 
@@ -90,6 +90,13 @@ void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
   const log::RepairTask& task = *repair->task;
   if (task.wanted() && task.needs_batches()) return fetch(repair, partition);
   if (task.wanted()) return on_worker(repair, [](auto& same) { return same.add({}, false); }, &Repairs::go_on);
+  if (!task.improved() && task.gap_confirmed()) {
+    spdlog::info("the log of broker {} has the same gap behind {}", repair->leader, task.file());
+    partition.log()->dismiss_gap(task.file());
+    cancel(partition.id());
+    partitions_.note_damage(partition);
+    return on_ended(partition);
+  }
   if (task.improved()) return on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::install);
   context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
                                       task.file(), repair->leader));

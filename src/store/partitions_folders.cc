@@ -21,6 +21,7 @@ log::OpenOptions Partitions::open_options(const LogDirectories::Directory& direc
   // leader.
   if (metadata.replicas().size() <= 1) options.known_end = std::max(options.recovery_point, options.high_watermark);
   options.only_replica = metadata.replicas().size() <= 1;
+  options.repairs_gaps = !options.only_replica && !directory.state->cleaned.contains(partition.topic_partition());
   options.had_records = directory.state->made(partition.id().topic, partition.index());
   return options;
 }

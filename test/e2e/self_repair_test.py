@@ -2,6 +2,7 @@
 # Castellan authors
 """Replicas whose disk is full or damaged make way for others and come back by themselves; salvage for the only one."""
 
+import os
 import subprocess
 import unittest
 
@@ -43,6 +44,24 @@ class Replicas(unittest.TestCase):
         failing_disks.damage(leader, "t", whole, 50)  # only the scrub finds this one
         follower.start()
         failing_disks.wait_until_whole(cluster, "t", [1, 2], whole)
+
+    def test_segments_that_are_gone_or_shorter_are_fetched_again_and_the_log_start_stays(self):
+        cluster = self.enterContext(Cluster())
+        losses = {
+            "first": lambda folder: [path.unlink() for path in folder.glob(f"{0:020}.*")],
+            "middle": lambda folder: [path.unlink() for path in folder.glob(f"{20:020}.*")],
+            "shorter": lambda folder: os.truncate(folder / f"{20:020}.log", 170 * 5),
+        }
+        small = {"internal.segment.bytes": str(170 * 20)}
+        logs = {topic: failing_disks.create_and_write(cluster, topic, [1, 2], small) for topic in losses}
+        loser = cluster.nodes[0]
+        loser.stop()
+        for topic, lose in losses.items():
+            self.assertTrue((loser.data / f"{topic}-0" / f"{20:020}.log").exists())
+            lose(loser.data / f"{topic}-0")
+        loser.start()
+        for topic, whole in logs.items():
+            failing_disks.wait_until_whole(cluster, topic, [1, 2], whole)
 
 
 class OnlyReplica(unittest.TestCase):

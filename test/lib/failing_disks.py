@@ -38,9 +38,9 @@ def flip(path, position):
         file.write(bytes([byte[0] ^ 1]))
 
 
-def create_and_write(cluster, topic, replicas):
+def create_and_write(cluster, topic, replicas, configs=None):
     """RECORDS batches of one size on each replica; their bytes."""
-    configs = {"min.insync.replicas": "1"}
+    configs = {"min.insync.replicas": "1", **(configs or {})}
     cluster.ask(lambda c: c.create_topic(topic, configs=configs, replicas=[replicas]) == 0)
     for number in range(RECORDS):
         batch = wire.record_batch([(None, b"%100d" % number)])
