@@ -135,6 +135,10 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
   }
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
+  if (!read && io::is_too_many_open_files(read.error())) {
+    broker.partitions().release_files();
+    read = log.read(target.offset, most, limit, first);
+  }
   if (!read) {
     if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory
     if (read.error().code == ErrorCode::KAFKA_STORAGE_ERROR) broker.partitions().on_storage_error(partition, read.error());

@@ -153,13 +153,11 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
     if (!hides_log_start(failure.error.code)) response.log_start_offset = partition.log()->log_start_offset();
     return refuse(response, failure.error.code, failure.error.message);
   }
-  const auto sealed = broker.partitions().seal(partition);
-  auto appended = sealed ? partition.log()->append_as_leader(checked->batch, partition.leader_epoch(), now.wall) : unexpected(sealed.error());
+  const auto appended = broker.partitions().append(partition, checked->batch, now.wall, log::AppendOrigin::client);
   if (!appended) {
     const auto error = appended.error();
     if (!hides_log_start(error.code)) response.log_start_offset = partition.log()->log_start_offset();
     refuse(response, error.code, error.message);
-    if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) broker.partitions().on_append_error(partition, error);
     return;
   }
   response.base_offset = appended->first_offset;

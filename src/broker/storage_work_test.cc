@@ -89,6 +89,41 @@ TEST(StorageWork, with_flush_messages_a_record_is_neither_acknowledged_nor_visib
   }
 }
 
+TEST(StorageWork, flushes_that_nobody_waits_for_take_turns) {
+  TestBroker test;
+  test.start();
+  test.create_topic("t", 20);
+  for (const auto& [id, partition] : test.broker->partitions().all())
+    test.broker->partitions().flusher().flush(*partition);
+  const auto in_flight = [&] {
+    return std::ranges::count_if(test.broker->partitions().all(),
+                                 [](const auto& one) { return one.second->flush.in_flight != 0; });
+  };
+  EXPECT_EQ(in_flight(), 1);
+  test.loop.run();
+  EXPECT_TRUE(
+      std::ranges::none_of(test.broker->partitions().all(), [](const auto& one) { return one.second->flush.queued; }));
+}
+
+TEST(StorageWork, an_append_and_a_read_are_repeated_when_other_files_have_been_closed) {
+  TestBroker test;
+  test.start();
+  test.create_topic("t", 1);
+  bool refuses = false;
+  test.files->fail_when([&](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::open && std::exchange(refuses, false) ? std::optional(EMFILE) : std::nullopt;
+  });
+  ASSERT_EQ(put(test, "t"), ErrorCode::NONE);
+  test.broker->partitions().release_files();
+  log_of(test, "t").read_end();
+  refuses = true;
+  EXPECT_EQ(put(test, "t"), ErrorCode::NONE);
+  test.broker->partitions().release_files();
+  refuses = true;
+  EXPECT_EQ(values_of(test.call<wire::FetchResponse>(fetch("t", 0, 0), 12)).size(), 2U);
+  test.files->fail_when(nullptr);
+}
+
 TEST(StorageWork, delete_records_frees_a_full_disk_and_succeeds) {
   TestBroker test;
   test.start();

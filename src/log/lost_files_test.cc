@@ -220,5 +220,24 @@ TEST_F(LostFiles, a_repair_that_brings_a_marker_back_corrects_what_recovery_made
   EXPECT_FALSE(bench_.files.exists(bench_.path(segment_file_name(0, rescan_suffix))));
 }
 
+TEST_F(LostFiles, a_repair_keeps_an_abort_marker_that_the_leader_has_compacted_away) {
+  auto log = bench_.open();
+  bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  Bytes marker = record::end_transaction_batch(1000, 7, 0, {false, 0});
+  ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
+  bench_.append(*log, 1);
+  const Bytes next = bench_.read_all(*log).back();
+  flip_last_byte_of(0);
+  log->forget_verified();
+  ASSERT_FALSE(log->read(1, 1000, 3, true));
+  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  ASSERT_TRUE(task->scan() && task->add(next, true) && task->finish());
+  log.reset();
+  ASSERT_TRUE(task->install());
+  log = bench_.open();
+  EXPECT_TRUE(record::BatchView(bench_.read_all(*log).at(1)).is_control());
+  EXPECT_EQ(log->producers().first_undecided_offset(), std::nullopt);
+}
+
 }  // namespace lost_files_test
 }  // namespace castellan::log

@@ -59,6 +59,7 @@ Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range,
   task->epochs_ = leader_epochs_;
   TRY(const auto* aborted, segment.aborted());
   task->aborted_ = *aborted;
+  task->has_open_transaction_ = producers_.first_undecided_offset().value_or(INT64_MAX) < task->end_offset_;
   for (const AbortedTransaction& entry : *aborted) {
     if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
   }
@@ -166,6 +167,23 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
   return {};
 }
 
+// For the offsets up to `end`, which nobody supplies. This replica may still have the aborted records, and without
+// their marker the cleaner or a recovery would join them with their producer's next transaction.
+Result<void> RepairTask::restore_abort_markers(int64_t end) {
+  if (next_offset_ >= end || skipped_ > 0) return {};
+  lacks_offsets_ = true;
+  for (auto entry = std::ranges::lower_bound(aborted_, next_offset_, {}, &AbortedTransaction::last_offset);
+       entry != aborted_.end() && entry->last_offset < end; ++entry) {
+    const ProducerState& producer = producers_[entry->producer_id];
+    Bytes marker = record::end_transaction_batch(modified_ms_, entry->producer_id, std::max<int16_t>(producer.epoch, 0),
+                                                 {false, std::max(producer.coordinator_epoch, 0)});
+    record::set_base_offset(marker, entry->last_offset);
+    record::set_leader_epoch(marker, epochs_.epoch_for_offset(entry->last_offset).value_or(record::no_leader_epoch));
+    TRY_VOID(take(record::BatchView(marker), false));
+  }
+  return {};
+}
+
 Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
   const int64_t end = ranges_[range_].end_offset;
   record::BatchScanner scanner(batches);
@@ -175,6 +193,7 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
       batch = fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has a wrong checksum", (*batch)->base_offset());
     if (!batch && first) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", batch.error().message);
     if (!batch || !*batch) return {};
+    TRY_VOID(restore_abort_markers(std::min((*batch)->base_offset(), end)));
     if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
     TRY_VOID(take(**batch, compare_epochs));
   }
@@ -190,17 +209,7 @@ Result<void> RepairTask::keep() {
 }
 
 Result<void> RepairTask::drop() {
-  // Without its marker, the next recovery would commit an aborted transaction with its producer's next one.
-  for (const AbortedTransaction& entry : aborted_) {
-    if (entry.last_offset < next_offset_ || entry.last_offset >= ranges_[range_].end_offset) continue;
-    const ProducerState& producer = producers_[entry.producer_id];
-    Bytes marker = record::end_transaction_batch(modified_ms_, entry.producer_id, std::max<int16_t>(producer.epoch, 0),
-                                                 {false, std::max(producer.coordinator_epoch, 0)});
-    record::set_base_offset(marker, entry.last_offset);
-    record::set_leader_epoch(marker, epochs_.epoch_for_offset(entry.last_offset).value_or(record::no_leader_epoch));
-    TRY_VOID(take(record::BatchView(marker), false));
-  }
-  has_transactions_ = false;  // the producers' states know more than a scan of what is left would find
+  TRY_VOID(restore_abort_markers(ranges_[range_].end_offset));
   if (const int64_t last = ranges_[range_].end_offset - 1; last >= next_offset_) {
     const int32_t epoch = epochs_.epoch_for_offset(last).value_or(record::no_leader_epoch);
     const Bytes empty = record::BatchBuilder({.base_offset = last, .leader_epoch = epoch}).finish(last);
@@ -227,7 +236,9 @@ Result<void> RepairTask::install() {
   const auto path_of = [this](std::string_view suffix) {
     return io::join(directory_, segment_file_name(base_offset_, suffix));
   };
-  if (has_transactions_) TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
+  // But a scan that misses a commit marker would reopen a transaction that the log knows to have ended.
+  if (has_transactions_ && (!lacks_offsets_ || has_open_transaction_))
+    TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
   // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.
   for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files_->remove(path_of(suffix)));
   TRY_VOID(files_->sync_directory(directory_));

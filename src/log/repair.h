@@ -67,6 +67,7 @@ class RepairTask {
   Result<void> copy_kept_bytes();
   Result<void> write(BytesView bytes);
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
+  Result<void> restore_abort_markers(int64_t end);
   Result<void> end_range();
 
   io::FileSystem* files_ = nullptr;
@@ -94,6 +95,8 @@ class RepairTask {
   bool took_any_ = false;    // of that range
   bool improved_ = false;
   bool has_transactions_ = false;
+  bool lacks_offsets_ = false;         // compaction has removed them, or they were given up
+  bool has_open_transaction_ = false;  // by the log, since before this segment's end
   bool ends_in_gap_ = false;
   bool gap_confirmed_ = false;
   std::vector<DamagedRange> remaining_;

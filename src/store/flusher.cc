@@ -31,7 +31,17 @@ void Flusher::flush_if_due(Partition& partition) {
 }
 
 void Flusher::flush(Partition& partition) {
-  if (!partition.flush.failed) start(partition);
+  if (partition.flush.failed || std::exchange(partition.flush.queued, true)) return;
+  background_.push_back(partition.id());
+  start_next_in_background();
+}
+
+void Flusher::start_next_in_background() {
+  while (!background_busy_ && !background_.empty()) {
+    auto* partition = partitions_.hosted(background_.front());
+    background_.pop_front();
+    if (partition && std::exchange(partition->flush.queued, false) && !partition->offline()) start(*partition, true);
+  }
 }
 
 void Flusher::on_truncated(Partition& partition) {
@@ -39,24 +49,27 @@ void Flusher::on_truncated(Partition& partition) {
   release_high_watermark(partition);
 }
 
-void Flusher::start(Partition& partition) {
+void Flusher::start(Partition& partition, bool in_background) {
   if (stopped_) return;
   const LogId id = partition.log_id();
   partition.flush.again = partition.flush.in_flight == id.number;
   if (partition.flush.again) return;
   partition.flush.in_flight = id.number;
   partition.flush.failed = false;
+  background_busy_ |= in_background;
   const auto* directory = partitions_.directories().by_path(partition.directory());
   const bool new_folder = !directory->state->made(partition.id().topic, partition.index());
   auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
-  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id, task, new_folder,
+  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id, task, new_folder, in_background,
                         folder = partition.log()->directory(), lease = partition.folder_lease]() mutable {
     auto result = task->run();
     if (result && new_folder) result = log::sync_partition_folder(files, folder);
     if (result && new_folder) result = files.sync_directory(io::parent(folder));
-    loop.post([this, id, task = std::move(task), result, lease = std::move(lease)]() mutable {
+    loop.post([this, id, task = std::move(task), result, in_background, lease = std::move(lease)]() mutable {
       lease.reset();
-      finish(id, *task, result);
+      background_busy_ &= !in_background;
+      finish(id, *std::exchange(task, nullptr), result);
+      start_next_in_background();
     });
   });
 }
@@ -69,7 +82,8 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     partition->log()->finish_flush(task);
     partition->flush.backoff = {};
     release_high_watermark(*partition);
-    if (partition->flush.again || partition->awaits_flush()) start(*partition);
+    if (partition->awaits_flush()) start(*partition);
+    else if (std::exchange(partition->flush.again, false)) flush(*partition);
   } else {
     partition->log()->fail_flush(task, result.error());
     partition->flush.failed = true;
@@ -90,7 +104,10 @@ void Flusher::retry_later(Partition& partition) {
   partition.flush.retry_at = due;
   context_.deadlines.add(due, [this, id = partition.log_id(), due] {
     auto* failed = partitions_.still_with(id);
-    if (failed && failed->flush.failed && failed->flush.retry_at == due) start(*failed);
+    if (!failed || !failed->flush.failed || failed->flush.retry_at != due) return;
+    if (failed->awaits_flush()) return start(*failed);
+    failed->flush.failed = false;
+    flush(*failed);
   });
 }
 

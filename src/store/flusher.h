@@ -9,6 +9,8 @@
 
 #pragma once
 
+#include <deque>
+
 #include "store/partition.h"
 
 namespace castellan::store {
@@ -22,7 +24,8 @@ class Flusher {
 
   // After an append, and before the partition's state hears of the new log end.
   void flush_if_due(Partition& partition);
-  // All that the log has. Nobody waits for it.
+  // All that the log has. Nobody waits for it, so such flushes take turns: what somebody does wait for queues behind
+  // one of them at most, and only one holds descriptors.
   void flush(Partition& partition);
   // The log was truncated.
   void on_truncated(Partition& partition);
@@ -30,13 +33,16 @@ class Flusher {
   void stop() { stopped_ = true; }
 
  private:
-  void start(Partition& partition);
+  void start_next_in_background();
+  void start(Partition& partition, bool in_background = false);
   void finish(const LogId& log, const log::FlushTask& task, const Result<void>& result);
   void retry_later(Partition& partition);
   void release_high_watermark(Partition& partition);
 
   Context& context_;
   Partitions& partitions_;
+  std::deque<PartitionId> background_;
+  bool background_busy_ = false;
   bool stopped_ = false;
 };
 

@@ -9,7 +9,7 @@
 namespace castellan::store {
 namespace {
 
-constexpr size_t at_once = 50;  // what else is to be synced does not wait for all of a large topic
+constexpr size_t at_once = 10;  // what else is to be synced does not wait for all of a large topic
 constexpr std::chrono::seconds pause_after_shortage{1};
 
 using Made = std::vector<std::pair<TopicId, int32_t>>;

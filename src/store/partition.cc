@@ -42,7 +42,7 @@ void Partition::set_log(std::unique_ptr<log::Log> log, std::string directory) {
   directory_ = std::move(directory);
   offline_reason_.clear();
   stored_log_start_ = log_->log_start_offset();
-  flush = {.in_flight = flush.in_flight};
+  flush = {.in_flight = flush.in_flight, .queued = flush.queued};
   state_.open(log_->log_end_offset(), log_->high_watermark());
 }
 

@@ -18,6 +18,8 @@ namespace {
 
 // So long at a time are partitions opened or deleted before clients' requests have their turn.
 constexpr std::chrono::milliseconds stretch_most{10};
+// All other changes of the metadata wait meanwhile.
+constexpr std::chrono::milliseconds max_purge_wait{300};
 
 }  // namespace
 
@@ -173,7 +175,10 @@ void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& n
     };
     checkpoints_.store(directory->path, Checkpoints::purge, ended, Checkpoints::Wait::one_attempt);
   }
-  work_waits_for_ = [left] { return *left == 0; };
+  if (*left == 0) return;
+  const MonotonicTime until = context_.now().monotonic + max_purge_wait;
+  work_waits_for_ = [this, left, until] { return *left == 0 || context_.now().monotonic >= until; };
+  context_.deadlines.add(until, [this] { resume_work(); });
 }
 
 void Partitions::sync_renamed() {

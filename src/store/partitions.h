@@ -82,6 +82,10 @@ class Partitions {
   void for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done, PartitionId from = {});
   log::LogConfig log_config_of(const Partition& partition) const;
 
+  // To a partition that this broker leads. An error of the disk has been through on_append_error.
+  Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,
+                                   log::AppendOrigin origin);
+
   // --- what this broker writes itself to a partition that it leads, as with acks=all; after_append is the caller's
   // The first offset, or NOT_ENOUGH_REPLICAS, or the log's error.
   Result<int64_t> append_own(Partition& partition, std::span<uint8_t> batches);

@@ -30,17 +30,23 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
   if (effects.alter && on_isr_wanted) on_isr_wanted(partition, std::move(*effects.alter));
 }
 
+Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
+                                             log::AppendOrigin origin) {
+  for (bool first = true;; first = false) {
+    const auto sealed = seal(partition);
+    auto appended = sealed ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
+                           : unexpected(sealed.error());
+    if (appended || appended.error().code != ErrorCode::KAFKA_STORAGE_ERROR) return appended;
+    on_append_error(partition, appended.error());
+    // The other logs have closed their files now.
+    if (!first || partition.offline() || !io::is_too_many_open_files(appended.error())) return appended;
+  }
+}
+
 Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
-  const WallTime now = context_.now().wall;
-  auto offset = [&]() -> Result<int64_t> {
-    TRY_VOID(seal(partition));
-    TRY(const auto appended,
-        partition.log()->append_as_leader(batches, partition.leader_epoch(), now, log::AppendOrigin::coordinator));
-    return appended.first_offset;
-  }();
-  if (!offset && offset.error().code == ErrorCode::KAFKA_STORAGE_ERROR) on_append_error(partition, offset.error());
-  return offset;
+  TRY(const auto appended, append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator));
+  return appended.first_offset;
 }
 
 Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
