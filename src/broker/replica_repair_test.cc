@@ -249,20 +249,20 @@ TEST(FullReplica, a_follower_is_freed_by_delete_records_at_the_leader) {
   EXPECT_FALSE(cluster.disk(2).exists(std::string(first_segment) + ".deleted"));
 }
 
-// Broker 1's sync fails, and the page cache has dropped the bytes before they could be written again.
-void lose_unsynced_records(Replicas& cluster) {
-  cluster.disk(1).fail_when([](Operation operation, const std::string& /*path*/) {
+// The sync fails, and the page cache has dropped the bytes before they could be written again.
+void lose_unsynced_records(Replicas& cluster, int32_t broker = 1) {
+  cluster.disk(broker).fail_when([](Operation operation, const std::string& /*path*/) {
     return operation == Operation::sync ? std::optional(ENOSPC) : std::nullopt;
   });
-  cluster.at(1).partitions().flusher().flush(cluster.partition(1, "t"));
-  cluster.disk(1).fail_when(nullptr);
-  (*cluster.disk(1).open(first_segment, io::OpenMode::read_only))->forget_cached(0);
-  cluster.run_for(milliseconds(4000));
+  cluster.at(broker).partitions().flusher().flush(cluster.partition(broker, "t"));
+  cluster.disk(broker).fail_when(nullptr);
+  (*cluster.disk(broker).open(first_segment, io::OpenMode::read_only))->forget_cached(0);
 }
 
 TEST(FullReplica, a_leader_that_has_lost_records_in_a_failed_sync_fetches_them_from_the_next_one) {
   Replicas cluster;
   lose_unsynced_records(cluster);
+  cluster.run_for(milliseconds(4000));
   EXPECT_EQ(cluster.leader("t"), 2);
   cluster.expect_whole({1, 2});
 }
@@ -270,8 +270,30 @@ TEST(FullReplica, a_leader_that_has_lost_records_in_a_failed_sync_fetches_them_f
 TEST(FullReplica, the_only_replica_goes_on_behind_what_a_failed_sync_has_lost) {
   Replicas cluster({1});
   lose_unsynced_records(cluster);
+  cluster.run_for(milliseconds(4000));
   EXPECT_EQ(cluster.partition(1, "t").high_watermark(), 10);
   cluster.put();
+}
+
+TEST(FullReplica, when_both_replicas_have_lost_records_one_leads_again) {
+  Replicas cluster;
+  for (const int32_t broker : {1, 2}) lose_unsynced_records(cluster, broker);
+  cluster.run_for(milliseconds(15'000));
+  ASSERT_GT(cluster.leader("t"), 0);
+  cluster.put();
+}
+
+TEST(FullReplica, when_all_disks_are_full_the_last_leader_stays) {
+  Replicas cluster({1, 2, 3});
+  for (const int32_t broker : {1, 2, 3}) cluster.disk(broker).set_capacity(1);
+  for (int i = 0; i < 50; ++i) {
+    EXPECT_NE(cluster.produce(cluster.leader("t"), "t", "refused"), ErrorCode::NONE);
+    cluster.run_for(milliseconds(200));
+  }
+  EXPECT_EQ(cluster.resignations(1) + cluster.resignations(2) + cluster.resignations(3), 2U);
+  for (const int32_t broker : {1, 2, 3}) cluster.disk(broker).set_capacity(1 << 30);
+  cluster.run_for(milliseconds(2000));
+  cluster.expect_whole({1, 2, 3});
 }
 
 TEST(FullReplica, a_follower_without_descriptors_resigns_too) {

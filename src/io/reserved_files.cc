@@ -8,7 +8,7 @@
 namespace castellan::io {
 namespace {
 
-constexpr uint64_t piece = 64 << 10;  // a file system gives room back in blocks: larger than any of them
+constexpr uint64_t piece = 4 << 10;   // small: what the write does not need, a partition takes
 constexpr uint64_t room_to_fill = 4;  // times the reserve must be free before it takes any of it
 
 }  // namespace

@@ -124,7 +124,8 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data) {
   if (!appended && !(io::is_shortage(appended.error()) && !log.failed())) return appended;
   partitions_.after_fetch(partition, data.high_watermark);
   TRY_VOID(advance_log_start(partition, data.log_start_offset));
-  if (appended && log.log_end_offset() >= data.high_watermark) partitions_.on_caught_up(partition);
+  if (appended && log.log_end_offset() >= data.high_watermark)
+    partitions_.on_caught_up(partition, !data.records.view.empty());
   return appended;
 }
 

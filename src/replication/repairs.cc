@@ -100,7 +100,7 @@ void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
   if (task.improved()) return on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::install);
   context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
                                       task.file(), repair->leader));
-  partition.health.repair_tried_below[repair->leader] = task.end_offset();
+  note_tried(partition, repair->leader, task.end_offset());
   cancel(partition.id());
   partitions_.update_resignation(partition);
   on_ended(partition);
@@ -174,8 +174,13 @@ void Repairs::install(const RepairPtr& repair, store::Partition& partition) {
                task->remaining().empty() ? "" : ", except where that broker is damaged too");
   context_.metrics.segments_repaired.add();
   partition.health.repairs_postponed = 0;
-  if (!task->remaining().empty()) partition.health.repair_tried_below[repair->leader] = task->end_offset();
+  if (!task->remaining().empty()) note_tried(partition, repair->leader, task->end_offset());
   partitions_.install_repair(partition, std::move(task));
+}
+
+void Repairs::note_tried(store::Partition& partition, NodeId source, int64_t below) {
+  const auto* broker = context_.image().cluster.broker(source);
+  partition.health.repair_tried[source] = {below, broker ? broker->epoch.value : -1};
 }
 
 void Repairs::postpone(store::Partition& partition, const Error& error) {

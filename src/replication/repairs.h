@@ -57,6 +57,7 @@ class Repairs {
   void fetch(const RepairPtr& repair, store::Partition& partition);
   void on_response(const RepairPtr& repair, store::Partition& partition, Result<Bytes> body);
   void install(const RepairPtr& repair, store::Partition& partition);
+  void note_tried(store::Partition& partition, NodeId source, int64_t below);
   void postpone(store::Partition& partition, const Error& error);
 
   store::Context& context_;

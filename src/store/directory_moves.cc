@@ -184,7 +184,9 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
 }
 
 void DirectoryMoves::fail_move(PartitionId id, const Error& error) {
-  const auto* partition = partitions_.hosted(id);
+  auto* partition = partitions_.hosted(id);
+  if (partition && !partition->offline() && error.code == ErrorCode::CORRUPT_MESSAGE)
+    partitions_.suspect_damage(*partition);
   context_.lines.complain(
       fmt::format("{} stays where it is: {}", partition ? partition->name() : "a partition", error.message));
   end(id);

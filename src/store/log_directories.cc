@@ -98,11 +98,12 @@ LogDirectories::Directory* LogDirectories::roomiest() {
 
 bool LogDirectories::is_cordoned(const Directory& directory) const { return context_.server().is_cordoned(directory.path); }
 
-bool LogDirectories::is_full(const Directory& directory) const {
+bool LogDirectories::is_full(const Directory& directory) const { return context_.now().monotonic < directory.full_until || !has_space(directory); }
+
+bool LogDirectories::has_space(const Directory& directory) const {
   constexpr uint64_t almost_none = 1 << 20;
-  if (context_.now().monotonic < directory.full_until) return true;
   const auto space = context_.files.disk_space(directory.path);
-  return space && space->usable_bytes < almost_none;
+  return !space || space->usable_bytes >= almost_none;
 }
 
 std::vector<DirectoryId> LogDirectories::online_ids() const {

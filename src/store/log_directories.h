@@ -55,6 +55,7 @@ class LogDirectories {
 
   // A write has found no space lately, or almost none is left.
   bool is_full(const Directory& directory) const;
+  bool has_space(const Directory& directory) const;  // by the file system alone
 
   void set_offline(Directory& directory, const std::string& reason);
 

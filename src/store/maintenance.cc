@@ -68,6 +68,8 @@ void Maintenance::delete_old_segments(Partition& partition) {
     spdlog::info("retention of {}: {} segments deleted, it starts at {} now", partition.name(), *deleted,
                  partition.log()->log_start_offset());
     partition.waiting.look();
+    // What found no space is written as soon as there is some.
+    if (partitions_.directories().is_full(*directory)) partitions_.flusher().flush(partition);
   }
   partitions_.note_damage(partition);
 }

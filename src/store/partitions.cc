@@ -258,6 +258,10 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   const bool led = partition.leads();
   const int32_t epoch_before = partition.leader_epoch();
   const NodeId leader_before = partition.leader();
+  std::erase_if(partition.health.repair_tried, [this](const auto& tried) {
+    const auto* broker = context_.image().cluster.broker(tried.first);
+    return !broker || broker->epoch.value != tried.second.broker_epoch;
+  });
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
   const bool new_epoch = epoch_before != partition.leader_epoch();

@@ -103,7 +103,7 @@ class Partitions {
   // The same of a follower's, which now also knows how far its leader is committed.
   void after_fetch(Partition& partition, int64_t leader_high_watermark);
   // A follower has taken a whole response, and has all that is committed.
-  void on_caught_up(Partition& partition);
+  void on_caught_up(Partition& partition, bool has_appended);
   // Truncates a follower's log. Where that takes long, the partition is offline meanwhile.
   Result<void> truncate(Partition& partition, int64_t offset);
   // A follower's log was truncated.
@@ -242,6 +242,8 @@ class Partitions {
 
   // --- partitions_offline.cc
   bool can_resign() const;
+  void wait_for_space(Partition& partition);
+  void offer_if_all_are_lost(Partition& partition);
   void refuse(Partition& partition, std::string reason);
   // It is offline: the controller is to let another replica lead.
   void step_back(Partition& partition);

@@ -83,6 +83,7 @@ Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::
   // The copy is synced, so what waited for a flush of the old log need not wait any longer.
   act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
   if (on_flushed) on_flushed(partition);
+  if (on_new_leader) on_new_leader(partition);  // a fetch or a repair begins again, with the new log
   update_resignation(partition);
   partition.waiting.look();
   return {};

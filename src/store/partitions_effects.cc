@@ -96,13 +96,6 @@ void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark
   act(partition, std::move(effects));
 }
 
-void Partitions::on_caught_up(Partition& partition) {
-  auto& health = partition.health;
-  if (!health.cannot_write && !health.incomplete) return;
-  health.cannot_write = health.incomplete = false;
-  update_resignation(partition);
-}
-
 void Partitions::after_truncation(Partition& partition) {
   collect_removals(partition);
   lower_checkpoints(partition);
@@ -141,7 +134,7 @@ void Partitions::note_damage(Partition& partition) {
   const size_t noted = std::exchange(partition.damage_noted, found);
   if (found > noted) {
     context_.metrics.damage_found.add(found - noted);
-    partition.health.repair_tried_below.clear();
+    partition.health.repair_tried.clear();
     partition.health.repairs_postponed = 0;
   }
   if (found == noted) return;

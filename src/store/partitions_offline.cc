@@ -22,8 +22,6 @@ namespace castellan::store {
 
 namespace {
 
-// Leaders and followers need this long to act on a resignation. One that is taken back earlier only churns the ISR.
-constexpr std::chrono::seconds min_resignation_time{1};
 // So long after a write has found no space, deleted files are removed without delay.
 constexpr std::chrono::seconds full_disk_memory{10};
 
@@ -63,50 +61,6 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
   directory.full_until = context_.now().monotonic + full_disk_memory;
   remover_.remove_now(directory.path);
   if (on_disk_full) on_disk_full();
-}
-
-bool Partitions::can_resign() const {
-  return context_.image().features.version_or_minimum().directory_assignment_supported();
-}
-
-void Partitions::update_resignation(Partition& partition) {
-  ReplicaHealth& health = partition.health;
-  const auto* reopening = partition.reopening.get();
-  if (partition.offline() && (!reopening || reopening->cause != Reopening::Cause::failure)) return;
-  const bool suspect = health.cannot_write || health.incomplete || partition.offline() || !partition.damage().empty();
-  if ((!suspect && !health.resigned) || !can_resign()) return;
-  const image::Partition& metadata = partition.metadata();
-  const NodeId self = context_.node_id;
-  ReplicaHealth now = health;
-  now.cannot_write |= partition.offline();
-  const ReplicaSet set{.self = self,
-                       .leader = metadata.leader(),
-                       .isr = metadata.isr(),
-                       .replicas = metadata.replicas().size(),
-                       .unclean_election = partition.config().unclean_leader_election_enable};
-  if (should_resign(now, partition.damage(), set)) {
-    // A leader of Apache Kafka takes a replica back into the ISR whatever its directory is.
-    const bool readmitted = image::contains(metadata.isr(), self) && metadata.directory_of(self) == directory_lost &&
-                            metadata.partition_epoch() > health.resigned_in_partition_epoch;
-    if (health.resigned && !readmitted) return;
-    if (!health.resigned) {
-      spdlog::warn("{} gives up its leadership and its place in the ISR until {}", partition.name(),
-                   now.cannot_write ? "it can be written again" : "it is repaired");
-      context_.metrics.resignations.add();
-    }
-    return report(partition, directory_lost);
-  }
-  // An offline replica stays out: another one may still be able to lead.
-  if (!health.resigned || partition.offline()) return;
-  const MonotonicTime earliest = health.resigned_at + min_resignation_time;
-  if (metadata.leader() != no_node && context_.now().monotonic < earliest) {
-    context_.deadlines.add(earliest, [this, id = partition.log_id()] {
-      if (auto* same = still_with(id)) update_resignation(*same);
-    });
-    return;
-  }
-  spdlog::info("{} may join the ISR again", partition.name());
-  report(partition, directories_.by_path(partition.directory())->id);
 }
 
 void Partitions::release_files() {

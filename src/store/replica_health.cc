@@ -18,9 +18,9 @@ constexpr int max_repairs_postponed = 3;
 
 const log::DamagedRange* ReplicaHealth::repairable_from(NodeId source,
                                                         std::span<const log::DamagedRange> damage) const {
-  const auto tried = repair_tried_below.find(source);
+  const auto tried = repair_tried.find(source);
   const auto found = std::ranges::find_if(damage, [&](const log::DamagedRange& range) {
-    return tried == repair_tried_below.end() || range.end_offset > tried->second;
+    return tried == repair_tried.end() || range.end_offset > tried->second.below;
   });
   return found == damage.end() ? nullptr : &*found;
 }

@@ -22,7 +22,12 @@ struct ReplicaHealth {
   // A recovery has lost records that other replicas have. It lasts until this replica has caught up.
   bool incomplete = false;
   // For each broker, the offset below which that broker could not supply what is damaged here.
-  std::map<NodeId, int64_t> repair_tried_below;
+  // It counts for one registration of that broker: after a restart it may have been salvaged or restored.
+  struct Tried {
+    int64_t below = 0;
+    int64_t broker_epoch = -1;
+  };
+  std::map<NodeId, Tried> repair_tried;
   // Repairs in a row that ended for another reason.
   int repairs_postponed = 0;
   MonotonicTime next_repair_at{INT64_MIN};
@@ -31,6 +36,8 @@ struct ReplicaHealth {
   bool resigned = false;
   int32_t resigned_in_partition_epoch = -1;
   MonotonicTime resigned_at{INT64_MIN};
+  int resignations_in_a_row = 0;  // for a lack of space, each soon after the last
+  bool waits_for_space = false;   // a timer looks at the disk
 
   // The first damaged range that `source` was not asked for; null when there is none.
   const log::DamagedRange* repairable_from(NodeId source, std::span<const log::DamagedRange> damage) const;

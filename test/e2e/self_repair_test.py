@@ -45,6 +45,22 @@ class Replicas(unittest.TestCase):
         follower.start()
         failing_disks.wait_until_whole(cluster, "t", [1, 2], whole)
 
+    def test_a_leader_repairs_itself_from_a_replica_that_was_salvaged(self):
+        cluster = self.enterContext(Cluster())
+        whole = failing_disks.create_and_write(cluster, "t", [1, 2])
+        first, second = cluster.nodes[:2]
+        for node in (second, first):
+            node.stop()
+        for node in (second, first):
+            failing_disks.damage(node, "t", whole, 10)
+            node.start(wait=False)
+        wait_until(lambda: "damaged in the same place" in second.log_text(), 60, second.log_tail)
+        cluster.wait_all_in_sync()
+        first.stop()
+        subprocess.run([castellan_binary(), "salvage", "--yes", first.data / "t-0"], check=True, capture_output=True)
+        first.start()
+        failing_disks.wait_until_whole(cluster, "t", [1, 2], cluster.log_bytes(first, "t"))
+
     def test_segments_that_are_gone_or_shorter_are_fetched_again_and_the_log_start_stays(self):
         cluster = self.enterContext(Cluster())
         losses = {
