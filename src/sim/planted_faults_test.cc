@@ -20,7 +20,7 @@ namespace planted_faults_test {
 // A run stops at the first find, so that all of them together look at a few thousand seeds. FAULT_SEEDS looks at fewer, or more.
 uint64_t seeds_max() {
   const char* given = std::getenv("FAULT_SEEDS");
-  return given ? std::strtoull(given, nullptr, 10) : 5000;
+  return given ? std::strtoull(given, nullptr, 10) : 10000;
 }
 
 // The one that found it when its page was written.
