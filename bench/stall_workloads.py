@@ -13,7 +13,7 @@ from lib.cluster import Cluster
 from lib.messages import ask
 from lib.node import Node, wait_until
 
-Prepared = tuple[Node, Callable[[], None]]
+Prepared = tuple[Node, Callable[[], object]]
 OFFSET_COMMIT = 8
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
 

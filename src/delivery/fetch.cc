@@ -81,7 +81,7 @@ class WaitingShareFetch : public store::Waiting {
   struct Target : Fetched {
     std::weak_ptr<Queue> queue;
     Queue::CloseReason close_reason;  // null: it has no queue
-    bool was_served = false;  // its queue has been seen serving
+    bool was_served = false;          // its queue has been seen serving
     Result<Stretch> stretch;
   };
 

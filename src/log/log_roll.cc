@@ -8,6 +8,8 @@
 #include "log/log.h"
 #include "log/segment.h"
 
+#include <tuple>
+
 namespace castellan::log {
 
 namespace {
@@ -97,7 +99,7 @@ Result<void> Log::write_producer_snapshot() {
   }();
   directory_dirty_ = true;
   if (written) unwritten_snapshot_.reset();
-  else (void)files_.remove(name);  // one that stays fails its checksum
+  else std::ignore = files_.remove(name);  // one that stays fails its checksum
   return written;
 }
 

@@ -36,7 +36,7 @@ std::string salvaged_bytes_path(const DamagedRange& range) {
 Result<std::vector<DamagedRange>> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options,
                                           bool apply) {
   TRY(auto log, open_and_verify(files, folder, options));
-  const std::vector<DamagedRange> damage = log->damaged_ranges();
+  std::vector<DamagedRange> damage = log->damaged_ranges();
   std::vector<std::unique_ptr<RepairTask>> tasks;
   for (const DamagedRange& range : apply ? damage : std::vector<DamagedRange>{}) {
     TRY_VOID(keep_bytes(files, range));

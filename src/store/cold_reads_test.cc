@@ -50,10 +50,12 @@ TEST_F(ColdReads, what_is_cold_is_not_waited_for_until_it_is_warm) {
   if (!make_cold(2 << 20, 8000)) GTEST_SKIP() << "this file system keeps everything in memory";
   Bytes read(8000);
   std::vector<io::FileRange> missing;
-  {
+  // The attempt starts a read-ahead, which on a busy machine may end before the call returns.
+  for (int attempt = 0; attempt < 100 && missing.empty() && make_cold(2 << 20, 8000); ++attempt) {
     const io::CachedReads reads;
-    EXPECT_FALSE(file_->read_at(2 << 20, read));
+    const bool got = file_->read_at(2 << 20, read).has_value();
     missing = reads.missing();
+    EXPECT_EQ(got, missing.empty());
   }
   ASSERT_EQ(missing.size(), 1u);
   EXPECT_EQ(missing[0].file, file_);

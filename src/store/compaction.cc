@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include <thread>
+#include <tuple>
 
 #include "base/planted_fault.h"
 #include "log/cleaner.h"
@@ -43,7 +44,7 @@ void Compaction::look() {
       [this] {
         for (const auto& [id, partition] : partitions_.all()) {
           if (partition->offline() || !partition->log()->config().cleanup_compact) continue;
-          (void)partition->log()->count_old_segments(context_.now().wall);
+          std::ignore = partition->log()->count_old_segments(context_.now().wall);
           (void)candidate(*partition);
         }
       },
@@ -159,7 +160,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
   context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory,
                          load, rate, id = partition.log_id(), lease = partition.folder_lease]() mutable {
     log::OffsetMap map(memory, load);
-    (void)task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap tells
+    std::ignore = task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap tells
     loop.post([this, task = std::move(task), id, lease = std::move(lease)] {
       if (stopped_) return;
       if (begin_swap(id, task)) return;

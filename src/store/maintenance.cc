@@ -4,6 +4,7 @@
 #include "store/maintenance.h"
 
 #include <spdlog/spdlog.h>
+#include <tuple>
 
 #include "store/cold_reads.h"
 #include "store/context.h"
@@ -38,7 +39,7 @@ void Maintenance::apply_retention() {
       [this] {
         for (const auto& [id, partition] : partitions_.all())
           if (!partition->offline() && !partition->log()->config().cleanup_compact)
-            (void)partition->log()->count_old_segments(context_.now().wall);
+            std::ignore = partition->log()->count_old_segments(context_.now().wall);
       },
       [this] { delete_old_segments(false, [] {}); });
 }

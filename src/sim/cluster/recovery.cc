@@ -174,7 +174,7 @@ class Recovery {
     for (const std::string& directory : environment_.plan.directories()) {
       const auto folders = files.list(directory).value();
       for (const io::DirectoryEntry& folder : folders) {
-        const std::string path = io::join(directory, folder.name);
+        std::string path = io::join(directory, folder.name);
         if (!folder.is_directory || path.ends_with("-stray")) continue;
         const auto entries = files.list(path).value();
         // What a crash has left of a new folder cannot be told from another program's.
