@@ -275,12 +275,14 @@ TEST(FullReplica, the_only_replica_goes_on_behind_what_a_failed_sync_has_lost) {
   cluster.put();
 }
 
-TEST(FullReplica, when_both_replicas_have_lost_records_one_leads_again) {
-  Replicas cluster;
-  for (const int32_t broker : {1, 2}) lose_unsynced_records(cluster, broker);
-  cluster.run_for(milliseconds(15'000));
-  ASSERT_GT(cluster.leader("t"), 0);
-  cluster.put();
+TEST(FullReplica, when_both_replicas_have_lost_acknowledged_records_one_leads_only_by_an_unclean_election) {
+  for (const bool unclean : {false, true}) {
+    Replicas cluster({1, 2}, {{"unclean.leader.election.enable", unclean ? "true" : "false"}});
+    cluster.elect("t", -1, {1, 2});
+    for (const int32_t broker : {1, 2}) lose_unsynced_records(cluster, broker);
+    cluster.run_for(milliseconds(15'000));
+    EXPECT_EQ(cluster.leader("t") > 0, unclean);
+  }
 }
 
 TEST(FullReplica, when_all_disks_are_full_the_last_leader_stays) {

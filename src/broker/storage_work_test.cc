@@ -105,6 +105,18 @@ TEST(StorageWork, flushes_that_nobody_waits_for_take_turns) {
       std::ranges::none_of(test.broker->partitions().all(), [](const auto& one) { return one.second->flush.queued; }));
 }
 
+TEST(StorageWork, a_produce_to_more_partitions_than_may_be_flushed_at_a_time_is_acknowledged) {
+  TestBroker test;
+  test.start();
+  test.create_topic("t", 50, {{"flush.messages", "1"}});
+  const Bytes batch = batch_of({"a"});
+  auto request = produce("t", 0, batch);
+  for (int32_t index = 1; index < 50; ++index)
+    request.topic_data[0].partition_data.push_back({.index = index, .records = wire::Records::of(batch)});
+  const auto response = test.call<wire::ProduceResponse>(request, 9);
+  for (const auto& partition : response.responses.at(0).partition_responses) EXPECT_EQ(partition.error_code, 0);
+}
+
 TEST(StorageWork, an_append_and_a_read_are_repeated_when_other_files_have_been_closed) {
   TestBroker test;
   test.start();

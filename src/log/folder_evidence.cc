@@ -32,15 +32,20 @@ Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::st
   FolderEvidence evidence;
   std::optional<int64_t> last_indexed;
   std::optional<int64_t> last_segment;
+  bool in_change = false;
   for (const auto& entry : entries) {
     const auto offset = parse_segment_file_name(entry.name);
     if (!offset || entry.is_directory) continue;
     const std::string_view suffix = std::string_view(entry.name).substr(entry.name.find('.'));
+    in_change |= suffix.ends_with(swap_suffix) || suffix.ends_with(cleaned_suffix);
+    if (suffix == time_index_suffix && last_segment != offset)
+      evidence.orphans.push_back(*offset);  // sorted after .log
     if (suffix.ends_with(deleted_suffix)) evidence.has_deleted_files = true;
     else if (suffix == snapshot_suffix) evidence.end_offset = *offset;
     else if (suffix == index_suffix || suffix == time_index_suffix) last_indexed = offset;
     else if (suffix == log_suffix) last_segment = offset;
   }
+  if (in_change || evidence.has_deleted_files) evidence.orphans.clear();
   if (last_indexed > last_segment && *last_indexed < INT64_MAX - INT32_MAX) {
     TRY(const int64_t end, indexed_end(files, folder, *last_indexed));
     evidence.end_offset = std::max(evidence.end_offset, end);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "io/file.h"
 
@@ -17,6 +18,8 @@ struct FolderEvidence {
   int64_t end_offset = 0;
   // Retention or a truncation was at work shortly before the node stopped.
   bool has_deleted_files = false;
+  // Base offsets of indexes without a segment. Empty where a deletion or a compaction may explain them.
+  std::vector<int64_t> orphans;
 };
 
 Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder);

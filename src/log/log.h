@@ -301,8 +301,8 @@ class Log {
   std::unexpected<Error> damaged(const DamagedRange& range, int64_t offset) const;
   const DamagedRange* damage_holding(int64_t offset) const;
   void add_damage(SegmentMap::const_iterator segment, const BadBytes& bad);
-  // The last batch of a sealed segment ends at `next_offset`.
-  void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset);
+  // The last batch of a sealed segment ends at `next_offset`. `is_lost`: compaction does not explain it, by other evidence.
+  void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset, bool is_lost = false);
   void notice(Notice::Level level, std::string text) { notices_.push_back({level, std::move(text)}); }
   std::string path(std::string_view name) const { return io::join(directory_, name); }
 

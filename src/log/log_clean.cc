@@ -96,7 +96,7 @@ Result<void> Log::begin_swap(CleanTask& task) {
   // Damage that was found after the task had read the segment is for the repair.
   for (const CleanTask::Group& group : task.groups_) {
     for (const CleanTask::Source& source : group.sources) {
-      const auto range = std::ranges::find(damaged_, source.path, &DamagedRange::file);
+      const auto range = std::ranges::find_if(damaged_, [&](const DamagedRange& one) { return one.file == source.path && !one.is_gap(); });
       if (range != damaged_.end()) return fail(ErrorCode::CORRUPT_MESSAGE, "{}; it is not compacted", range->text());
     }
   }
@@ -124,6 +124,7 @@ Result<void> Log::finish_swap(const Result<void>& synced, WallTime now) {
     PendingRemoval removal{now + std::chrono::milliseconds(config_.file_delete_delay_ms), {}};
     for (const int64_t base_offset : swap->replaced) {
       const auto replaced = segments_.extract(base_offset);
+      dismiss_gap(replaced.mapped()->path());
       for (const std::string& file : replaced.mapped()->existing_paths()) TRY_VOID(retire(file, &removal));
     }
     for (const auto& cleaned : swap->cleaned) {

@@ -136,6 +136,7 @@ Result<void> Log::close() {
 
 void Log::let_go() {
   end_known_ = false;
+  unsynced_snapshots_.clear();  // they have a checksum, and recovery does without a bad one
   for (const auto& [base, segment] : segments_) segment->let_go();
 }
 

@@ -44,8 +44,8 @@ Result<bool> Log::truncate_to(int64_t offset) {
     }
     recovery_point_ = std::min(recovery_point_, end);
     if (position < holding->second->size()) TRY_VOID(holding->second->truncate(position, end));
-    // The batch that went began behind the offset. Without compaction its base offset was wrong, and the log lacks what it really held.
-    if (place && place->base_offset >= offset && !config_.cleanup_compact && config_.removes_files_later) {
+    // The base offset of the batch that went may have been wrong. Without compaction the batch before it tells where the log ends.
+    if (place && !config_.cleanup_compact && config_.removes_files_later) {
       TRY(const int64_t kept_end, holding->second->read_next_offset());
       end = std::min(end, std::max(kept_end, log_start_offset_));
       recovery_point_ = std::min(recovery_point_, end);

@@ -221,6 +221,7 @@ TEST_F(LostFiles, a_repair_that_brings_a_marker_back_corrects_what_recovery_made
 }
 
 TEST_F(LostFiles, a_repair_keeps_an_abort_marker_that_the_leader_has_compacted_away) {
+  bench_.config.cleanup_compact = true;
   auto log = bench_.open();
   bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
   Bytes marker = record::end_transaction_batch(1000, 7, 0, {false, 0});
@@ -237,6 +238,39 @@ TEST_F(LostFiles, a_repair_keeps_an_abort_marker_that_the_leader_has_compacted_a
   log = bench_.open();
   EXPECT_TRUE(record::BatchView(bench_.read_all(*log).at(1)).is_control());
   EXPECT_EQ(log->producers().first_undecided_offset(), std::nullopt);
+}
+
+TEST_F(LostFiles, a_wrong_offset_in_a_header_after_a_clean_shutdown_costs_that_batch_alone) {
+  bench_.config.segment_bytes = 1 << 20;
+  // The last offset delta of a middle batch and of the last one; the base offset of the last one.
+  for (const auto& [batch, byte] : {std::pair(2, 25), std::pair(5, 25), std::pair(5, 6)}) {
+    const std::string name = fmt::format("t{}-{}", batch, byte);
+    bench_.options = {.now = WallTime{1000}};
+    auto log = bench_.open(name);
+    for (int i = 0; i < 6; ++i) bench_.append(*log, 1);
+    ASSERT_TRUE(log->close());
+    const auto file =
+        *bench_.files.open(io::join(log->directory(), segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+    ASSERT_TRUE(file->write_at(batch * bench_.batch(1).size() + byte, Bytes{1}));
+    bench_.options = {.clean_shutdown = true, .recovery_point = 6, .now = WallTime{1000}};
+    log = bench_.open(name);
+    EXPECT_EQ(log->log_end_offset(), 6) << name;
+    ASSERT_EQ(log->damaged_ranges().size(), 1U) << name;
+    EXPECT_EQ(log->damaged_ranges()[0].first_offset, batch) << name;
+    EXPECT_EQ(log->damaged_ranges()[0].end_offset, batch + 1) << name;
+  }
+}
+
+TEST_F(LostFiles, lost_segments_of_a_compacted_log_are_left_to_the_repair_and_the_log_start_stays) {
+  fill();
+  remove(0, {log_suffix, index_suffix, time_index_suffix});
+  remove(2, {log_suffix});
+  bench_.config.cleanup_compact = true;
+  const auto log = bench_.open();
+  EXPECT_EQ(log->log_start_offset(), 0);
+  ASSERT_EQ(log->damaged_ranges().size(), 2U);
+  EXPECT_EQ(log->damaged_ranges()[1].first_offset, 2);
+  EXPECT_EQ(log->damaged_ranges()[1].end_offset, 4);
 }
 
 }  // namespace lost_files_test

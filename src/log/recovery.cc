@@ -70,11 +70,32 @@ Result<void> Recovery::check_for_lost_files() {
   if (options_.only_replica) options_.known_end = std::max({options_.known_end, evidence_.end_offset, epochs.empty() ? 0 : epochs.back().start_offset});
   const int64_t first_base = log_.segments_.begin()->first;
   const int64_t known_start = std::max(options_.log_start_offset, epochs.empty() ? first_base : epochs.front().start_offset);
-  if (known_start >= first_base || evidence_.has_deleted_files || !log_.config_.removes_files_later) return {};
-  log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing", log_.directory_, known_start, first_base - 1));
-  if (!options_.repairs_gaps || log_.config_.cleanup_compact) return {};
-  // The log start stays, or the followers of this replica would delete those records too.
-  TRY_VOID(add_segment(known_start));
+  const bool lost_start = known_start < first_base && !evidence_.has_deleted_files && log_.config_.removes_files_later;
+  if (lost_start)
+    log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing", log_.directory_, known_start, first_base - 1));
+  return options_.only_replica || !log_.config_.removes_files_later ? Result<void>{} : add_lost_segments(lost_start ? known_start : first_base);
+}
+
+// An empty segment is what a repair fills. At the front it also keeps the log start, or this replica's followers would delete those records too.
+Result<void> Recovery::add_lost_segments(int64_t known_start) {
+  const int64_t first_base = log_.segments_.begin()->first;
+  for (const int64_t base : evidence_.orphans) {
+    const auto after = log_.segments_.upper_bound(base);
+    if (after == log_.segments_.end() || (base < first_base && known_start == first_base)) continue;
+    if (after != log_.segments_.begin()) {
+      TRY(const int64_t end_before, std::prev(after)->second->read_next_offset());
+      if (end_before > base) continue;  // a compacted segment covers it
+    }
+    TRY_VOID(add_segment(base));
+    lost_segments_.insert(base);
+  }
+  if (known_start < log_.segments_.begin()->first) {
+    constexpr int64_t max_batch_offsets = 1 << 20;  // DeleteRecords may have left the log start inside a batch
+    const int64_t base = std::max<int64_t>(known_start - max_batch_offsets, 0);
+    TRY_VOID(add_segment(base));
+    lost_segments_.insert(base);
+  }
+  if (known_start < first_base) options_.log_start_offset = known_start;
   log_.set_segment_limits();
   return {};
 }
@@ -168,7 +189,7 @@ Result<void> Recovery::place_positions() {
   log_.last_flush_ms_ = options_.now.milliseconds;
   for (size_t i = 0; i < bad_.size(); ++i) log_.add_damage(log_.segments_.find(damage_[i]), bad_[i]);
   for (auto segment = log_.segments_.begin(); segment != log_.segments_.end(); ++segment) {
-    if (segment->second->size() == 0) log_.check_for_gap(segment, segment->first);
+    if (segment->second->size() == 0) log_.check_for_gap(segment, segment->first, lost_segments_.contains(segment->first));
     else if (const auto end = scanned_ends_.find(segment->first); end != scanned_ends_.end()) log_.check_for_gap(segment, end->second);
   }
   std::erase_if(log_.damaged_, [this](const DamagedRange& range) { return range.first_offset > log_.log_end_offset_; });

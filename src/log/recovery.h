@@ -30,6 +30,7 @@ class Recovery {
  private:
   Result<void> open_segments();
   Result<void> check_for_lost_files();
+  Result<void> add_lost_segments(int64_t known_start);
   Result<void> check_transaction_index(int64_t base);
   Result<void> add_segment(int64_t base);
   Result<void> load_epochs();
@@ -41,6 +42,7 @@ class Recovery {
   // --- recovery_scan.cc
   static BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batch);
   Result<std::optional<OffsetIndex::Entry>> trusted_index_end(Segment& segment);
+  Result<SegmentScanner> tail_scanner(const Segment& segment, const io::File& file, uint64_t position) const;
   Result<void> walk_tail();
   Result<void> scan_unsynced();
   Result<void> check_cancelled() const;
@@ -64,7 +66,8 @@ class Recovery {
   OpenOptions options_;
   FolderEvidence evidence_;
   std::vector<std::string> rescan_marks_;
-  std::optional<int64_t> filled_;  // where the log ended before it was continued at known_end
+  std::set<int64_t> lost_segments_;  // empty ones stand in their place
+  std::optional<int64_t> filled_;    // where the log ended before it was continued at known_end
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;

@@ -25,6 +25,24 @@ Result<std::optional<OffsetIndex::Entry>> Recovery::trusted_index_end(Segment& s
   return indexed;
 }
 
+// The recovery point of a clean shutdown is the log's end. If the headers go beyond it, the last one may be damaged.
+Result<SegmentScanner> Recovery::tail_scanner(const Segment& segment, const io::File& file, uint64_t position) const {
+  SegmentScanner headers = segment.scan(file, position, ScanDepth::headers);
+  bool after_gap = false;
+  for (bool first = position > 0; options_.recovery_point > 0; first = false) {
+    const int64_t expected = headers.next_offset();
+    TRY(const auto batch, headers.next());
+    if (!batch) break;
+    after_gap = !first && batch->base_offset() > expected && expected < options_.recovery_point;
+  }
+  if (options_.recovery_point == 0 || headers.next_offset() <= options_.recovery_point)
+    return segment.scan(file, position, ScanDepth::headers);
+  // No checksum covers a base offset.
+  const int64_t limit = after_gap && !log_.config_.cleanup_compact ? options_.recovery_point : INT64_MAX;
+  return SegmentScanner(file, position, segment.size(), segment.base_offset(), segment.base_offset(), limit,
+                        ScanDepth::checksums);
+}
+
 // Step 4 after a clean stop: only the batches behind the last index entry are walked, by their headers.
 Result<void> Recovery::walk_tail() {
   const auto last = std::prev(log_.segments_.end());
@@ -39,7 +57,7 @@ Result<void> Recovery::walk_tail() {
     TRY_VOID(segment.begin_rebuild());
   }
   const OffsetIndex::Entry indexed = trusted.value_or(OffsetIndex::Entry{last->first - 1, 0});
-  SegmentScanner scanner = segment.scan(*file, indexed.position, ScanDepth::headers);
+  TRY(SegmentScanner scanner, tail_scanner(segment, *file, indexed.position));
   int64_t next_offset = last->first;
   for (;;) {
     TRY(const auto batch, scanner.next());

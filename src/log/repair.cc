@@ -59,6 +59,7 @@ Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range,
   task->epochs_ = leader_epochs_;
   TRY(const auto* aborted, segment.aborted());
   task->aborted_ = *aborted;
+  task->may_have_gaps_ = config_.cleanup_compact || was_compacted_;
   task->has_open_transaction_ = producers_.first_undecided_offset().value_or(INT64_MAX) < task->end_offset_;
   for (const AbortedTransaction& entry : *aborted) {
     if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
@@ -131,7 +132,9 @@ Result<void> RepairTask::copy_up_to(uint64_t position) {
 Result<void> RepairTask::copy_kept_bytes() {
   const DamagedRange& range = ranges_[range_];
   TRY_VOID(copy_up_to(range.position));
-  return std::exchange(skipped_, 0) > 0 ? copy_bytes(range.position, range.position + range.length) : Result<void>{};
+  if (std::exchange(skipped_, 0) == 0) return {};
+  return range.is_gap() ? write(Bytes(record::batch_header_size))
+                        : copy_bytes(range.position, range.position + range.length);
 }
 
 Result<void> RepairTask::end_range() {
@@ -193,6 +196,8 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
       batch = fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has a wrong checksum", (*batch)->base_offset());
     if (!batch && first) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", batch.error().message);
     if (!batch || !*batch) return {};
+    // The other replica has lost these offsets too.
+    if ((*batch)->base_offset() >= end && !may_have_gaps_ && !ranges_[range_].is_gap()) return keep();
     TRY_VOID(restore_abort_markers(std::min((*batch)->base_offset(), end)));
     if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
     TRY_VOID(take(**batch, compare_epochs));
@@ -203,7 +208,7 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
 Result<void> RepairTask::keep() {
   const DamagedRange& range = ranges_[range_];
   const int64_t left = range.end_offset - 1 - *wanted();
-  const bool goes_on = left > 0 && !range.is_gap();
+  const bool goes_on = left > 0;
   skipped_ += goes_on ? std::clamp<int64_t>(skipped_, 1, left) : 1;
   return goes_on ? Result<void>{} : end_range();
 }

@@ -97,6 +97,7 @@ class RepairTask {
   bool has_transactions_ = false;
   bool lacks_offsets_ = false;         // compaction has removed them, or they were given up
   bool has_open_transaction_ = false;  // by the log, since before this segment's end
+  bool may_have_gaps_ = false;         // the log is compacted, or was
   bool ends_in_gap_ = false;
   bool gap_confirmed_ = false;
   std::vector<DamagedRange> remaining_;

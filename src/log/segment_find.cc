@@ -50,7 +50,7 @@ Result<int64_t> Segment::read_next_offset() {
   SegmentScanner scanner = scan(*log, position, ScanDepth::headers);
   for (;;) {
     TRY(const auto batch, scanner.next());
-    if (!batch) return scanner.next_offset();
+    if (!batch) return scanner.bad().empty() ? scanner.next_offset() : INT64_MAX;
   }
 }
 

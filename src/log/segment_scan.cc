@@ -75,8 +75,7 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
   const uint64_t behind = position + size;
   if (end_ - behind < record::batch_header_size) return false;
   TRY(const BytesView here, load(position, record::batch_header_size));
-  // It follows the batch before it without a gap, so it is not too high. If the two overlap, the next one is too low.
-  if (record::BatchView(here).base_offset() == next_offset_) return false;
+  const bool after_gap = record::BatchView(here).base_offset() != next_offset_;
   const int64_t follows = record::BatchView(here).next_offset();
   uint8_t header[record::batch_header_size];
   if (behind + sizeof header <= window_position_ + window_.size()) {
@@ -88,7 +87,10 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
   if (next.magic() != record::current_magic || next.base_offset() >= follows || next.base_offset() < next_offset_) return false;
   size_t next_size = 0;
   TRY(const std::string why_not, examine(behind, ScanDepth::checksums, next_size));
-  return why_not.empty();
+  if (!why_not.empty() || after_gap) return why_not.empty();
+  // It begins where it should. If its checksum confirms where it ends, the next one is too low.
+  TRY(const std::string own_fault, examine(position, ScanDepth::checksums, size));
+  return !own_fault.empty();
 }
 
 record::BatchView SegmentScanner::take_old(BytesView front, size_t size) {

@@ -215,6 +215,17 @@ void Fetcher::find_place(const PartitionId& id) {
 void Fetcher::begin_at_leaders_start(const PartitionId& id) {
   ask_offset(*partitions_.hosted(id), earliest, [this, id](Partition& there, int64_t leader_start) {
     log::Log& log = *there.log();
+    // No leader has had that epoch yet: a batch's epoch lies outside its checksum, and was damaged.
+    const auto last = log.leader_epochs().latest();
+    const bool counted_on = image::contains(there.metadata().isr(), context_.node_id) ||
+                            image::contains(there.metadata().elr(), context_.node_id);
+    if (last && last->epoch > there.leader_epoch() && !counted_on) {
+      spdlog::warn("{}: offset {} has the impossible leader epoch {}; it is fetched again from there", there.name(),
+                   last->start_offset, last->epoch);
+      if (auto done = partitions_.truncate(there, last->start_offset); !done)
+        partitions_.on_storage_error(there, done.error());
+      return fetch_again(there);
+    }
     // The same fetch may get the same answer.
     if (leader_start <= log.log_end_offset())
       return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});

@@ -12,6 +12,7 @@ namespace castellan::store {
 
 namespace {
 
+constexpr size_t max_required_in_flight = 16;
 constexpr std::chrono::milliseconds first_flush_backoff{100};
 constexpr std::chrono::milliseconds max_flush_backoff{2000};
 
@@ -36,6 +37,15 @@ void Flusher::flush(Partition& partition) {
   start_next_in_background();
 }
 
+void Flusher::start_next_required() {
+  while (required_in_flight_ < max_required_in_flight && !required_.empty()) {
+    auto* partition = partitions_.hosted(required_.front());
+    required_.pop_front();
+    if (partition && std::exchange(partition->flush.queued_as_required, false) && !partition->offline())
+      start(*partition);
+  }
+}
+
 void Flusher::start_next_in_background() {
   while (!background_busy_ && !background_.empty()) {
     auto* partition = partitions_.hosted(background_.front());
@@ -54,6 +64,12 @@ void Flusher::start(Partition& partition, bool in_background) {
   const LogId id = partition.log_id();
   partition.flush.again = partition.flush.in_flight == id.number;
   if (partition.flush.again) return;
+  if (!in_background && required_in_flight_ >= max_required_in_flight) {
+    partition.flush.failed = false;
+    if (!std::exchange(partition.flush.queued_as_required, true)) required_.push_back(partition.id());
+    return;
+  }
+  required_in_flight_ += in_background ? 0 : 1;
   partition.flush.in_flight = id.number;
   partition.flush.failed = false;
   background_busy_ |= in_background;
@@ -68,6 +84,8 @@ void Flusher::start(Partition& partition, bool in_background) {
     loop.post([this, id, task = std::move(task), result, in_background, lease = std::move(lease)]() mutable {
       lease.reset();
       background_busy_ &= !in_background;
+      required_in_flight_ -= in_background ? 0 : 1;
+      start_next_required();  // before this log's next one
       finish(id, *std::exchange(task, nullptr), result);
       start_next_in_background();
     });

@@ -33,6 +33,7 @@ class Flusher {
   void stop() { stopped_ = true; }
 
  private:
+  void start_next_required();
   void start_next_in_background();
   void start(Partition& partition, bool in_background = false);
   void finish(const LogId& log, const log::FlushTask& task, const Result<void>& result);
@@ -42,6 +43,8 @@ class Flusher {
   Context& context_;
   Partitions& partitions_;
   std::deque<PartitionId> background_;
+  std::deque<PartitionId> required_;  // beyond those that may hold descriptors at a time
+  size_t required_in_flight_ = 0;
   bool background_busy_ = false;
   bool stopped_ = false;
 };

@@ -61,8 +61,9 @@ struct FlushState {
   int64_t required = 0;    // flush.messages or flush.ms: no record below is acknowledged before it is on disk
   uint64_t in_flight = 0;  // the number of the log whose flush is running
   bool queued = false;     // for a background flush
-  bool again = false;      // another one was asked for meanwhile
-  bool failed = false;     // the last one did, and the next has not begun
+  bool queued_as_required = false;
+  bool again = false;   // another one was asked for meanwhile
+  bool failed = false;  // the last one did, and the next has not begun
   Duration backoff{};
   MonotonicTime retry_at;
 };

@@ -127,6 +127,11 @@ bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log
     context_.lines.complain(lost.message + "; they are fetched from another replica");
     partition.health.incomplete = true;
     if (partition.leads()) return false;
+    // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
+    if (reopening.log->config().flush_messages == 1 && log->log_end_offset() >= reopening.log->recovery_point()) {
+      partition.health.incomplete = false;
+      partition.health.cannot_write = true;
+    }
   } else if (reopening.log && reopening.options.known_end > 0) {
     partition.health.incomplete = false;  // it is the last in sync, and has gone on behind what it lost
   }

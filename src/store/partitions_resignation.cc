@@ -95,11 +95,17 @@ void Partitions::wait_for_space(Partition& partition) {
   });
 }
 
-// When every replica has lost its unsynced records, none has more to wait for.
+// Every replica has resigned, and this one lacks acknowledged records. Another may have them and only be offline.
 void Partitions::offer_if_all_are_lost(Partition& partition) {
   const image::Partition& metadata = partition.metadata();
   const auto is_lost = [&](NodeId replica) { return metadata.directory_of(replica) == directory_lost; };
   if (metadata.leader() != no_node || !std::ranges::all_of(metadata.replicas(), is_lost)) return;
+  if (!partition.config().unclean_leader_election_enable) {
+    return context_.lines.complain(
+        fmt::format("{} has no leader, and this replica has lost records in a failed sync. If no other replica has "
+                    "them, restart this broker to go on without them",
+                    partition.name()));
+  }
   const auto offer = [this, id = partition.log_id(), leader_epoch = partition.leader_epoch()] {
     auto* same = still_with(id);
     if (!same || same->leader_epoch() != leader_epoch || !std::exchange(same->health.incomplete, false)) return;
