@@ -251,12 +251,13 @@ TEST(FullReplica, a_follower_is_freed_by_delete_records_at_the_leader) {
 
 // The sync fails, and the page cache has dropped the bytes before they could be written again.
 void lose_unsynced_records(Replicas& cluster, int32_t broker = 1) {
-  cluster.disk(broker).fail_when([](Operation operation, const std::string& /*path*/) {
-    return operation == Operation::sync ? std::optional(ENOSPC) : std::nullopt;
+  cluster.disk(broker).fail_when([](Operation operation, const std::string& path) {
+    return operation == Operation::sync && path == first_segment ? std::optional(ENOSPC) : std::nullopt;
   });
   cluster.at(broker).partitions().flusher().flush(cluster.partition(broker, "t"));
   cluster.disk(broker).fail_when(nullptr);
   (*cluster.disk(broker).open(first_segment, io::OpenMode::read_only))->forget_cached(0);
+  ASSERT_EQ(cluster.disk(broker).read_file(first_segment)->size(), 0U);
 }
 
 TEST(FullReplica, a_leader_that_has_lost_records_in_a_failed_sync_fetches_them_from_the_next_one) {

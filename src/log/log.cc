@@ -190,9 +190,10 @@ Result<void> Log::write_epochs() {
 
 // After a truncation at either end.
 Result<void> Log::epochs_changed() {
+  if (!config_.epochs_wait_for_flush) return write_epochs();
   epochs_unwritten_ = true;
   unchanged_since_clean_stop_ = false;
-  return config_.epochs_wait_for_flush ? Result<void>{} : write_epochs();
+  return {};
 }
 
 Result<void> Log::write_epochs_if_possible() {

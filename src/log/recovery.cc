@@ -145,6 +145,10 @@ Result<void> Recovery::load_epochs() {
 void Recovery::note_epoch(const record::BatchView& batch) {
   drop_epochs_that_are_not_there(batch);
   if (batch.leader_epoch() <= log_.leader_epochs_.epoch_for_offset(batch.base_offset()).value_or(-1)) return;
+  // The file begins at the log start, which may lie inside the first segment.
+  if (const auto& entries = log_.leader_epochs_.entries();
+      !entries.empty() && batch.base_offset() < entries.front().start_offset && batch.leader_epoch() <= entries.front().epoch)
+    return;
   const auto latest = log_.leader_epochs_.latest();
   if (planted(Fault::empty_epoch_kept) && latest && latest->start_offset == batch.base_offset()) return;
   // The file is older than the batch. What it says from here on goes, and the batches that follow say it again.

@@ -77,7 +77,7 @@ Result<void> Recovery::scan_unsynced() {
   if (!rescan_marks_.empty()) TRY_VOID(log_.remove_producer_snapshots([this](int64_t at) { return at > scan_from_; }));
   // The process that ended may have left names and epochs in the page cache only.
   log_.directory_dirty_ = true;
-  log_.epochs_unwritten_ = !log_.leader_epochs_.entries().empty();
+  log_.epochs_unwritten_ = log_.config_.epochs_wait_for_flush && !log_.leader_epochs_.entries().empty();
   TRY_VOID(replay_up_to(first));
   for (auto segment = first; segment != log_.segments_.end(); ++segment) {
     TRY_VOID(scan(segment));

@@ -108,6 +108,12 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     if (partition->awaits_flush()) partitions_.on_append_error(*partition, result.error());
     else partitions_.on_storage_error(*partition, result.error());
     if (partition->offline()) return;
+    // The other logs have closed their files now, so the producers need not hear of it.
+    if (partition->awaits_flush() && partition->flush.backoff == Duration{} &&
+        io::is_too_many_open_files(result.error()) && !planted(Fault::failed_flush_not_retried)) {
+      partition->flush.backoff = first_flush_backoff / 2;
+      return start(*partition);
+    }
     retry_later(*partition);
   }
   partition->waiting.look();
