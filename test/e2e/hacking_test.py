@@ -66,7 +66,9 @@ class Hacking(unittest.TestCase):
 
     def try_command(self, program, *words):
         if setting := re.match(r"([A-Z_]+)=", program):
-            self.assertIn(setting[1], text_of("Makefile", "scripts/*", "test/*/*.py", "bench/*.py", "src/*/fuzz_test.cc"))
+            self.assertIn(
+                setting[1], text_of("Makefile", "scripts/*", "test/*/*.py", "bench/*.py", "src/*/fuzz_test.cc")
+            )
             self.try_command(*words)
         elif program == "make":
             self.assertRegex(output_of("make", "--dry-run", *words), r"scripts/|rm -rf")
