@@ -3,11 +3,11 @@
 
 // How long does a question to 100,000 ACLs take, and a change of one? Prints JSON for acls.py.
 
-#include "security/acl_index.h"
+#include "metadata/authorizer/acl_index.h"
 
 #include <ctime>
 
-#include "base/prng.h"
+#include "common/base/prng.h"
 
 using namespace castellan;
 using namespace castellan::security;

@@ -10,12 +10,12 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "base/prng.h"
-#include "image/apply.h"
-#include "image/snapshot.h"
-#include "io/posix/posix_file_system.h"
+#include "common/base/prng.h"
+#include "metadata/image/apply.h"
+#include "metadata/image/snapshot.h"
+#include "system/io/posix/posix_file_system.h"
 #include "log/metadata_snapshot.h"
-#include "record/builder.h"
+#include "protocol/record/builder.h"
 
 using namespace castellan;
 using namespace castellan::image;

@@ -18,8 +18,8 @@
 #include <array>
 #include <cstdio>
 
-#include "base/bytes.h"
-#include "base/check.h"
+#include "common/base/bytes.h"
+#include "common/base/check.h"
 
 int main() {
   const int listener = ::socket(AF_INET, SOCK_STREAM, 0);

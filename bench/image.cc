@@ -13,9 +13,9 @@
 #include <cstdlib>
 #include <ctime>
 
-#include "base/prng.h"
-#include "image/apply.h"
-#include "image/snapshot.h"
+#include "common/base/prng.h"
+#include "metadata/image/apply.h"
+#include "metadata/image/snapshot.h"
 
 using namespace castellan;
 using namespace castellan::image;

@@ -26,8 +26,8 @@
 
 #include <fmt/core.h>
 
-#include "base/bytes.h"
-#include "base/crc32c.h"
+#include "common/base/bytes.h"
+#include "common/base/crc32c.h"
 
 namespace {
 

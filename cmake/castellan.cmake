@@ -1,9 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 #
-# A folder under src/ is a library and a namespace. castellan_library(NAME DEPS...) makes the target castellan_NAME
-# of all its *.cc files and, when it has *_test.cc files, the test program NAME_test of them and of the test_*.cc that they
-# share. scripts/layers checks that the includes agree with the table of layers; the DEPS here make the linker agree too.
+# A row of src/layers.txt is a library. castellan_library(NAME ...) makes the target castellan_NAME of all *.cc files of its folder
+# and, when it has *_test.cc files, the test program NAME_test of them and of the test_*.cc that they share.
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/layers.txt)
+file(STRINGS ${CMAKE_SOURCE_DIR}/src/layers.txt ROWS REGEX "^[a-z]")
+set(CASTELLAN_FOLDERS)
+foreach(ROW ${ROWS})
+  separate_arguments(ROW)
+  list(FILTER ROW EXCLUDE REGEX "^$")
+  list(POP_FRONT ROW FOLDER NAME)
+  list(APPEND CASTELLAN_FOLDERS ${FOLDER})
+  set(CASTELLAN_FOLDER_OF_${NAME} ${FOLDER})
+  set(CASTELLAN_USED_BY_${NAME} ${ROW})
+endforeach()
 
 option(CASTELLAN_FUZZ "build the fuzz targets (needs clang)" OFF)
 set(CASTELLAN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
@@ -31,11 +42,11 @@ function(castellan_compile_together NAME LIST)
   set(${LIST} ${TOGETHER} ${REST} PARENT_SCOPE)
 endfunction()
 
-# Precompiles a header of base/ for the target, and for those that reuse it. In angle brackets, since the path of this checkout
+# Precompiles a header of common/base for the target, and for those that reuse it. In angle brackets, since the path of this checkout
 # would make each one's different. ccache takes the .sum beside the result for its content.
 function(castellan_precompile TARGET HEADER)
-  target_precompile_headers(${TARGET} PRIVATE <base/${HEADER}>)
-  set(SOURCES ${CMAKE_SOURCE_DIR}/src/base/precompiled.h ${CMAKE_SOURCE_DIR}/src/base/${HEADER})
+  target_precompile_headers(${TARGET} PRIVATE <common/base/${HEADER}>)
+  set(SOURCES ${CMAKE_SOURCE_DIR}/src/common/base/precompiled.h ${CMAKE_SOURCE_DIR}/src/common/base/${HEADER})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${SOURCES})
   set(SUM "${CMAKE_CXX_COMPILER_VERSION} fmt ${fmt_VERSION} gtest ${GTest_VERSION}")
   foreach(SOURCE ${SOURCES})
@@ -87,18 +98,24 @@ if(CASTELLAN_FUZZ)
 endif()
 
 function(castellan_library NAME)
-  cmake_parse_arguments(A "" "" "DEPS;LINK;EXCLUDE;APART;FOR_TESTS" ${ARGN})
-  file(GLOB SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${NAME}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/${NAME}/*/*.cc)
+  cmake_parse_arguments(A "" "" "LINK;EXCLUDE;APART;FOR_TESTS" ${ARGN})
+  set(HOME ${CASTELLAN_FOLDER_OF_${NAME}})
+  file(GLOB SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${HOME}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/${HOME}/*/*.cc)
+  foreach(FOLDER ${CASTELLAN_FOLDERS})
+    if(FOLDER MATCHES "^${HOME}/")   # another library inside this folder
+      list(FILTER SOURCES EXCLUDE REGEX "/${FOLDER}/[^/]*$")
+    endif()
+  endforeach()
   set(TESTS ${SOURCES})
   list(FILTER TESTS INCLUDE REGEX "(_test|/test_[a-z_]+)\\.cc$")
   list(FILTER SOURCES EXCLUDE REGEX "(_test|/test_[a-z_]+)\\.cc$")
   foreach(FILE ${A_EXCLUDE})
-    list(REMOVE_ITEM SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/${NAME}/${FILE})
+    list(REMOVE_ITEM SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/${HOME}/${FILE})
   endforeach()
   set(FOR_TESTS)   # what only the tests use, but with the flags of the library, as it has much to do: files, or subfolders
   foreach(PART ${A_FOR_TESTS})
     set(INSIDE ${SOURCES})
-    list(FILTER INSIDE INCLUDE REGEX "/${NAME}/${PART}(/[^/]*)?$")
+    list(FILTER INSIDE INCLUDE REGEX "/${HOME}/${PART}(/[^/]*)?$")
     list(REMOVE_ITEM SOURCES ${INSIDE})
     list(APPEND FOR_TESTS ${INSIDE})
   endforeach()
@@ -106,8 +123,8 @@ function(castellan_library NAME)
     set(GROUPS)
     foreach(FOLDER ${A_APART})   # large subfolders, whose files are compiled with each other only
       set(INSIDE ${SOURCES})
-      list(FILTER INSIDE INCLUDE REGEX "/${NAME}/${FOLDER}/[^/]*$")
-      list(FILTER SOURCES EXCLUDE REGEX "/${NAME}/${FOLDER}/[^/]*$")
+      list(FILTER INSIDE INCLUDE REGEX "/${HOME}/${FOLDER}/[^/]*$")
+      list(FILTER SOURCES EXCLUDE REGEX "/${HOME}/${FOLDER}/[^/]*$")
       castellan_compile_together(${NAME}_${FOLDER} INSIDE)
       list(APPEND GROUPS ${INSIDE})
     endforeach()
@@ -123,8 +140,8 @@ function(castellan_library NAME)
     add_library(castellan_${NAME} INTERFACE)
     set(KIND INTERFACE)
   endif()
-  list(TRANSFORM A_DEPS PREPEND castellan_)
-  target_link_libraries(castellan_${NAME} ${KIND} castellan_flags ${A_DEPS} ${A_LINK})
+  list(TRANSFORM CASTELLAN_USED_BY_${NAME} PREPEND castellan_ OUTPUT_VARIABLE USED)
+  target_link_libraries(castellan_${NAME} ${KIND} castellan_flags ${USED} ${A_LINK})
   if(TESTS)
     castellan_compile_together(${NAME}_test TESTS)
     add_executable(${NAME}_test ${TESTS})

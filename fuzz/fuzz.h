@@ -7,9 +7,9 @@
 
 #pragma once
 
-#include "base/check.h"
-#include "wire/codec.h"
-#include "wire/json.h"
+#include "common/base/check.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/json.h"
 
 namespace castellan::fuzz {
 

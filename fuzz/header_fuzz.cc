@@ -4,7 +4,7 @@
 // A frame from a socket: the request's header, then the body in the version that the header names; and response headers.
 
 #include "fuzz.h"
-#include "wire/header.h"
+#include "protocol/wire/header.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

@@ -3,7 +3,7 @@
 
 // Any bytes as each of a log directory's small files.
 
-#include "io/memory/memory_file_system.h"
+#include "system/io/memory/memory_file_system.h"
 #include "log/directory.h"
 #include "log/metadata_snapshot.h"
 #include "log/partition_metadata.h"

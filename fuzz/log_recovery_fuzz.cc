@@ -4,10 +4,10 @@
 // A partition's folder with any bytes in its files: it opens, or says why not; then every offset is read or refused, and what is read has
 // the right checksum. The input is cut into the files' contents.
 
-#include "base/check.h"
-#include "io/memory/memory_file_system.h"
+#include "common/base/check.h"
+#include "system/io/memory/memory_file_system.h"
 #include "log/log.h"
-#include "record/builder.h"
+#include "protocol/record/builder.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

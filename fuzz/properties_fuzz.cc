@@ -3,8 +3,8 @@
 
 // A properties file of any bytes: parsed, and what was understood is understood the same when it is written again.
 
-#include "base/bytes.h"
-#include "config/properties.h"
+#include "common/base/bytes.h"
+#include "common/config/properties.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

@@ -4,9 +4,9 @@
 // A batch from a client: whatever bytes they are, the leader's checks answer, and what they let pass reads as they said. The checksum is
 // put right first, else nothing would get behind it.
 
-#include "base/check.h"
-#include "record/reader.h"
-#include "record/validate.h"
+#include "common/base/check.h"
+#include "protocol/record/reader.h"
+#include "protocol/record/validate.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

@@ -3,8 +3,8 @@
 
 // Any bytes through each decompressor, in odd pieces; what compresses comes back equal.
 
-#include "base/check.h"
-#include "record/compression.h"
+#include "common/base/check.h"
+#include "protocol/record/compression.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

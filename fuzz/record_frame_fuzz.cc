@@ -4,7 +4,7 @@
 // The value of a metadata record: what decodes can be written, reads back as the same, and has JSON.
 
 #include "fuzz.h"
-#include "wire/record_frame.h"
+#include "protocol/wire/record_frame.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

@@ -4,10 +4,10 @@
 // The settings of a properties file of any bytes, as a server's configuration on top of one that is good; then as settings of a topic, a group and a
 // client metrics subscription. Each run reads whole configurations, so it does few; properties_fuzz does many of the text alone.
 
-#include "base/bytes.h"
-#include "config/alter.h"
-#include "config/describe.h"
-#include "config/topic_config.h"
+#include "common/base/bytes.h"
+#include "common/config/alter.h"
+#include "common/config/describe.h"
+#include "common/config/topic_config.h"
 
 namespace castellan::config {
 namespace {

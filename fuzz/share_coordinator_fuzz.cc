@@ -4,7 +4,7 @@
 // Sequences of well-formed requests to the share coordinator, with commits, roll-backs, timers and failovers between
 // them.
 
-#include "share/fuzz_driver.h"
+#include "coordinator/share/fuzz_driver.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   castellan::share::FuzzDriver({data, size}).run();

@@ -5,9 +5,9 @@
 
 #include <iostream>
 
-#include "cli/terminal.h"
-#include "cli/tools.h"
-#include "io/posix/posix_file_system.h"
+#include "tools/terminal.h"
+#include "tools/tools.h"
+#include "system/io/posix/posix_file_system.h"
 
 int main(int count, char** arguments) {
   castellan::cli::guard_standard_streams();

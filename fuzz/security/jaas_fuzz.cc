@@ -3,8 +3,8 @@
 
 // JAAS of any bytes, as a property and as a file.
 
-#include "base/bytes.h"
-#include "sasl/jaas.h"
+#include "auth/sasl/jaas.h"
+#include "common/base/bytes.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

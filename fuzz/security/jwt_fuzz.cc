@@ -3,9 +3,9 @@
 
 // A token of any bytes; and four lines as an issuer's keys and a token's header, claims and signature.
 
-#include "base/base64.h"
-#include "base/words.h"
-#include "sasl/oauth/jwt.h"
+#include "auth/sasl/oauth/jwt.h"
+#include "common/base/base64.h"
+#include "common/base/words.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

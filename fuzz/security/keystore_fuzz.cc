@@ -3,9 +3,9 @@
 
 // JKS, PKCS12 and PEM of any bytes, with and without the digest that would stop most of them; and the names in them.
 
-#include "base/bytes.h"
-#include "tls/names.h"
-#include "tls/store.h"
+#include "auth/tls/names.h"
+#include "auth/tls/store.h"
+#include "common/base/bytes.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

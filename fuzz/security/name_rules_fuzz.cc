@@ -3,10 +3,10 @@
 
 // A line of rules for the names of certificates or of Kerberos, and a name that they are applied to.
 
-#include "base/bytes.h"
-#include "base/words.h"
-#include "sasl/kerberos_names.h"
-#include "tls/names.h"
+#include "auth/sasl/kerberos_names.h"
+#include "auth/tls/names.h"
+#include "common/base/bytes.h"
+#include "common/base/words.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

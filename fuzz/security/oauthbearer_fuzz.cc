@@ -3,9 +3,9 @@
 
 // Lines as the messages of an OAUTHBEARER client, and as the frames of a connection that has not logged in.
 
-#include "base/words.h"
-#include "io/posix/posix_file_system.h"
-#include "sasl/session.h"
+#include "auth/sasl/session.h"
+#include "common/base/words.h"
+#include "system/io/posix/posix_file_system.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

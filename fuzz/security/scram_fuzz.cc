@@ -3,9 +3,9 @@
 
 // Lines as the messages of a SCRAM client, and of a server. Who does not know the password never gets through.
 
-#include "base/check.h"
-#include "base/words.h"
-#include "sasl/mechanism.h"
+#include "auth/sasl/mechanism.h"
+#include "common/base/check.h"
+#include "common/base/words.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;

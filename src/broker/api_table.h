@@ -9,8 +9,8 @@
 #include <span>
 
 #include "broker/request.h"
-#include "security/acl.h"
-#include "wire/api.h"
+#include "metadata/authorizer/acl.h"
+#include "protocol/wire/api.h"
 
 namespace castellan::config {
 struct ServerConfig;

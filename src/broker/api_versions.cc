@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "wire/messages/api_versions_request.h"
-#include "wire/messages/api_versions_response.h"
+#include "protocol/wire/messages/api_versions_request.h"
+#include "protocol/wire/messages/api_versions_response.h"
 
 namespace castellan::broker {
 

@@ -5,9 +5,9 @@
 
 #pragma once
 
-#include "config/server_config.h"
-#include "image/image.h"
-#include "wire/header.h"
+#include "common/config/server_config.h"
+#include "metadata/image/image.h"
+#include "protocol/wire/header.h"
 
 namespace castellan::wire {
 struct ApiVersionsRequest;

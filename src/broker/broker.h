@@ -19,9 +19,9 @@
 #include <memory>
 
 #include "broker/request.h"
-#include "io/channel.h"
-#include "security/rights.h"
-#include "store/context.h"
+#include "system/io/channel.h"
+#include "metadata/authorizer/rights.h"
+#include "replica/manager/context.h"
 
 namespace castellan::coordinator {
 class Groups;

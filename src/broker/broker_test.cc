@@ -7,11 +7,11 @@
 #include "broker/metrics.h"
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "wire/messages/init_producer_id_request.h"
-#include "wire/messages/init_producer_id_response.h"
-#include "wire/messages/metadata_request.h"
-#include "wire/messages/metadata_response.h"
-#include "wire/messages/partition_change_record.h"
+#include "protocol/wire/messages/init_producer_id_request.h"
+#include "protocol/wire/messages/init_producer_id_response.h"
+#include "protocol/wire/messages/metadata_request.h"
+#include "protocol/wire/messages/metadata_response.h"
+#include "protocol/wire/messages/partition_change_record.h"
 
 namespace castellan::broker {
 namespace broker_test {

@@ -10,9 +10,9 @@
 
 #include <memory>
 
-#include "io/clock.h"
-#include "metrics/metric.h"
-#include "security/quota.h"
+#include "common/metrics/metric.h"
+#include "metadata/authorizer/quota.h"
+#include "system/io/clock.h"
 
 namespace castellan::broker {
 

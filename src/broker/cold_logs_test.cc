@@ -8,15 +8,15 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "store/partitions.h"
-#include "store/topic_names.h"
-#include "wire/messages/list_offsets_request.h"
-#include "wire/messages/list_offsets_response.h"
-#include "wire/messages/offset_commit_request.h"
-#include "wire/messages/offset_commit_response.h"
-#include "wire/messages/offset_fetch_request.h"
-#include "wire/messages/offset_fetch_response.h"
-#include "wire/messages/partition_change_record.h"
+#include "replica/manager/partitions.h"
+#include "replica/manager/topic_names.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/offset_commit_request.h"
+#include "protocol/wire/messages/offset_commit_response.h"
+#include "protocol/wire/messages/offset_fetch_request.h"
+#include "protocol/wire/messages/offset_fetch_response.h"
+#include "protocol/wire/messages/partition_change_record.h"
 
 namespace castellan::broker {
 namespace cold_logs_test {

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "store/compaction.h"
+#include "replica/manager/compaction.h"
 
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
-#include "record/builder.h"
-#include "record/reader.h"
-#include "store/partitions.h"
-#include "wire/messages/produce_request.h"
-#include "wire/messages/produce_response.h"
+#include "protocol/record/builder.h"
+#include "protocol/record/reader.h"
+#include "replica/manager/partitions.h"
+#include "protocol/wire/messages/produce_request.h"
+#include "protocol/wire/messages/produce_response.h"
 
 namespace castellan::broker {
 namespace compaction_test {

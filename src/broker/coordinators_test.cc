@@ -4,11 +4,11 @@
 // The runtime under the coordinators, among several brokers.
 
 #include "broker/test_cluster.h"
-#include "coordinator/peers.h"
-#include "wire/messages/end_txn_request.h"
-#include "wire/messages/end_txn_response.h"
-#include "wire/messages/vote_request.h"
-#include "wire/messages/vote_response.h"
+#include "coordinator/service/peers.h"
+#include "protocol/wire/messages/end_txn_request.h"
+#include "protocol/wire/messages/end_txn_response.h"
+#include "protocol/wire/messages/vote_request.h"
+#include "protocol/wire/messages/vote_response.h"
 
 namespace castellan::broker {
 namespace coordinators_test {

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 #include "broker/loggers.h"
-#include "config/describe.h"
-#include "store/topic_names.h"
-#include "wire/messages/describe_configs_request.h"
-#include "wire/messages/describe_configs_response.h"
+#include "common/config/describe.h"
+#include "replica/manager/topic_names.h"
+#include "protocol/wire/messages/describe_configs_request.h"
+#include "protocol/wire/messages/describe_configs_response.h"
 
 namespace castellan::broker {
 

@@ -6,9 +6,9 @@
 
 #pragma once
 
-#include "config/server_config.h"
-#include "image/image.h"
-#include "security/rights.h"
+#include "common/config/server_config.h"
+#include "metadata/image/image.h"
+#include "metadata/authorizer/rights.h"
 
 namespace castellan::wire {
 struct DescribeConfigsRequest;

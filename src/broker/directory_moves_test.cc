@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "store/directory_moves.h"
+#include "replica/manager/directory_moves.h"
 
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "store/partitions.h"
-#include "wire/messages/alter_replica_log_dirs_request.h"
-#include "wire/messages/alter_replica_log_dirs_response.h"
-#include "wire/messages/describe_log_dirs_request.h"
-#include "wire/messages/describe_log_dirs_response.h"
+#include "protocol/wire/messages/alter_replica_log_dirs_request.h"
+#include "protocol/wire/messages/alter_replica_log_dirs_response.h"
+#include "protocol/wire/messages/describe_log_dirs_request.h"
+#include "protocol/wire/messages/describe_log_dirs_response.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 namespace directory_moves_test {

@@ -5,12 +5,12 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/planted_fault.h"
 #include "broker/broker.h"
 #include "broker/lifecycle.h"
-#include "store/partitions.h"
-#include "wire/messages/allocate_producer_ids_request.h"
-#include "wire/messages/allocate_producer_ids_response.h"
+#include "common/base/planted_fault.h"
+#include "protocol/wire/messages/allocate_producer_ids_request.h"
+#include "protocol/wire/messages/allocate_producer_ids_response.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 

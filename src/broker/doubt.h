@@ -14,10 +14,10 @@
 
 #include <vector>
 
-#include "base/bytes.h"
-#include "base/deadlines.h"
-#include "base/result.h"
 #include "broker/request.h"
+#include "common/base/bytes.h"
+#include "common/base/deadlines.h"
+#include "common/base/result.h"
 
 namespace castellan::broker {
 

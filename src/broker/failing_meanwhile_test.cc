@@ -7,10 +7,10 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_cluster.h"
-#include "coordinator/groups.h"
-#include "store/topic_names.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
+#include "coordinator/service/groups.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
+#include "replica/manager/topic_names.h"
 
 namespace castellan::broker {
 namespace failing_meanwhile_test {

@@ -11,8 +11,8 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "base/planted_fault.h"
 #include "broker/test_storage_workload.h"
+#include "common/base/planted_fault.h"
 
 namespace castellan::broker {
 namespace fault_injection_test {

@@ -3,13 +3,13 @@
 
 #include "broker/fetch.h"
 
-#include "base/planted_fault.h"
+#include "common/base/planted_fault.h"
 #include "broker/broker.h"
-#include "replication/closest_replica.h"
-#include "replication/replication.h"
-#include "store/cold_reads.h"
-#include "store/partitions.h"
-#include "store/sendable.h"
+#include "replica/fetcher/closest_replica.h"
+#include "replica/fetcher/replication.h"
+#include "replica/manager/cold_reads.h"
+#include "replica/manager/partitions.h"
+#include "replica/manager/sendable.h"
 
 namespace castellan::broker {
 

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "base/ids.h"
-#include "io/cached_reads.h"
-#include "store/partition.h"
-#include "wire/messages/fetch_response.h"
+#include "common/base/ids.h"
+#include "system/io/cached_reads.h"
+#include "replica/manager/partition.h"
+#include "protocol/wire/messages/fetch_response.h"
 
 namespace castellan::broker {
 

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
-#include "wire/messages/fetch_request.h"
-#include "wire/messages/fetch_response.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
 
 namespace castellan::broker {
 namespace fetch_test {

@@ -7,9 +7,9 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "store/partitions.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 namespace folders_test {

@@ -6,11 +6,11 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
-#include "coordinator/groups.h"
-#include "wire/messages/api_versions_response.h"
-#include "wire/messages/partition_change_record.h"
-#include "wire/messages/register_broker_record.h"
-#include "wire/messages/write_txn_markers_request.h"
+#include "coordinator/service/groups.h"
+#include "protocol/wire/messages/api_versions_response.h"
+#include "protocol/wire/messages/partition_change_record.h"
+#include "protocol/wire/messages/register_broker_record.h"
+#include "protocol/wire/messages/write_txn_markers_request.h"
 
 namespace castellan::broker {
 namespace former_coordinators_test {

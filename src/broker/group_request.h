@@ -2,12 +2,12 @@
 // Castellan authors
 
 // Hands a client's request to the group coordinator, once it is known that no other broker still has its groups
-// (coordinator/former_coordinators.h). `reply` is called once, now or later. The broker's loop.
+// (coordinator/service/former_coordinators.h). `reply` is called once, now or later. The broker's loop.
 
 #pragma once
 
 #include "broker/broker.h"
-#include "coordinator/groups.h"
+#include "coordinator/service/groups.h"
 
 namespace castellan::broker {
 

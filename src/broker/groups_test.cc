@@ -4,17 +4,17 @@
 // The shell of the group coordinator: what clients commit is in the log before they hear of it, and there again after a
 // restart. The coordinator's own rules are tested in group/.
 
-#include "coordinator/groups.h"
+#include "coordinator/service/groups.h"
 
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
-#include "record/old_format_testing.h"
-#include "record/reader.h"
-#include "store/topic_names.h"
-#include "wire/messages/find_coordinator_request.h"
-#include "wire/messages/find_coordinator_response.h"
-#include "wire/messages/offset_fetch_request.h"
+#include "protocol/record/old_format_testing.h"
+#include "protocol/record/reader.h"
+#include "replica/manager/topic_names.h"
+#include "protocol/wire/messages/find_coordinator_request.h"
+#include "protocol/wire/messages/find_coordinator_response.h"
+#include "protocol/wire/messages/offset_fetch_request.h"
 
 namespace castellan::broker {
 namespace groups_test {

@@ -6,10 +6,10 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/broker.h"
-#include "image/image.h"
-#include "store/partitions.h"
-#include "wire/messages/broker_heartbeat_request.h"
-#include "wire/messages/broker_heartbeat_response.h"
+#include "metadata/image/image.h"
+#include "replica/manager/partitions.h"
+#include "protocol/wire/messages/broker_heartbeat_request.h"
+#include "protocol/wire/messages/broker_heartbeat_response.h"
 
 namespace castellan::broker {
 

@@ -17,9 +17,9 @@
 #include <functional>
 #include <string>
 
-#include "base/deadlines.h"
-#include "base/ids.h"
-#include "base/result.h"
+#include "common/base/deadlines.h"
+#include "common/base/ids.h"
+#include "common/base/result.h"
 
 namespace castellan::wire {
 struct BrokerHeartbeatResponse;

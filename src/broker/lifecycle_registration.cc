@@ -7,10 +7,10 @@
 
 #include "broker/broker.h"
 #include "broker/lifecycle.h"
-#include "image/image.h"
-#include "store/partitions.h"
-#include "wire/messages/broker_registration_request.h"
-#include "wire/messages/broker_registration_response.h"
+#include "metadata/image/image.h"
+#include "protocol/wire/messages/broker_registration_request.h"
+#include "protocol/wire/messages/broker_registration_response.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 

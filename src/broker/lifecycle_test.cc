@@ -7,13 +7,13 @@
 
 #include "broker/test_broker.h"
 #include "log/meta_properties.h"
-#include "store/partitions.h"
-#include "wire/messages/broker_heartbeat_request.h"
-#include "wire/messages/broker_heartbeat_response.h"
-#include "wire/messages/broker_registration_request.h"
-#include "wire/messages/broker_registration_response.h"
-#include "wire/messages/feature_level_record.h"
-#include "wire/messages/unregister_broker_record.h"
+#include "replica/manager/partitions.h"
+#include "protocol/wire/messages/broker_heartbeat_request.h"
+#include "protocol/wire/messages/broker_heartbeat_response.h"
+#include "protocol/wire/messages/broker_registration_request.h"
+#include "protocol/wire/messages/broker_registration_response.h"
+#include "protocol/wire/messages/feature_level_record.h"
+#include "protocol/wire/messages/unregister_broker_record.h"
 
 namespace castellan::broker {
 namespace lifecycle_test {

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 
 namespace castellan::broker {
 

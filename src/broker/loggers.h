@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "base/ids.h"
-#include "base/result.h"
-#include "config/alter.h"
+#include "common/base/ids.h"
+#include "common/base/result.h"
+#include "common/config/alter.h"
 
 namespace castellan::broker {
 

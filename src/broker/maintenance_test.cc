@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
-#include "store/partitions.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 namespace maintenance_test {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "image/image.h"
+#include "metadata/image/image.h"
 
 namespace castellan::broker {
 

@@ -5,10 +5,10 @@
 
 #include "broker/broker.h"
 #include "broker/lifecycle.h"
-#include "image/image.h"
-#include "partition/fetch_session.h"
-#include "replication/replication.h"
-#include "store/partitions.h"
+#include "metadata/image/image.h"
+#include "replica/state/fetch_session.h"
+#include "replica/fetcher/replication.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What a broker counts, under the names that doc/metrics.md gives. Events are counted where they happen; what can be read off
+// What a broker counts, under the names that doc/reference/metrics.md gives. Events are counted where they happen; what can be read off
 // the partitions at any time (how many, how many are offline) is set when somebody is about to read the page.
 //
 // Owner: Broker. Its loop.
 
 #pragma once
 
-#include "metrics/registry.h"
+#include "common/metrics/registry.h"
 
 namespace castellan::broker {
 

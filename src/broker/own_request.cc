@@ -3,7 +3,7 @@
 
 #include "broker/own_request.h"
 
-#include "base/check.h"
+#include "common/base/check.h"
 
 namespace castellan::broker {
 

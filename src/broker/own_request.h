@@ -6,7 +6,7 @@
 #pragma once
 
 #include "broker/request.h"
-#include "io/channel.h"
+#include "system/io/channel.h"
 
 namespace castellan::broker {
 

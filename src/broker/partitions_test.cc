@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "store/partitions.h"
+#include "replica/manager/partitions.h"
 
 #include <gtest/gtest.h>
 
 #include "broker/metrics.h"
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
-#include "wire/messages/list_offsets_request.h"
-#include "wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
 
 namespace castellan::broker {
 namespace partitions_test {

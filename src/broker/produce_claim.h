@@ -2,11 +2,11 @@
 // Castellan authors
 
 // What the transactional batches of a Produce request claim, and what its client is told when that is not confirmed
-// (coordinator/transaction_verifier.h). Plain functions.
+// (coordinator/service/transaction_verifier.h). Plain functions.
 
 #pragma once
 
-#include "coordinator/transaction_verifier.h"
+#include "coordinator/service/transaction_verifier.h"
 
 namespace castellan::broker {
 

@@ -3,7 +3,7 @@
 
 #include "broker/produce_shape.h"
 
-#include "record/batch.h"
+#include "protocol/record/batch.h"
 
 namespace castellan::broker {
 

@@ -2,14 +2,14 @@
 // Castellan authors
 
 // What a Produce request must look like before any partition is looked at. The batches themselves are checked by
-// record/validate.h. Plain functions over bytes.
+// protocol/record/validate.h. Plain functions over bytes.
 
 #pragma once
 
 #include <string>
 
-#include "base/error_code.h"
-#include "wire/records.h"
+#include "common/base/error_code.h"
+#include "protocol/wire/records.h"
 
 namespace castellan::broker {
 

@@ -7,8 +7,8 @@
 
 #include "broker/broker.h"
 #include "broker/lifecycle.h"
-#include "wire/messages/allocate_producer_ids_request.h"
-#include "wire/messages/allocate_producer_ids_response.h"
+#include "protocol/wire/messages/allocate_producer_ids_request.h"
+#include "protocol/wire/messages/allocate_producer_ids_response.h"
 
 namespace castellan::broker {
 

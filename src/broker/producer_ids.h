@@ -11,7 +11,7 @@
 #include <deque>
 #include <functional>
 
-#include "base/result.h"
+#include "common/base/result.h"
 
 namespace castellan::wire {
 struct AllocateProducerIdsResponse;

@@ -14,8 +14,8 @@
 
 #include "broker/charge.h"
 #include "broker/request.h"
-#include "config/server_config.h"
-#include "metrics/registry.h"
+#include "common/config/server_config.h"
+#include "common/metrics/registry.h"
 
 namespace castellan::broker {
 

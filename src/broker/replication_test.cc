@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_cluster.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
 
 namespace castellan::broker {
 namespace replication_test {

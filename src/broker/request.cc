@@ -8,7 +8,7 @@
 #include <algorithm>
 
 #include "broker/charge.h"
-#include "wire/any_response.h"
+#include "protocol/wire/any_response.h"
 
 namespace castellan::broker {
 

@@ -19,10 +19,10 @@
 #include <span>
 #include <string>
 
-#include "base/time.h"
-#include "wire/codec.h"
-#include "wire/header.h"
-#include "wire/output_chain.h"
+#include "common/base/time.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/header.h"
+#include "protocol/wire/output_chain.h"
 
 namespace castellan::broker {
 

@@ -10,11 +10,11 @@
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
 #include "log/meta_properties.h"
-#include "store/partitions.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
-#include "wire/messages/describe_log_dirs_request.h"
-#include "wire/messages/describe_log_dirs_response.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
+#include "protocol/wire/messages/describe_log_dirs_request.h"
+#include "protocol/wire/messages/describe_log_dirs_response.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 namespace storage_work_test {

@@ -14,11 +14,11 @@
 #include <deque>
 
 #include "broker/broker.h"
-#include "image/apply.h"
-#include "image/image.h"
-#include "io/channel.h"
-#include "io/memory/memory_file_system.h"
-#include "wire/api.h"
+#include "metadata/image/apply.h"
+#include "metadata/image/image.h"
+#include "system/io/channel.h"
+#include "system/io/memory/memory_file_system.h"
+#include "protocol/wire/api.h"
 
 namespace castellan::broker {
 

@@ -17,7 +17,7 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "store/partitions.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 

@@ -7,7 +7,7 @@
 
 #include "broker/test_requests.h"
 #include "log/meta_properties.h"
-#include "store/directory_moves.h"
+#include "replica/manager/directory_moves.h"
 
 namespace castellan::broker {
 

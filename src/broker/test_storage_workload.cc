@@ -3,13 +3,13 @@
 
 #include "broker/test_storage_workload.h"
 
-#include "base/prng.h"
 #include "broker/test_failing_broker.h"
 #include "broker/test_log_model.h"
 #include "broker/test_requests.h"
-#include "store/directory_moves.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
+#include "common/base/prng.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
+#include "replica/manager/directory_moves.h"
 
 namespace castellan::broker {
 

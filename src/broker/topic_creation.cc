@@ -6,8 +6,8 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/broker.h"
-#include "store/topic_names.h"
-#include "wire/messages/create_topics_response.h"
+#include "replica/manager/topic_names.h"
+#include "protocol/wire/messages/create_topics_response.h"
 
 namespace castellan::broker {
 

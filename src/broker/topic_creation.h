@@ -12,9 +12,9 @@
 #include <set>
 #include <string>
 
-#include "base/error_code.h"
-#include "base/time.h"
-#include "wire/messages/create_topics_request.h"
+#include "common/base/error_code.h"
+#include "common/base/time.h"
+#include "protocol/wire/messages/create_topics_request.h"
 
 namespace castellan::broker {
 

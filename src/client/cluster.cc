@@ -5,8 +5,8 @@
 
 #include <thread>
 
-#include "wire/messages/describe_cluster_request.h"
-#include "wire/messages/describe_cluster_response.h"
+#include "protocol/wire/messages/describe_cluster_request.h"
+#include "protocol/wire/messages/describe_cluster_response.h"
 
 namespace castellan::client {
 

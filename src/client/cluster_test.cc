@@ -12,12 +12,12 @@
 #include <atomic>
 #include <thread>
 
-#include "wire/header.h"
-#include "wire/messages/api_versions_response.h"
-#include "wire/messages/describe_cluster_request.h"
-#include "wire/messages/describe_cluster_response.h"
-#include "wire/messages/unregister_controller_request.h"
-#include "wire/messages/unregister_controller_response.h"
+#include "protocol/wire/header.h"
+#include "protocol/wire/messages/api_versions_response.h"
+#include "protocol/wire/messages/describe_cluster_request.h"
+#include "protocol/wire/messages/describe_cluster_response.h"
+#include "protocol/wire/messages/unregister_controller_request.h"
+#include "protocol/wire/messages/unregister_controller_response.h"
 
 namespace castellan::client {
 namespace cluster_test {

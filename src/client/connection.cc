@@ -12,9 +12,9 @@
 
 #include <cstring>
 
-#include "wire/header.h"
-#include "wire/messages/api_versions_request.h"
-#include "wire/messages/api_versions_response.h"
+#include "protocol/wire/header.h"
+#include "protocol/wire/messages/api_versions_request.h"
+#include "protocol/wire/messages/api_versions_response.h"
 
 namespace castellan::client {
 

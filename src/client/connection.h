@@ -17,12 +17,12 @@
 #include <memory>
 #include <string>
 
-#include "base/address_text.h"
-#include "base/result.h"
-#include "base/time.h"
-#include "io/channel.h"
-#include "io/transport.h"
-#include "wire/codec.h"
+#include "common/base/address_text.h"
+#include "common/base/result.h"
+#include "common/base/time.h"
+#include "system/io/channel.h"
+#include "system/io/transport.h"
+#include "protocol/wire/codec.h"
 
 namespace castellan::client {
 

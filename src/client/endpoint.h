@@ -8,8 +8,8 @@
 #include <optional>
 #include <string_view>
 
-#include "config/addresses.h"
-#include "io/channel.h"
+#include "common/config/addresses.h"
+#include "system/io/channel.h"
 
 namespace castellan::client {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "base/result.h"
+#include "common/base/result.h"
 
 namespace castellan::client {
 

@@ -3,11 +3,11 @@
 
 #include "client/security.h"
 
-#include "base/upper_case.h"
-#include "io/posix/posix_file_system.h"
-#include "jvm/providers.h"
-#include "sasl/login.h"
-#include "tls/tls_transport.h"
+#include "auth/java_compat/providers.h"
+#include "auth/sasl/login.h"
+#include "auth/tls/tls_transport.h"
+#include "common/base/upper_case.h"
+#include "system/io/posix/posix_file_system.h"
 
 namespace castellan::client {
 

@@ -5,8 +5,8 @@
 
 #pragma once
 
-#include "config/properties.h"
-#include "io/transport.h"
+#include "common/config/properties.h"
+#include "system/io/transport.h"
 
 namespace castellan::client {
 

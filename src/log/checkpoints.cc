@@ -3,7 +3,7 @@
 
 #include "log/checkpoints.h"
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 
 namespace castellan::log {
 namespace checkpoint_internal {

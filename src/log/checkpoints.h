@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A directory's checkpoint files: an offset per partition, as text (doc/formats/checkpoints.md).
+// A directory's checkpoint files: an offset per partition, as text (doc/internals/formats/checkpoints.md).
 
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <memory>
 #include <mutex>
 
-#include "io/file.h"
+#include "system/io/file.h"
 #include "log/topic_partition.h"
 
 namespace castellan::log {

@@ -3,12 +3,12 @@
 
 #include "log/cleaner.h"
 
-#include "base/check.h"
-#include "base/saturating.h"
-#include "record/builder.h"
-#include "record/control.h"
-#include "record/old_format.h"
-#include "record/reader.h"
+#include "common/base/check.h"
+#include "common/base/saturating.h"
+#include "protocol/record/builder.h"
+#include "protocol/record/control.h"
+#include "protocol/record/old_format.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::log {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Compaction: of each key the latest record stays (doc/formats/log-directory.md for the files). The log's owner decides what is due and
+// Compaction: of each key the latest record stays (doc/internals/formats/log-directory.md for the files). The log's owner decides what is due and
 // swaps the result in; reading and writing happens in between and may happen on another thread, over segments that nothing
 // appends to any more.
 //

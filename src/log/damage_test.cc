@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/sanitized.h"
+#include "common/base/sanitized.h"
 #include "log/log_testing.h"
 #include "log/segment.h"
 

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 #include "log/partition_metadata.h"
 
 namespace castellan::log {

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // One directory of log.dirs (or the metadata log directory): its lock, identity, partition folders, checkpoints and clean
-// marker (doc/formats/log-directory.md).
+// marker (doc/internals/formats/log-directory.md).
 //
 //   TRY(auto lock, lock_directory(files, path));            // every directory's, before anything is opened
 //   TRY(auto directory, LogDirectory::open(files, path));   // reads; changes nothing

@@ -5,16 +5,16 @@
 
 #include <gtest/gtest.h>
 
-#include "io/memory/memory_file_system.h"
+#include "system/io/memory/memory_file_system.h"
 #include "log/directory.h"
 #include "log/metadata_snapshot.h"
 #include "log/partition_metadata.h"
 #include "log/quorum_state_file.h"
 #include "log/topic_partition.h"
-#include "record/builder.h"
-#include "wire/messages/kraft_version_record.h"
-#include "wire/messages/quorum_state_data.h"
-#include "wire/messages/voters_record.h"
+#include "protocol/record/builder.h"
+#include "protocol/wire/messages/kraft_version_record.h"
+#include "protocol/wire/messages/quorum_state_data.h"
+#include "protocol/wire/messages/voters_record.h"
 
 namespace castellan::log {
 namespace files_test {

@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

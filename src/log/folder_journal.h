@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The file to which a log directory adds a line for each partition folder that it makes or gives up
-// (doc/formats/log-directory.md). Lines are collected in memory, so that adding one neither waits nor fails.
+// (doc/internals/formats/log-directory.md). Lines are collected in memory, so that adding one neither waits nor fails.
 //
 // Safe from any thread.
 
@@ -11,7 +11,7 @@
 #include <mutex>
 #include <string>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

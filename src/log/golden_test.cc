@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "io/posix/posix_file_system.h"
+#include "system/io/posix/posix_file_system.h"
 #include "log/checkpoints.h"
 #include "log/log_testing.h"
 #include "log/meta_properties.h"
@@ -17,7 +17,7 @@
 #include "log/partition_metadata.h"
 #include "log/quorum_state_file.h"
 #include "log/segment.h"
-#include "wire/messages/quorum_state_data.h"
+#include "protocol/wire/messages/quorum_state_data.h"
 
 namespace castellan::log {
 namespace golden_test {

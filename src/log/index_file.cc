@@ -3,8 +3,8 @@
 
 #include "log/index_file.h"
 
-#include "base/check.h"
-#include "base/planted_fault.h"
+#include "common/base/check.h"
+#include "common/base/planted_fault.h"
 
 namespace castellan::log {
 namespace {

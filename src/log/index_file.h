@@ -2,7 +2,7 @@
 // Castellan authors
 
 // A segment's two sparse indexes: .index (offset -> position in the .log) and .timeindex (largest timestamp so far -> offset), fixed-size
-// entries that rise (doc/formats/indexes.md). They only save time: all they say can be read from the .log again, so the
+// entries that rise (doc/internals/formats/indexes.md). They only save time: all they say can be read from the .log again, so the
 // last few entries are kept in memory and written in blocks, and a file that makes no sense is rebuilt by its owner.
 //
 // Apache Kafka preallocates the active segment's indexes with zeros. We do not, but we read files that end in zeros.
@@ -12,7 +12,7 @@
 #include <memory>
 #include <optional>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

@@ -3,8 +3,8 @@
 
 #include "log/leader_epochs.h"
 
-#include "base/check.h"
-#include "base/parse_number.h"
+#include "common/base/check.h"
+#include "common/base/parse_number.h"
 #include "log/checkpoints.h"
 
 namespace castellan::log {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "io/file.h"
+#include "system/io/file.h"
 #include "log/log.h"
 
 namespace castellan::log {

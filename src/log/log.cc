@@ -6,12 +6,12 @@
 
 #include "log/log.h"
 
-#include "base/check.h"
-#include "base/planted_fault.h"
+#include "common/base/check.h"
+#include "common/base/planted_fault.h"
 #include "log/segment.h"
-#include "record/control.h"
-#include "record/old_format.h"
-#include "record/reader.h"
+#include "protocol/record/control.h"
+#include "protocol/record/old_format.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::log {
 

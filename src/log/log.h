@@ -2,7 +2,7 @@
 // Castellan authors
 
 // One partition's log on disk: segments with their indexes, the leader epochs, the producers' states, in Apache Kafka's
-// files (doc/formats/log-directory.md). The metadata log is one too.
+// files (doc/internals/formats/log-directory.md). The metadata log is one too.
 //
 //   TRY(auto log, Log::open(files, directory, config, {.clean_shutdown = clean, .recovery_point = 17, .now = now}));
 //   TRY(auto appended, log->append_as_leader(batch, epoch, now));
@@ -30,9 +30,9 @@
 #include <set>
 #include <string>
 
-#include "base/time.h"
-#include "base/uuid.h"
-#include "io/file.h"
+#include "common/base/time.h"
+#include "common/base/uuid.h"
+#include "system/io/file.h"
 #include "log/config.h"
 #include "log/flush_task.h"
 #include "log/leader_epochs.h"
@@ -40,7 +40,7 @@
 #include "log/producer_states.h"
 #include "log/transaction_index.h"
 #include "log/verify.h"
-#include "record/batch.h"
+#include "protocol/record/batch.h"
 
 namespace castellan::log {
 
@@ -136,7 +136,7 @@ class Log {
   Result<AppendResult> append_as_follower(BytesView batches, WallTime now, int32_t epoch_limit = INT32_MAX);
 
   // An append looks at the last segment's beginning and at its indexes' ends. After a start, and after let_go, they are in files only: who does
-  // not want to wait for those reads them first (io/cached_reads.h).
+  // not want to wait for those reads them first (system/io/cached_reads.h).
   bool end_known() const { return end_known_; }
   void read_end();
 
@@ -200,7 +200,7 @@ class Log {
   // checkpoint before it answers. Segments below are deleted by the next delete_old_segments.
   Result<void> advance_log_start(int64_t offset);
   // Retention. Answers the number of segments deleted. What it is to be, without deleting any, is asked for by who does not
-  // want to wait for the indexes (io/cached_reads.h).
+  // want to wait for the indexes (system/io/cached_reads.h).
   // On a full disk the active segment goes too when all its records lie before the log start.
   Result<int> delete_old_segments(WallTime now, bool disk_full = false);
   Result<int> count_old_segments(WallTime now, bool disk_full = false);

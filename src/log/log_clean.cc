@@ -3,10 +3,10 @@
 
 // A log's own part in its compaction, on its thread: what there is to clean, and the new segments in the place of the old.
 
-#include "base/saturating.h"
+#include "common/base/saturating.h"
 #include "log/cleaner.h"
 
-#include "base/check.h"
+#include "common/base/check.h"
 
 namespace castellan::log {
 

@@ -3,7 +3,7 @@
 
 // What is written gets to disk, in tasks that another thread may run; and the end of a log's use.
 
-#include "base/planted_fault.h"
+#include "common/base/planted_fault.h"
 #include "log/log.h"
 #include "log/segment.h"
 

@@ -3,11 +3,11 @@
 
 // Reading, looking up by time, and what must be checked before bytes leave.
 
-#include "base/check.h"
-#include "io/cached_reads.h"
+#include "common/base/check.h"
+#include "system/io/cached_reads.h"
 #include "log/log.h"
 #include "log/segment.h"
-#include "record/log_reader.h"
+#include "protocol/record/log_reader.h"
 
 namespace castellan::log {
 

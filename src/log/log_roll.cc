@@ -3,8 +3,8 @@
 
 // When a new segment begins, and the producer snapshot that is taken there.
 
-#include "base/check.h"
-#include "base/saturating.h"
+#include "common/base/check.h"
+#include "common/base/saturating.h"
 #include "log/log.h"
 #include "log/segment.h"
 

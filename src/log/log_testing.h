@@ -7,10 +7,10 @@
 
 #include <gtest/gtest.h>
 
-#include "io/memory/memory_file_system.h"
+#include "system/io/memory/memory_file_system.h"
 #include "log/log.h"
-#include "record/builder.h"
-#include "record/reader.h"
+#include "protocol/record/builder.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::log {
 

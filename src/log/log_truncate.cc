@@ -3,8 +3,8 @@
 
 // What leaves a log at its end: truncation to an offset, starting anew, and the whole folder's way out.
 
-#include "base/check.h"
-#include "base/planted_fault.h"
+#include "common/base/check.h"
+#include "common/base/planted_fault.h"
 #include "log/log.h"
 #include "log/segment.h"
 #include "log/topic_partition.h"

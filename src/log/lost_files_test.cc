@@ -9,7 +9,7 @@
 #include "log/repair.h"
 #include "log/salvage.h"
 #include "log/segment.h"
-#include "record/control.h"
+#include "protocol/record/control.h"
 
 namespace castellan::log {
 namespace lost_files_test {

@@ -6,7 +6,7 @@
 #include <ctime>
 #include <map>
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 
 namespace castellan::log {
 namespace {

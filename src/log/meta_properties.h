@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// meta.properties: which cluster, node and directory this is (KIP-858; doc/formats/meta-properties.md). A Java properties file; version 1 is
+// meta.properties: which cluster, node and directory this is (KIP-858; doc/internals/formats/meta-properties.md). A Java properties file; version 1 is
 // written, version 0 (of ZooKeeper days: broker.id, everything optional) is read.
 
 #pragma once
@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "base/time.h"
-#include "base/uuid.h"
-#include "io/file.h"
+#include "common/base/time.h"
+#include "common/base/uuid.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

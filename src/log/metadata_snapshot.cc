@@ -5,10 +5,10 @@
 
 #include <charconv>
 
-#include "base/planted_fault.h"
-#include "record/reader.h"
-#include "wire/messages/snapshot_footer_record.h"
-#include "wire/messages/snapshot_header_record.h"
+#include "common/base/planted_fault.h"
+#include "protocol/record/reader.h"
+#include "protocol/wire/messages/snapshot_footer_record.h"
+#include "protocol/wire/messages/snapshot_header_record.h"
 
 namespace castellan::log {
 namespace {

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Snapshots of the metadata log: OFFSET-EPOCH.checkpoint files of record batches in the log's folder (KIP-630;
-// doc/formats/metadata-snapshot.md). The first batch is a control batch with the header, the last one holds the footer. A snapshot
+// doc/internals/formats/metadata-snapshot.md). The first batch is a control batch with the header, the last one holds the footer. A snapshot
 // is written as .checkpoint.part and renamed once it is whole and synced, so a .checkpoint is whole unless the disk damaged it.
 //
 //   TRY(auto writer, SnapshotWriter::create(files, folder, {.end_offset = 172, .epoch = 1}));
@@ -17,9 +17,9 @@
 #include <memory>
 #include <optional>
 
-#include "io/file.h"
-#include "record/batch.h"
-#include "record/control.h"
+#include "system/io/file.h"
+#include "protocol/record/batch.h"
+#include "protocol/record/control.h"
 
 namespace castellan::log {
 

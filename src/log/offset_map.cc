@@ -5,7 +5,7 @@
 
 #include <openssl/evp.h>
 
-#include "base/check.h"
+#include "common/base/check.h"
 
 namespace castellan::log {
 namespace {

@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/bytes.h"
+#include "common/base/bytes.h"
 
 namespace castellan::log {
 

@@ -7,7 +7,7 @@
 
 #include "log/cleaner.h"
 #include "log/log_testing.h"
-#include "record/old_format_testing.h"
+#include "protocol/record/old_format_testing.h"
 
 namespace castellan::log {
 namespace old_format_test {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/time.h"
+#include "common/base/time.h"
 
 namespace castellan::log {
 

@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

@@ -3,8 +3,8 @@
 
 #include "log/partition_metadata.h"
 
-#include "base/parse_number.h"
-#include "base/trimmed.h"
+#include "common/base/parse_number.h"
+#include "common/base/trimmed.h"
 #include "log/checkpoints.h"
 
 namespace castellan::log {

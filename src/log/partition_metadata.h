@@ -8,8 +8,8 @@
 
 #include <optional>
 
-#include "base/ids.h"
-#include "io/file.h"
+#include "common/base/ids.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

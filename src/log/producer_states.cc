@@ -3,9 +3,9 @@
 
 #include "log/producer_states.h"
 
-#include "base/crc32c.h"
-#include "base/planted_fault.h"
-#include "base/saturating.h"
+#include "common/base/crc32c.h"
+#include "common/base/planted_fault.h"
+#include "common/base/saturating.h"
 
 namespace castellan::log {
 namespace {

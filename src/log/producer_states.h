@@ -2,7 +2,7 @@
 // Castellan authors
 
 // What a partition remembers of each producer: epoch, the last five batches (for duplicates), the open transaction (KIP-98).
-// Kept in memory, rebuilt from the log, saved in <offset>.snapshot files (doc/formats/producer-snapshot.md).
+// Kept in memory, rebuilt from the log, saved in <offset>.snapshot files (doc/internals/formats/producer-snapshot.md).
 //
 // Plain data and rules: no files but in read_snapshot and write_snapshot. Iteration is by producer id, so equal states write equal bytes.
 
@@ -12,10 +12,10 @@
 #include <optional>
 #include <set>
 
-#include "io/file.h"
+#include "system/io/file.h"
 #include "log/transaction_index.h"
-#include "record/batch.h"
-#include "record/control.h"
+#include "protocol/record/batch.h"
+#include "protocol/record/control.h"
 
 namespace castellan::log {
 

@@ -3,9 +3,9 @@
 
 #include "log/quorum_state_file.h"
 
-#include "base/planted_fault.h"
-#include "wire/json.h"
-#include "wire/messages/quorum_state_data.h"
+#include "common/base/planted_fault.h"
+#include "protocol/wire/json.h"
+#include "protocol/wire/messages/quorum_state_data.h"
 
 namespace castellan::log {
 namespace {

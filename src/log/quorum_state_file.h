@@ -2,13 +2,13 @@
 // Castellan authors
 
 // quorum-state: a voter's promises (epoch, vote, leader) in the metadata log's folder, one line of JSON (KIP-595, KIP-853;
-// doc/formats/quorum-state.md). Version 0 while kraft.version is 0, version 1 after.
+// doc/internals/formats/quorum-state.md). Version 0 while kraft.version is 0, version 1 after.
 
 #pragma once
 
 #include <optional>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::wire {
 struct QuorumStateData;

@@ -3,10 +3,10 @@
 
 #include "log/recovery.h"
 
-#include "base/check.h"
-#include "base/planted_fault.h"
+#include "common/base/check.h"
+#include "common/base/planted_fault.h"
 #include "log/leftovers.h"
-#include "record/builder.h"
+#include "protocol/record/builder.h"
 
 namespace castellan::log {
 

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Opening a log: leftovers of a crash are put right, then what the files say is taken, checked or made anew;
-// doc/formats/log-directory.md has what each kind of damage ends in.
+// doc/internals/formats/log-directory.md has what each kind of damage ends in.
 //
 //   leftovers -> segments -> epochs -> the end of the log, or all behind the recovery point -> producers -> start and
 //   high watermark

@@ -4,8 +4,8 @@
 // The producers' states of a log that is opened or truncated: from a snapshot and the batches behind it.
 
 #include "log/recovery.h"
-#include "record/control.h"
-#include "record/reader.h"
+#include "protocol/record/control.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::log {
 

@@ -4,7 +4,7 @@
 // Where a log ends: by the tail of its last segment after a clean shutdown, by a scan of what was not synced after a
 // crash.
 
-#include "base/planted_fault.h"
+#include "common/base/planted_fault.h"
 #include "log/recovery.h"
 
 namespace castellan::log {

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "log/segment.h"
-#include "record/builder.h"
-#include "record/control.h"
+#include "protocol/record/builder.h"
+#include "protocol/record/control.h"
 
 namespace castellan::log {
 

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Replaces the damaged bytes of one segment. The task writes a copy of the segment with other batches in their place,
-// and one rename puts the copy in its place (doc/formats/log-directory.md). The old file is not touched
+// and one rename puts the copy in its place (doc/internals/formats/log-directory.md). The old file is not touched
 // before the copy is on disk.
 //
 //   TRY(auto task, log.begin_repair(log.damaged_ranges().front(), now));

@@ -3,8 +3,8 @@
 
 // What leaves a log at its front: retention by start offset, size and age, DeleteRecords, and the delayed removal of files.
 
-#include "base/planted_fault.h"
-#include "base/saturating.h"
+#include "common/base/planted_fault.h"
+#include "common/base/saturating.h"
 #include "log/log.h"
 #include "log/segment.h"
 

@@ -3,9 +3,9 @@
 
 #include "log/segment.h"
 
-#include "base/check.h"
-#include "base/parse_number.h"
-#include "base/planted_fault.h"
+#include "common/base/check.h"
+#include "common/base/parse_number.h"
+#include "common/base/planted_fault.h"
 
 namespace castellan::log {
 namespace {

@@ -13,12 +13,12 @@
 #include <memory>
 #include <optional>
 
-#include "io/file.h"
+#include "system/io/file.h"
 #include "log/byte_ranges.h"
 #include "log/index_file.h"
 #include "log/segment_scan.h"
 #include "log/transaction_index.h"
-#include "record/batch.h"
+#include "protocol/record/batch.h"
 
 namespace castellan::log {
 

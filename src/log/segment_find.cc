@@ -3,8 +3,8 @@
 
 // Where an offset or a timestamp lies in a segment: from memory at the tail, by the indexes elsewhere.
 
-#include "base/saturating.h"
-#include "io/cached_reads.h"
+#include "common/base/saturating.h"
+#include "system/io/cached_reads.h"
 #include "log/segment.h"
 
 namespace castellan::log {

@@ -3,7 +3,7 @@
 
 #include "log/segment_scan.h"
 
-#include "record/old_format.h"
+#include "protocol/record/old_format.h"
 
 namespace castellan::log {
 namespace {

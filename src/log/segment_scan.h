@@ -3,7 +3,7 @@
 
 // Walks the batches of a segment's file and finds its way behind damage: after bytes that are no batch it looks for the next place
 // where one begins whose checksum is right. So a tear at the end (nothing good follows) and damage in the middle (something does)
-// are told apart, and nothing behind damage is lost. Messages of the formats before batches (record/old_format.h) are walked too, each
+// are told apart, and nothing behind damage is lost. Messages of the formats before batches (protocol/record/old_format.h) are walked too, each
 // as a batch of one record of which only the header is there.
 //
 //   SegmentScanner scanner(file, size, base_offset);
@@ -14,8 +14,8 @@
 
 #include <array>
 
-#include "io/file.h"
-#include "record/batch.h"
+#include "system/io/file.h"
+#include "protocol/record/batch.h"
 
 namespace castellan::log {
 

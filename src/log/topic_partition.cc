@@ -3,7 +3,7 @@
 
 #include "log/topic_partition.h"
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 
 namespace castellan::log {
 namespace {

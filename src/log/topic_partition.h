@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "base/ids.h"
-#include "base/result.h"
+#include "common/base/ids.h"
+#include "common/base/result.h"
 
 namespace castellan::log {
 

@@ -6,7 +6,7 @@
 
 #pragma once
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::log {
 

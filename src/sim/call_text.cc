@@ -5,13 +5,13 @@
 
 #include <algorithm>
 
-#include "base/ids.h"
-#include "raft/rpc.h"
-#include "raft/text.h"
-#include "wire/api_key.h"
-#include "wire/codec.h"
-#include "wire/messages/fetch_request.h"
-#include "wire/messages/fetch_response.h"
+#include "common/base/ids.h"
+#include "metadata/raft/rpc.h"
+#include "metadata/raft/text.h"
+#include "protocol/wire/api_key.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
 
 namespace castellan::sim {
 namespace {

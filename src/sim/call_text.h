@@ -7,8 +7,8 @@
 
 #include <string>
 
-#include "base/bytes.h"
-#include "base/result.h"
+#include "common/base/bytes.h"
+#include "common/base/result.h"
 
 namespace castellan::sim {
 

@@ -5,20 +5,20 @@
 
 #include <algorithm>
 
-#include "image/metadata_version.h"
-#include "wire/codec.h"
-#include "wire/messages/allocate_producer_ids_request.h"
-#include "wire/messages/allocate_producer_ids_response.h"
-#include "wire/messages/alter_client_quotas_request.h"
-#include "wire/messages/alter_client_quotas_response.h"
-#include "wire/messages/broker_heartbeat_request.h"
-#include "wire/messages/broker_heartbeat_response.h"
-#include "wire/messages/broker_registration_request.h"
-#include "wire/messages/broker_registration_response.h"
-#include "wire/messages/create_topics_request.h"
-#include "wire/messages/create_topics_response.h"
-#include "wire/messages/delete_topics_request.h"
-#include "wire/messages/delete_topics_response.h"
+#include "metadata/image/metadata_version.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/allocate_producer_ids_request.h"
+#include "protocol/wire/messages/allocate_producer_ids_response.h"
+#include "protocol/wire/messages/alter_client_quotas_request.h"
+#include "protocol/wire/messages/alter_client_quotas_response.h"
+#include "protocol/wire/messages/broker_heartbeat_request.h"
+#include "protocol/wire/messages/broker_heartbeat_response.h"
+#include "protocol/wire/messages/broker_registration_request.h"
+#include "protocol/wire/messages/broker_registration_response.h"
+#include "protocol/wire/messages/create_topics_request.h"
+#include "protocol/wire/messages/create_topics_response.h"
+#include "protocol/wire/messages/delete_topics_request.h"
+#include "protocol/wire/messages/delete_topics_response.h"
 
 namespace castellan::sim {
 namespace {

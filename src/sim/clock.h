@@ -5,7 +5,7 @@
 
 #pragma once
 
-#include "io/clock.h"
+#include "system/io/clock.h"
 
 namespace castellan::sim {
 

@@ -15,7 +15,7 @@
 #include <cstring>
 #include <cstdio>
 
-#include "base/planted_fault.h"
+#include "common/base/planted_fault.h"
 #include "sim/model_trace.h"
 #include "sim/run.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// castellan-sim run | replay | faults: doc/simulator.md. Exit code 0: no violation; 1: one; 2: wrong arguments.
+// castellan-sim run | replay | faults: doc/internals/simulator.md. Exit code 0: no violation; 1: one; 2: wrong arguments.
 
 #pragma once
 

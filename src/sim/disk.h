@@ -8,7 +8,7 @@
 
 #include <functional>
 
-#include "io/memory/memory_file_system.h"
+#include "system/io/memory/memory_file_system.h"
 #include "sim/checkers/log_mirror.h"
 
 namespace castellan::sim {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/check.h"
+#include "common/base/check.h"
 
 namespace castellan::sim {
 

@@ -7,7 +7,7 @@
 
 #include <set>
 
-#include "raft/control_records.h"
+#include "metadata/raft/control_records.h"
 
 namespace castellan::sim {
 

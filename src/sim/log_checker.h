@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::sim {
 

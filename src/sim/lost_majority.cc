@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "quorum/recover.h"
+#include "metadata/quorum/recover.h"
 
 namespace castellan::sim {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// castellan-sim: the simulator as a program (doc/simulator.md).
+// castellan-sim: the simulator as a program (doc/internals/simulator.md).
 
 #include "sim/command_line.h"
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "base/check.h"
+#include "common/base/check.h"
 
 namespace castellan::sim {
 namespace {

@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include "raft/core.h"
+#include "metadata/raft/core.h"
 
 namespace castellan::sim {
 

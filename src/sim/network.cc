@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "sim/call_text.h"
-#include "wire/api.h"
-#include "wire/api_key.h"
-#include "wire/codec.h"
-#include "wire/messages/api_versions_response.h"
+#include "protocol/wire/api.h"
+#include "protocol/wire/api_key.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/api_versions_response.h"
 
 namespace castellan::sim {
 namespace {

@@ -3,7 +3,7 @@
 
 // The simulated network: between the nodes, and from clients to nodes. Messages are lost, late, doubled, and overtake each other;
 // pairs of hosts are cut off from each other, in one direction or both. What a Channel must tell apart is told apart: a process that
-// is gone ends its connections, which its peers hear of, while one that is cut off, or stopped, is only silent (io/channel.h).
+// is gone ends its connections, which its peers hear of, while one that is cut off, or stopped, is only silent (system/io/channel.h).
 //
 // Hosts: nodes are 1 and up, clients negative. One thread.
 
@@ -13,8 +13,8 @@
 #include <memory>
 #include <set>
 
-#include "io/channel.h"
-#include "quorum/metadata_node.h"
+#include "system/io/channel.h"
+#include "metadata/quorum/metadata_node.h"
 #include "sim/schedule.h"
 #include "sim/trace.h"
 

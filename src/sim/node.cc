@@ -3,16 +3,16 @@
 
 #include "sim/node.h"
 
-#include "base/check.h"
-#include "config/properties.h"
-#include "controller/activation.h"
-#include "image/metadata_record.h"
-#include "image/metadata_version.h"
+#include "common/base/check.h"
+#include "common/config/properties.h"
+#include "metadata/controller/activation.h"
+#include "metadata/image/metadata_record.h"
+#include "metadata/image/metadata_version.h"
 #include "log/metadata_snapshot.h"
-#include "raft/control_records.h"
-#include "record/builder.h"
-#include "wire/messages/kraft_version_record.h"
-#include "wire/messages/voters_record.h"
+#include "metadata/raft/control_records.h"
+#include "protocol/record/builder.h"
+#include "protocol/wire/messages/kraft_version_record.h"
+#include "protocol/wire/messages/voters_record.h"
 
 namespace castellan::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "quorum/raft_loop.h"
+#include "metadata/quorum/raft_loop.h"
 #include "sim/checkers/seen.h"
 #include "sim/disk.h"
 #include "sim/network.h"

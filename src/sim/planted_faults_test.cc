@@ -11,7 +11,7 @@
 #include <fstream>
 #include <set>
 
-#include "base/planted_fault.h"
+#include "common/base/planted_fault.h"
 #include "sim/run.h"
 
 namespace castellan::sim {
@@ -25,7 +25,7 @@ uint64_t seeds_max() {
 
 // The one that found it when its page was written.
 uint64_t seed_on_page(const PlantedFault& fault) {
-  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/planted-faults.md");
+  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/internals/planted-faults.md");
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with(fmt::format("| {} | ", fault.name))) return std::strtoull(line.c_str() + line.rfind(" | ") + 3, nullptr, 10);
   }
@@ -79,7 +79,7 @@ TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
 }
 
 TEST(PlantedFaults, are_all_on_their_page) {
-  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/planted-faults.md");
+  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/internals/planted-faults.md");
   std::set<std::string> rows, expected;
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with("| ") || line.starts_with("| Name ")) continue;

@@ -59,7 +59,7 @@ struct Run {
     if (world.report.clean() && world.plan.loses_majority && !world.model_trace) lose_the_majority();
   }
 
-  // What doc/quorum-tool.md tells an operator to do leads to a whole quorum again.
+  // What doc/reference/tools/quorum.md tells an operator to do leads to a whole quorum again.
   void lose_the_majority() {
     const milliseconds timeout(world.plan.fetch_timeout_ms);
     if (!lose_majority(world, clients)) return;

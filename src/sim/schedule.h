@@ -18,9 +18,9 @@
 #include <memory>
 #include <vector>
 
-#include "base/prng.h"
-#include "base/time.h"
-#include "quorum/executor.h"
+#include "common/base/prng.h"
+#include "common/base/time.h"
+#include "metadata/quorum/executor.h"
 #include "sim/clock.h"
 
 namespace castellan::sim {

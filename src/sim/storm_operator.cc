@@ -6,14 +6,14 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "base/check.h"
-#include "quorum/acknowledged.h"
-#include "record/batch.h"
+#include "common/base/check.h"
+#include "metadata/quorum/acknowledged.h"
+#include "protocol/record/batch.h"
 #include "sim/storm.h"
-#include "wire/codec.h"
-#include "wire/messages/add_raft_voter_request.h"
-#include "wire/messages/remove_raft_voter_request.h"
-#include "wire/messages/update_features_request.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/add_raft_voter_request.h"
+#include "protocol/wire/messages/remove_raft_voter_request.h"
+#include "protocol/wire/messages/update_features_request.h"
 
 namespace castellan::sim {
 

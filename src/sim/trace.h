@@ -10,7 +10,7 @@
 #include <functional>
 #include <string>
 
-#include "base/time.h"
+#include "common/base/time.h"
 
 namespace castellan::sim {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/prng.h"
+#include "common/base/prng.h"
 
 namespace castellan::sim {
 

@@ -15,7 +15,7 @@
 #include <memory>
 #include <vector>
 
-#include "raft/invariants.h"
+#include "metadata/raft/invariants.h"
 #include "sim/checkers/check_quorum.h"
 #include "sim/checkers/committed.h"
 #include "sim/checkers/log_matching.h"

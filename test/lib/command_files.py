@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""Command lines of Apache Kafka's tools as they stand in test/interop/commands, one file for each job.
+"""Command lines of Apache Kafka's tools as they stand in test/interop/tools/commands, one file for each job.
 
     [stopped]                                        the phase that the lines below belong to
     kafka-topics --create --topic t \\

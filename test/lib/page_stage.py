@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""Things for the page (doc/page.md) to show, and its state.json."""
+"""Things for the page (doc/operations/web-page.md) to show, and its state.json."""
 
 import json
 import os

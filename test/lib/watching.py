@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""What a node of ours tells over HTTP (doc/metrics.md).
+"""What a node of ours tells over HTTP (doc/reference/metrics.md).
 
     node = watched(Node(start=False))   # before its start
     metrics(node)["castellan_damage_found_total"]

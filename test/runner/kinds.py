@@ -74,7 +74,7 @@ def script(name: str, command: Sequence[str | Path], timeout_s: float = 900, idl
 def soak(simulator: Path, profile: str) -> Job:
     """The simulator beside the tests that wait; with SOAK_SECONDS for so long, with seeds of the day.
 
-    Seeds that nobody has seen still find something, about one in 20,000 (doc/simulator.md): so they are not for every
+    Seeds that nobody has seen still find something, about one in 20,000 (doc/internals/simulator.md): so they are not for every
     run of the tests yet.
     """
     command: list[str | Path] = [simulator, "run", "--profile", profile, "--jobs", str(os.cpu_count() or 1), "--seeds"]
@@ -97,7 +97,7 @@ def python(path: Path, timeout_s: float) -> Job:
             tally.fail(name, ended.why())
         return tally
 
-    name = f"{path.parent.name}/{path.name}"
+    name = f"{path.parents[1].name}/{path.name}"
     return Job(name, [sys.executable, ROOT / "test/runner/python_file.py", path, "{folder}"], count, timeout_s)
 
 

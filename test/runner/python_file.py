@@ -60,7 +60,7 @@ class Result(unittest.TestResult):
 
 def run(path: Path, folder: Path) -> Tally:
     # test/e2e and test/interop may both have a storage_test.py: the folder belongs to the name.
-    name, tally = f"{path.parent.name}.{path.stem}", Tally()
+    name, tally = f"{path.parents[1].name}.{path.stem}", Tally()
     sys.path.insert(0, str(path.parent))
     try:
         spec = importlib.util.spec_from_file_location(name, path)

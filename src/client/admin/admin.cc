@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <thread>
 
-#include "wire/api.h"
-#include "wire/messages/describe_cluster_request.h"
-#include "wire/messages/describe_cluster_response.h"
-#include "wire/messages/find_coordinator_request.h"
-#include "wire/messages/find_coordinator_response.h"
-#include "wire/messages/metadata_request.h"
-#include "wire/messages/metadata_response.h"
+#include "protocol/wire/api.h"
+#include "protocol/wire/messages/describe_cluster_request.h"
+#include "protocol/wire/messages/describe_cluster_response.h"
+#include "protocol/wire/messages/find_coordinator_request.h"
+#include "protocol/wire/messages/find_coordinator_response.h"
+#include "protocol/wire/messages/metadata_request.h"
+#include "protocol/wire/messages/metadata_response.h"
 
 namespace castellan::client::admin {
 namespace {

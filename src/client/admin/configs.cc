@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
-#include "base/parse_number.h"
-#include "wire/messages/describe_configs_request.h"
-#include "wire/messages/incremental_alter_configs_request.h"
-#include "wire/messages/incremental_alter_configs_response.h"
-#include "wire/messages/list_config_resources_request.h"
-#include "wire/messages/list_config_resources_response.h"
+#include "common/base/parse_number.h"
+#include "protocol/wire/messages/describe_configs_request.h"
+#include "protocol/wire/messages/incremental_alter_configs_request.h"
+#include "protocol/wire/messages/incremental_alter_configs_response.h"
+#include "protocol/wire/messages/list_config_resources_request.h"
+#include "protocol/wire/messages/list_config_resources_response.h"
 
 namespace castellan::client::admin {
 namespace {

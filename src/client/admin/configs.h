@@ -6,8 +6,8 @@
 #pragma once
 
 #include "client/admin/admin.h"
-#include "config/alter.h"
-#include "wire/messages/describe_configs_response.h"
+#include "common/config/alter.h"
+#include "protocol/wire/messages/describe_configs_response.h"
 
 namespace castellan::client::admin {
 

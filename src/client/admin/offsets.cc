@@ -4,10 +4,10 @@
 #include "client/admin/offsets.h"
 
 #include "client/admin/topics.h"
-#include "wire/messages/delete_records_request.h"
-#include "wire/messages/delete_records_response.h"
-#include "wire/messages/list_offsets_request.h"
-#include "wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/delete_records_request.h"
+#include "protocol/wire/messages/delete_records_response.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
 
 namespace castellan::client::admin {
 namespace {

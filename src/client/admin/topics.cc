@@ -5,14 +5,14 @@
 
 #include <set>
 
-#include "wire/messages/delete_topics_request.h"
-#include "wire/messages/delete_topics_response.h"
-#include "wire/messages/describe_topic_partitions_request.h"
-#include "wire/messages/describe_topic_partitions_response.h"
-#include "wire/messages/list_partition_reassignments_request.h"
-#include "wire/messages/list_partition_reassignments_response.h"
-#include "wire/messages/metadata_request.h"
-#include "wire/messages/metadata_response.h"
+#include "protocol/wire/messages/delete_topics_request.h"
+#include "protocol/wire/messages/delete_topics_response.h"
+#include "protocol/wire/messages/describe_topic_partitions_request.h"
+#include "protocol/wire/messages/describe_topic_partitions_response.h"
+#include "protocol/wire/messages/list_partition_reassignments_request.h"
+#include "protocol/wire/messages/list_partition_reassignments_response.h"
+#include "protocol/wire/messages/metadata_request.h"
+#include "protocol/wire/messages/metadata_response.h"
 
 namespace castellan::client::admin {
 namespace {

@@ -5,8 +5,8 @@
 
 #pragma once
 
-#include "base/uuid.h"
 #include "client/admin/admin.h"
+#include "common/base/uuid.h"
 
 namespace castellan::client::admin {
 

@@ -5,13 +5,13 @@
 
 #include <set>
 
-#include "wire/messages/describe_producers_request.h"
-#include "wire/messages/describe_transactions_request.h"
-#include "wire/messages/init_producer_id_request.h"
-#include "wire/messages/init_producer_id_response.h"
-#include "wire/messages/list_transactions_response.h"
-#include "wire/messages/write_txn_markers_request.h"
-#include "wire/messages/write_txn_markers_response.h"
+#include "protocol/wire/messages/describe_producers_request.h"
+#include "protocol/wire/messages/describe_transactions_request.h"
+#include "protocol/wire/messages/init_producer_id_request.h"
+#include "protocol/wire/messages/init_producer_id_response.h"
+#include "protocol/wire/messages/list_transactions_response.h"
+#include "protocol/wire/messages/write_txn_markers_request.h"
+#include "protocol/wire/messages/write_txn_markers_response.h"
 
 namespace castellan::client::admin {
 namespace {

@@ -6,9 +6,9 @@
 #pragma once
 
 #include "client/admin/admin.h"
-#include "wire/messages/describe_producers_response.h"
-#include "wire/messages/describe_transactions_response.h"
-#include "wire/messages/list_transactions_request.h"
+#include "protocol/wire/messages/describe_producers_response.h"
+#include "protocol/wire/messages/describe_transactions_response.h"
+#include "protocol/wire/messages/list_transactions_request.h"
 
 namespace castellan::client::admin {
 

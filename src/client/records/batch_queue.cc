@@ -2,7 +2,7 @@
 // Castellan authors
 
 #include "client/records/batch_queue.h"
-#include "base/check.h"
+#include "common/base/check.h"
 
 namespace castellan::client::records {
 

@@ -15,9 +15,9 @@
 
 #include <deque>
 
-#include "base/time.h"
 #include "client/records/settings.h"
-#include "record/builder.h"
+#include "common/base/time.h"
+#include "protocol/record/builder.h"
 
 namespace castellan::client::records {
 

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/prng.h"
 #include "client/records/batch_queue.h"
+#include "common/base/prng.h"
 
 namespace castellan::client::records {
 

@@ -9,14 +9,14 @@
 
 #include "client/records/consumer_protocol.h"
 #include "client/records/membership.h"
-#include "wire/messages/heartbeat_request.h"
-#include "wire/messages/heartbeat_response.h"
-#include "wire/messages/join_group_request.h"
-#include "wire/messages/join_group_response.h"
-#include "wire/messages/leave_group_request.h"
-#include "wire/messages/leave_group_response.h"
-#include "wire/messages/sync_group_request.h"
-#include "wire/messages/sync_group_response.h"
+#include "protocol/wire/messages/heartbeat_request.h"
+#include "protocol/wire/messages/heartbeat_response.h"
+#include "protocol/wire/messages/join_group_request.h"
+#include "protocol/wire/messages/join_group_response.h"
+#include "protocol/wire/messages/leave_group_request.h"
+#include "protocol/wire/messages/leave_group_response.h"
+#include "protocol/wire/messages/sync_group_request.h"
+#include "protocol/wire/messages/sync_group_response.h"
 
 namespace castellan::client::records {
 

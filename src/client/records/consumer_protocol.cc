@@ -2,9 +2,9 @@
 // Castellan authors
 
 #include "client/records/consumer_protocol.h"
-#include "wire/codec.h"
-#include "wire/messages/consumer_protocol_assignment.h"
-#include "wire/messages/consumer_protocol_subscription.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/consumer_protocol_assignment.h"
+#include "protocol/wire/messages/consumer_protocol_subscription.h"
 
 namespace castellan::client::records {
 

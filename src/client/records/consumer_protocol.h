@@ -6,9 +6,9 @@
 
 #pragma once
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "client/records/assignors.h"
+#include "common/base/bytes.h"
+#include "common/base/result.h"
 
 namespace castellan::client::records {
 

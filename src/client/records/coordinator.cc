@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "client/records/coordinator.h"
-#include "wire/messages/find_coordinator_request.h"
-#include "wire/messages/find_coordinator_response.h"
+#include "protocol/wire/messages/find_coordinator_request.h"
+#include "protocol/wire/messages/find_coordinator_response.h"
 
 namespace castellan::client::records {
 

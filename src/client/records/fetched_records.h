@@ -11,7 +11,7 @@
 
 #include "client/records/frame_reader.h"
 #include "client/records/topic_partition.h"
-#include "record/reader.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::client::records {
 

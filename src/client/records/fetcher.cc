@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "client/records/fetcher.h"
-#include "wire/messages/fetch_request.h"
-#include "wire/messages/fetch_response.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
 
 namespace castellan::client::records {
 

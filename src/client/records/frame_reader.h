@@ -13,7 +13,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/bytes.h"
+#include "common/base/bytes.h"
 
 namespace castellan::client::records {
 

@@ -2,10 +2,10 @@
 // Castellan authors
 
 #include "client/records/group_offsets.h"
-#include "wire/messages/offset_commit_request.h"
-#include "wire/messages/offset_commit_response.h"
-#include "wire/messages/offset_fetch_request.h"
-#include "wire/messages/offset_fetch_response.h"
+#include "protocol/wire/messages/offset_commit_request.h"
+#include "protocol/wire/messages/offset_commit_response.h"
+#include "protocol/wire/messages/offset_fetch_request.h"
+#include "protocol/wire/messages/offset_fetch_response.h"
 
 namespace castellan::client::records {
 

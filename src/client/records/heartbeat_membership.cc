@@ -5,10 +5,10 @@
 // that the member has reached it. Every heartbeat says all, so that a lost one needs no care.
 
 #include "client/records/membership.h"
-#include "wire/messages/consumer_group_heartbeat_request.h"
-#include "wire/messages/consumer_group_heartbeat_response.h"
-#include "wire/messages/share_group_heartbeat_request.h"
-#include "wire/messages/share_group_heartbeat_response.h"
+#include "protocol/wire/messages/consumer_group_heartbeat_request.h"
+#include "protocol/wire/messages/consumer_group_heartbeat_response.h"
+#include "protocol/wire/messages/share_group_heartbeat_request.h"
+#include "protocol/wire/messages/share_group_heartbeat_response.h"
 
 namespace castellan::client::records {
 

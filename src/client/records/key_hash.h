@@ -6,7 +6,7 @@
 
 #pragma once
 
-#include "base/bytes.h"
+#include "common/base/bytes.h"
 
 namespace castellan::client::records {
 

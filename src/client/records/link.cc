@@ -3,12 +3,12 @@
 
 #include <unistd.h>
 
-#include "base/address_text.h"
 #include "client/records/link.h"
 #include "client/records/network.h"
-#include "wire/header.h"
-#include "wire/messages/api_versions_request.h"
-#include "wire/messages/api_versions_response.h"
+#include "common/base/address_text.h"
+#include "protocol/wire/header.h"
+#include "protocol/wire/messages/api_versions_request.h"
+#include "protocol/wire/messages/api_versions_response.h"
 
 namespace castellan::client::records {
 

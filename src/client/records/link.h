@@ -17,11 +17,11 @@
 #include <poll.h>
 #include <deque>
 
-#include "base/time.h"
 #include "client/records/frame_reader.h"
 #include "client/records/socket.h"
-#include "wire/api.h"
-#include "wire/output_chain.h"
+#include "common/base/time.h"
+#include "protocol/wire/api.h"
+#include "protocol/wire/output_chain.h"
 
 namespace castellan::client::records {
 

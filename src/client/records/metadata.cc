@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "client/records/metadata.h"
-#include "wire/messages/metadata_request.h"
-#include "wire/messages/metadata_response.h"
+#include "protocol/wire/messages/metadata_request.h"
+#include "protocol/wire/messages/metadata_response.h"
 
 namespace castellan::client::records {
 

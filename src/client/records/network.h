@@ -12,8 +12,8 @@
 
 #include <set>
 
-#include "base/prng.h"
 #include "client/records/link.h"
+#include "common/base/prng.h"
 
 namespace castellan::client::records {
 

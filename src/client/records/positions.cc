@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "client/records/positions.h"
-#include "wire/messages/list_offsets_request.h"
-#include "wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
 
 namespace castellan::client::records {
 

@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "client/records/producer.h"
-#include "base/varint.h"
 #include "client/records/key_hash.h"
+#include "common/base/varint.h"
 
 namespace castellan::client::records {
 

@@ -2,8 +2,8 @@
 // Castellan authors
 
 #include "client/records/producer.h"
-#include "wire/messages/produce_request.h"
-#include "wire/messages/produce_response.h"
+#include "protocol/wire/messages/produce_request.h"
+#include "protocol/wire/messages/produce_response.h"
 
 namespace castellan::client::records {
 

@@ -2,12 +2,12 @@
 // Castellan authors
 
 #include "client/records/producer_session.h"
-#include "wire/messages/add_partitions_to_txn_request.h"
-#include "wire/messages/add_partitions_to_txn_response.h"
-#include "wire/messages/end_txn_request.h"
-#include "wire/messages/end_txn_response.h"
-#include "wire/messages/init_producer_id_request.h"
-#include "wire/messages/init_producer_id_response.h"
+#include "protocol/wire/messages/add_partitions_to_txn_request.h"
+#include "protocol/wire/messages/add_partitions_to_txn_response.h"
+#include "protocol/wire/messages/end_txn_request.h"
+#include "protocol/wire/messages/end_txn_response.h"
+#include "protocol/wire/messages/init_producer_id_request.h"
+#include "protocol/wire/messages/init_producer_id_response.h"
 
 namespace castellan::client::records {
 

@@ -2,9 +2,9 @@
 // Castellan authors
 
 #include "client/records/property_reader.h"
-#include "base/parse_number.h"
-#include "base/trimmed.h"
-#include "base/upper_case.h"
+#include "common/base/parse_number.h"
+#include "common/base/trimmed.h"
+#include "common/base/upper_case.h"
 
 namespace castellan::client::records {
 

@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "config/properties.h"
+#include "common/config/properties.h"
 
 namespace castellan::client::records {
 

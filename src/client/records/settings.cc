@@ -5,12 +5,12 @@
 
 #include <charconv>
 
-#include "base/upper_case.h"
+#include "auth/java_compat/providers.h"
 #include "client/endpoint.h"
 #include "client/records/property_reader.h"
 #include "client/records/socket.h"
 #include "client/security.h"
-#include "jvm/providers.h"
+#include "common/base/upper_case.h"
 
 namespace castellan::client::records {
 

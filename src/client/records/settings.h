@@ -11,10 +11,10 @@
 #include <optional>
 
 #include "client/records/assignors.h"
-#include "config/properties.h"
-#include "io/channel.h"
-#include "io/transport.h"
-#include "record/batch.h"
+#include "common/config/properties.h"
+#include "protocol/record/batch.h"
+#include "system/io/channel.h"
+#include "system/io/transport.h"
 
 namespace castellan::client::records {
 

@@ -2,10 +2,10 @@
 // Castellan authors
 
 #include "client/records/share_consumer.h"
-#include "wire/messages/share_acknowledge_request.h"
-#include "wire/messages/share_acknowledge_response.h"
-#include "wire/messages/share_fetch_request.h"
-#include "wire/messages/share_fetch_response.h"
+#include "protocol/wire/messages/share_acknowledge_request.h"
+#include "protocol/wire/messages/share_acknowledge_response.h"
+#include "protocol/wire/messages/share_fetch_request.h"
+#include "protocol/wire/messages/share_fetch_response.h"
 
 namespace castellan::client::records {
 

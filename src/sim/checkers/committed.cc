@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "raft/text.h"
-#include "record/reader.h"
+#include "metadata/raft/text.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::sim {
 

@@ -9,7 +9,7 @@
 #include <functional>
 #include <vector>
 
-#include "image/apply.h"
+#include "metadata/image/apply.h"
 #include "sim/checkers/report.h"
 #include "sim/checkers/seen.h"
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "record/batch.h"
+#include "protocol/record/batch.h"
 
 namespace castellan::sim {
 

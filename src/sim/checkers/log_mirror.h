@@ -10,7 +10,7 @@
 #include <span>
 #include <vector>
 
-#include "io/file.h"
+#include "system/io/file.h"
 
 namespace castellan::sim {
 

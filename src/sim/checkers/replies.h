@@ -16,8 +16,8 @@
 #include <set>
 #include <vector>
 
-#include "base/ids.h"
-#include "image/metadata_record.h"
+#include "common/base/ids.h"
+#include "metadata/image/metadata_record.h"
 #include "sim/checkers/report.h"
 
 namespace castellan::sim {

@@ -5,7 +5,7 @@
 
 #pragma once
 
-#include "raft/core.h"
+#include "metadata/raft/core.h"
 #include "sim/checkers/log_mirror.h"
 
 namespace castellan::sim {

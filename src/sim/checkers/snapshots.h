@@ -7,7 +7,7 @@
 
 #include <map>
 
-#include "io/file.h"
+#include "system/io/file.h"
 #include "sim/checkers/committed.h"
 
 namespace castellan::sim {

@@ -3,7 +3,7 @@
 
 #include "sim/checkers/voter_history.h"
 
-#include "raft/text.h"
+#include "metadata/raft/text.h"
 
 namespace castellan::sim {
 namespace {

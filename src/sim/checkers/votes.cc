@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "raft/rpc.h"
-#include "wire/api_key.h"
+#include "metadata/raft/rpc.h"
+#include "protocol/wire/api_key.h"
 
 namespace castellan::sim {
 

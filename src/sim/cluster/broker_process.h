@@ -10,7 +10,7 @@
 #pragma once
 
 #include "broker/broker.h"
-#include "node/active_controller.h"
+#include "server/forwarding/active_controller.h"
 #include "sim/cluster/connections.h"
 #include "sim/cluster/data_disk.h"
 #include "sim/node.h"

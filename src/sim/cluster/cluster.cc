@@ -3,7 +3,7 @@
 
 #include "sim/cluster/cluster.h"
 
-#include "store/partitions.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::sim::cluster {
 

@@ -5,7 +5,7 @@
 
 #pragma once
 
-#include "image/image.h"
+#include "metadata/image/image.h"
 #include "sim/cluster/machines.h"
 #include "sim/replicas/workload.h"
 

@@ -3,8 +3,8 @@
 
 #include "sim/cluster/connections.h"
 
-#include "base/planted_fault.h"
-#include "wire/api.h"
+#include "common/base/planted_fault.h"
+#include "protocol/wire/api.h"
 
 namespace castellan::sim::cluster {
 

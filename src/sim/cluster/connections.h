@@ -11,8 +11,8 @@
 #include <list>
 
 #include "broker/request.h"
-#include "io/loop.h"
 #include "sim/cluster/environment.h"
+#include "system/io/loop.h"
 
 namespace castellan::sim::cluster {
 

@@ -6,9 +6,9 @@
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
 
+#include "protocol/wire/messages/create_topics_request.h"
+#include "protocol/wire/messages/create_topics_response.h"
 #include "sim/cluster/cluster.h"
-#include "wire/messages/create_topics_request.h"
-#include "wire/messages/create_topics_response.h"
 
 namespace castellan::sim::cluster {
 namespace controller_access_test {

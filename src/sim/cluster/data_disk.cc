@@ -61,7 +61,8 @@ class DataDisk::OpenFile final : public io::File {
 
  private:
   DataDisk& disk_;
-  std::shared_ptr<io::File> file_;  // shared, so that a cold read can be left to another thread (io/cached_reads.h)
+  std::shared_ptr<io::File>
+      file_;  // shared, so that a cold read can be left to another thread (system/io/cached_reads.h)
   Target target_;
 };
 

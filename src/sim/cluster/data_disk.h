@@ -6,8 +6,8 @@
 
 #pragma once
 
-#include "io/memory/memory_file_system.h"
 #include "sim/cluster/environment.h"
+#include "system/io/memory/memory_file_system.h"
 
 namespace castellan::sim::cluster {
 

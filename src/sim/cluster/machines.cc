@@ -5,10 +5,10 @@
 
 #include <fmt/ranges.h>
 
-#include "config/properties.h"
+#include "common/config/properties.h"
 #include "log/meta_properties.h"
-#include "node/envelope.h"
-#include "store/partitions.h"
+#include "replica/manager/partitions.h"
+#include "server/forwarding/envelope.h"
 
 namespace castellan::sim::cluster {
 

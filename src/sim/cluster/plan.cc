@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/prng.h"
+#include "common/base/prng.h"
+#include "replica/manager/topic_names.h"
 #include "sim/transactions/client_side.h"
-#include "store/topic_names.h"
 
 namespace castellan::sim::cluster {
 

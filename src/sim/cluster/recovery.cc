@@ -3,9 +3,9 @@
 
 #include "sim/cluster/recovery.h"
 
+#include "replica/manager/topic_names.h"
 #include "sim/cluster/durability.h"
 #include "sim/cluster/replica_files.h"
-#include "store/topic_names.h"
 
 namespace castellan::sim::cluster {
 

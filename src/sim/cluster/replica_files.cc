@@ -3,8 +3,8 @@
 
 #include "sim/cluster/replica_files.h"
 
-#include "record/control.h"
-#include "record/reader.h"
+#include "protocol/record/control.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::sim::cluster {
 

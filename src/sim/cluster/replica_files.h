@@ -8,9 +8,9 @@
 
 #include <map>
 
-#include "io/file.h"
 #include "log/log.h"
 #include "sim/workloads/record_ledger.h"
+#include "system/io/file.h"
 
 namespace castellan::sim::cluster {
 

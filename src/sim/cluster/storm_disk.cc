@@ -3,7 +3,7 @@
 
 // The disturbances of the brokers' disks.
 
-#include "record/batch.h"
+#include "protocol/record/batch.h"
 #include "sim/cluster/replica_files.h"
 #include "sim/cluster/storm.h"
 

@@ -3,13 +3,13 @@
 
 #include "sim/replicas/applications.h"
 
-#include "record/builder.h"
-#include "record/reader.h"
-#include "wire/codec.h"
-#include "wire/messages/fetch_request.h"
-#include "wire/messages/fetch_response.h"
-#include "wire/messages/produce_request.h"
-#include "wire/messages/produce_response.h"
+#include "protocol/record/builder.h"
+#include "protocol/record/reader.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
+#include "protocol/wire/messages/produce_request.h"
+#include "protocol/wire/messages/produce_response.h"
 
 namespace castellan::sim {
 

@@ -3,10 +3,10 @@
 
 #include "sim/replicas/broker_host.h"
 
-#include "config/properties.h"
+#include "common/config/properties.h"
 #include "log/meta_properties.h"
-#include "store/partitions.h"
-#include "wire/api.h"
+#include "protocol/wire/api.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::sim {
 

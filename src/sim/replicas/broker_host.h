@@ -11,8 +11,8 @@
 #include <memory>
 
 #include "broker/broker.h"
-#include "io/memory/memory_file_system.h"
 #include "sim/replicas/controller_host.h"
+#include "system/io/memory/memory_file_system.h"
 
 namespace castellan::sim {
 

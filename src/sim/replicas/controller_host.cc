@@ -3,10 +3,10 @@
 
 #include "sim/replicas/controller_host.h"
 
-#include "controller/activation.h"
-#include "image/apply.h"
-#include "wire/api.h"
-#include "wire/codec.h"
+#include "metadata/controller/activation.h"
+#include "metadata/image/apply.h"
+#include "protocol/wire/api.h"
+#include "protocol/wire/codec.h"
 
 namespace castellan::sim {
 

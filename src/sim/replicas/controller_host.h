@@ -12,7 +12,7 @@
 
 #pragma once
 
-#include "controller/controller.h"
+#include "metadata/controller/controller.h"
 #include "sim/network.h"
 #include "sim/replicas/workload.h"
 

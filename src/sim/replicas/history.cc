@@ -3,7 +3,7 @@
 
 #include "sim/replicas/history.h"
 
-#include "base/parse_number.h"
+#include "common/base/parse_number.h"
 
 namespace castellan::sim {
 

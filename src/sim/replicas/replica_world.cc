@@ -3,15 +3,15 @@
 
 #include "sim/replicas/replica_world.h"
 
-#include "config/properties.h"
-#include "store/partitions.h"
-#include "store/topic_names.h"
-#include "wire/messages/alter_partition_reassignments_request.h"
-#include "wire/messages/alter_partition_reassignments_response.h"
-#include "wire/messages/create_topics_request.h"
-#include "wire/messages/create_topics_response.h"
-#include "wire/messages/elect_leaders_request.h"
-#include "wire/messages/elect_leaders_response.h"
+#include "common/config/properties.h"
+#include "protocol/wire/messages/alter_partition_reassignments_request.h"
+#include "protocol/wire/messages/alter_partition_reassignments_response.h"
+#include "protocol/wire/messages/create_topics_request.h"
+#include "protocol/wire/messages/create_topics_response.h"
+#include "protocol/wire/messages/elect_leaders_request.h"
+#include "protocol/wire/messages/elect_leaders_response.h"
+#include "replica/manager/partitions.h"
+#include "replica/manager/topic_names.h"
 
 namespace castellan::sim {
 

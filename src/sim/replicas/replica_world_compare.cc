@@ -3,8 +3,8 @@
 
 // When all is over: what clients were told against what is there, and the replicas against each other.
 
+#include "replica/manager/partitions.h"
 #include "sim/replicas/replica_world.h"
-#include "store/partitions.h"
 
 namespace castellan::sim {
 

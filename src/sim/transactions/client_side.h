@@ -5,11 +5,11 @@
 
 #pragma once
 
-#include "runtime/partitioner.h"
+#include "coordinator/runtime/partitioner.h"
+#include "protocol/wire/codec.h"
 #include "sim/network.h"
 #include "sim/replicas/workload.h"
 #include "sim/transactions/ledger.h"
-#include "wire/codec.h"
 
 namespace castellan::sim {
 

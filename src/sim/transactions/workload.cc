@@ -3,13 +3,13 @@
 
 #include "sim/transactions/workload.h"
 
-#include "base/parse_number.h"
-#include "record/control.h"
-#include "store/topic_names.h"
-#include "wire/messages/fetch_request.h"
-#include "wire/messages/fetch_response.h"
-#include "wire/messages/offset_fetch_request.h"
-#include "wire/messages/offset_fetch_response.h"
+#include "common/base/parse_number.h"
+#include "protocol/record/control.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
+#include "protocol/wire/messages/offset_fetch_request.h"
+#include "protocol/wire/messages/offset_fetch_response.h"
+#include "replica/manager/topic_names.h"
 
 namespace castellan::sim {
 

@@ -6,11 +6,11 @@
 
 #pragma once
 
-#include "runtime/partitioner.h"
+#include "coordinator/runtime/partitioner.h"
+#include "protocol/wire/codec.h"
+#include "replica/manager/topic_names.h"
 #include "sim/cluster/environment.h"
 #include "sim/replicas/workload.h"
-#include "store/topic_names.h"
-#include "wire/codec.h"
 
 namespace castellan::sim::cluster {
 

@@ -3,10 +3,10 @@
 
 #include "sim/workloads/group_member.h"
 
-#include "wire/messages/offset_commit_request.h"
-#include "wire/messages/offset_commit_response.h"
-#include "wire/messages/offset_fetch_request.h"
-#include "wire/messages/offset_fetch_response.h"
+#include "protocol/wire/messages/offset_commit_request.h"
+#include "protocol/wire/messages/offset_commit_response.h"
+#include "protocol/wire/messages/offset_fetch_request.h"
+#include "protocol/wire/messages/offset_fetch_response.h"
 
 namespace castellan::sim::cluster {
 

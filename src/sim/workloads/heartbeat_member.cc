@@ -3,12 +3,12 @@
 
 #include "sim/workloads/heartbeat_member.h"
 
-#include "wire/messages/consumer_group_heartbeat_request.h"
-#include "wire/messages/consumer_group_heartbeat_response.h"
-#include "wire/messages/share_group_heartbeat_request.h"
-#include "wire/messages/share_group_heartbeat_response.h"
-#include "wire/messages/streams_group_heartbeat_request.h"
-#include "wire/messages/streams_group_heartbeat_response.h"
+#include "protocol/wire/messages/consumer_group_heartbeat_request.h"
+#include "protocol/wire/messages/consumer_group_heartbeat_response.h"
+#include "protocol/wire/messages/share_group_heartbeat_request.h"
+#include "protocol/wire/messages/share_group_heartbeat_response.h"
+#include "protocol/wire/messages/streams_group_heartbeat_request.h"
+#include "protocol/wire/messages/streams_group_heartbeat_response.h"
 
 namespace castellan::sim::cluster {
 

@@ -3,17 +3,17 @@
 
 #include "sim/workloads/record_clients.h"
 
-#include "record/builder.h"
-#include "wire/messages/describe_log_dirs_request.h"
-#include "wire/messages/describe_log_dirs_response.h"
-#include "wire/messages/describe_producers_request.h"
-#include "wire/messages/describe_producers_response.h"
-#include "wire/messages/fetch_request.h"
-#include "wire/messages/fetch_response.h"
-#include "wire/messages/list_offsets_request.h"
-#include "wire/messages/list_offsets_response.h"
-#include "wire/messages/produce_request.h"
-#include "wire/messages/produce_response.h"
+#include "protocol/record/builder.h"
+#include "protocol/wire/messages/describe_log_dirs_request.h"
+#include "protocol/wire/messages/describe_log_dirs_response.h"
+#include "protocol/wire/messages/describe_producers_request.h"
+#include "protocol/wire/messages/describe_producers_response.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/produce_request.h"
+#include "protocol/wire/messages/produce_response.h"
 
 namespace castellan::sim::cluster {
 

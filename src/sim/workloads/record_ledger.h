@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "record/reader.h"
+#include "protocol/record/reader.h"
 #include "sim/cluster/environment.h"
 
 namespace castellan::sim::cluster {

@@ -3,8 +3,8 @@
 
 #include "sim/workloads/share_consumer.h"
 
-#include "wire/messages/share_fetch_request.h"
-#include "wire/messages/share_fetch_response.h"
+#include "protocol/wire/messages/share_fetch_request.h"
+#include "protocol/wire/messages/share_fetch_response.h"
 
 namespace castellan::sim::cluster {
 

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "auth/java_compat/pattern.h"
+
+#include <gtest/gtest.h>
+
+namespace castellan::jvm {
+namespace pattern_test {
+
+// Those of the candidates that match, one character each.
+std::string matching(std::string_view expression, std::string_view candidates) {
+  const auto pattern = Pattern::compile(expression);
+  if (!pattern) return pattern.error().message;
+  std::string found;
+  for (const char c : candidates) {
+    if (pattern->matches({&c, 1}).value()) found += c;
+  }
+  return found;
+}
+
+TEST(Pattern, character_classes_have_javas_meaning) {
+  constexpr std::string_view candidates = "abxA1-._:&]^ ";
+  for (const auto& [expression, expected] : std::initializer_list<std::pair<const char*, const char*>>{
+           {R"([\w-.])", "abxA1-._"},
+           {R"([^\w-.])", ":&]^ "},
+           {R"([\d-x])", "x1-"},
+           {R"([a-b-x])", "abx-"},
+           {R"([a-])", "a-"},
+           {R"([]a])", "a]"},
+           {R"([a^&])", "a&^"},
+           {R"([a[0-9]])", "a1"},
+           {R"([^a[0-9]\W])", "bxA_"},
+           {R"([a-z&&[^b]])", "ax"},
+           {R"([a-z&&b-x&&[^x]])", "b"},
+           {R"([^a-z&&[^b]])", "bA1-._:&]^ "},
+           {R"([^[^a]])", "a"},
+           {R"([[:alpha:]])", "a:"},
+           {R"([\Q^]-\E])", "-]^"},
+           {R"(\p{Alpha})", "abxA"},
+           {R"([\P{Alnum}&&\P{Punct}])", " "},
+           {R"([\p{Upper}-.])", "A-."},
+           {R"(\p{IsLatin})", "abxA"},
+           {R"(\p{javaLowerCase})", "abx"},
+           {R"([\u0061-\x62\0101])", "abA"},
+           {R"((?iu)a)", "aA"},
+           {R"(\Q[\E|\[|a)", "a"},
+       }) {
+    EXPECT_EQ(matching(expression, candidates), expected) << expression;
+  }
+}
+
+TEST(Pattern, a_rewritten_class_can_be_repeated_and_adds_no_group) {
+  const auto pattern = Pattern::compile(R"(^CN=([a-zä&&[^x]]+)([\w-.[@]]*)$)").value();
+  EXPECT_EQ(pattern.replace("CN=bäx-1@a", "$2/$1", false).value(), "x-1@a/bä");
+  EXPECT_TRUE(Pattern::compile(R"(\ud83d\ude00)")->matches("\U0001f600").value());
+}
+
+TEST(Pattern, what_cannot_have_javas_meaning_is_refused) {
+  for (const std::string& expression : std::initializer_list<std::string>{
+           "(?U)\\w", "\\p{InGreek}", "(?x)[a b]", "[a-\\d]", "[a", "[a&&", "[&&]", "[a&&[a]&b]", "[a&&&b]", "\\u12",
+           "\\0", "\\p{L", "a\\", "\\ud83d\\u0041", std::string(100, '[')}) {
+    EXPECT_TRUE(matching(expression, "").contains("is no regular expression")) << expression;
+  }
+}
+
+}  // namespace pattern_test
+}  // namespace castellan::jvm

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One HTTP request to an identity provider, by libcurl. Redirects are not followed.
+//
+// libcurl is loaded on first use instead of being linked. It brings some twenty libraries, whose loading would add to
+// the start time and the memory of every node and every tool.
+//
+// Blocks. Any thread.
+
+#pragma once
+
+#include <chrono>
+
+#include "auth/tls/context.h"
+
+namespace castellan::sasl {
+
+struct HttpRequest {
+  std::string url;
+  std::string host;           // of the URL
+  std::string form;           // empty: GET
+  std::string authorization;  // the header's value; empty: none
+  tls::ContextPtr tls;        // for https
+  std::chrono::milliseconds connect_timeout{}, read_timeout{};
+};
+
+struct HttpResponse {
+  long status = 0;
+  std::string body;
+};
+
+// NETWORK_EXCEPTION when another attempt may help, otherwise INVALID_CONFIG. Messages do not have the URL.
+Result<HttpResponse> send_http(const HttpRequest& request);
+
+}  // namespace castellan::sasl

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// An address of an identity provider that a setting names: file:, http: or https:. It is used only when the system
+// property org.apache.kafka.sasl.oauthbearer.allowed.urls lists it, as in Apache Kafka; so redirections are not
+// followed. The ssl.* options of the JAAS module say whom https trusts.
+//
+// Blocks, for sasl.login.connect.timeout.ms plus sasl.login.read.timeout.ms at most (10 s each without them). Any
+// thread.
+
+#pragma once
+
+#include "auth/sasl/mechanism.h"
+#include "auth/sasl/oauth/http.h"
+
+namespace castellan::sasl {
+
+class WebAddress {
+ public:
+  static Result<WebAddress> of(const Setup& setup, std::string_view key);
+
+  // For messages: without a password or a query.
+  const std::string& text() const { return text_; }
+  // Its path, when it is a file.
+  std::optional<std::string> file() const { return request_.host.empty() ? std::optional(path_) : std::nullopt; }
+
+  // The body of the answer to a GET or, with a form, a POST. NETWORK_EXCEPTION when another attempt may help.
+  Result<std::string> ask(const std::string& form = {}, const std::string& authorization = {}) const;
+  // The same until it succeeds or `patience` is over, with pauses that double.
+  Result<std::string> ask_patiently(Duration pause, Duration patience, const std::string& form = {},
+                                    const std::string& authorization = {}) const;
+
+ private:
+  std::string text_, path_;
+  HttpRequest request_;
+};
+
+// As a form has its values.
+std::string url_encoded(std::string_view text);
+
+}  // namespace castellan::sasl

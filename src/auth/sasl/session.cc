@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "auth/sasl/session.h"
+
+#include <algorithm>
+
+#include "common/base/words.h"
+#include "protocol/wire/header.h"
+#include "protocol/wire/messages/sasl_authenticate_request.h"
+#include "protocol/wire/messages/sasl_authenticate_response.h"
+#include "protocol/wire/messages/sasl_handshake_request.h"
+#include "protocol/wire/messages/sasl_handshake_response.h"
+
+namespace castellan::sasl {
+namespace {
+
+using wire::ApiKey;
+
+// Empty when it cannot be written.
+template <class Response>
+Bytes response_frame(const wire::RequestStart& start, const Response& response) {
+  const auto frame = wire::encode_response(start, response);
+  return frame ? frame->to_bytes() : Bytes();
+}
+
+class Session final : public io::Authenticator {
+ public:
+  Session(std::shared_ptr<const Offer> offer, const io::Clock& clock) : offer_(std::move(offer)), clock_(clock) {}
+
+  bool passes(BytesView frame, MonotonicTime now) override {
+    if (exchange_ || frame.size() < 2 * sizeof(int16_t)) return false;
+    const auto api = static_cast<ApiKey>(load_big_endian<int16_t>(frame.data()));
+    if (first_mechanism_) return now < ends_ && !(api == ApiKey::SASL_HANDSHAKE && may_log_in_again(now));
+    if (api != ApiKey::API_VERSIONS || version_questions_left_ == 0) return false;
+    // Who asks in a version that is not here is told which are, and asks again.
+    const bool understood =
+        load_big_endian<int16_t>(frame.data() + 2) <= wire::find_api(static_cast<int16_t>(api))->valid.last;
+    version_questions_left_ = understood ? 0 : version_questions_left_ - 1;
+    return true;
+  }
+
+  bool step_takes_time() const override { return exchange_ && mechanism_->acceptor.takes_time; }
+
+  Step step(BytesView frame) override {
+    // A stranger's frame is not even read then; this is for who logs in again.
+    if (exchange_ && frame.size() > offer_->frame_bytes_most) {
+      return {.refusal = fmt::format("a frame of {} bytes in its login; sasl.server.max.receive.size is {}",
+                                     frame.size(), offer_->frame_bytes_most)};
+    }
+    auto taken = exchange_ && bare_ ? take_bare(frame) : take_request(frame);
+    return taken ? std::move(*taken) : Step{.refusal = taken.error().message};
+  }
+
+ private:
+  // Once a second: a login costs more than any quota counts.
+  bool may_log_in_again(MonotonicTime now) const { return ends_ != MonotonicTime::never() && now >= again_from_; }
+
+  Result<Step> take_request(BytesView frame) {
+    wire::Reader reader(frame);
+    const auto start = wire::read_request_header(reader);
+    if (!start) return fail(login_failed, "what it sent is no request, and no SASL handshake");
+    if (exchange_) {
+      if (start->api->key == ApiKey::SASL_AUTHENTICATE) return authenticate(*start, reader);
+      return fail(login_failed, "Unexpected Kafka request of type {} during SASL authentication", start->api->name);
+    }
+    if (start->api->key == ApiKey::SASL_HANDSHAKE && (!first_mechanism_ || may_log_in_again(clock_.monotonic())))
+      return shake_hands(*start, reader);
+    if (first_mechanism_)
+      return Step{
+          .refusal = fmt::format("the login of {} has expired, and was not renewed", words::printable(principal_)),
+          .expired = true};
+    return fail(
+        login_failed,
+        "Unexpected Kafka request of type {} during SASL handshake; the client's security protocol does not fit",
+        start->api->name);
+  }
+
+  Result<Step> shake_hands(const wire::RequestStart& start, wire::Reader& reader) {
+    TRY(const auto request, wire::decode_as<wire::SaslHandshakeRequest>(start.version, reader));
+    wire::SaslHandshakeResponse response;
+    for (const auto& mechanism : offer_->mechanisms) response.mechanisms.push_back(mechanism.name);
+    const auto found = std::ranges::find(offer_->mechanisms, request.mechanism, &Offer::Mechanism::name);
+    if (found == offer_->mechanisms.end()) {
+      response.error_code = static_cast<int16_t>(ErrorCode::UNSUPPORTED_SASL_MECHANISM);
+      return Step{response_frame(start, response),
+                  fmt::format("the SASL mechanism {} is not among sasl.enabled.mechanisms",
+                              words::printable(request.mechanism, 20))};
+    }
+    if (first_mechanism_) again_from_ = clock_.monotonic() + std::chrono::seconds(1);
+    mechanism_ = &*found;
+    exchange_ = mechanism_->acceptor.begin();
+    bare_ = start.version == 0;
+    return Step{response_frame(start, response)};
+  }
+
+  Result<Step> authenticate(const wire::RequestStart& start, wire::Reader& reader) {
+    TRY(const auto request, wire::decode_as<wire::SaslAuthenticateRequest>(start.version, reader));
+    wire::SaslAuthenticateResponse response;
+    Step step;
+    if (const auto answer = advance(request.auth_bytes, step)) {
+      response.auth_bytes = to_bytes(*answer);
+      if (step.identity) response.session_lifetime_ms = lifetime_.count();
+    } else {
+      step.refusal = answer.error().message;
+      response.error_code = static_cast<int16_t>(login_failed);
+      response.error_message =
+          !exchange_->told.empty()
+              ? exchange_->told
+              : fmt::format(
+                    "Authentication failed during {}authentication due to invalid credentials with SASL mechanism {}",
+                    first_mechanism_ ? "re-" : "", mechanism_->name);
+    }
+    step.answer = response_frame(start, response);
+    return step;
+  }
+
+  Result<Step> take_bare(BytesView frame) {
+    Step step;
+    TRY(const auto answer, advance(frame, step));
+    if (step.identity && mechanism_->name == "GSSAPI") return step;  // its last word is the client's
+    step.answer = to_bytes(std::string(sizeof(int32_t), '\0') + answer);
+    store_big_endian(step.answer.data(), static_cast<int32_t>(answer.size()));
+    return step;
+  }
+
+  Result<std::string> advance(BytesView message, Step& step) {
+    const auto refuse = [&](std::string why) { return unexpected({login_failed, exchange_->told = std::move(why)}); };
+    if (first_mechanism_ && first_mechanism_ != mechanism_) {
+      return refuse(fmt::format(
+          "SASL mechanism '{}' requested by client is not supported for re-authentication of mechanism '{}'",
+          mechanism_->name, first_mechanism_->name));
+    }
+    auto answer = exchange_->step(as_text(message), clock_.wall());
+    if (!answer)
+      return fail(login_failed, "Failed authentication with {}: {}", mechanism_->name, answer.error().message);
+    const auto identity = exchange_->identity;
+    if (!identity) return answer;
+    if (first_mechanism_ && identity->principal != principal_) {
+      return refuse(fmt::format("Cannot change principals during re-authentication from {}: {}",
+                                words::printable(principal_), words::printable(identity->principal)));
+    }
+    step.identity = identity;
+    log_in(*identity);
+    return answer;
+  }
+
+  void log_in(const io::Identity& identity) {
+    lifetime_ = mechanism_->lifetime;
+    if (identity.expires) {
+      // Clients count it in nanoseconds.
+      const auto most = lifetime_.count() > 0 ? lifetime_ : std::chrono::years(100);
+      lifetime_ =
+          std::clamp(std::chrono::milliseconds(identity.expires->milliseconds - clock_.wall().milliseconds), {}, most);
+    }
+    ends_ = identity.expires || lifetime_.count() > 0 ? clock_.monotonic() + lifetime_ : MonotonicTime::never();
+    principal_ = identity.principal;
+    first_mechanism_ = mechanism_;
+    exchange_.reset();
+  }
+
+  std::shared_ptr<const Offer> offer_;
+  const io::Clock& clock_;
+  int version_questions_left_ = 3;
+  const Offer::Mechanism* mechanism_ = nullptr;
+  std::unique_ptr<Exchange> exchange_;  // while exchanging
+  bool bare_ = false;
+  // Once it has logged in.
+  const Offer::Mechanism* first_mechanism_ = nullptr;
+  std::string principal_;
+  std::chrono::milliseconds lifetime_{};
+  MonotonicTime ends_, again_from_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<const Offer>> offer_of(const config::SecuritySettings& settings, const Users& users,
+                                              const io::Clock& clock) {
+  auto offer = std::make_shared<Offer>();
+  offer->frame_bytes_most = static_cast<size_t>(settings.integer("sasl.server.max.receive.size"));
+  const auto names = settings.list("sasl.enabled.mechanisms");
+  for (const std::string& name : names) {
+    // GSSAPI is the default, which people add theirs to. Apache Kafka starts then, and serves the others.
+    if (name == "GSSAPI" && names.size() > 1) {
+      TRY(const auto module, login_module(settings.of_mechanism(name), name));
+      offer->lacks_kerberos = module.name.empty();
+      if (offer->lacks_kerberos) continue;
+    }
+    TRY(auto acceptor, acceptor_of(name, settings, users, clock));
+    offer->mechanisms.push_back(
+        {name, std::move(acceptor), settings.of_mechanism(name).milliseconds("connections.max.reauth.ms")});
+  }
+  if (offer->mechanisms.empty()) return settings.refuse("sasl.enabled.mechanisms", "No SASL mechanisms are enabled");
+  return offer;
+}
+
+std::unique_ptr<io::Authenticator> make_session(std::shared_ptr<const Offer> offer, const io::Clock& clock) {
+  return std::make_unique<Session>(std::move(offer), clock);
+}
+
+}  // namespace castellan::sasl

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// AlterReplicaLogDirs: partitions of this broker are to lie in another log directory. The answer says that the move has
+// begun.
+
+#include "broker/broker.h"
+#include "broker/handlers/handlers.h"
+#include "protocol/wire/messages/alter_replica_log_dirs_request.h"
+#include "protocol/wire/messages/alter_replica_log_dirs_response.h"
+#include "replica/manager/directory_moves.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::broker {
+
+namespace {
+
+ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index, const std::string& path) {
+  const auto* named = broker.partitions().directories().named_by_client(path);
+  if (!named) return ErrorCode::LOG_DIR_NOT_FOUND;
+  const std::string& directory = named->path;
+  if (auto* partition = broker.partitions().find(topic, index).partition)
+    return broker.moves().begin(*partition, directory);
+  // A reassignment asks before the replica is here. Were it made elsewhere, it would be copied twice.
+  if (!broker.image().topics.partition(topic, index)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  broker.partitions().prefer_directory({topic, index}, directory);
+  return ErrorCode::REPLICA_NOT_AVAILABLE;
+}
+
+}  // namespace
+
+void handle_alter_replica_log_dirs(Broker& broker, RequestPtr request, wire::AlterReplicaLogDirsRequest& body) {
+  const bool allowed = broker.rights(*request).allow(AclOperation::ALTER);
+  std::map<std::string, std::map<int32_t, ErrorCode>> errors;
+  for (const auto& directory : body.dirs) {
+    for (const auto& topic : directory.topics) {
+      for (const int32_t index : topic.partitions)
+        errors[topic.name][index] = allowed ? move_partition(broker, topic.name, index, directory.path)
+                                            : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+    }
+  }
+  wire::AlterReplicaLogDirsResponse response;
+  for (const auto& [name, partitions] : errors) {
+    auto& topic = response.results.emplace_back();
+    topic.topic_name = name;
+    for (const auto& [index, error] : partitions)
+      topic.partitions.push_back({.partition_index = index, .error_code = static_cast<int16_t>(error)});
+  }
+  reply(*request, response);
+}
+
+}  // namespace castellan::broker

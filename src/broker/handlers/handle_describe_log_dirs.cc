@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// DescribeLogDirs: what lies where and how large it is.
+
+#include "broker/broker.h"
+#include "broker/handlers/handlers.h"
+#include "metadata/image/image.h"
+#include "replica/manager/directory_moves.h"
+#include "replica/manager/partitions.h"
+#include "protocol/wire/messages/describe_log_dirs_request.h"
+#include "protocol/wire/messages/describe_log_dirs_response.h"
+
+namespace castellan::broker {
+
+void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::DescribeLogDirsRequest& body) {
+  std::set<std::pair<std::string, int32_t>> wanted;
+  if (body.topics) {
+    for (const auto& topic : *body.topics) {
+      for (const int32_t index : topic.partitions) wanted.emplace(topic.topic, index);
+    }
+  }
+  wire::DescribeLogDirsResponse response;
+  for (const auto& directory : broker.partitions().directories().all()) {
+    auto& result = response.results.emplace_back();
+    result.log_dir = directory->absolute_path;
+    result.is_cordoned = broker.image().features.version_or_minimum().cordoned_log_dirs_supported() && broker.partitions().directories().is_cordoned(*directory);
+    if (!directory->online()) {
+      result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);
+      continue;
+    }
+    if (request->version() >= 4) {
+      if (auto space = broker.context().files.disk_space(directory->path)) {
+        result.total_bytes = static_cast<int64_t>(space->total_bytes);
+        result.usable_bytes = static_cast<int64_t>(space->usable_bytes);
+      }
+    }
+    std::map<std::string, std::vector<Partition*>> by_topic;
+    for (const auto& [id, partition] : broker.partitions().all()) {
+      if (partition->offline() || partition->directory() != directory->path) continue;
+      if (body.topics && !wanted.contains({partition->topic(), partition->index()})) continue;
+      by_topic[partition->topic()].push_back(partition.get());
+    }
+    std::map<std::string, std::vector<std::pair<Partition*, log::Log*>>> moving;
+    for (const auto& [id, move] : broker.moves().all()) {
+      auto* partition = broker.partitions().hosted(id);
+      if (!partition || partition->offline() || move->directory != directory->path) continue;
+      if (body.topics && !wanted.contains({partition->topic(), partition->index()})) continue;
+      moving[partition->topic()].emplace_back(partition, move->log.get());
+      by_topic[partition->topic()];
+    }
+    for (const auto& [name, partitions] : by_topic) {
+      auto& topic = result.topics.emplace_back();
+      topic.name = name;
+      for (auto* partition : partitions) {
+        auto& described = topic.partitions.emplace_back();
+        described.partition_index = partition->index();
+        described.partition_size = static_cast<int64_t>(partition->log()->size());
+        described.offset_lag = std::max<int64_t>(0, partition->high_watermark() - partition->log()->log_end_offset());
+      }
+      for (const auto& [partition, copy] : moving[name]) {
+        topic.partitions.push_back({.partition_index = partition->index(),
+                                    .partition_size = static_cast<int64_t>(copy->size()),
+                                    .offset_lag = std::max<int64_t>(0, partition->log()->log_end_offset() - copy->log_end_offset()),
+                                    .is_future_key = true});
+      }
+    }
+  }
+  reply(*request, response);
+}
+
+}  // namespace castellan::broker

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Fetch: answers with what is there, or waits until there is enough, something is wrong, or the
+// client's time is over.
+
+#include "broker/broker.h"
+#include "broker/charge.h"
+#include "broker/fetch.h"
+#include "broker/handlers/handlers.h"
+#include "broker/metadata_view.h"
+#include "broker/metrics.h"
+#include "replica/state/fetch_session.h"
+#include "replica/fetcher/replication.h"
+#include "replica/manager/cold_reads.h"
+#include "replica/manager/partitions.h"
+#include "protocol/wire/messages/fetch_request.h"
+
+namespace castellan::broker {
+
+namespace {
+
+std::vector<NodeId> leaders_in(const wire::FetchResponse& response) {
+  std::vector<NodeId> leaders;
+  for (const auto& topic : response.responses)
+    for (const auto& partition : topic.partitions) leaders.push_back(NodeId{partition.current_leader.leader_id});
+  return leaders;
+}
+
+// All of a session's, at each look: a right may be lost while the session lasts, and while a fetch waits.
+void check_rights(const Rights& rights, bool as_follower, std::vector<FetchTarget>& targets) {
+  const FetchTarget* last = nullptr;
+  for (FetchTarget& target : targets) {
+    if (last && (as_follower || last->topic == target.topic)) target.denied = last->denied;
+    else if (as_follower) target.denied = !rights.allow(AclOperation::CLUSTER_ACTION);
+    else target.denied = !target.topic.empty() && !rights.allow(AclOperation::READ, Resource::topic(target.topic));
+    last = &target;
+  }
+}
+
+class WaitingFetch : public store::Waiting {
+ public:
+  WaitingFetch(Broker& broker, RequestPtr request, partition::FetchContext context, std::vector<FetchTarget> targets, FetchLimits limits, int64_t min_bytes)
+      : Waiting(broker.context().loop, limits.replica_id >= 0 ? Sees::log_end : Sees::committed),
+        broker_(broker), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
+
+  bool try_complete() override {
+    if (warming_ || still_too_little()) return false;
+    auto result = read();
+    if (!result) return false;
+    if (!expired_ && result->bytes < min_bytes_ && !result->at_once && !targets_.empty()) {
+      remember_sizes(*result);
+      if (result->bytes == 0 && !result->throttled) nothing_new_ = std::move(result);
+      return false;
+    }
+    finish(std::move(*result));
+    return true;
+  }
+  // An answer that is just being read from disk comes when it is there.
+  void expire() override {
+    expired_ = true;
+    if (nothing_new_ && !lacks_rights()) finish(std::move(*nothing_new_));
+    else try_complete();
+  }
+
+  // Right after the first look.
+  void wait_for_all() {
+    limits_.has_waited = true;
+    for (size_t i = 0; i < targets_.size(); ++i) {
+      if (targets_[i].partition) watch(targets_[i].partition->waiting, i);
+    }
+  }
+
+ private:
+  void remember_sizes(const FetchResult& result) {
+    // With few partitions, reading all of them is cheaper than reading the changed ones twice.
+    constexpr size_t few_partitions = 16;
+    if (targets_.size() <= few_partitions || result.throttled) return;
+    sizes_.reserve(targets_.size());
+    for (const auto& data : result.partitions) sizes_.push_back(static_cast<int64_t>(data.records.size()));
+    total_size_ = result.bytes;
+  }
+
+  // Reads only the partitions that have changed, so that the cost of a change does not grow with the size of the fetch.
+  bool still_too_little() {
+    if (sizes_.empty() || expired_) return false;
+    for (const size_t i : take_changed()) {
+      std::vector<FetchTarget> one{targets_[i]};
+      locate(broker_, one);
+      FetchResult result = read_targets(broker_, one, limits_);
+      total_size_ += result.bytes - std::exchange(sizes_[i], result.bytes);
+      if (result.at_once || result.throttled || !result.cold.empty() || total_size_ >= min_bytes_) return false;
+      if (result.bytes > 0) nothing_new_.reset();
+      if (nothing_new_) nothing_new_->partitions[i] = std::move(result.partitions.front());
+    }
+    return true;
+  }
+
+  bool lacks_rights() {
+    if (!broker_.authorizer()) return false;
+    check_rights(broker_.rights(*request_), limits_.replica_id >= 0, targets_);
+    return std::ranges::any_of(targets_, &FetchTarget::denied);
+  }
+
+  // Nothing when something is cold: a reader reads it, and then it is tried again.
+  std::optional<FetchResult> read() {
+    nothing_new_.reset();
+    sizes_.clear();
+    if (!std::exchange(just_located_, false)) locate(broker_, targets_);
+    if (broker_.authorizer()) check_rights(broker_.rights(*request_), limits_.replica_id >= 0, targets_);
+    auto result = read_targets(broker_, targets_, limits_);
+    if (result.cold.empty()) return result;
+    if (last_missed_.again(result.cold.front())) {
+      FetchLimits waiting = limits_;
+      waiting.may_block = true;
+      return read_targets(broker_, targets_, waiting);
+    }
+    warming_ = true;
+    store::warm_then(broker_.context(), std::move(result.cold),
+                     [self = std::static_pointer_cast<WaitingFetch>(shared_from_this())] { self->on_warm(); });
+    return std::nullopt;
+  }
+
+  void on_warm() {
+    warming_ = false;
+    if (expired_) try_complete();
+    else look();
+  }
+
+  // Beyond a quota the answer has no partitions, and the session does not take them for told.
+  bool held_back(const FetchResult& result) {
+    constexpr size_t answer_bytes = 17, partition_bytes = 37;  // about, around the records
+    size_t bytes = answer_bytes;
+    for (const auto& data : result.partitions)
+      if (data.records.size() > 0 || context_.kind != partition::FetchContext::Kind::INCREMENTAL) bytes += partition_bytes + data.records.size();
+    const Duration wait = request_->charge->settle_fetch(bytes);
+    if (wait == Duration::zero()) return false;
+    const auto outcome = broker_.fetch_sessions().throttled(context_);
+    reply(*request_, wire::FetchResponse{.throttle_time_ms = throttle(*request_, wait), .error_code = static_cast<int16_t>(outcome.error), .session_id = outcome.session_id});
+    return true;
+  }
+
+  void finish(FetchResult result) {
+    if (request_->charge && held_back(result)) return;
+    broker_.metrics().fetch_requests.add(result.partitions.size());
+    (limits_.replica_id >= 0 ? broker_.replication().metrics().bytes_out : broker_.metrics().bytes_out).add(static_cast<uint64_t>(result.bytes));
+    if (limits_.replica_id >= 0) count_for_follower(result);
+    uint64_t failed = 0;
+    for (const auto& data : result.partitions) failed += data.error_code != 0;
+    if (failed > 0) broker_.metrics().failed_fetch_requests.add(failed);
+    std::vector<partition::FetchResult> told;
+    told.reserve(result.partitions.size());
+    for (const auto& data : result.partitions) {
+      told.push_back({.error = static_cast<ErrorCode>(data.error_code),
+                      .high_watermark = data.high_watermark,
+                      .log_start_offset = data.log_start_offset,
+                      .has_records = data.records.size() > 0,
+                      .has_preferred_replica = data.preferred_read_replica >= 0,
+                      .has_diverging_epoch = data.diverging_epoch.epoch >= 0});
+    }
+    const auto outcome = broker_.fetch_sessions().finish(broker_.now().monotonic, context_, told);
+    wire::FetchResponse response;
+    response.error_code = static_cast<int16_t>(outcome.error);
+    response.session_id = outcome.session_id;
+    for (size_t i = 0; outcome.error == ErrorCode::NONE && i < targets_.size(); ++i) {
+      if (!outcome.include[i]) continue;
+      const auto& key = context_.partitions[i].key;
+      if (response.responses.empty() || response.responses.back().topic != key.topic || response.responses.back().topic_id != key.topic_id) {
+        auto& topic = response.responses.emplace_back();
+        topic.topic = key.topic;
+        topic.topic_id = key.topic_id;
+      }
+      response.responses.back().partitions.push_back(std::move(result.partitions[i]));
+    }
+    // The client has just talked to this node: it needs no address of it.
+    if (limits_.version >= 16) name_leaders(MetadataView{broker_.image(), request_->listener()}, leaders_in(response), broker_.node_id(), response.node_endpoints);
+    reply(*request_, response);
+  }
+
+  // Only what leaves counts against the quota of throttled replicas, not each look at it.
+  void count_for_follower(const FetchResult& result) {
+    for (size_t i = 0; i < targets_.size(); ++i) {
+      if (result.partitions[i].records.size() == 0) continue;
+      broker_.replication().count_for_follower(*targets_[i].partition, static_cast<int64_t>(result.partitions[i].records.size()));
+    }
+  }
+
+  Broker& broker_;
+  RequestPtr request_;
+  partition::FetchContext context_;
+  std::vector<FetchTarget> targets_;
+  FetchLimits limits_;
+  int64_t min_bytes_;
+  bool just_located_ = true;
+  // What the last look found, when that was no records. Whatever moves brings a new look, so this is the answer when the
+  // time is over: an idle follower's partitions are read once for each fetch, not twice.
+  std::optional<FetchResult> nothing_new_;
+  std::vector<int64_t> sizes_;  // bytes that each target had when it was last read; empty: all must be read
+  int64_t total_size_ = 0;
+  bool warming_ = false;
+  store::LastMissed last_missed_;
+  bool expired_ = false;
+};
+
+// The partitions to read by name; a name that the id does not lead to (any more) stays empty.
+std::vector<FetchTarget> targets_of(Broker& broker, const partition::FetchContext& context) {
+  std::vector<FetchTarget> targets;
+  targets.reserve(context.partitions.size());
+  for (const auto& asked : context.partitions) {
+    auto& target = targets.emplace_back();
+    target.topic_id = TopicId{asked.key.topic_id};
+    target.index = asked.key.partition;
+    target.offset = asked.fetch_offset;
+    target.max_bytes = asked.max_bytes;
+    target.leader_epoch = asked.current_leader_epoch;
+    target.last_fetched_epoch = asked.last_fetched_epoch;
+    target.log_start = asked.log_start_offset;
+    if (!context.uses_topic_ids) {
+      target.topic = asked.key.topic;
+    } else if (const auto* known = broker.image().topics.topic(target.topic_id)) {
+      target.topic = known->name;
+    } else if (context.kind == partition::FetchContext::Kind::INCREMENTAL) {
+      target.topic = broker.partitions().name_of_deleted(target.topic_id);  // the session goes on with the name that it knew
+    }
+  }
+  locate(broker, targets);
+  return targets;
+}
+
+}  // namespace
+
+void handle_fetch(Broker& broker, RequestPtr request, wire::FetchRequest& body) {
+  const int16_t version = request->version();
+  const auto refuse = [&](ErrorCode error) {
+    wire::FetchResponse response;
+    response.error_code = static_cast<int16_t>(error);
+    reply(*request, response);
+  };
+  if (body.isolation_level < 0 || body.isolation_level > 1) return refuse(ErrorCode::INVALID_REQUEST);
+  auto context = broker.fetch_sessions().open(broker.now().monotonic, version, body);
+  // Who only says so gets nothing of a follower's: no place among the sessions, no say in the high watermark, no exemption.
+  context.is_follower = context.is_follower && broker.rights(*request).has(AclOperation::CLUSTER_ACTION);
+  if (context.is_follower) exempt_from_quotas(*request);
+  if (context.error != ErrorCode::NONE) return refuse(context.error);
+  FetchLimits limits;
+  limits.version = version;
+  limits.replica_id = version >= 15 ? body.replica_state.replica_id : body.replica_id;
+  limits.replica_epoch = version >= 15 ? body.replica_state.replica_epoch : -1;
+  if (limits.replica_id < 0 && broker.static_server().selects_replicas_by_rack()) {
+    limits.rack = body.rack_id;
+    limits.listener = request->listener();
+  }
+  limits.read_committed = body.isolation_level == 1;
+  limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, broker.server().values.integer("fetch.max.bytes"));
+  if (request->charge) limits.max_bytes = std::min(limits.max_bytes, request->charge->bytes_at_once());
+  auto targets = targets_of(broker, context);
+  if (context.is_follower) note_follower(broker, targets, limits);
+  // Who asks for more than an answer may hold is not kept waiting for it.
+  const int64_t min_bytes = std::min<int64_t>(body.min_bytes, limits.max_bytes);
+  auto waiting = std::make_shared<WaitingFetch>(broker, std::move(request), std::move(context), std::move(targets), limits, min_bytes);
+  waiting->look();
+  if (waiting->done()) return;
+  if (body.max_wait_ms <= 0) return waiting->expire();
+  waiting->wait_for_all();
+  waiting->start(broker.deadlines(), broker.now().monotonic + std::chrono::milliseconds(body.max_wait_ms));
+}
+
+}  // namespace castellan::broker

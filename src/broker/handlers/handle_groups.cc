@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What clients ask of the group coordinator: the whole request goes there (coordinator/service/groups.h).
+
+#include "broker/broker.h"
+#include "broker/commit_refusal.h"
+#include "broker/group_request.h"
+#include "broker/handlers/handlers.h"
+#include "coordinator/group/describe.h"
+#include "coordinator/service/groups.h"
+
+namespace castellan::broker {
+
+namespace {
+
+group::ApiRequest for_groups(Broker& broker, const RequestPtr& request, group::ApiRequestBody body) {
+  group::ApiRequest input;
+  input.version = request->version();
+  input.client_id = request->start().client_id;
+  input.client_host = "/" + request->client_host();
+  input.body = std::move(body);
+  input.rights = broker.rights(*request);
+  return input;
+}
+
+void ask_groups(Broker& broker, RequestPtr request, group::ApiRequestBody body) {
+  group::ApiRequest input = for_groups(broker, request, std::move(body));
+  const RequestPtr asked = std::move(request);
+  pass_to_groups(broker, asked, std::move(input), [request = asked](const group::ApiResponseBody& answer) {
+    std::visit(
+        [&](const auto& response) {
+          if constexpr (requires { response.info(); }) reply(*request, response);
+        },
+        answer);
+  });
+}
+
+// `amend` fits the answer to the client's rights.
+template <class Response, class Amend>
+void ask_groups_and_amend(Broker& broker, RequestPtr request, group::ApiRequestBody body, Amend amend) {
+  if (!broker.authorizer()) return ask_groups(broker, std::move(request), std::move(body));
+  pass_to_groups(broker, request, for_groups(broker, request, std::move(body)),
+                 [&broker, request, amend = std::move(amend)](const group::ApiResponseBody& answer) {
+                   Response response = std::get<Response>(answer);
+                   amend(broker.rights(*request), response);
+                   reply(*request, response);
+                 });
+}
+
+template <class Heartbeat>
+void ask_if_topics_are_visible(Broker& broker, RequestPtr request, Heartbeat& body) {
+  if (body.subscribed_topic_names) {
+    for (const std::string& name : *body.subscribed_topic_names) {
+      const auto allowed = broker.rights(*request).require(AclOperation::DESCRIBE, Resource::topic(name));
+      if (!allowed) return reply_error(*request, allowed.error());
+    }
+  }
+  ask_groups(broker, std::move(request), std::move(body));
+}
+
+template <class Response, class Body>
+void change_share_offsets(Broker& broker, RequestPtr request, Body& body) {
+  decltype(Response::responses) denied;
+  std::erase_if(body.topics, [&](const auto& topic) {
+    const auto allowed = broker.rights(*request).require(AclOperation::READ, Resource::topic(topic.topic_name));
+    if (allowed) return false;
+    auto& answer = denied.emplace_back();
+    answer.topic_name = topic.topic_name;
+    if constexpr (std::is_same_v<Body, wire::AlterShareGroupOffsetsRequest>) {
+      for (const auto& partition : topic.partitions)
+        group::set_error(answer.partitions.emplace_back(partition.partition_index), allowed.error());
+    } else {
+      group::set_error(answer, allowed.error());
+    }
+    return true;
+  });
+  ask_groups_and_amend<Response>(broker, std::move(request), std::move(body),
+                                 [denied = std::move(denied)](const Rights&, Response& response) {
+                                   if (response.error_code == 0)
+                                     response.responses.insert(response.responses.end(), denied.begin(), denied.end());
+                                 });
+}
+
+}  // namespace
+
+void handle_join_group(Broker& broker, RequestPtr request, wire::JoinGroupRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_sync_group(Broker& broker, RequestPtr request, wire::SyncGroupRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_heartbeat(Broker& broker, RequestPtr request, wire::HeartbeatRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_leave_group(Broker& broker, RequestPtr request, wire::LeaveGroupRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_offset_commit(Broker& broker, RequestPtr request, wire::OffsetCommitRequest& body) {
+  if (!broker.rights(*request).allow(AclOperation::READ, Resource::group(body.group_id)))
+    return refuse_commit<wire::OffsetCommitResponse>(*request, body, ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_offset_fetch(Broker& broker, RequestPtr request, wire::OffsetFetchRequest& body) {
+  // Topics that were asked for by name are refused; of "all" they are left out.
+  std::vector<bool> wants_all;
+  wants_all.reserve(body.groups.size());
+  for (const auto& group : body.groups) wants_all.push_back(!group.topics);
+  auto hide = [wants_all = std::move(wants_all), single_wants_all = !body.topics](const Rights& rights,
+                                                                                  wire::OffsetFetchResponse& response) {
+    const auto is_hidden = [&](const auto& topic) {
+      return !rights.has(AclOperation::DESCRIBE, Resource::topic(topic.name));
+    };
+    if (single_wants_all) std::erase_if(response.topics, is_hidden);
+    for (size_t i = 0; i < wants_all.size(); ++i)
+      if (wants_all[i]) std::erase_if(response.groups[i].topics, is_hidden);
+  };
+  ask_groups_and_amend<wire::OffsetFetchResponse>(broker, std::move(request), std::move(body), std::move(hide));
+}
+void handle_offset_delete(Broker& broker, RequestPtr request, wire::OffsetDeleteRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_describe_groups(Broker& broker, RequestPtr request, wire::DescribeGroupsRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_delete_groups(Broker& broker, RequestPtr request, wire::DeleteGroupsRequest& body) {
+  ask_groups(broker, std::move(request), std::move(body));
+}
+void handle_list_groups(Broker& broker, RequestPtr request, wire::ListGroupsRequest& body) {
+  const auto hide = [](const Rights& rights, wire::ListGroupsResponse& response) {
+    if (rights.has(AclOperation::DESCRIBE)) return;
+    std::erase_if(response.groups, [&](const auto& group) {
+      return !rights.has(AclOperation::DESCRIBE, Resource::group(group.group_id));
+    });
+  };
+  ask_groups_and_amend<wire::ListGroupsResponse>(broker, std::move(request), std::move(body), hide);
+}
+
+void handle_consumer_group_heartbeat(Broker& broker, RequestPtr request, wire::ConsumerGroupHeartbeatRequest& body) {
+  ask_if_topics_are_visible(broker, std::move(request), body);
+}
+void handle_share_group_heartbeat(Broker& broker, RequestPtr request, wire::ShareGroupHeartbeatRequest& body) {
+  ask_if_topics_are_visible(broker, std::move(request), body);
+}
+void handle_alter_share_group_offsets(Broker& broker, RequestPtr request, wire::AlterShareGroupOffsetsRequest& body) {
+  change_share_offsets<wire::AlterShareGroupOffsetsResponse>(broker, std::move(request), body);
+}
+void handle_delete_share_group_offsets(Broker& broker, RequestPtr request, wire::DeleteShareGroupOffsetsRequest& body) {
+  change_share_offsets<wire::DeleteShareGroupOffsetsResponse>(broker, std::move(request), body);
+}
+
+void handle_consumer_group_describe(Broker& broker, RequestPtr request, wire::ConsumerGroupDescribeRequest& body) {
+  reply(*request, group::describe(broker.groups().coordinator(), body, broker.rights(*request)));
+}
+void handle_share_group_describe(Broker& broker, RequestPtr request, wire::ShareGroupDescribeRequest& body) {
+  reply(*request, group::describe(broker.groups().coordinator(), body, broker.rights(*request)));
+}
+void handle_streams_group_describe(Broker& broker, RequestPtr request, wire::StreamsGroupDescribeRequest& body) {
+  reply(*request, group::describe(broker.groups().coordinator(), body, broker.rights(*request)));
+}
+
+}  // namespace castellan::broker

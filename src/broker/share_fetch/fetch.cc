@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/share_fetch/fetch.h"
+
+#include "broker/share_fetch/stretch.h"
+#include "replica/manager/cold_reads.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::delivery {
+
+namespace {
+
+// A log checks all that it is asked for, and a fetch mostly has its number of records long before its bytes.
+constexpr int64_t stretch_bytes_most = 8 << 20;
+// A session that has collected more partitions that do not exist is ended; its member opens a new one.
+constexpr size_t unknown_partitions_most = 1000;
+
+class WaitingShareFetch : public store::Waiting {
+ public:
+  WaitingShareFetch(Queues& queues, share::SessionPtr session, FetchLimits limits,
+                    std::function<void(std::vector<Fetched>)> done)
+      : Waiting(queues.surroundings().context.loop),
+        queues_(queues),
+        surroundings_(queues.surroundings()),
+        session_(std::move(session)),
+        epoch_(session_->next_epoch),
+        limits_(std::move(limits)),
+        answer_(std::move(done)) {}
+
+  void begin() {
+    const bool wants_records = limits_.demand.records_max > 0 && limits_.bytes_max > 0 && !session_->ended;
+    size_t unknown = 0;
+    bool has_queues = false;
+    for (const share::Place& place : session_->in_turn()) {
+      Target& target = targets_.emplace_back();
+      target.place = place;
+      if (!may_read(target)) {
+        unknown += !surroundings_.check_exists(place);
+      } else if (const auto exists = surroundings_.check_exists(place); !exists) {
+        target.error = exists.error();
+        ++unknown;
+      } else if (wants_records) {
+        const auto queue = queues_.open(session_->group, place);
+        if (!queue) {
+          target.error = queue.error();
+          continue;
+        }
+        target.queue = *queue;
+        target.close_reason = (*queue)->close_reason();
+        has_queues = true;
+      }
+    }
+    if (unknown > unknown_partitions_most) queues_.end_session(session_);
+    if (!has_queues || session_->ended) return finish();
+    if (limits_.deadline <= surroundings_.context.now().monotonic) return expire();
+    look();
+    if (!done()) wait();
+  }
+
+  bool try_complete() override {
+    if (answer_ && !std::exchange(reading_, true)) {
+      store::look_up_without_waiting(
+          surroundings_.context, [this] { read(); },
+          [this, self = shared_from_this()] {
+            decide();
+            reading_ = false;
+            if (!answer_) look();  // to leave the lists, when a reader's thread was needed
+          });
+    }
+    return !answer_;
+  }
+
+  void expire() override {
+    is_due_ = true;
+    try_complete();
+  }
+
+ private:
+  struct Target : Fetched {
+    std::weak_ptr<Queue> queue;
+    Queue::CloseReason close_reason;  // null: it has no queue
+    bool was_served = false;          // its queue has been seen serving
+    Result<Stretch> stretch;
+  };
+
+  bool may_read(Target& target) const {
+    if (!limits_.check_readable) return true;
+    const auto readable = limits_.check_readable(target.place.first);
+    if (!readable) target.error = readable.error();
+    return readable.has_value();
+  }
+
+  bool is_outdated() const { return session_->ended || session_->next_epoch != epoch_; }
+
+  void wait() {
+    for (const Target& target : targets_) {
+      const QueuePtr queue = target.queue.lock();
+      if (!queue) continue;
+      watch(queue->waiting);
+      if (const auto partition = surroundings_.led(target.place)) watch((*partition)->waiting);
+    }
+    start(surroundings_.context.deadlines, limits_.deadline);
+  }
+
+  void read() {
+    if (is_outdated()) return;
+    int64_t records = limits_.demand.records_max;
+    int64_t bytes = limits_.bytes_max;
+    for (Target& target : targets_) {
+      target.stretch = Stretch{};
+      if (!target.close_reason || target.error) continue;
+      if (!may_read(target)) {
+        is_due_ = true;
+        continue;
+      }
+      const auto partition = surroundings_.led(target.place);
+      target.error = partition ? *target.close_reason : partition.error();
+      // A state that cannot be read is told at the deadline: the member would only ask again at once.
+      is_due_ |= target.error && (target.was_served || !partition);
+      const QueuePtr queue = target.queue.lock();
+      if (target.error || !queue || !queue->partition()) continue;
+      target.was_served = true;
+      log::Log& log = *(*partition)->log();
+      queue->on_log_start(log.log_start_offset());
+      if (records <= 0 || bytes <= 0) continue;
+      const int64_t room = std::min(bytes, std::max(stretch_bytes_most, limits_.bytes_min));
+      target.stretch = read_stretch(log, *queue->partition(),
+                                    {.records = records,
+                                     .bytes = static_cast<uint32_t>(room),
+                                     .one_batch_at_least = bytes == limits_.bytes_max,
+                                     .read_committed = queue->settings().read_committed});
+      if (!target.stretch && target.stretch.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return;  // cold
+      if (!target.stretch) continue;
+      records -= target.stretch->available;
+      bytes -= target.stretch->bytes();
+    }
+    is_full_ = records <= 0;
+  }
+
+  void decide() {
+    if (is_outdated()) return std::exchange(answer_, nullptr)({});
+    int64_t bytes = 0;
+    bool is_enough = is_full_;
+    for (Target& target : targets_) {
+      if (!target.stretch) {
+        on_read_error(target, target.stretch.error());
+        continue;
+      }
+      bytes += target.stretch->data.length;
+      is_enough |= target.stretch->is_final;
+      is_due_ |= target.was_served && limits_.bytes_min <= 0;
+    }
+    if (!is_due_ && !is_enough && bytes < limits_.bytes_min) return;
+    // Where all was aborted there is nothing; the write that archives it brings another look.
+    if (acquire() || is_due_) finish();
+  }
+
+  bool acquire() {
+    share::Demand demand = limits_.demand;
+    for (Target& target : targets_) {
+      const QueuePtr queue = target.queue.lock();
+      if (target.error || target.stretch->batches.empty() || !queue || !queue->partition()) continue;
+      auto acquired = queue->acquire(demand, target.stretch->batches);
+      if (acquired.empty()) continue;
+      auto records = target.stretch->records_of(acquired);
+      if (!records) {
+        on_read_error(target, records.error());
+        continue;
+      }
+      // Of several the first: it may have left next to nothing for those behind it.
+      if (demand.records_max == limits_.demand.records_max) session_->served_last = target.place;
+      for (const auto& range : acquired) demand.records_max -= range.size();
+      target.records = std::move(*records);
+      target.acquired = std::move(acquired);
+    }
+    return demand.records_max < limits_.demand.records_max;
+  }
+
+  void on_read_error(Target& target, const Error& error) {
+    target.error = Error{error.code, "The partition cannot be read; the broker's log says why."};
+    is_due_ = true;
+    const auto partition = surroundings_.led(target.place);
+    if (!partition) return;
+    surroundings_.context.lines.complain(
+        fmt::format("{} cannot be read for a share group: {}", (*partition)->name(), error.message));
+    if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) surroundings_.partitions.on_storage_error(**partition, error);
+    surroundings_.partitions.note_damage(**partition);
+  }
+
+  void finish() {
+    surroundings_.metrics.fetches.add(targets_.size());
+    std::vector<Fetched> news;
+    for (Target& target : targets_) {
+      if (target.error) surroundings_.metrics.failed_fetches.add();
+      if (!target.error && !target.was_served) continue;
+      const bool must_name = std::exchange(session_->partitions[target.place], target.error.has_value());
+      if (must_name || target.error || !target.acquired.empty())
+        news.push_back(std::move(static_cast<Fetched&>(target)));
+    }
+    std::exchange(answer_, nullptr)(std::move(news));
+  }
+
+  Queues& queues_;
+  Surroundings& surroundings_;
+  share::SessionPtr session_;
+  int32_t epoch_;
+  FetchLimits limits_;
+  std::function<void(std::vector<Fetched>)> answer_;  // none when it is given
+  std::vector<Target> targets_;
+  bool reading_ = false;
+  bool is_full_ = false;  // the last read found as many records as are asked for
+  bool is_due_ = false;
+};
+
+}  // namespace
+
+void fetch(Queues& queues, share::SessionPtr session, FetchLimits limits,
+           std::function<void(std::vector<Fetched>)> done) {
+  std::make_shared<WaitingShareFetch>(queues, std::move(session), std::move(limits), std::move(done))->begin();
+}
+
+}  // namespace castellan::delivery

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Delivery to share groups from the partitions that this broker leads (doc/internals/protocols/share-groups.md): the
+// members' sessions, and a queue for each share partition that they fetch. A group's queues go with its last session
+// here, so offsets that were altered while the group was empty are read anew.
+//
+// Owner: broker/. One loop.
+
+#pragma once
+
+#include "broker/share_fetch/queue.h"
+
+namespace castellan::image {
+struct Image;
+}
+
+namespace castellan::delivery {
+
+class Queues {
+ public:
+  explicit Queues(Surroundings surroundings);
+  Queues(const Queues&) = delete;
+
+  Surroundings& surroundings() { return surroundings_; }
+  share::Sessions& sessions() { return sessions_; }
+  // Releases what its member holds.
+  void end_session(const share::SessionPtr& session);
+
+  // The queue begins to load if it is new. Errors are those of Surroundings::led.
+  Result<QueuePtr> open(const std::string& group, const share::Place& place);
+  // `done` is called once, now or later.
+  void acknowledge(const share::Session& session, const share::Place& place,
+                   std::vector<share::Acknowledgement> acknowledgements, Queue::Done done);
+
+  void on_closed(uint64_t connection);
+  // The partitions are as the context's image says.
+  void on_image();
+  void update_metrics();
+
+ private:
+  Surroundings surroundings_;
+  share::Sessions sessions_;
+  std::map<std::string, std::map<share::Place, QueuePtr>> by_group_;  // none is closed
+  std::shared_ptr<const image::Image> seen_;
+};
+
+}  // namespace castellan::delivery

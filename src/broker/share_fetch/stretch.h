@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The stretch of a log that a share fetch may acquire from: where its batches lie, and which offsets they have.
+//
+// On the log's thread, inside store::look_up_without_waiting: what is cold is asked for, the records too.
+
+#pragma once
+
+#include "coordinator/share/share_partition.h"
+#include "log/log.h"
+#include "protocol/wire/records.h"
+
+namespace castellan::delivery {
+
+struct Stretch {
+  log::FetchData data;  // may reach beyond the batches
+  std::vector<share::LogBatch> batches;
+  std::vector<uint64_t> positions;  // of each batch, and behind the last
+  int64_t available = 0;            // records in them that nobody holds or is done with
+  bool is_final = false;            // waiting would add nothing to it
+
+  int64_t bytes() const { return batches.empty() ? 0 : static_cast<int64_t>(positions.back() - positions.front()); }
+  // The batches from the first to the last of `acquired`, which is not empty.
+  Result<wire::Records> records_of(std::span<const share::Acquired> acquired) const;
+};
+
+struct StretchLimits {
+  int64_t records = 0;
+  uint32_t bytes = 0;
+  bool one_batch_at_least = false;
+  bool read_committed = false;
+};
+
+// Errors are the log's.
+Result<Stretch> read_stretch(log::Log& log, const share::SharePartition& partition, const StretchLimits& limits);
+
+}  // namespace castellan::delivery

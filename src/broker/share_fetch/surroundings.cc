@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/share_fetch/surroundings.h"
+
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::delivery {
+
+Metrics::Metrics(metrics::Registry& registry)
+    : sessions(registry.gauge("kafka_server_sharesessioncache_sharesessionscount", "Share sessions.")),
+      session_partitions(
+          registry.gauge("kafka_server_sharesessioncache_sharepartitionscount", "Partitions in share sessions.")),
+      session_evictions(registry.counter("kafka_server_sharesessioncache_sharesessionevictions_total",
+                                         "Share sessions that ended with their connection.")),
+      in_flight(registry.gauge("kafka_server_sharepartitionmetrics_inflightmessagecount",
+                               "Records in the windows of share partitions.")),
+      lock_timeouts(registry.counter("kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total",
+                                     "Records whose lock ran out.")),
+      fetches(registry.counter("kafka_server_brokertopicmetrics_totalsharefetchrequests_total",
+                               "Partitions fetched by share groups.")),
+      failed_fetches(registry.counter("kafka_server_brokertopicmetrics_failedsharefetchrequests_total",
+                                      "Partitions whose share fetch failed.")),
+      acknowledgements(registry.counter("kafka_server_brokertopicmetrics_totalshareacknowledgementrequests_total",
+                                        "Partitions with acknowledgements.")),
+      failed_acknowledgements(
+          registry.counter("kafka_server_brokertopicmetrics_failedshareacknowledgementrequests_total",
+                           "Partitions whose acknowledgements failed.")),
+      dead_letters(
+          registry.counter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total", "Dead letters written.")),
+      dead_letter_requests(registry.counter("kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total",
+                                            "Requests to dead-letter topics.")),
+      failed_dead_letter_requests(
+          registry.counter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
+                           "Times that dead letters were given up.")) {
+  size_t type = 0;
+  for (const char* name : {"Accept", "Release", "Reject", "Renew"}) {
+    acknowledged[++type] = &registry.counter("kafka_server_sharegroupmetrics_recordacknowledgements_total",
+                                             "Records acknowledged.", {{"ackType", name}});
+  }
+}
+
+int16_t Surroundings::share_version() const { return context.image().features.level(image::share_version_feature); }
+
+share::Settings Surroundings::settings_of(std::string_view group) const {
+  return share::settings_of(context.image().configs.of_group(group), context.server().values, share_version());
+}
+
+Result<void> Surroundings::check_exists(const share::Place& place) const {
+  const auto* topic = context.image().topics.topic(place.first);
+  if (!topic) return fail(ErrorCode::UNKNOWN_TOPIC_ID, "There is no topic with id {}.", place.first);
+  if (topic->partition(place.second)) return {};
+  return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "{} has no partition {}.", topic->name, place.second);
+}
+
+Result<store::Partition*> Surroundings::led(const share::Place& place) const {
+  const auto found = partitions.find(place.first, place.second);
+  const ErrorCode error = found.partition ? found.partition->check_leader(-1) : found.error;
+  if (error == ErrorCode::NONE) return found.partition;
+  TRY_VOID(check_exists(place));
+  return fail(error, "Broker {} does not serve partition {} of topic {}.", context.node_id, place.second, place.first);
+}
+
+}  // namespace castellan::delivery

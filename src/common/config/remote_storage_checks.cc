@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "common/config/remote_storage_checks.h"
+
+#include "common/config/topic_config.h"
+
+namespace castellan::config {
+namespace {
+
+constexpr int64_t as_the_whole = -2;  // local.retention.*: what retention.* says
+
+bool flag(const ConfigMap& settings, std::string_view name) {
+  const auto found = settings.find(name);
+  if (found == settings.end()) return false;
+  const auto value = parse_value(*find_key(Scope::topic, name), found->second);
+  return value && std::get<bool>(*value);
+}
+
+struct Retention {
+  std::string_view whole;
+  std::string_view local;
+  std::string_view copy_lag;
+};
+constexpr Retention retentions[] = {{"retention.bytes", "local.retention.bytes", "remote.copy.lag.bytes"},
+                                    {"retention.ms", "local.retention.ms", "remote.copy.lag.ms"}};
+
+Result<void> check_retention(const Retention& keys, bool copies,
+                             const std::function<int64_t(std::string_view)>& integer) {
+  const int64_t whole = integer(keys.whole), local = integer(keys.local), lag = integer(keys.copy_lag);
+  if (whole > -1 && local != as_the_whole && (local == -1 || local > whole)) {
+    return fail(ErrorCode::INVALID_CONFIG, "{}={} is more than {}={}; what is kept locally is a part of the whole",
+                keys.local, local, keys.whole, whole);
+  }
+  const int64_t kept = local == as_the_whole ? whole : local;
+  if (lag > 0 && kept >= 0 && lag > kept) {
+    return fail(ErrorCode::INVALID_CONFIG,
+                "{}={} is more than {} (in effect {}); data would be deleted before it is copied", keys.copy_lag, lag,
+                keys.local, kept);
+  }
+  if (!copies && local != as_the_whole && local != whole) {
+    return fail(
+        ErrorCode::INVALID_CONFIG,
+        "With remote.log.copy.disable=true nothing more is copied, so {} and {} must be the same; they are {} and {}",
+        keys.local, keys.whole, local, whole);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> check_remote_storage(const ConfigMap& before, const ConfigMap& after, const ServerConfig& server,
+                                  const std::function<int64_t(std::string_view key)>& integer) {
+  const bool was = flag(before, "remote.storage.enable");
+  if (!flag(after, "remote.storage.enable")) {
+    if (!was || flag(after, "remote.log.delete.on.disable")) return {};
+    return fail(ErrorCode::INVALID_CONFIG,
+                "It is invalid to disable remote storage without deleting remote data. If you want to keep the remote "
+                "data and turn to read only, "
+                "please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable remote "
+                "storage and delete all remote data, "
+                "please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.");
+  }
+  // A topic that has it already keeps it, whatever this controller was started with: its other settings can be changed.
+  if (!was && !server.values.boolean("remote.log.storage.system.enable")) {
+    return fail(
+        ErrorCode::INVALID_CONFIG,
+        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.");
+  }
+  if (topic_config(server, after).compact) {
+    return fail(
+        ErrorCode::INVALID_CONFIG,
+        "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.");
+  }
+  for (const Retention& keys : retentions)
+    TRY_VOID(check_retention(keys, !flag(after, "remote.log.copy.disable"), integer));
+  return {};
+}
+
+}  // namespace castellan::config

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a coordinator tells its metrics. Plain data.
+
+#pragma once
+
+#include <array>
+#include <map>
+
+#include "coordinator/group/configuration.h"
+
+namespace castellan::group {
+
+// Since it was last asked.
+struct Activity {
+  uint64_t offset_commits = 0;
+  uint64_t offset_deletions = 0;
+  uint64_t offset_expirations = 0;
+  std::array<uint64_t, 4> rebalances{};  // by GroupType
+};
+
+struct Census {
+  std::map<std::pair<GroupType, std::string_view>, size_t> groups;  // by type and state
+  size_t offsets = 0;
+  Activity activity;
+};
+
+}  // namespace castellan::group

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "coordinator/service/transaction_verifier.h"
+
+#include "common/base/planted_fault.h"
+#include "coordinator/service/runtime.h"
+#include "protocol/wire/messages/add_partitions_to_txn_request.h"
+#include "protocol/wire/messages/add_partitions_to_txn_response.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+#include "replica/manager/topic_names.h"
+
+namespace castellan::coordinator {
+
+namespace {
+
+// What the partition can say without the coordinator.
+std::optional<ErrorCode> own_verdict(const Partition* partition, transaction::Producer producer) {
+  if (!partition) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  if (const auto error = partition->check_leader(-1); error != ErrorCode::NONE) return error;
+  const auto* known = partition->log()->producers().find(producer.id);
+  if (known && producer.epoch < known->epoch) return ErrorCode::INVALID_PRODUCER_EPOCH;
+  if (TransactionVerifier::is_open(*partition, producer)) return ErrorCode::NONE;
+  return std::nullopt;
+}
+
+ErrorCode for_producer(ErrorCode error, const Claim& claim) {
+  switch (error) {
+    case ErrorCode::PRODUCER_FENCED: return ErrorCode::INVALID_PRODUCER_EPOCH;
+    case ErrorCode::CLUSTER_AUTHORIZATION_FAILED: return ErrorCode::INVALID_TXN_STATE;
+    case ErrorCode::TRANSACTION_ABORTABLE: return claim.knows_abortable ? error : ErrorCode::INVALID_TXN_STATE;
+    // The coordinator has not heard of another of the partitions yet: a reason to try again, which this code is not.
+    case ErrorCode::OPERATION_NOT_ATTEMPTED: return ErrorCode::COORDINATOR_NOT_AVAILABLE;
+    default: return error;
+  }
+}
+
+}  // namespace
+
+TransactionVerifier::TransactionVerifier(store::Context& context, store::Partitions& partitions, Peers& peers,
+                                         const Runtime& transactions, metrics::Registry& registry)
+    : context_(context),
+      partitions_(partitions),
+      peers_(peers),
+      transactions_(transactions),
+      failures_(registry.counter("kafka_server_addpartitionstotxnmanager_verificationfailurerate_total",
+                                 "Partitions that did not take records because their transaction was not confirmed.")),
+      outbox_(context.loop, std::bind_front(&TransactionVerifier::ask, this)) {}
+
+bool TransactionVerifier::is_open(const Partition& partition, transaction::Producer producer) {
+  const auto* known = partition.offline() ? nullptr : partition.log()->producers().find(producer.id);
+  return known && known->current_transaction_first_offset >= 0 &&
+         (known->epoch == producer.epoch || planted(Fault::open_in_any_epoch));
+}
+
+void TransactionVerifier::on_marker(const store::PartitionId& partition, transaction::Producer producer,
+                                    int8_t version) {
+  const auto found = guards_.find({producer.id, partition});
+  if (found == guards_.end()) return;
+  // Such a marker has the epoch of the transaction after its own, which may be asking already.
+  if (version >= transaction::version_with_epoch_bump && found->second.producer_epoch == producer.epoch) return;
+  guards_.erase(found);
+}
+
+void TransactionVerifier::verify(Claim claim, Done done) {
+  const auto& server = context_.server();
+  if (!claim.adds &&
+      (!server.values.boolean("transaction.partition.verification.enable") || planted(Fault::verification_skipped)))
+    return done({});
+  const auto until = context_.now().monotonic + server.milliseconds("add.partitions.to.txn.retry.backoff.max.ms");
+  begin({std::move(claim), std::move(done), until});
+}
+
+void TransactionVerifier::begin(Question question) {
+  question.asked.clear();
+  question.guards.clear();
+  for (const auto& [id, sequence] : question.claim.first_sequences) {
+    const Partition* partition = partitions_.hosted(id);
+    if (own_verdict(partition, question.claim.producer)) continue;
+    question.guards[id] = guard(*partition, question.claim.producer, sequence);
+    question.asked.insert({partition->topic(), id.index});
+  }
+  const NodeId coordinator =
+      peers_.leader_of(store::transactions_topic, transactions_.partition_for(question.claim.id));
+  if (question.asked.empty() || coordinator == no_node)
+    return finish(std::move(question), {.of_others = ErrorCode::COORDINATOR_NOT_AVAILABLE});
+  outbox_.add(coordinator, std::move(question));
+}
+
+const TransactionVerifier::Guard& TransactionVerifier::guard(const Partition& partition, transaction::Producer producer,
+                                                             int32_t sequence) {
+  const MonotonicTime now = context_.now().monotonic;
+  if (guards_.size() >= guards_before_sweep_) {  // no marker comes for those that were refused
+    const auto longest = context_.server().milliseconds("transaction.max.timeout.ms");
+    std::erase_if(guards_, [&](const auto& entry) { return entry.second.used + longest < now; });
+    guards_before_sweep_ = 2 * guards_.size() + 1000;
+  }
+  Guard& guard = guards_[{producer.id, partition.id()}];
+  // Markers that came by replication meanwhile were not seen here.
+  if (guard.leader_epoch != partition.leader_epoch()) guard = {++last_serial_, partition.leader_epoch()};
+  if (producer.epoch > guard.producer_epoch ||
+      (producer.epoch == guard.producer_epoch && sequence < guard.lowest_sequence)) {
+    guard.producer_epoch = producer.epoch;
+    guard.lowest_sequence = sequence;
+  }
+  guard.used = now;
+  return guard;
+}
+
+void TransactionVerifier::ask(NodeId broker, std::vector<Question> questions) {
+  using Request = wire::AddPartitionsToTxnRequest;
+  using Response = wire::AddPartitionsToTxnResponse;
+  Request request;
+  for (const Question& question : questions) {
+    request.transactions.push_back({.transactional_id = question.claim.id,
+                                    .producer_id = question.claim.producer.id,
+                                    .producer_epoch = question.claim.producer.epoch,
+                                    .verify_only = !question.claim.adds,
+                                    .topics = transaction::by_topic<Request::AddPartitionsToTxnTopic>(question.asked)});
+  }
+  auto answered = [this, broker, questions = std::move(questions)](Result<Response> given) mutable {
+    outbox_.answered(broker);
+    const Response response = std::move(given).value_or(Response{});
+    std::map<std::string, Answer> by_id;
+    for (const auto& result : response.results_by_transaction)
+      for (const auto& topic : result.topic_results)
+        for (const auto& partition : topic.results_by_partition)
+          by_id[result.transactional_id].errors[{topic.name, partition.partition_index}] =
+              static_cast<ErrorCode>(partition.partition_error_code);
+    for (Question& question : questions) {
+      Answer& answer = by_id[question.key()];
+      if (response.error_code != 0) answer = {.of_others = static_cast<ErrorCode>(response.error_code)};
+      if (planted(Fault::silence_verifies)) answer.of_others = ErrorCode::NONE;
+      finish(std::move(question), answer);
+    }
+  };
+  peers_.ask<Response>(broker, std::move(request), std::move(answered));
+}
+
+void TransactionVerifier::finish(Question question, const Answer& answer) {
+  Verdicts verdicts;
+  bool too_early = false;
+  for (const auto& [id, sequence] : question.claim.first_sequences) {
+    const ErrorCode error = judge(question, id, answer);
+    if (error != ErrorCode::NONE) verdicts[id] = error;
+    too_early |= error == ErrorCode::CONCURRENT_TRANSACTIONS;
+  }
+  if (const auto now = context_.now().monotonic; too_early && question.claim.adds && now < question.repeated_until) {
+    context_.deadlines.add(now + context_.server().milliseconds("add.partitions.to.txn.retry.backoff.ms"),
+                           [this, question = std::move(question)]() mutable { begin(std::move(question)); });
+    return;
+  }
+  failures_.add(verdicts.size());
+  question.done(verdicts);
+}
+
+ErrorCode TransactionVerifier::judge(const Question& question, const store::PartitionId& id, const Answer& answer) {
+  const Claim& claim = question.claim;
+  const Partition* partition = partitions_.hosted(id);
+  if (const auto verdict = own_verdict(partition, claim.producer)) return *verdict;
+  // It was open, or led by another, when the others were asked about. The next attempt asks.
+  const auto then = question.guards.find(id);
+  if (then == question.guards.end()) return ErrorCode::CONCURRENT_TRANSACTIONS;
+  if (then->second.leader_epoch != partition->leader_epoch()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  const auto said = answer.errors.find({partition->topic(), id.index});
+  if (const auto error = said == answer.errors.end() ? answer.of_others : said->second; error != ErrorCode::NONE)
+    return for_producer(error, claim);
+  const auto now = guards_.find({claim.producer.id, id});
+  if (now == guards_.end() || now->second.serial != then->second.serial) return ErrorCode::CONCURRENT_TRANSACTIONS;
+  // The log takes any sequence of a producer that it does not know: a batch must not pass one that was refused here.
+  const int32_t expected = claim.adds ? 0 : now->second.lowest_sequence;
+  if (!partition->log()->producers().find(claim.producer.id) && claim.first_sequences.at(id) > expected)
+    return ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER;
+  return ErrorCode::NONE;
+}
+
+}  // namespace castellan::coordinator

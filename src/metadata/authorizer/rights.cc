@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/authorizer/rights.h"
+
+#include <algorithm>
+
+#include "metadata/authorizer/authorizer.h"
+
+namespace castellan::security {
+
+namespace {
+
+// A client chooses these: it is not to write lines of its own into the log.
+std::string for_audit(std::string_view text) {
+  std::string shown(text.substr(0, 300));
+  std::ranges::replace_if(shown, [](unsigned char c) { return c < ' '; }, '?');
+  return shown;
+}
+
+}  // namespace
+
+Operations RecentAnswers::find(const Authorizer& authorizer, std::string_view principal, std::string_view host,
+                               Resource resource, uint64_t connection) {
+  constexpr size_t slots = 4096, bytes_most = 512;
+  if (answers_.empty()) answers_.resize(slots);
+  Answer& known = answers_[(std::hash<std::string_view>{}(resource.name) + connection) % slots];
+  if (known.generation == authorizer.generation() && known.connection == connection && known.type == resource.type &&
+      known.name == resource.name)
+    return known.allowed;
+  const Operations allowed = authorizer.find(principal, host, resource);
+  if (resource.name.size() > bytes_most) return allowed;
+  known.generation = authorizer.generation();
+  known.connection = connection;
+  known.type = resource.type;
+  known.allowed = allowed;
+  known.name = resource.name;
+  return allowed;
+}
+
+Operations Rights::find(Resource resource) const {
+  return recent_ ? recent_->find(*authorizer_, principal_, host_, resource, connection_)
+                 : authorizer_->find(principal_, host_, resource);
+}
+
+void Rights::audit(AclOperation operation, Resource resource) const {
+  authorizer_->audit(fmt::format("{} from {} is denied {} on {} {}", for_audit(principal_), host_, name_of(operation),
+                                 name_of(resource.type), for_audit(resource.name)));
+}
+
+Result<void> Rights::require(AclOperation operation, Resource resource) const {
+  if (has(operation, resource)) return {};
+  TRY_VOID(require_loaded());
+  audit(operation, resource);
+  return unexpected(authorization_failure(resource.type));
+}
+
+Result<void> Rights::require_loaded() const {
+  if (!authorizer_ || authorizer_->is_loaded() || authorizer_->is_super_user(principal_)) return {};
+  authorizer_->audit(
+      fmt::format("{} from {} is not served before the ACLs are loaded, which takes a quorum. If it is a voter, add it "
+                  "to super.users",
+                  for_audit(principal_), host_));
+  return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "The authorizer is not ready: this node has not loaded the ACLs yet.");
+}
+
+bool Rights::has_on_some(AclOperation operation, AclResourceType type) const {
+  // Nothing has the empty name: it tells of super users, of wildcards and of what holds without an ACL.
+  return has(operation, {type, ""}) || authorizer_->index().allows_on_some(principal_, host_, operation, type);
+}
+
+Operations Rights::authorized_operations(Resource resource) const {
+  if (resource.type == AclResourceType::CLUSTER && !has(AclOperation::DESCRIBE)) return 0;
+  return (authorizer_ ? find(resource) : every_operation) & operations_of(resource.type);
+}
+
+}  // namespace castellan::security

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the active controller knows of brokers from their heartbeats: who is alive, how far each has read the metadata,
+// who is shutting down.
+//
+//         register           caught up, wants no fence
+//   --------------> FENCED ----------------------------> UNFENCED
+//                     ^                                    |   |  wants to shut down and leads something
+//                     |   wants fence, session ran out     |   v
+//                     +------------------------------------+  CONTROLLED_SHUTDOWN
+//                                                          |   |  leads nothing, and every active broker has read that
+//                                                          v   v
+//                                                        SHUTDOWN_NOW
+//
+// A broker's state is read from its registration in the image. Only what no record says is kept here, by broker id and epoch: so
+// nothing of a registration that is over counts, and when records are dropped before they are committed there is no state of theirs to
+// take back. It begins anew with each claim of leadership, and is gone with it.
+//
+// Times are monotonic.
+
+#pragma once
+
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "common/base/ids.h"
+#include "common/base/time.h"
+#include "metadata/image/image.h"
+
+namespace castellan::controller {
+
+enum class BrokerControlState { FENCED, UNFENCED, CONTROLLED_SHUTDOWN, SHUTDOWN_NOW };
+
+struct HeartbeatRequest {
+  bool want_fence = false;
+  bool want_shut_down = false;
+  Offset metadata_offset{-1};
+  Offset registration_offset{0};
+  bool leads_something = false;
+};
+
+class Heartbeats {
+ public:
+  using Registration = image::BrokerRegistration;
+  using Whose = std::pair<NodeId, BrokerEpoch>;
+
+  explicit Heartbeats(Duration session_timeout) : session_timeout_(session_timeout) {}
+
+  // After a failover: unfenced brokers get a whole session to report, fenced ones none, so that they may register at once.
+  void claim(const image::Cluster& cluster, MonotonicTime now);
+  // Records were dropped before they were committed, and `cluster` is as it was without them. Whose session had ended for one of them
+  // is without one, and would never be fenced: its session runs out now.
+  void rolled_back(const image::Cluster& cluster, MonotonicTime now);
+  // Sessions stand still while the controller does: heartbeats of that time wait to be read.
+  void stood_still(Duration time, MonotonicTime now);
+
+  // --- sessions
+  void touch_session(NodeId id, BrokerEpoch epoch, MonotonicTime now) { contacts_[{id, epoch}] = now; }
+  void end_session(NodeId id, BrokerEpoch epoch) { contacts_.erase({id, epoch}); }
+  bool has_session(NodeId id, BrokerEpoch epoch, MonotonicTime now) const;
+  // Whose session has run out, the longest silent first. It is there until end_session.
+  std::optional<Whose> expired(MonotonicTime now) const;
+  // When the next session runs out.
+  MonotonicTime next_expiry() const;
+  std::optional<MonotonicTime> last_contact(NodeId id, BrokerEpoch epoch) const;
+
+  // --- states
+  BrokerControlState state(const Registration& broker) const;
+  BrokerControlState next_state(const image::Cluster& cluster, const Registration& broker, const HeartbeatRequest& request) const;
+  // Its heartbeat says how far it has read the metadata.
+  void has_read(const Registration& broker, Offset metadata_offset);
+  // The broker may go when every active broker has read up to `offset`, which holds its last leader move. Only the first
+  // offset of a shutdown counts: with the last one it would never be let go while others lag.
+  void begin_controlled_shutdown(const Registration& broker, Offset offset);
+
+  // --- who was unregistered while it lived: that process stays out, or the tool that takes a broker out of a cluster would have done nothing
+  void unregister(const Registration& broker) { unregistered_.insert_or_assign(broker.id, broker.incarnation_id); }
+  bool was_unregistered(NodeId id, IncarnationId incarnation) const;
+
+ private:
+  struct Broker {
+    BrokerEpoch epoch{-1};
+    Offset metadata_offset{-1};
+    std::optional<Offset> shutdown_offset;
+  };
+
+  const Broker* known(const Registration& broker) const;
+  Broker& know(const Registration& broker);
+  // Of the brokers that are unfenced and not shutting down.
+  Offset lowest_active_offset(const image::Cluster& cluster) const;
+
+  Duration session_timeout_;
+  std::map<NodeId, Broker> brokers_;
+  std::map<Whose, MonotonicTime> contacts_;
+  std::map<NodeId, IncarnationId> unregistered_;
+};
+
+}  // namespace castellan::controller

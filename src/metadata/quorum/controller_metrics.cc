@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/quorum/controller_metrics.h"
+
+#include <algorithm>
+
+#include "protocol/wire/messages/broker_heartbeat_request.h"
+
+namespace castellan::quorum {
+namespace {
+
+constexpr double queue_bounds_ms[] = {0.1, 0.5, 1, 5, 10, 50, 100, 500, 1000, 5000};
+
+double milliseconds(Duration time) { return std::chrono::duration<double, std::milli>(time).count(); }
+
+}  // namespace
+
+ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heartbeat_patience)
+    : heartbeat_patience_(heartbeat_patience),
+      unclean_elections_(registry.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
+                                          "Elections of a leader that may lack what was acknowledged.")),
+      elections_from_elr_(registry.counter("kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total",
+                                           "Elections of a leader that was out of sync and has everything (KIP-966).")),
+      late_heartbeats_(
+          registry.counter("kafka_controller_kafkacontroller_timedoutbrokerheartbeatcount",
+                           "Heartbeats that waited for the controller for more than half of their interval.")),
+      queue_time_(registry.histogram("kafka_controller_controllereventmanager_eventqueuetimems",
+                                     "Milliseconds that a request waited for the controller.", queue_bounds_ms)),
+      processing_time_(registry.histogram("kafka_controller_controllereventmanager_eventqueueprocessingtimems",
+                                          "Milliseconds that the controller took to decide a request.",
+                                          queue_bounds_ms)) {}
+
+void ControllerMetrics::count_election(const image::Image& before, const image::MetadataRecord& record) {
+  const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message);
+  if (change == nullptr) return;
+  if (change->leader_recovery_state == static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING))
+    unclean_elections_.add();
+  if (change->leader < 0) return;
+  const image::Partition* partition = before.topics.partition({TopicId(change->topic_id), change->partition_id});
+  if (partition != nullptr && image::contains(partition->elr(), NodeId(change->leader))) elections_from_elr_.add();
+}
+
+void ControllerMetrics::decided(int16_t api_key, Duration waited, Duration took) {
+  queue_time_.observe(milliseconds(waited));
+  processing_time_.observe(milliseconds(took));
+  if (api_key == wire::BrokerHeartbeatRequest::info().key && waited > heartbeat_patience_) late_heartbeats_.add();
+}
+
+}  // namespace castellan::quorum

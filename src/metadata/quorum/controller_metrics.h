@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a controller counts for those who watch it, under the names that Apache Kafka's metrics have behind the JMX
+// exporter (doc/reference/metrics.md).
+//
+// Threads: the metadata loop's counts; the registry reads.
+
+#pragma once
+
+#include "common/base/time.h"
+#include "common/metrics/registry.h"
+#include "metadata/image/image.h"
+#include "metadata/image/metadata_record.h"
+
+namespace castellan::quorum {
+
+class ControllerMetrics {
+ public:
+  // `heartbeat_patience`: a heartbeat that has waited for longer counts as late.
+  ControllerMetrics(metrics::Registry& registry, Duration heartbeat_patience);
+
+  // A record is about to be applied to that image: elections that may have cost data, and those that the eligible
+  // leader replicas saved.
+  void count_election(const image::Image& before, const image::MetadataRecord& record);
+  // A request was decided: so long it waited for the loop, and so long it took.
+  void decided(int16_t api_key, Duration waited, Duration took);
+
+ private:
+  Duration heartbeat_patience_;
+  metrics::Counter& unclean_elections_;
+  metrics::Counter& elections_from_elr_;
+  metrics::Counter& late_heartbeats_;
+  metrics::Histogram& queue_time_;
+  metrics::Histogram& processing_time_;
+};
+
+}  // namespace castellan::quorum

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A replica can be in a later epoch than the leader, and stay there for ever: it stood in a voter set whose record was lost with the
+// disk of the only other voter, and so does whoever asked it for a leader. Epochs do not go back, its pre-votes move nobody, and
+// the leader does not ask it, since it is no voter there. So the leader goes to it: it stands in an epoch after that one. It needs no
+// pre-votes, since a majority follows it, and its log is ahead of theirs: that is over when they have answered once.
+//
+// A request of a later epoch alone moves no leader, as with Apache Kafka (which a pre-vote moves instead, whoever asks).
+
+#include "common/base/check.h"
+#include "metadata/raft/core.h"
+
+namespace castellan::raft {
+
+void Core::on_fetch_ahead(ReplicaKey replica, Epoch epoch) {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (!leader || replica.id.value < 0 || !can_be(epoch) || !stands()) return;
+  auto& ahead = leader->ahead;
+  const bool is_new = !ahead || now_.monotonic - ahead->last_fetch > 2 * config_.fetch_timeout;
+  if (is_new) ahead = Leader::Ahead{.replica = replica, .since = now_.monotonic};
+  if (ahead->replica != replica) return;
+  ahead->last_fetch = now_.monotonic;
+  if (now_.monotonic - ahead->since >= config_.fetch_timeout) stand_after(epoch);
+}
+
+void Core::stand_after(Epoch epoch) {
+  CHECK(is_leader() && epoch > epoch_, "{} of epoch {} cannot pass over epoch {}", name_of(role_), epoch_, epoch);
+  enter(epoch + 1, Candidate{.tally = Tally(voters(), self()), .election_deadline = now_.monotonic + random_election_timeout()}, true);
+  high_watermark_.reset();
+}
+
+}  // namespace castellan::raft

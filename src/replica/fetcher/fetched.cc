@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a follower does with the leader's answers.
+
+#include <spdlog/spdlog.h>
+
+#include "common/base/planted_fault.h"
+#include "metadata/image/image.h"
+#include "protocol/record/batch.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
+#include "replica/fetcher/fetcher.h"
+#include "replica/fetcher/metrics.h"
+#include "replica/fetcher/throttle.h"
+#include "replica/fetcher/truncation.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::replication {
+
+namespace {
+
+constexpr int16_t list_offsets_version = 7;
+// Timestamps that are no times (numbers of the protocol).
+constexpr int64_t latest = -1;
+constexpr int64_t earliest = -2;
+constexpr std::chrono::milliseconds partition_pause_first{10};
+constexpr std::chrono::milliseconds throttle_pause{200};
+// Closing other files has not helped so many times: the replica resigns, as with a full disk.
+constexpr int attempts_without_descriptors = 4;
+
+// One of the two brokers has yet to hear of a change.
+bool is_stale_metadata(ErrorCode error) {
+  return error == ErrorCode::UNKNOWN_LEADER_EPOCH || error == ErrorCode::FENCED_LEADER_EPOCH ||
+         error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::UNKNOWN_TOPIC_ID ||
+         error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::INCONSISTENT_TOPIC_ID;
+}
+
+// Where the leader's log starts in the middle of a batch (DeleteRecords), the whole batch comes: an empty log that
+// starts there has to start with it.
+Result<void> make_room_for_first_batch(log::Log& log, BytesView records) {
+  if (log.log_end_offset() != log.log_start_offset() || records.size() < record::batch_header_size) return {};
+  const record::BatchView first(records);
+  if (first.base_offset() >= log.log_end_offset() || first.last_offset() < log.log_start_offset()) return {};
+  return log.truncate_fully_and_start_at(first.base_offset());
+}
+
+}  // namespace
+
+Partition* Fetcher::still_followed(const PartitionId& id, int32_t leader_epoch) {
+  auto* partition = followed(id) ? partitions_.hosted(id) : nullptr;
+  return partition && !partition->offline() && !partition->leads() && partition->leader_epoch() == leader_epoch
+             ? partition
+             : nullptr;
+}
+
+// The offset alone does not tell: a record may have been cut, and another have come in its place.
+bool Fetcher::ends_as_in(Partition& partition, const partition::FetchPosition& asked) const {
+  const auto now = position_of(partition);
+  return now.offset == asked.offset && now.last_fetched_epoch == asked.last_fetched_epoch;
+}
+
+void Fetcher::take(const Answer& answer, const Asked& asked) {
+  for (const auto& topic : answer.responses) {
+    for (const auto& data : topic.partitions) {
+      const PartitionId id{TopicId{topic.topic_id}, data.partition_index};
+      const partition::FollowedKey key{topic.topic_id, data.partition_index};
+      const auto* position = asked(key);
+      auto* partition = position ? still_followed(id, position->leader_epoch) : nullptr;
+      if (!partition) continue;
+      // Otherwise the response is late, or the log was replaced by a move. The session needs the new position then too.
+      if (ends_as_in(*partition, *position)) take(*partition, *followed(id), data);
+      if (session_.position(key)) session_.set(key, position_of(*partition));  // not when it is paused or offline
+    }
+  }
+}
+
+void Fetcher::take(Partition& partition, Followed& followed, const PartitionData& data) {
+  const PartitionId id = partition.id();
+  const auto error = static_cast<ErrorCode>(data.error_code);
+  if (error == ErrorCode::OFFSET_OUT_OF_RANGE) return find_place(id);
+  if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
+  const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
+  const auto taken = diverges ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
+                              : append(partition, data);
+  if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
+  if (taken) {
+    // Only a response tells the replica that it has caught up, and a session has none for a partition without news.
+    if (diverges && (partition.health.cannot_write || partition.health.incomplete)) session_.restart();
+    followed.attempts = 0;
+    followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
+    throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
+    if (throttle_.holds_back(partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
+    else if (!partition.checkpoints_pending.expired() || partition.flush.failed) fetch_again(partition);
+    else if (partition.awaits_flush()) flushing_.insert(id);
+    return;
+  }
+  if (taken.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
+    partition.health.cannot_write |= followed.attempts >= attempts_without_descriptors;
+    partitions_.on_append_error(partition, taken.error());
+    if (partition.offline()) return;
+  }
+  pause(id, followed, taken.error());
+}
+
+Result<void> Fetcher::append(Partition& partition, const PartitionData& data) {
+  log::Log& log = *partition.log();
+  partition.matches_leader_in_epoch = partition.leader_epoch();
+  auto appended = [&]() -> Result<void> {
+    if (data.records.view.empty()) return {};
+    TRY_VOID(partitions_.seal(partition));
+    const int64_t start = log.log_start_offset();
+    TRY_VOID(make_room_for_first_batch(log, data.records.view));
+    if (log.log_start_offset() < start) partitions_.after_truncation(partition);
+    // A leader that was told of a later epoch meanwhile may have cut its log: what has that epoch is fetched under it.
+    TRY(const auto result,
+        log.append_as_follower(data.records.view, context_.now().wall, partition.leader_epoch() + 1));
+    metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));
+    return {};
+  }();
+  // A full disk needs both of these most: they let retention and DeleteRecords free it.
+  if (!appended && !(io::is_shortage(appended.error()) && !log.failed())) return appended;
+  partitions_.after_fetch(partition, data.high_watermark);
+  TRY_VOID(advance_log_start(partition, data.log_start_offset));
+  if (appended && log.log_end_offset() >= data.high_watermark)
+    partitions_.on_caught_up(partition, !data.records.view.empty());
+  return appended;
+}
+
+Result<void> Fetcher::advance_log_start(Partition& partition, int64_t leader_log_start) {
+  log::Log& log = *partition.log();
+  const int64_t start = std::min(leader_log_start, log.high_watermark());
+  if (start <= log.log_start_offset()) return {};
+  TRY_VOID(log.advance_log_start(start));
+  partitions_.update_resignation(partition);  // its damage may lie before the new start
+  // The leader hears of it when it is on disk: what was deleted stays deleted, also when this replica leads after a
+  // crash.
+  const auto tell_leader = [weak = weak_from_this(), id = partition.id()](const Result<void>& stored) {
+    const auto self = weak.lock();
+    const Followed* entry = self && stored ? self->followed(id) : nullptr;
+    if (!entry || entry->paused) return;
+    self->fresh_.insert(id);
+    self->send_soon();
+  };
+  partitions_.store_log_start(partition, tell_leader, store::Checkpoints::Wait::until_stored);
+  return {};
+}
+
+Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
+  if (leader.end_offset < 0) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "it says that the logs part, but not where");
+  log::Log& log = *partition.log();
+  const int64_t end = log.log_end_offset();
+  const int64_t to = truncation_offset(log.leader_epochs(), end, leader);
+  spdlog::info("{}: the log parts from that of broker {} at the end of epoch {}: cut from offset {} to {}",
+               partition.name(), leader_, leader.epoch, end, to);
+  if (to < log.high_watermark()) {
+    context_.lines.complain(fmt::format("{}: offsets {} to {} were committed here and are not in the log of leader {}",
+                                        partition.name(), to, log.high_watermark() - 1, leader_));
+  }
+  return partitions_.truncate(partition, to);
+}
+
+void Fetcher::pause(const PartitionId& id, Followed& followed, const Error& error) {
+  const auto longest = context_.server().milliseconds("replica.fetch.backoff.ms");
+  const auto delay = std::min<Duration>(partition_pause_first * (1 << std::min(followed.attempts, 10)), longest);
+  // Right after an election the leader may not know that it is one; that is over before anybody reads of it.
+  if (++followed.attempts == 6) {
+    const auto* partition = partitions_.hosted(id);
+    auto line = fmt::format("{} is not copied from broker {}: {}", partition ? partition->name() : "a partition",
+                            leader_, error.message);
+    if (is_stale_metadata(error.code)) context_.lines.warn(std::move(line));
+    else context_.lines.complain(std::move(line));
+  }
+  pause_for(id, followed, delay);
+}
+
+void Fetcher::pause_for(const PartitionId& id, Followed& followed, Duration time) {
+  followed.paused = true;
+  session_.remove({id.topic.value, id.index});
+  fresh_.erase(id);
+  apart_.erase(id);
+  context_.deadlines.add(context_.now().monotonic + time, [weak = weak_from_this(), id] {
+    if (const auto self = weak.lock()) self->resume(id);
+  });
+}
+
+void Fetcher::resume(const PartitionId& id) {
+  auto* entry = followed(id);
+  auto* partition = partitions_.hosted(id);
+  if (!entry || !entry->paused || !partition) return;
+  if (throttle_.holds_back(*partition, entry->lag == 0)) return pause_for(id, *entry, throttle_pause);
+  entry->paused = false;
+  fetch_again(*partition);
+}
+
+// The leader does not have the offset behind our log. Its log may end before it, after an unclean election, or begin
+// behind it, since it has deleted what we lack.
+void Fetcher::find_place(const PartitionId& id) {
+  auto* partition = partitions_.hosted(id);
+  session_.remove({id.topic.value, id.index});
+  fresh_.erase(id);
+  apart_.erase(id);
+  ask_offset(*partition, latest, [this, id](Partition& there, int64_t leader_end) {
+    log::Log& log = *there.log();
+    if (leader_end >= log.log_end_offset()) return begin_at_leaders_start(id);
+    spdlog::warn("{}: the log of leader {} ends at {}, before ours at {}: cut there", there.name(), leader_, leader_end,
+                 log.log_end_offset());
+    if (auto done = partitions_.truncate(there, leader_end); !done) partitions_.on_storage_error(there, done.error());
+    fetch_again(there);
+  });
+}
+
+void Fetcher::begin_at_leaders_start(const PartitionId& id) {
+  ask_offset(*partitions_.hosted(id), earliest, [this, id](Partition& there, int64_t leader_start) {
+    log::Log& log = *there.log();
+    // No leader has had that epoch yet: a batch's epoch lies outside its checksum, and was damaged.
+    const auto last = log.leader_epochs().latest();
+    const bool counted_on = image::contains(there.metadata().isr(), context_.node_id) ||
+                            image::contains(there.metadata().elr(), context_.node_id);
+    if (last && last->epoch > there.leader_epoch() && !counted_on) {
+      spdlog::warn("{}: offset {} has the impossible leader epoch {}; it is fetched again from there", there.name(),
+                   last->start_offset, last->epoch);
+      if (auto done = partitions_.truncate(there, last->start_offset); !done)
+        partitions_.on_storage_error(there, done.error());
+      return fetch_again(there);
+    }
+    // The same fetch may get the same answer.
+    if (leader_start <= log.log_end_offset())
+      return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});
+    spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
+                 there.name(), leader_, leader_start, log.log_end_offset());
+    if (auto done = log.truncate_fully_and_start_at(leader_start); !done)
+      partitions_.on_storage_error(there, done.error());
+    else partitions_.after_truncation(there);
+    fetch_again(there);
+  });
+}
+
+void Fetcher::ask_offset(Partition& partition, int64_t timestamp, std::function<void(Partition&, int64_t)> done) {
+  const PartitionId id = partition.id();
+  const int32_t leader_epoch = partition.leader_epoch();
+  const auto to = endpoint();
+  if (!to) return pause(id, *followed(id), {ErrorCode::BROKER_NOT_AVAILABLE, "the metadata has no address of it"});
+  wire::ListOffsetsRequest request;
+  request.replica_id = context_.node_id.value;
+  auto& topic = request.topics.emplace_back();
+  topic.name = partition.topic();
+  topic.partitions.push_back(
+      {.partition_index = id.index, .current_leader_epoch = leader_epoch, .timestamp = timestamp});
+  auto body = wire::encode_to_bytes(request, list_offsets_version);
+  CHECK(body.has_value(), "{}", body.error().message);
+  channel_.send(*to, wire::ListOffsetsRequest::info().key, list_offsets_version, std::move(*body),
+                context_.server().milliseconds("replica.socket.timeout.ms"),
+                [weak = weak_from_this(), id, leader_epoch, asked = position_of(partition),
+                 done = std::move(done)](const Result<Bytes>& answer) {
+                  const auto self = weak.lock();
+                  auto* there = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
+                  if (!there) return;
+                  if (!self->ends_as_in(*there, asked)) return self->fetch_again(*there);
+                  auto response = answer ? wire::decode_exactly<wire::ListOffsetsResponse>(
+                                               list_offsets_version, *answer, wire::DecodeMode::LENIENT)
+                                         : unexpected(answer.error());
+                  Error error = response ? Error{ErrorCode::UNKNOWN_SERVER_ERROR, "the answer names no offset"}
+                                         : response.error();
+                  if (response && response->topics.size() == 1 && response->topics[0].partitions.size() == 1) {
+                    const auto& found = response->topics[0].partitions[0];
+                    if (found.error_code == 0 && found.offset >= 0) return done(*there, found.offset);
+                    error = {static_cast<ErrorCode>(found.error_code),
+                             std::string(error_name(static_cast<ErrorCode>(found.error_code)))};
+                  }
+                  self->pause(id, *self->followed(id), error);
+                });
+}
+
+}  // namespace castellan::replication

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Copies partitions from one leader: fetches behind the end of each log, cuts a log where the leader's parts from it,
+// and appends what comes as it is, so that all replicas hold the same bytes.
+//
+//   one request is always under way, which the leader holds until there are records;
+//   a partition that is new, or whose pause is over, does not wait for its answer: it is asked for apart, once, and
+//   joins the next one.
+//
+// The leader's addresses are looked up in the metadata each time. Owner: Replication. One loop.
+
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+
+#include "common/base/result.h"
+#include "log/leader_epochs.h"
+#include "protocol/wire/messages/fetch_response.h"
+#include "replica/manager/partition.h"
+#include "replica/state/leader_session.h"
+#include "system/io/channel.h"
+
+namespace castellan::store {
+struct Context;
+class Partitions;
+}  // namespace castellan::store
+
+namespace castellan::replication {
+
+struct Metrics;
+class Throttle;
+using store::Partition;
+using store::PartitionId;
+
+class Fetcher : public std::enable_shared_from_this<Fetcher> {
+ public:
+  Fetcher(store::Context& context, store::Partitions& partitions, io::Channel& channel, Metrics& metrics,
+          Throttle& throttle, NodeId leader)
+      : context_(context),
+        partitions_(partitions),
+        channel_(channel),
+        metrics_(metrics),
+        throttle_(throttle),
+        leader_(leader) {}
+
+  // From now on, under the partition's present leader epoch.
+  void add(const PartitionId& id);
+  void remove(const PartitionId& id);
+  // A flush of that partition has ended, well or not.
+  void on_flushed(Partition& partition);
+  // The leader may have come back, or moved.
+  void on_image();
+  // Nothing is sent any more, and answers are dropped.
+  void stop() { stopped_ = true; }
+
+  // The most records that one of its partitions lacks.
+  int64_t lag_max() const;
+  size_t failed_partitions() const;
+
+ private:
+  struct Followed {
+    int attempts = 0;  // since the last good answer
+    bool paused = false;
+    int64_t lag = 0;
+  };
+  using Answer = wire::FetchResponse;
+  using PartitionData = wire::FetchResponse::PartitionData;
+  using Asked = std::function<const partition::FetchPosition*(const partition::FollowedKey&)>;
+
+  void send_soon();
+  void send();
+  void send_whole();
+  void send_apart();
+  int32_t next_wait_ms();
+  void ask(wire::FetchRequest request, std::function<void(Result<Answer>)> done);
+  void on_whole_answer(const Result<Answer>& answer);
+  void on_no_answer(const Error& error);
+  void take(const Answer& answer, const Asked& asked);
+  void take(Partition& partition, Followed& followed, const PartitionData& data);
+  Result<void> append(Partition& partition, const PartitionData& data);
+  Result<void> cut(Partition& partition, log::EpochEndOffset leader);
+  Result<void> advance_log_start(Partition& partition, int64_t leader_log_start);
+  // Its log end is not to be told yet, or it is not to be appended to.
+  static bool waits_for_disk(const Partition& partition);
+  void fetch_again(Partition& partition);
+  void find_place(const PartitionId& id);
+  void begin_at_leaders_start(const PartitionId& id);
+  void ask_offset(Partition& partition, int64_t timestamp, std::function<void(Partition&, int64_t offset)> done);
+  void pause(const PartitionId& id, Followed& followed, const Error& error);
+  void pause_for(const PartitionId& id, Followed& followed, Duration time);
+  void resume(const PartitionId& id);
+  // The partition, when it is still copied from here, under that leader epoch.
+  Partition* still_followed(const PartitionId& id, int32_t leader_epoch);
+  partition::FetchPosition position_of(Partition& partition) const;
+  bool ends_as_in(Partition& partition, const partition::FetchPosition& asked) const;
+  std::optional<io::Endpoint> endpoint() const;
+  Followed* followed(const PartitionId& id);
+
+  store::Context& context_;
+  store::Partitions& partitions_;
+  io::Channel& channel_;
+  Metrics& metrics_;
+  Throttle& throttle_;
+  NodeId leader_;
+  std::map<PartitionId, Followed> followed_;
+  std::set<PartitionId> fresh_;     // to be asked for in the next request, whichever that is
+  std::set<PartitionId> apart_;     // asked for apart now
+  std::set<PartitionId> flushing_;  // the next request says that they have their records, so it waits for them
+  partition::LeaderSession session_;
+  bool under_way_ = false;
+  bool send_posted_ = false;
+  int apart_under_way_ = 0;
+  int64_t last_wait_ms_ = 0;
+  int failures_ = 0;    // of connections, one after the other
+  bool waits_ = false;  // after a failure
+  bool stopped_ = false;
+};
+
+}  // namespace castellan::replication

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Asks the controller for the in-sync replicas that leaders here want (KIP-497): gathered while a request is under way,
+// one request at a time, tried again until the controller has answered for each partition.
+//
+// Owner: Replication. One loop.
+
+#pragma once
+
+#include <map>
+
+#include "common/base/result.h"
+#include "replica/manager/partition.h"
+#include "replica/state/partition_state.h"
+
+namespace castellan::wire {
+struct AlterPartitionResponse;
+}
+
+namespace castellan::store {
+struct Context;
+class Partitions;
+}  // namespace castellan::store
+
+namespace castellan::replication {
+
+struct Metrics;
+
+class IsrChanges {
+ public:
+  IsrChanges(store::Context& context, store::Partitions& partitions, Metrics& metrics)
+      : context_(context), partitions_(partitions), metrics_(metrics) {}
+
+  // Replaces what was asked for before and not sent yet.
+  void ask(const store::PartitionId& id, partition::AlterPartition wanted);
+  void forget(const store::PartitionId& id) { waiting_.erase(id); }
+
+ private:
+  using Sent = std::map<store::PartitionId, partition::AlterPartition>;
+
+  void send_soon();
+  void send_in(Duration delay);
+  void send();
+  void on_answer(const Sent& sent, const Result<wire::AlterPartitionResponse>& response);
+  void on_result(const store::PartitionId& id, const partition::AlterPartition& asked,
+                 const partition::AlterPartitionResult& result);
+
+  store::Context& context_;
+  store::Partitions& partitions_;
+  Metrics& metrics_;
+  Sent waiting_;
+  bool busy_ = false;  // a request is under way or will be sent
+  Duration backoff_{};
+};
+
+}  // namespace castellan::replication

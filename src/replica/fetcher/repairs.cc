@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/fetcher/repairs.h"
+
+#include <spdlog/spdlog.h>
+
+#include "log/repair.h"
+#include "metadata/image/image.h"
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+#include "replica/state/leader_session.h"
+
+namespace castellan::replication {
+
+namespace {
+
+constexpr int16_t repair_fetch_version = 17;
+constexpr std::chrono::milliseconds repair_request_backoff{200};
+constexpr int max_failed_repair_requests = 25;
+constexpr int max_postponement_doublings = 6;
+
+// The records of the only partition in a Fetch response. They point into `body`.
+Result<BytesView> records_in(const Bytes& body) {
+  TRY(const auto response,
+      wire::decode_exactly<wire::FetchResponse>(repair_fetch_version, body, wire::DecodeMode::LENIENT));
+  if (response.responses.size() != 1 || response.responses[0].partitions.size() != 1)
+    return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the leader's response names no partition");
+  const auto& data = response.responses[0].partitions[0];
+  if (const auto error = static_cast<ErrorCode>(data.error_code); error != ErrorCode::NONE)
+    return fail(error, "the leader responds with {}", error_name(error));
+  if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
+    return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "the log diverges from the leader's before the damage");
+  if (data.records.view.empty()) return fail(ErrorCode::REQUEST_TIMED_OUT, "the leader sends no records");
+  return data.records.view;
+}
+
+}  // namespace
+
+bool Repairs::start(store::Partition& partition) {
+  if (repairs_.contains(partition.id())) return true;
+  const auto* range = partition.health.repairable_from(partition.leader(), partition.damage());
+  if (stopped_ || !range || context_.now().monotonic < partition.health.next_repair_at) return false;
+  const std::string text = range->text();
+  auto task = partition.log()->begin_repair(*range, context_.now().wall);
+  if (!task) {
+    postpone(partition, task.error());
+    return false;
+  }
+  spdlog::warn("{}; it is repaired from broker {}", text, partition.leader());
+  const auto repair = std::make_shared<Repair>(Repair{partition.log_id(), partition.leader(), std::move(*task)});
+  partition.repair = repair->task;
+  repairs_[partition.id()] = repair;
+  on_worker(repair, [](log::RepairTask& same) { return same.scan(); }, &Repairs::go_on);
+  return true;
+}
+
+void Repairs::cancel(const store::PartitionId& id) {
+  const auto repair = repairs_.extract(id);
+  if (repair.empty()) return;
+  context_.recovery_workers().run([task = std::move(repair.mapped()->task)] { task->discard(); });
+}
+
+void Repairs::stop() {
+  stopped_ = true;
+  while (!repairs_.empty()) cancel(repairs_.begin()->first);
+}
+
+store::Partition* Repairs::running(const RepairPtr& repair) {
+  return repair->task ? partitions_.still_with(repair->log) : nullptr;
+}
+
+void Repairs::on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next) {
+  context_.recovery_workers().run(
+      [this, &loop = context_.loop, repair, task = repair->task, step = std::move(step), next] {
+        loop.post([this, repair, next, result = step(*task)] {
+          auto* partition = running(repair);
+          if (!partition) return;
+          if (result) return (this->*next)(repair, *partition);
+          postpone(*partition, result.error());
+          if (!partition->offline()) on_ended(*partition);
+        });
+      });
+}
+
+void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
+  const log::RepairTask& task = *repair->task;
+  if (task.wanted() && task.needs_batches()) return fetch(repair, partition);
+  if (task.wanted()) return on_worker(repair, [](auto& same) { return same.add({}, false); }, &Repairs::go_on);
+  if (!task.improved() && task.gap_confirmed()) {
+    spdlog::info("the log of broker {} has the same gap behind {}", repair->leader, task.file());
+    partition.log()->dismiss_gap(task.file());
+    cancel(partition.id());
+    partitions_.note_damage(partition);
+    return on_ended(partition);
+  }
+  if (task.improved()) return on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::install);
+  context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
+                                      task.file(), repair->leader));
+  note_tried(partition, repair->leader, task.end_offset());
+  cancel(partition.id());
+  partitions_.update_resignation(partition);
+  on_ended(partition);
+}
+
+void Repairs::fetch(const RepairPtr& repair, store::Partition& partition) {
+  const int64_t offset = *repair->task->wanted();
+  const auto& values = context_.server().values;
+  // The leader takes the offset for this replica's log end, so it must be able to compare the logs up to there.
+  const auto epoch_before = partition.log()->leader_epochs().epoch_for_offset(offset - 1);
+  partition::LeaderSession once;
+  once.set({partition.id().topic.value, partition.index()},
+           {.offset = offset,
+            .leader_epoch = partition.leader_epoch(),
+            .last_fetched_epoch = epoch_before.value_or(-1),
+            .log_start_offset = partition.stored_log_start(),
+            .max_bytes = static_cast<int32_t>(values.integer("replica.fetch.max.bytes"))});
+  wire::FetchRequest request;
+  once.fill(request);
+  request.session_epoch = -1;
+  request.replica_state.replica_id = context_.node_id.value;
+  request.replica_state.replica_epoch = context_.broker_epoch;
+  request.max_bytes = static_cast<int32_t>(values.integer("replica.fetch.response.max.bytes"));
+  auto body = wire::encode_to_bytes(request, repair_fetch_version);
+  CHECK(body.has_value(), "{}", body.error().message);
+  const auto* broker = context_.image().cluster.broker(repair->leader);
+  const auto* endpoint = broker ? broker->endpoint(context_.static_server().inter_broker_listener_name) : nullptr;
+  if (!endpoint)
+    return on_response(repair, partition, fail(ErrorCode::BROKER_NOT_AVAILABLE, "the leader has no address"));
+  channel_.send({endpoint->host, endpoint->port}, wire::FetchRequest::info().key, repair_fetch_version,
+                std::move(*body), context_.server().milliseconds("replica.socket.timeout.ms"),
+                [this, weak = std::weak_ptr(repair)](Result<Bytes> response) {
+                  const auto same = weak.lock();
+                  if (auto* damaged = same ? running(same) : nullptr) on_response(same, *damaged, std::move(response));
+                });
+}
+
+void Repairs::on_response(const RepairPtr& repair, store::Partition& partition, Result<Bytes> body) {
+  const auto records = body ? records_in(*body) : unexpected(body.error());
+  if (records) {
+    repair->failed_requests = 0;
+    // Once the leader has compared the logs, their batches are the same. The epochs of damaged ones may be unknown.
+    const bool compare_epochs = partition.matches_leader_in_epoch != partition.leader_epoch();
+    const auto add = [batches = to_bytes(*records), compare_epochs](log::RepairTask& task) {
+      auto added = task.add(batches, compare_epochs);
+      return !added && added.error().code == ErrorCode::CORRUPT_MESSAGE ? task.keep() : added;
+    };
+    return on_worker(repair, add, &Repairs::go_on);
+  }
+  const ErrorCode error = records.error().code;
+  if (error == ErrorCode::CORRUPT_MESSAGE && body)
+    return on_worker(repair, [](auto& task) { return task.keep(); }, &Repairs::go_on);
+  // The ordinary fetch truncates this log, or moves its start.
+  if (error == ErrorCode::OFFSET_OUT_OF_RANGE || ++repair->failed_requests >= max_failed_repair_requests) {
+    postpone(partition, {ErrorCode::OPERATION_NOT_ATTEMPTED, records.error().message});
+    return on_ended(partition);
+  }
+  context_.deadlines.add(context_.now().monotonic + repair_request_backoff, [this, repair] {
+    if (auto* damaged = running(repair)) fetch(repair, *damaged);
+  });
+}
+
+void Repairs::install(const RepairPtr& repair, store::Partition& partition) {
+  if (!partition.log()->is_current(*repair->task)) {
+    cancel(partition.id());
+    return on_ended(partition);
+  }
+  auto task = std::move(repair->task);
+  repairs_.erase(partition.id());
+  spdlog::info("{} is repaired from broker {}{}", task->file(), repair->leader,
+               task->remaining().empty() ? "" : ", except where that broker is damaged too");
+  context_.metrics.segments_repaired.add();
+  partition.health.repairs_postponed = 0;
+  if (!task->remaining().empty()) note_tried(partition, repair->leader, task->end_offset());
+  partitions_.install_repair(partition, std::move(task));
+}
+
+void Repairs::note_tried(store::Partition& partition, NodeId source, int64_t below) {
+  const auto* broker = context_.image().cluster.broker(source);
+  partition.health.repair_tried[source] = {below, broker ? broker->epoch.value : -1};
+}
+
+void Repairs::postpone(store::Partition& partition, const Error& error) {
+  cancel(partition.id());
+  auto& health = partition.health;
+  const auto delay = std::chrono::seconds(1 << std::min(health.repairs_postponed++, max_postponement_doublings));
+  health.next_repair_at = context_.now().monotonic + delay;
+  context_.lines.warn(
+      fmt::format("the repair of {} is tried again in {} s: {}", partition.name(), delay.count(), error.message));
+  context_.deadlines.add(health.next_repair_at, [this, id = partition.id()] {
+    if (auto* damaged = stopped_ ? nullptr : partitions_.hosted(id); damaged && !damaged->offline()) on_ended(*damaged);
+  });
+  if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) partitions_.on_storage_error(partition, error);
+  partitions_.update_resignation(partition);
+}
+
+}  // namespace castellan::replication

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Repairs the damaged segments of followers: fetches what the damaged ranges held from the leader, and has a
+// log::RepairTask put it in their place. Nothing is truncated, so the intact batches of this replica stay available to
+// a leader that is damaged elsewhere.
+//
+//   if (!repairs.start(partition)) fetcher.add(partition.id());   // on_ended, or a reopened log, comes back here
+//
+// A repair request is an ordinary follower's Fetch at an earlier offset, which a leader of Apache Kafka serves too.
+// Owner: Replication. One loop; the files are written on the recovery workers.
+
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "replica/manager/partition.h"
+#include "system/io/channel.h"
+
+namespace castellan::store {
+struct Context;
+class Partitions;
+}  // namespace castellan::store
+
+namespace castellan::replication {
+
+class Repairs {
+ public:
+  Repairs(store::Context& context, store::Partitions& partitions, io::Channel& channel)
+      : context_(context), partitions_(partitions), channel_(channel) {}
+
+  // Of a follower with a leader. True when a repair is running, which it does instead of fetching.
+  bool start(store::Partition& partition);
+  // The partition has another leader, or no log any more.
+  void cancel(const store::PartitionId& id);
+  void stop();
+
+  // A repair has ended without a new segment, or one that was postponed is due.
+  std::function<void(store::Partition& partition)> on_ended;
+
+ private:
+  struct Repair {
+    store::LogId log;
+    NodeId leader;
+    std::shared_ptr<log::RepairTask> task;
+    int failed_requests = 0;  // in a row
+  };
+  using RepairPtr = std::shared_ptr<Repair>;
+  using Next = void (Repairs::*)(const RepairPtr&, store::Partition&);
+
+  // Null when the repair was cancelled.
+  store::Partition* running(const RepairPtr& repair);
+  void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next);
+  void go_on(const RepairPtr& repair, store::Partition& partition);
+  void fetch(const RepairPtr& repair, store::Partition& partition);
+  void on_response(const RepairPtr& repair, store::Partition& partition, Result<Bytes> body);
+  void install(const RepairPtr& repair, store::Partition& partition);
+  void note_tried(store::Partition& partition, NodeId source, int64_t below);
+  void postpone(store::Partition& partition, const Error& error);
+
+  store::Context& context_;
+  store::Partitions& partitions_;
+  io::Channel& channel_;
+  std::map<store::PartitionId, RepairPtr> repairs_;
+  bool stopped_ = false;
+};
+
+}  // namespace castellan::replication

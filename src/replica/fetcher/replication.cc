@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/fetcher/replication.h"
+
+#include <spdlog/spdlog.h>
+
+#include "common/base/planted_fault.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::replication {
+
+Replication::Replication(store::Context& context, store::Partitions& partitions, io::Channel& channel,
+                         metrics::Registry& registry)
+    : context_(context),
+      partitions_(partitions),
+      channel_(channel),
+      metrics_(registry),
+      as_leader_(context, Throttle::Side::leader),
+      as_follower_(context, Throttle::Side::follower),
+      isr_changes_(context, partitions, metrics_),
+      repairs_(context, partitions, channel) {
+  repairs_.on_ended = [this](Partition& partition) { follow(partition); };
+  partitions_.on_damaged = repairs_.on_ended;
+  partitions_.on_flushed = [this](Partition& partition) {
+    if (const auto leader = followed_.find(partition.id()); leader != followed_.end())
+      fetchers_.at(leader->second)->on_flushed(partition);
+  };
+  partitions_.on_new_leader = [this](Partition& partition) { on_new_leader(partition); };
+  partitions_.on_removed = [this](const PartitionId& id) { on_removed(id); };
+  partitions_.on_isr_wanted = [this](Partition& partition, partition::AlterPartition wanted) {
+    isr_changes_.ask(partition.id(), std::move(wanted));
+  };
+}
+
+void Replication::start() { look_for_laggards(); }
+
+void Replication::stop() {
+  stopped_ = true;
+  repairs_.stop();
+  for (auto& [leader, fetcher] : fetchers_) fetcher->stop();
+}
+
+void Replication::on_image() {
+  for (auto& [leader, fetcher] : fetchers_) fetcher->on_image();
+}
+
+void Replication::on_new_leader(Partition& partition) {
+  const PartitionId id = partition.id();
+  unfollow(id);
+  repairs_.cancel(id);
+  if (!partition.offline() && partition.leads()) partition.has_served = true;  // its log is the measure now
+  if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
+  if (planted(Fault::replica_cut_to_high_watermark)) {
+    // NOLINTNEXTLINE(bugprone-unused-return-value): a planted fault need not succeed
+    (void)partition.log()->truncate_to(partition.log()->high_watermark());
+    partitions_.after_truncation(partition);
+  }
+  truncate_if_doubtful(partition);
+  follow(partition);
+}
+
+// A repair comes first: a replica that fetches behind its damage would be taken for one that has everything.
+void Replication::follow(Partition& partition) {
+  const PartitionId id = partition.id();
+  if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
+  const bool in_isr = image::contains(partition.metadata().isr(), context_.node_id);
+  if (planted(Fault::repair_truncates_first) && !partition.damage().empty() && !in_isr) {
+    if (!partitions_.truncate(partition, partition.damage().front().first_offset)) return;
+    partitions_.update_resignation(partition);
+  }
+  const bool may_repair = !planted(Fault::repair_truncates_first) && !(planted(Fault::damaged_replica_leads) && in_isr);
+  if (may_repair && !partition.offline() && repairs_.start(partition)) return unfollow(id);
+  if (partition.offline() || followed_.contains(id)) return;
+  auto& fetcher = fetchers_[partition.leader()];
+  if (!fetcher)
+    fetcher = std::make_shared<Fetcher>(context_, partitions_, channel_, metrics_, as_follower_, partition.leader());
+  followed_[id] = partition.leader();
+  partition.has_served = true;
+  fetcher->add(id);
+}
+
+void Replication::on_removed(const PartitionId& id) {
+  isr_changes_.forget(id);
+  repairs_.cancel(id);
+  unfollow(id);
+}
+
+void Replication::unfollow(const PartitionId& id) {
+  const auto followed = followed_.find(id);
+  if (followed == followed_.end()) return;
+  fetchers_.at(followed->second)->remove(id);
+  followed_.erase(followed);
+}
+
+// After a power failure, what was not synced is fetched again from where the segments do not fit together. The offset
+// counts only before this process has first fetched the partition, so no leader can be adding the replica to the ISR.
+// One that is in sync or eligible may have to lead next, and keeps what it has.
+void Replication::truncate_if_doubtful(Partition& partition) {
+  const auto doubtful = partition.log()->take_doubtful_offset();
+  const auto& metadata = partition.metadata();
+  if (!doubtful || partition.has_served) return;
+  if (image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.elr(), context_.node_id)) return;
+  spdlog::warn("{} may be incomplete from offset {} on: it is fetched again from broker {}", partition.name(),
+               *doubtful, partition.leader());
+  if (const auto truncated = partitions_.truncate(partition, *doubtful); !truncated)
+    partitions_.on_storage_error(partition, truncated.error());
+}
+
+void Replication::on_follower_fetch(Partition& partition, const partition::FollowerFetch& fetch) {
+  partitions_.act(partition, partition.state().on_follower_fetch(context_.now().monotonic, fetch));
+}
+
+bool Replication::holds_back(const Partition& partition, NodeId follower) {
+  return as_leader_.holds_back(partition, image::contains(partition.state().isr(), follower));
+}
+
+void Replication::look_for_laggards() {
+  if (stopped_) return;
+  const auto now = context_.now().monotonic;
+  for (const auto& [id, partition] : partitions_.all()) {
+    if (!partition->offline() && partition->leads() && partition->metadata().replicas().size() > 1)
+      partitions_.act(*partition, partition->state().on_time(now));
+  }
+  context_.deadlines.add(now + context_.server().milliseconds("replica.lag.time.max.ms") / 2,
+                         [this] { look_for_laggards(); });
+}
+
+void Replication::update_metrics() {
+  int64_t lag = 0;
+  size_t failed = 0;
+  for (const auto& [leader, fetcher] : fetchers_) {
+    lag = std::max(lag, fetcher->lag_max());
+    failed += fetcher->failed_partitions();
+  }
+  metrics_.lag_max.set(static_cast<double>(lag));
+  metrics_.failed_partitions.set(static_cast<double>(failed));
+}
+
+}  // namespace castellan::replication

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/manager/compaction.h"
+
+#include <spdlog/spdlog.h>
+
+#include <thread>
+#include <tuple>
+
+#include "common/base/planted_fault.h"
+#include "log/cleaner.h"
+#include "replica/manager/cold_reads.h"
+#include "replica/manager/context.h"
+#include "replica/manager/maintenance.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::store {
+
+void Compaction::start() {
+  if (context_.static_server().values.boolean("log.cleaner.enable")) look_later();
+}
+
+void Compaction::stop() {
+  stopped_ = true;
+  *cancelled_ = true;
+}
+
+void Compaction::try_again(const PartitionId& id) {
+  uncleanable_.erase(id);
+  failures_.erase(id);
+  if (id == cleaning_) *cancelled_ = true;
+}
+
+void Compaction::look_later() {
+  context_.deadlines.add(context_.now().monotonic + context_.server().milliseconds("log.cleaner.backoff.ms"),
+                         [this] { look(); });
+}
+
+void Compaction::look() {
+  // How old segments are is on disk, and after a start nobody may have read it yet.
+  look_up_without_waiting(
+      context_,
+      [this] {
+        for (const auto& [id, partition] : partitions_.all()) {
+          if (partition->offline() || !partition->log()->config().cleanup_compact) continue;
+          std::ignore = partition->log()->count_old_segments(context_.now().wall);
+          (void)candidate(*partition);
+        }
+      },
+      [this] {
+        if (!stopped_) maintenance_.delete_old_segments(true, [this] { choose(); });
+      });
+}
+
+std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& partition) {
+  auto* log = partition.log();
+  // A tombstone that went during a move would never reach the copy, which has the key already.
+  if (partition.moving || !partition.repair.expired()) return std::nullopt;
+  // It would hide what a repair is to fetch.
+  if (std::ranges::any_of(partition.damage(), &log::DamagedRange::is_gap)) return std::nullopt;
+  if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
+    return std::nullopt;
+  auto* directory = partitions_.directories().by_path(partition.directory());
+  if (!directory || !directory->online()) return std::nullopt;
+  const auto& cleaned = directory->state->cleaned;
+  const auto checkpoint = cleaned.find(partition.topic_partition());
+  auto found = log->clean_candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
+                                    context_.now().wall);
+  // A replica that has a transaction's records and never gets its marker ends them with the producer's next marker.
+  if (found) found->keeps_markers = partition.state().isr().size() < partition.metadata().replicas().size();
+  return found;
+}
+
+void Compaction::choose() {
+  std::vector<std::tuple<bool, double, PartitionId>> due;
+  for (const auto& [id, partition] : partitions_.all()) {
+    const auto found = candidate(*partition);
+    if (found && !*found) on_failed(*partition, found->error());
+    else if (found && (*found)->due(partition->log()->config()))
+      due.emplace_back(!(*found)->lag_exceeded, -(*found)->dirty_ratio(), id);
+  }
+  std::ranges::sort(due);
+  for (const auto& one : due) due_.push_back(std::get<PartitionId>(one));
+  cleaned_any_ = false;
+  clean_next();
+}
+
+void Compaction::clean_next() {
+  while (!stopped_ && !due_.empty()) {
+    auto* partition = partitions_.hosted(due_.front());
+    due_.pop_front();
+    const auto found = partition ? candidate(*partition) : std::nullopt;
+    if (found && *found && (*found)->due(partition->log()->config())) return clean(*partition, **found);
+  }
+  if (stopped_) return;
+  if (cleaned_any_) look();
+  else look_later();
+}
+
+bool Compaction::backs_off(const Partition& partition) const {
+  const auto failure = failures_.find(partition.id());
+  if (failure == failures_.end() || planted(Fault::compaction_without_backoff)) return false;
+  const MonotonicTime now = context_.now().monotonic;
+  if (now < failure->second.retry_at) return true;
+  // Another attempt would fill the disk again, and producers would be refused meanwhile.
+  constexpr std::chrono::minutes max_wait_for_space{5};
+  const auto& too_few = failure->second.usable_bytes;
+  if (!too_few || now >= failure->second.retry_at + max_wait_for_space) return false;
+  const auto space = context_.files.disk_space(partition.directory());
+  return space && space->usable_bytes <= *too_few && space->usable_bytes < partition.log()->size();
+}
+
+void Compaction::on_failed(Partition& partition, const Error& error) {
+  const bool of_disk = error.code == ErrorCode::KAFKA_STORAGE_ERROR;
+  if (!of_disk || (io::is_too_many_open_files(error) && planted(Fault::compaction_ends_on_shortage))) {
+    spdlog::error("compaction of {} failed: {}", partition.name(), error.message);
+    uncleanable_.insert(partition.id());
+    if (error.code == ErrorCode::CORRUPT_MESSAGE) partitions_.suspect_damage(partition);
+    return;
+  }
+  Failure& failure = failures_[partition.id()];
+  failure.backoff = std::clamp<Duration>(failure.backoff * 2, std::chrono::seconds(1), std::chrono::seconds(10));
+  failure.retry_at = context_.now().monotonic + failure.backoff;
+  const auto space = context_.files.disk_space(partition.directory());
+  failure.usable_bytes = io::is_no_space(error) && space ? std::optional(space->usable_bytes) : std::nullopt;
+  cleaned_any_ |= planted(Fault::compaction_without_backoff);
+  context_.lines.complain(
+      fmt::format("compaction of {} failed and is tried again later: {}", partition.name(), error.message));
+  partitions_.on_storage_error(partition, error);
+}
+
+namespace {
+
+// Waits until so many bytes may have been read and written at `rate` per second; none when the rate is without bound. A
+// change of the setting counts from the next log on.
+log::CleanTask::Pace pace_of(double rate, const io::Clock& clock, const std::atomic<bool>* cancelled) {
+  constexpr double unbounded = 1e15;
+  if (rate >= unbounded) return {};
+  return [rate = std::max(rate, 1.0), &clock, cancelled, start = clock.monotonic()](uint64_t bytes) {
+    const auto due = start + std::chrono::duration_cast<Duration>(
+                                 std::chrono::duration<double>(std::min(static_cast<double>(bytes) / rate, 86400.0)));
+    while (!*cancelled && clock.monotonic() < due)
+      std::this_thread::sleep_for(std::min<Duration>(due - clock.monotonic(), std::chrono::milliseconds(50)));
+  };
+}
+
+}  // namespace
+
+void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate) {
+  auto begun = partition.log()->begin_clean(candidate, context_.now().wall);
+  if (!begun) {
+    on_failed(partition, begun.error());
+    return context_.loop.post([this] { clean_next(); });
+  }
+  std::shared_ptr<log::CleanTask> task = std::move(*begun);
+  const auto memory = static_cast<size_t>(context_.server().values.integer("log.cleaner.dedupe.buffer.size"));
+  const double load = context_.server().values.real("log.cleaner.io.buffer.load.factor");
+  const double rate = context_.server().values.real("log.cleaner.io.max.bytes.per.second");
+  cleaning_ = partition.id();
+  cancelled_ = std::make_shared<std::atomic<bool>>(false);
+  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory,
+                         load, rate, id = partition.log_id(), lease = partition.folder_lease]() mutable {
+    log::OffsetMap map(memory, load);
+    std::ignore = task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap tells
+    loop.post([this, task = std::move(task), id, lease = std::move(lease)] {
+      if (stopped_) return;
+      if (begin_swap(id, task)) return;
+      // What was not swapped in goes before the next task begins, whose files have the same names.
+      context_.cleaners.run([task, lease] { task->discard(); });
+      clean_next();
+    });
+  });
+}
+
+// False when the task was for nothing.
+bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task) {
+  auto* partition = partitions_.still_with(log);
+  if (!partition || partition->moving || !partition->repair.expired()) return false;
+  if (const auto begun = partition->log()->begin_swap(*task); !begun) {
+    if (begun.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
+      spdlog::info("{}", begun.error().message);
+      cleaned_any_ = true;  // it may be due again at once
+    } else {
+      on_failed(*partition, begun.error());
+    }
+    return false;
+  }
+  context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log, stats = task->stats(),
+                         folder = partition->log()->directory()] {
+    loop.post([this, log, stats, synced = files.sync_directory(folder)] {
+      finish_swap(log, stats, synced);
+      clean_next();
+    });
+  });
+  return true;
+}
+
+void Compaction::finish_swap(const LogId& log, const log::CleanStats& stats, const Result<void>& synced) {
+  auto* partition = partitions_.still_with(log);
+  if (!partition) return;
+  if (const auto swapped = partition->log()->finish_swap(synced, context_.now().wall); !swapped)
+    return on_failed(*partition, swapped.error());
+  partitions_.collect_removals(*partition);
+  failures_.erase(log.partition);
+  cleaned_any_ = true;
+  if (*cancelled_) return;  // a truncation has come between
+  spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition->name(),
+               stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_written, stats.bytes_read);
+  partitions_.directories().by_path(partition->directory())->state->cleaned[partition->topic_partition()] =
+      stats.end_offset;
+  partitions_.checkpoints().store(partition->directory(), Checkpoints::cleaned);
+  for (int round = 0;
+       round < 2 && planted(Fault::markers_dropped_at_once) && partition->log()->config().delete_retention_ms == 0;
+       ++round) {
+    auto task = partition->log()->begin_clean(
+        {.first_dirty_offset = stats.end_offset, .first_uncleanable_offset = stats.end_offset}, context_.now().wall);
+    log::OffsetMap map(1 << 16, 0.9);
+    if (!task || !(*task)->run(map) || !partition->log()->finish_clean(**task, context_.now().wall)) break;
+  }
+}
+
+}  // namespace castellan::store

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Decides which compacted log is cleaned next, and has it cleaned on a worker: the dirtiest first, one at a time, so
+// that memory is bounded by log.cleaner.dedupe.buffer.size. When nothing is due it looks again after
+// log.cleaner.backoff.ms. A log whose compaction failed on its disk is left alone for a while, longer after each
+// failure. Retention of compacted logs (cleanup.policy=compact,delete) goes with each look, as in Apache Kafka: never
+// under a running task, and not at all with log.cleaner.enable=false.
+//
+// Owner: broker/. One loop; only CleanTask::run is elsewhere.
+
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "replica/manager/partition.h"
+
+namespace castellan::log {
+class CleanTask;
+struct CleanCandidate;
+struct CleanStats;
+}  // namespace castellan::log
+
+namespace castellan::store {
+
+struct Context;
+class Maintenance;
+class Partitions;
+
+class Compaction {
+ public:
+  Compaction(Context& context, Partitions& partitions, Maintenance& maintenance)
+      : context_(context), partitions_(partitions), maintenance_(maintenance) {}
+
+  void start();
+  // The task that runs ends soon, without a result.
+  void stop();
+  // The partition's log was cut, or is gone: so may be the damage that kept it from being compacted.
+  // A task that runs on it is cancelled.
+  void try_again(const PartitionId& id);
+
+ private:
+  void look();
+  void look_later();
+  // Nothing: it is not to be compacted.
+  std::optional<Result<log::CleanCandidate>> candidate(Partition& partition);
+  void choose();
+  void clean_next();
+  void clean(Partition& partition, const log::CleanCandidate& candidate);
+  bool begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task);
+  void finish_swap(const LogId& log, const log::CleanStats& stats, const Result<void>& synced);
+  void on_failed(Partition& partition, const Error& error);
+  bool backs_off(const Partition& partition) const;
+
+  struct Failure {
+    Duration backoff{};
+    MonotonicTime retry_at;
+    std::optional<uint64_t> usable_bytes;  // that were not enough
+  };
+
+  Context& context_;
+  Partitions& partitions_;
+  Maintenance& maintenance_;
+  bool stopped_ = false;
+  std::deque<PartitionId> due_;  // the dirtiest first
+  bool cleaned_any_ = false;     // since the last look
+  PartitionId cleaning_;
+  std::shared_ptr<std::atomic<bool>> cancelled_ = std::make_shared<std::atomic<bool>>(false);  // of its task
+  std::map<PartitionId, Failure> failures_;
+  std::set<PartitionId> uncleanable_;  // damaged: said once, left alone until try_again
+};
+
+}  // namespace castellan::store

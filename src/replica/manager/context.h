@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the parts of a broker that live on one loop have in common: the disk, the clock, helpers' threads, the settings
+// and the metadata that they act by. A part takes this and the parts that it works with, nothing else; so a broker may
+// have several loops with partitions, each with a context of its own.
+//
+// Owner: Broker, which also brings settings and image up to date. One loop.
+
+#pragma once
+
+#include <memory>
+
+#include "common/base/deadlines.h"
+#include "common/base/ids.h"
+#include "common/base/prng.h"
+#include "common/config/server_config.h"
+#include "metadata/image/image.h"
+#include "replica/manager/metrics.h"
+#include "replica/manager/operator_lines.h"
+#include "system/io/clock.h"
+#include "system/io/controller_channel.h"
+#include "system/io/file.h"
+#include "system/io/loop.h"
+
+namespace castellan::store {
+
+struct Context {
+  // All of them outlive the context.
+  io::FileSystem& files;
+  io::Clock& clock;
+  io::Loop& loop;
+  io::Workers& workers;
+  io::Workers& readers;   // for cold reads
+  io::Workers& cleaners;  // for compaction, which takes long: syncs and deletions do not wait behind it
+  io::ControllerChannel& controller;
+
+  NodeId node_id;
+  config::ServerConfigPtr static_settings;  // as the file gave them
+  config::ServerConfigPtr settings;         // and with what the image's dynamic settings say
+  image::ImagePtr metadata;
+  int64_t broker_epoch = -1;  // of the registration that the controller knows; -1: none yet
+
+  Prng prng;
+  Metrics metrics;
+  Deadlines deadlines;
+  OperatorLines lines{clock};
+  io::Workers* recovery = nullptr;  // none: workers
+
+  // For recoveries, repairs and the scrub, which read whole segments.
+  io::Workers& recovery_workers() { return recovery ? *recovery : workers; }
+  Now now() const { return clock.now(); }
+  const config::ServerConfig& static_server() const { return *static_settings; }
+  const config::ServerConfig& server() const { return *settings; }
+  const image::Image& image() const { return *metadata; }
+};
+
+}  // namespace castellan::store

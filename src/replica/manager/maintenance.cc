@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/manager/maintenance.h"
+
+#include <spdlog/spdlog.h>
+#include <tuple>
+
+#include "replica/manager/cold_reads.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::store {
+
+void Maintenance::start() {
+  started_ = true;
+  if (std::exchange(making_room_, false)) make_room();
+  // Soon after the start for the first time: a node that comes up on a disk that is almost full cannot wait for a whole
+  // interval.
+  every("log.retention.check.interval.ms", &Maintenance::apply_retention, std::chrono::seconds(30));
+  every("log.flush.scheduler.interval.ms", &Maintenance::flush_old);
+  every("log.flush.offset.checkpoint.interval.ms", &Maintenance::write_offset_checkpoints);
+  every("replica.high.watermark.checkpoint.interval.ms", &Maintenance::write_high_watermarks);
+  every("producer.id.expiration.check.interval.ms", &Maintenance::expire_producers);
+}
+
+void Maintenance::every(const char* interval_key, Action action, std::chrono::milliseconds first_at_most) {
+  const auto interval = std::min(context_.server().milliseconds(interval_key), first_at_most);
+  context_.deadlines.add(context_.now().monotonic + interval, [this, interval_key, action] {
+    (this->*action)();
+    every(interval_key, action);
+  });
+}
+
+void Maintenance::apply_retention() {
+  // The age of a segment is in its index, which nobody may have read since the start.
+  look_up_without_waiting(
+      context_,
+      [this] {
+        for (const auto& [id, partition] : partitions_.all())
+          if (!partition->offline() && !partition->log()->config().cleanup_compact)
+            std::ignore = partition->log()->count_old_segments(context_.now().wall);
+      },
+      [this] { delete_old_segments(false, [] {}); });
+}
+
+void Maintenance::delete_old_segments(bool compacted, std::function<void()> done) {
+  partitions_.for_each_in_slices(
+      [this, compacted](Partition& partition) {
+        if (!partition.offline() && partition.log()->config().cleanup_compact == compacted)
+          delete_old_segments(partition);
+      },
+      std::move(done));
+}
+
+void Maintenance::delete_old_segments(Partition& partition) {
+  const auto* directory = partitions_.directories().by_path(partition.directory());
+  // Only a log whose records are all deleted depends on it, and asking the disk costs a system call.
+  const bool disk_full = partition.log()->log_start_offset() == partition.log()->log_end_offset() &&
+                         partition.log()->active_segment_offset() < partition.log()->log_end_offset() &&
+                         partitions_.directories().is_full(*directory);
+  const auto deleted = partition.log()->delete_old_segments(context_.now().wall, disk_full);
+  partitions_.collect_removals(partition);
+  if (!deleted) {
+    context_.lines.complain(fmt::format("retention of {}: {}", partition.name(), deleted.error().message));
+    if (deleted.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
+      partitions_.on_storage_error(partition, deleted.error());
+  } else if (*deleted > 0) {
+    spdlog::info("retention of {}: {} segments deleted, it starts at {} now", partition.name(), *deleted,
+                 partition.log()->log_start_offset());
+    partition.waiting.look();
+    // What found no space is written as soon as there is some.
+    if (partitions_.directories().is_full(*directory)) partitions_.flusher().flush(partition);
+  }
+  partitions_.note_damage(partition);
+}
+
+void Maintenance::make_room() {
+  if (std::exchange(making_room_, true) || !started_) return;
+  const auto sweep = [this] {
+    making_room_ = false;
+    room_made_at_ = context_.now().monotonic;
+    delete_old_segments(false, [this] {
+      if (context_.static_server().values.boolean("log.cleaner.enable")) delete_old_segments(true, [] {});
+    });
+  };
+  const MonotonicTime earliest = room_made_at_ + std::chrono::seconds(1);
+  if (earliest <= context_.now().monotonic) context_.loop.post(sweep);
+  else context_.deadlines.add(earliest, sweep);
+}
+
+// What flush.ms asks for where no append comes any more that would do it.
+void Maintenance::flush_old() {
+  partitions_.for_each_in_slices(
+      [this](Partition& partition) {
+        if (!partition.offline() && partition.log()->flush_due(context_.now().wall))
+          partitions_.flusher().flush(partition);
+      },
+      [] {});
+}
+
+void Maintenance::write_offset_checkpoints() {
+  // A segment that was rolled is synced in the background; the active one is left to the system, as Kafka does.
+  const auto flush_rolled = [this](Partition& partition) {
+    if (!partition.offline() && partition.log()->has_unsynced_sealed_segment()) partitions_.flusher().flush(partition);
+  };
+  partitions_.for_each_in_slices(flush_rolled, [] {});
+  for (auto& directory : partitions_.directories().all()) {
+    if (!directory->online()) continue;
+    const auto recovery_points = directory->state->recovery_points;
+    const auto log_starts = directory->state->log_starts;
+    const auto high_watermarks = directory->state->high_watermarks;
+    partitions_.note_offsets(*directory);
+    unsigned files = Checkpoints::purge;
+    if (directory->state->recovery_points != recovery_points) files |= Checkpoints::recovery_points;
+    if (directory->state->log_starts != log_starts) files |= Checkpoints::log_starts;
+    if (directory->state->high_watermarks != high_watermarks) files |= Checkpoints::high_watermarks;
+    partitions_.checkpoints().store(directory->path, files);
+  }
+}
+
+void Maintenance::write_high_watermarks() {
+  for (auto& directory : partitions_.directories().all()) {
+    if (!directory->online()) continue;
+    bool changed = false;
+    for (const auto& [id, partition] : partitions_.all()) {
+      if (partition->offline() || partition->directory() != directory->path) continue;
+      int64_t& offset = directory->state->high_watermarks[partition->topic_partition()];
+      changed |= std::exchange(offset, partition->high_watermark()) != partition->high_watermark();
+    }
+    if (changed) partitions_.checkpoints().store(directory->path, Checkpoints::high_watermarks);
+  }
+}
+
+void Maintenance::expire_producers() {
+  partitions_.for_each_in_slices(
+      [this](Partition& partition) {
+        if (!partition.offline()) partition.log()->expire_producers(context_.now().wall);
+      },
+      [] {});
+}
+
+}  // namespace castellan::store

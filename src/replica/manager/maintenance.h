@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the broker does by the clock: retention, checkpoints, forgetting idle producers, and the syncs that
+// flush.ms asks for. Each part looks only when something can be
+// due, so an idle broker is not woken for nothing.
+//
+// Owner: broker/. One loop; syncs and compaction run on workers.
+
+#pragma once
+
+#include <functional>
+#include <set>
+
+#include "common/base/time.h"
+#include "replica/manager/log_directories.h"
+#include "replica/manager/partition.h"
+
+namespace castellan::store {
+
+struct Context;
+class Partitions;
+
+class Maintenance {
+ public:
+  Maintenance(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
+
+  void start();
+  // Retention, of the logs that are compacted or of those that are not. The former's is Compaction's to call, when it
+  // has none in work.
+  void delete_old_segments(bool compacted, std::function<void()> done);
+  // A disk is full: retention of all logs, soon, and at most once a second.
+  void make_room();
+
+ private:
+  using Action = void (Maintenance::*)();
+  // Runs `action` each time the setting's interval has passed, the first time after `first` at the latest; a changed
+  // setting counts from the next time.
+  void every(const char* interval_key, Action action,
+             std::chrono::milliseconds first_at_most = std::chrono::milliseconds::max());
+
+  void apply_retention();
+  void flush_old();
+  void delete_old_segments(Partition& partition);
+  void write_offset_checkpoints();
+  void write_high_watermarks();
+  void expire_producers();
+
+  Context& context_;
+  Partitions& partitions_;
+  bool started_ = false;
+  bool making_room_ = false;
+  MonotonicTime room_made_at_{INT64_MIN};
+};
+
+}  // namespace castellan::store

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One partition that this broker keeps: its log, what the metadata says of it, how far its replicas are, and who waits
+// for it. Without a log it is offline: it answers KAFKA_STORAGE_ERROR and says why in the log of the node.
+//
+// What it decides (high watermark, in-sync replicas) is replica/state/partition_state.h; who changes the log tells it
+// so, and hands the effects on: Partitions::act.
+//
+// Owner: Partitions. One loop.
+
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "common/config/topic_config.h"
+#include "log/log.h"
+#include "log/topic_partition.h"
+#include "metadata/image/partition.h"
+#include "protocol/record/validate.h"
+#include "replica/manager/replica_health.h"
+#include "replica/manager/waiting.h"
+#include "replica/state/partition_state.h"
+
+namespace castellan::image {
+struct Cluster;
+}
+
+namespace castellan::store {
+
+struct PartitionId {
+  TopicId topic;
+  int32_t index = 0;
+
+  friend auto operator<=>(const PartitionId&, const PartitionId&) = default;
+};
+
+}  // namespace castellan::store
+
+template <>
+struct std::hash<castellan::store::PartitionId> {
+  size_t operator()(const castellan::store::PartitionId& id) const noexcept {
+    return std::hash<castellan::TopicId>{}(id.topic) * 31 + static_cast<size_t>(id.index);
+  }
+};
+
+namespace castellan::store {
+
+// One of the logs that a partition has had here. It gets another when it moves to another log directory, and when it is
+// reassigned away and back: then even the folder has the same name.
+struct LogId {
+  PartitionId partition;
+  uint64_t number = 0;
+};
+
+struct Reopening;
+
+// What Flusher keeps of a partition.
+struct FlushState {
+  int64_t required = 0;    // flush.messages or flush.ms: no record below is acknowledged before it is on disk
+  uint64_t in_flight = 0;  // the number of the log whose flush is running
+  bool queued = false;     // for a background flush
+  bool queued_as_required = false;
+  bool again = false;   // another one was asked for meanwhile
+  bool failed = false;  // the last one did, and the next has not begun
+  Duration backoff{};
+  MonotonicTime retry_at;
+};
+
+class Partition {
+ public:
+  Partition(PartitionId id, std::string topic_name, NodeId self, Duration lag_max);
+
+  const PartitionId& id() const { return id_; }
+  const std::string& topic() const { return topic_; }
+  int32_t index() const { return id_.index; }
+  std::string name() const { return topic_ + "-" + std::to_string(id_.index); }
+  log::TopicPartition topic_partition() const { return {topic_, id_.index}; }  // in the files of its log directory
+
+  log::Log* log() { return log_.get(); }
+  const log::Log* log() const { return log_.get(); }
+  LogId log_id() const { return {id_, log_number_}; }
+  bool offline() const { return !log_; }
+  bool leads() const { return state_.is_leader(); }
+  int32_t leader_epoch() const { return state_.leader_epoch(); }
+  // The log's start as it is on disk: what lies before will not come back.
+  int64_t stored_log_start() const {
+    return std::min(log_->log_start_offset(), std::max(stored_log_start_, log_->first_segment_offset()));
+  }
+  void set_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
+  void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }
+  // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
+  bool awaits_flush(int64_t end_offset = INT64_MAX) const {
+    return log_ && std::min(flush.required, end_offset) > log_->recovery_point();
+  }
+  // Damage that a reader can still meet.
+  std::span<const log::DamagedRange> damage() const;
+  NodeId leader() const { return state_.leader(); }
+  // Of the last record of the metadata; the ISR as the leader knows it is state().isr().
+  const image::Partition& metadata() const { return metadata_; }
+  partition::PartitionState& state() { return state_; }
+  const partition::PartitionState& state() const { return state_; }
+  const config::TopicConfig& config() const { return config_; }
+  const record::ProduceRules& rules() const { return rules_; }
+  const std::string& directory() const { return directory_; }  // the log directory, not the folder
+  bool is_internal() const { return internal_; }
+
+  // --- what others may ask
+  // The leader's checks of an epoch that a client or follower sent; -1 is none.
+  ErrorCode check_leader_epoch(int32_t claimed) const { return state_.check_epoch(claimed); }
+  // For requests that only the leader serves: with the epoch check.
+  ErrorCode check_leader(int32_t claimed_epoch) const;
+  int64_t high_watermark() const { return log_->high_watermark(); }
+  int64_t last_stable_offset() const { return log_->last_stable_offset(); }
+  // Too few in-sync replicas for acks=all.
+  bool under_min_isr() const { return state_.check_append() != ErrorCode::NONE; }
+  // Fewer in-sync replicas than there are to be; those that a reassignment adds do not count yet.
+  bool under_replicated() const;
+  // The answer of OffsetForLeaderEpoch: epoch and its end offset, (-1, -1) when unknown.
+  struct EpochEnd {
+    int32_t epoch = -1;
+    int64_t end_offset = -1;
+  };
+  EpochEnd end_offset_for_epoch(int32_t epoch) const;
+
+  // --- changes, by Partitions
+  void set_log(std::unique_ptr<log::Log> log, std::string directory);
+  void set_directory(std::string directory) { directory_ = std::move(directory); }
+  void set_offline(std::string reason);
+  const std::string& offline_reason() const { return offline_reason_; }
+  // Also when only the brokers of its replicas have changed.
+  partition::Effects set_metadata(MonotonicTime now, const image::Partition& metadata, const image::Cluster& cluster);
+  // It is gone: nobody leads here any more.
+  void retire(MonotonicTime now);
+  void set_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);
+  std::unique_ptr<log::Log> take_log() { return std::move(log_); }
+
+  WaitingList waiting;
+  // The topic's settings name this replica as one whose copying may be slowed down (KIP-73).
+  bool throttled_as_leader = false;
+  bool throttled_as_follower = false;
+  // Its folder is on disk, or on its way there: nothing is appended before (Partitions::seal).
+  bool sealed = false;
+  // It is offline for that, until another replica is known to have its records.
+  bool folder_lost = false;
+  // It is being copied to another log directory.
+  bool moving = false;
+  // Damaged ranges of the log that have been counted.
+  size_t damage_noted = 0;
+  // This process has led it, or fetched it.
+  bool has_served = false;
+  // The last leader epoch in which a fetch has shown that this log does not diverge from the leader's.
+  int32_t matches_leader_in_epoch = -1;
+  ReplicaHealth health;
+  FlushState flush;
+  // Lives while checkpoints on disk claim more than the log has after a truncation. A follower does not fetch
+  // meanwhile.
+  std::weak_ptr<const void> checkpoints_pending;
+  // Each task that uses the folder on another thread holds a copy. The log is not opened again before they have ended.
+  std::shared_ptr<const void> folder_lease = std::make_shared<char>();
+  // The log is not compacted while this lives.
+  std::weak_ptr<const log::RepairTask> repair;
+  // It is offline, and comes back by itself (replica/manager/log_recovery.h).
+  std::shared_ptr<Reopening> reopening;
+  MonotonicTime recovered_at{INT64_MIN};
+
+ private:
+  int64_t stored_log_start_ = 0;
+  PartitionId id_;
+  std::string topic_;
+  std::string directory_;
+  std::unique_ptr<log::Log> log_;
+  uint64_t log_number_ = 0;
+  std::string offline_reason_;
+  image::Partition metadata_;
+  partition::PartitionState state_;
+  bool internal_ = false;
+  config::TopicConfig config_;
+  record::ProduceRules rules_;
+};
+
+log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);
+record::ProduceRules produce_rules(const config::TopicConfig& config, std::string topic_partition);
+
+}  // namespace castellan::store

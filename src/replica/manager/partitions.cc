@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// How the partitions follow the image.
+
+#include "replica/manager/partitions.h"
+
+#include <spdlog/spdlog.h>
+
+#include "common/config/alter.h"
+#include "metadata/image/image.h"
+#include "replica/manager/context.h"
+#include "replica/manager/throttled_replicas.h"
+
+namespace castellan::store {
+
+namespace {
+
+// So long at a time are partitions opened or deleted before clients' requests have their turn.
+constexpr std::chrono::milliseconds stretch_most{10};
+// All other changes of the metadata wait meanwhile.
+constexpr std::chrono::milliseconds max_purge_wait{300};
+
+}  // namespace
+
+Partitions::Partitions(Context& context)
+    : context_(context),
+      directories_(context),
+      assignments_(context),
+      checkpoints_(context, directories_),
+      remover_(context),
+      flusher_(context, *this),
+      recovery_(context, *this),
+      new_folders_(context, directories_, checkpoints_),
+      write_back_(context) {
+  new_folders_.on_failed = [this](auto& directory, const Error& error) { fail_directory(directory, error); };
+  checkpoints_.on_failed = new_folders_.on_failed;
+  recovery_.on_opened = [this](Partition& partition, auto log) { return on_reopened(partition, std::move(log)); };
+  recovery_.on_failed = [this](Partition& partition, const Error& error) { on_open_failed(partition, error); };
+  recovery_.on_ended = [this] { resume_work(); };
+}
+
+Partition* Partitions::hosted(const PartitionId& id) {
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
+Partition* Partitions::still_with(const LogId& log) {
+  auto* partition = hosted(log.partition);
+  return partition && !partition->offline() && partition->log_id().number == log.number ? partition : nullptr;
+}
+
+Partitions::Found Partitions::find(TopicId topic, int32_t index) {
+  if (auto* partition = hosted({topic, index})) return {partition, ErrorCode::NONE};
+  const auto* known = context_.image().topics.topic(topic);
+  if (!known) return {nullptr, ErrorCode::UNKNOWN_TOPIC_ID};
+  return {nullptr, known->partition(index) ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
+}
+
+Partitions::Found Partitions::find(std::string_view topic, int32_t index) {
+  const auto* known = context_.image().topics.by_name(topic);
+  if (!known) return {nullptr, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
+  return find(known->id, index);
+}
+
+std::string Partitions::name_of_deleted(TopicId topic) const {
+  const auto found = deleted_.find(topic);
+  return found == deleted_.end() ? std::string() : found->second;
+}
+
+void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()> done) {
+  const NodeId self = context_.node_id;
+  work_done_ = std::move(done);
+  if (!before) {
+    for (auto& directory : directories_.all()) {
+      if (!directory->online()) continue;
+      for (auto& folder : directory->state->folders()) {
+        work_.push_back([this, path = directory->path, folder] { look_at_folder(path, folder); });
+      }
+    }
+    for (const image::PartitionKey& key : after->topics.of_broker(self)) {
+      const auto* topic = after->topics.topic(key.topic);
+      const auto* metadata = topic->partition(key.partition);
+      if (!image::contains(metadata->replicas(), self)) continue;
+      work_.push_back(
+          [this, after, topic, index = key.partition, metadata] { update(*topic, index, *metadata, true); });
+    }
+    work_.push_back([this] { work_waits_for_ = [this] { return recovery_.running() == 0; }; });
+    work_.push_back([this] {
+      forget_departed();
+      all_opened_ = true;
+    });
+    return work_on();
+  }
+  // What goes goes first: a topic that was made again has the same folders.
+  std::vector<std::function<void()>> updates;
+  std::vector<log::TopicPartition> created;
+  diff_partitions(
+      before->topics, after->topics,
+      [&](const image::Topic& topic, const image::PartitionKey& key, const image::Partition*,
+          const image::Partition* now) {
+        if (now && image::contains(now->replicas(), self)) {
+          if (!hosted({key.topic, key.partition})) created.push_back({topic.name, key.partition});
+          updates.push_back([this, after, &topic, index = key.partition, now] { update(topic, index, *now, false); });
+        } else {
+          work_.push_back([this, id = PartitionId{key.topic, key.partition}] { remove(id); });
+        }
+      });
+  if (!created.empty()) work_.push_back([this, created = std::move(created)] { purge_before_creating(created); });
+  std::ranges::move(updates, std::back_inserter(work_));
+  if (!before->cluster.brokers.same_version(after->cluster.brokers)) work_.push_back([this] { on_brokers_changed(); });
+  if (!before->features.version_or_minimum().directory_assignment_supported() &&
+      after->features.version_or_minimum().directory_assignment_supported()) {
+    work_.push_back([this] {
+      for (const auto& [id, partition] : partitions_) {
+        if (!partition->offline()) report(*partition, directories_.by_path(partition->directory())->id);
+        else if (!partition->reopening || partition->reopening->cause == Reopening::Cause::broken)
+          step_back(*partition);
+        update_resignation(*partition);
+      }
+    });
+  }
+  if (!before->configs.resources.same_version(after->configs.resources)) {
+    work_.push_back([this, before = std::move(before), after] {
+      diff(before->configs.resources, after->configs.resources,
+           [&](const image::ConfigResource& resource, const image::ConfigSettings*, const image::ConfigSettings*) {
+             if (resource.type != static_cast<int8_t>(config::ResourceType::TOPIC)) return;
+             const auto* topic = after->topics.by_name(resource.name);
+             if (!topic) return;
+             for (const auto& [index, metadata] : topic->partitions) {
+               if (auto* partition = hosted({topic->id, index})) apply_config(*partition);
+             }
+           });
+    });
+  }
+  work_on();
+}
+
+void Partitions::work_on() {
+  const MonotonicTime until = context_.now().monotonic + stretch_most;
+  while (!work_.empty()) {
+    work_paused_ = work_waits_for_ && !work_waits_for_();
+    if (work_paused_) return sync_renamed();
+    work_waits_for_ = nullptr;
+    const auto piece = std::move(work_.front());
+    work_.pop_front();
+    piece();
+    if (!work_.empty() && context_.now().monotonic >= until) {
+      sync_renamed();
+      context_.loop.post([this] {
+        if (work_done_) work_on();
+      });
+      return;
+    }
+  }
+  sync_renamed();
+  std::exchange(work_done_, nullptr)();
+}
+
+void Partitions::resume_work() {
+  if (work_done_ && work_paused_) work_on();
+}
+
+// The checkpoints must not tell a new partition of an earlier one with its name. Its first append would wait for that.
+void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& names) {
+  const auto left = std::make_shared<size_t>(0);
+  for (const auto& directory : directories_.all()) {
+    const auto is_stale = [&](const auto& name) { return directory->state->needs_purge(name); };
+    if (!directory->online() || std::ranges::none_of(names, is_stale)) continue;
+    if (checkpoints_.is_failing(directory->path)) continue;  // no metadata waits for space
+    ++*left;
+    const auto ended = [this, left](const Result<void>& /*stored*/) {
+      --*left;
+      resume_work();
+    };
+    checkpoints_.store(directory->path, Checkpoints::purge, ended, Checkpoints::Wait::one_attempt);
+  }
+  if (*left == 0) return;
+  const MonotonicTime until = context_.now().monotonic + max_purge_wait;
+  work_waits_for_ = [this, left, until] { return *left == 0 || context_.now().monotonic >= until; };
+  context_.deadlines.add(until, [this] { resume_work(); });
+}
+
+void Partitions::sync_renamed() {
+  for (const auto& path : std::exchange(renamed_in_, {})) checkpoints_.store(path, Checkpoints::folders);
+}
+
+void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
+                                    PartitionId from) {
+  const MonotonicTime until = context_.now().monotonic + stretch_most;
+  for (auto at = partitions_.lower_bound(from); at != partitions_.end();) {
+    visit(*at->second);
+    if (++at == partitions_.end() || context_.now().monotonic < until) continue;
+    return context_.loop.post([this, visit = std::move(visit), done = std::move(done), next = at->first] {
+      for_each_in_slices(visit, done, next);
+    });
+  }
+  done();
+}
+
+log::LogConfig Partitions::log_config_of(const Partition& partition) const {
+  return log_config(partition.config(), context_.server().values.integer("producer.id.expiration.ms"));
+}
+
+void Partitions::on_settings_changed() {
+  for (auto& [id, partition] : partitions_) apply_config(*partition);
+}
+
+void Partitions::apply_config(Partition& partition) {
+  const auto& server = context_.server();
+  const auto& settings = context_.image().configs.of_topic(partition.topic());
+  partition.set_config(config::topic_config(server, settings), server.values.integer("producer.id.expiration.ms"));
+  const auto throttled = [&](std::string_view key) {
+    const auto found = settings.find(key);
+    return found != settings.end() && names_replica(found->second, partition.index(), context_.node_id);
+  };
+  partition.throttled_as_leader = throttled("leader.replication.throttled.replicas");
+  partition.throttled_as_follower = throttled("follower.replication.throttled.replicas");
+  if (auto reason = partition.offline() ? std::nullopt : why_not_served(partition)) {
+    spdlog::error("{} is offline: {}", partition.name(), *reason);
+    flusher_.flush(partition);
+    take_offline(partition, std::move(*reason));
+    return step_back(partition);
+  }
+  // min.insync.replicas may be another one.
+  if (partition.leads())
+    act(partition, partition.set_metadata(context_.now().monotonic, partition.metadata(), context_.image().cluster));
+}
+
+void Partitions::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
+  const PartitionId id{topic.id, index};
+  auto& slot = partitions_[id];
+  const bool fresh = !slot;
+  if (fresh) {
+    slot = std::make_unique<Partition>(id, topic.name, context_.node_id,
+                                       context_.server().milliseconds("replica.lag.time.max.ms"));
+    by_id_.emplace(id, slot.get());
+    apply_config(*slot);
+    open_or_create(*slot, metadata, old);
+  }
+  // Of an older state than the one that the leader and the controller have agreed on meanwhile.
+  if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
+  const bool made_anew = !fresh && make_lost_folder(*slot, metadata);
+  // The controller elects when it is told of a directory, but by what it knew before: so it is told twice.
+  const auto assigned = metadata.directory_of(context_.node_id);
+  // Images can be skipped, and with them the state in which the directory was lost.
+  const bool may_have_been_lost =
+      slot->metadata().directory_of(context_.node_id) == directory_lost ||
+      (metadata.partition_epoch() > slot->metadata().partition_epoch() + 1 && !slot->health.resigned &&
+       directories_.by_id(assigned) == directories_.by_path(slot->directory()));
+  if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost && may_have_been_lost)
+    report(*slot, assigned);
+  apply_metadata(*slot, metadata);
+  if (made_anew) resume_serving(*slot);
+}
+
+void Partitions::apply_metadata(Partition& partition, const image::Partition& metadata) {
+  const bool led = partition.leads();
+  const int32_t epoch_before = partition.leader_epoch();
+  const NodeId leader_before = partition.leader();
+  std::erase_if(partition.health.repair_tried, [this](const auto& tried) {
+    const auto* broker = context_.image().cluster.broker(tried.first);
+    return !broker || broker->epoch.value != tried.second.broker_epoch;
+  });
+  auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
+  const bool leads = partition.leads();
+  const bool new_epoch = epoch_before != partition.leader_epoch();
+  start_leader_epoch(partition);
+  act(partition, std::move(effects));
+  if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch)))
+    on_leadership(partition, leads);
+  if (on_new_leader && (new_epoch || leader_before != partition.leader())) on_new_leader(partition);
+  update_resignation(partition);
+  partition.waiting.look();
+}
+
+void Partitions::start_leader_epoch(Partition& partition) {
+  auto* log = partition.log();
+  if (!log || !partition.leads()) return;
+  if (const auto latest = log->leader_epochs().latest(); latest && latest->epoch >= partition.leader_epoch()) return;
+  if (auto started = log->start_leader_epoch(partition.leader_epoch()); !started)
+    on_storage_error(partition, started.error());
+}
+
+void Partitions::on_brokers_changed() {
+  for (auto& [id, partition] : partitions_) {
+    if (!partition->leads() || partition->metadata().replicas().size() < 2) continue;
+    act(*partition, partition->set_metadata(context_.now().monotonic, partition->metadata(), context_.image().cluster));
+  }
+}
+
+void Partitions::remove(const PartitionId& id) {
+  if (const auto* offline = hosted(id); offline && offline->reopening && offline->reopening->running) {
+    // A worker is in its folder, whose name a new topic may take.
+    offline->reopening->cancelled = true;
+    work_waits_for_ = [reopening = offline->reopening] { return !reopening->running; };
+    return work_.push_front([this, id] { remove(id); });
+  }
+  auto found = partitions_.extract(id);
+  if (found.empty()) return;
+  by_id_.erase(id);
+  auto partition = std::move(found.mapped());
+  constexpr size_t deleted_remembered = 10'000;
+  if (!context_.image().topics.topic(id.topic)) {
+    if (deleted_.size() >= deleted_remembered) deleted_.clear();
+    deleted_.emplace(id.topic, partition->topic());
+  }
+  assignments_.forget(id);
+  const bool led = partition->leads();
+  partition->retire(context_.now().monotonic);
+  if (on_removed) on_removed(id);
+  if (led && partition->is_internal() && on_leadership) on_leadership(*partition, false);
+  partition->waiting.look();
+  delete_folders(*partition);
+}
+
+}  // namespace castellan::store

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Every partition that the metadata gives this broker, and the log directories that they live in. Follows the image:
+// what is new is opened or made, what is gone is deleted, what changed its leader or epoch is told so.
+//
+//   partitions.open_directories();                 // reads the folders, opens nothing yet
+//   partitions.on_image(before, after);            // the first one opens the logs that are there
+//   auto found = partitions.find("orders", 3);
+//   if (!found.partition) answer(found.error);
+//
+// A bad partition goes offline with its reason in the node's log; a bad directory takes its partitions with it; the
+// rest is served. A lack of space or descriptors takes no directory offline, and a partition only until its log can be
+// opened again. Owner: Broker. One loop.
+
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <unordered_map>
+
+#include "replica/manager/checkpoints.h"
+#include "replica/manager/directory_assignments.h"
+#include "replica/manager/file_remover.h"
+#include "replica/manager/flusher.h"
+#include "replica/manager/log_directories.h"
+#include "replica/manager/log_recovery.h"
+#include "replica/manager/new_folders.h"
+#include "replica/manager/partition.h"
+#include "replica/manager/write_back.h"
+
+namespace castellan::image {
+struct Image;
+struct Topic;
+}  // namespace castellan::image
+
+namespace castellan::store {
+
+struct Context;
+using ImagePtr = std::shared_ptr<const image::Image>;
+
+class Partitions {
+ public:
+  explicit Partitions(Context& context);
+
+  Result<void> open_directories() { return directories_.open(); }
+  LogDirectories& directories() { return directories_; }
+  WriteBack& write_back() { return write_back_; }
+  Checkpoints& checkpoints() { return checkpoints_; }
+  Flusher& flusher() { return flusher_; }
+  FileRemover& file_remover() { return remover_; }
+
+  // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
+  // `done` is called when all is as `after` says. Not to be called again before that.
+  void on_image(ImagePtr before, ImagePtr after, std::function<void()> done);
+  // Settings of the broker or of topics have changed: every partition's rules anew.
+  void on_settings_changed();
+
+  // Of an earlier process, which had begun to copy them there: to be begun anew, when all logs are open.
+  const std::map<log::TopicPartition, std::string>& unfinished_moves() const { return unfinished_moves_; }
+
+  // True once, when all logs are open: the controller takes a replica for whole that has lost records since the clean
+  // stop. The broker must not be unfenced under its registration.
+  bool take_eligible_in_error() { return std::exchange(eligible_in_error_, false); }
+
+  struct Found {
+    Partition* partition = nullptr;
+    ErrorCode error = ErrorCode::NONE;  // why there is none
+  };
+  Found find(std::string_view topic, int32_t index);
+  Found find(TopicId topic, int32_t index);
+  Partition* hosted(const PartitionId& id);
+  // For work that comes back from another thread: null when that log is no longer served, and its outcome means
+  // nothing.
+  Partition* still_with(const LogId& log);
+  // Of a topic that was deleted while this process ran (of the last ones): a fetch session may still ask for it. Else
+  // empty.
+  std::string name_of_deleted(TopicId topic) const;
+  const std::map<PartitionId, std::unique_ptr<Partition>>& all() const { return partitions_; }
+  // Visits each partition, with turns of the loop in between when it takes long, and then calls `done`.
+  void for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done, PartitionId from = {});
+  log::LogConfig log_config_of(const Partition& partition) const;
+
+  // To a partition that this broker leads. An error of the disk has been through on_append_error.
+  Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,
+                                   log::AppendOrigin origin);
+
+  // --- what this broker writes itself to a partition that it leads, as with acks=all; after_append is the caller's
+  // The first offset, or NOT_ENOUGH_REPLICAS, or the log's error.
+  Result<int64_t> append_own(Partition& partition, std::span<uint8_t> batches);
+  // The end of a transaction. Also INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
+  Result<int64_t> append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
+                                record::EndTransactionMarker marker, int transaction_version);
+  // What became of records up to `end_offset` that were appended in that epoch; none while replicas are waited for.
+  std::optional<ErrorCode> check_replicated(const PartitionId& id, int32_t leader_epoch, int64_t end_offset);
+  // The same for acks=1: none while they wait for the flush that flush.messages or flush.ms ask for.
+  std::optional<ErrorCode> check_flushed(const PartitionId& id, int32_t leader_epoch, int64_t end_offset);
+
+  // --- what changed a partition's log, or what is known of its replicas
+  // A leader's log grew: the high watermark moves as far as the in-sync replicas allow, and who waits gets a look.
+  void after_append(Partition& partition);
+  // The same of a follower's, which now also knows how far its leader is committed.
+  void after_fetch(Partition& partition, int64_t leader_high_watermark);
+  // A follower has taken a whole response, and has all that is committed.
+  void on_caught_up(Partition& partition, bool has_appended);
+  // Truncates a follower's log. Where that takes long, the partition is offline meanwhile.
+  Result<void> truncate(Partition& partition, int64_t offset);
+  // A follower's log was truncated.
+  void after_truncation(Partition& partition);
+  // Does what the partition's state says that follows from a change of it. Waiting requests and coordinators run after
+  // the current handler has returned, so this and the three above leave the partition and its log in place.
+  void act(Partition& partition, partition::Effects effects);
+
+  // What every failed file operation of a log ends in. A disk that fails takes its whole directory offline. After a
+  // lack of space or descriptors the log stays, or is recovered if it has failed: the partition may be offline
+  // afterwards.
+  void on_storage_error(Partition& partition, const Error& error);
+  // The same of an append. On a full disk the replica also resigns, where another one is in sync.
+  void on_append_error(Partition& partition, const Error& error);
+  // Tells the controller if the replica should resign, or need not any longer (replica/manager/replica_health.h).
+  void update_resignation(Partition& partition);
+  // The task has finished. The partition is offline until its log is open again, with the repaired segment.
+  void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
+  // Hands the files that have left the log to the remover.
+  void collect_removals(Partition& partition);
+  // Called when no log directory is left: the node must stop.
+  std::function<void(std::string reason)> on_all_directories_failed;
+  // Brings the directory's offsets up to date, for its checkpoints.
+  void note_offsets(LogDirectories::Directory& directory);
+  // Before the first append: what checkpoints say of an earlier partition of that name is gone, and the folder is on
+  // its way to the disk. Later calls cost nothing.
+  Result<void> seal(Partition& partition);
+  // The log's start was moved: puts it on disk, and tells then, or when that has failed. The loop does not wait for it.
+  void store_log_start(Partition& partition, Checkpoints::Stored stored,
+                       Checkpoints::Wait wait = Checkpoints::Wait::two_attempts);
+  // Takes it offline, with all that it holds. Not for a lack of space or descriptors: then it frees what it can.
+  void fail_directory(LogDirectories::Directory& directory, const Error& error);
+  // The same whatever the error is.
+  void give_directory_up(LogDirectories::Directory& directory, const Error& error);
+  // The process may not open another file, or take another client: logs close their files, and open those again that
+  // they need.
+  void release_files();
+
+  // Where to make the folder of a replica that this broker does not have yet. Not kept over a restart.
+  void prefer_directory(log::TopicPartition name, std::string path);
+  // The partition lies in another directory now, with the same records; the old folder goes. After an error
+  // nothing has changed.
+  Result<void> replace_log(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
+
+  // Before close: no log is opened or flushed any more.
+  void stop() {
+    recovery_.stop();
+    flusher_.stop();
+  }
+  // Syncs and closes every log; the clean shutdown is recorded where all went well.
+  void close(int64_t broker_epoch);
+
+  // Prints what the partition's log has found, and counts new damage.
+  void note_damage(Partition& partition);
+  // A reader has met bad bytes that the log does not know of: all of it is checked again.
+  void suspect_damage(Partition& partition);
+
+  // --- who wants to hear of it; set before the first image
+  // With each partition of an internal topic that this broker begins or ceases to lead, after the change.
+  std::function<void(Partition& partition, bool leads)> on_leadership;
+  // The high watermark of such a partition moved.
+  std::function<void(Partition& partition)> on_committed;
+  // The partition has another leader or leader epoch, or no log any more.
+  std::function<void(Partition& partition)> on_new_leader;
+  // It is deleted, or this broker keeps it no longer.
+  std::function<void(const PartitionId& id)> on_removed;
+  // The leader wants another ISR: the controller must be asked.
+  std::function<void(Partition& partition, partition::AlterPartition wanted)> on_isr_wanted;
+  // A log directory went offline: the controller should hear of it soon.
+  std::function<void(const std::string& path)> on_directory_failed;
+  // Its log was cut at the end.
+  std::function<void(Partition& partition)> on_truncated;
+  // A flush has ended, well or not.
+  std::function<void(Partition& partition)> on_flushed;
+  // Its log has other damaged ranges than before.
+  std::function<void(Partition& partition)> on_damaged;
+  // It is online again, or for the first time after a recovery.
+  std::function<void(Partition& partition)> on_online;
+  // Its log has bytes that nobody has checked for damage.
+  std::function<void(Partition& partition)> on_unverified;
+  // A write has found no space: retention should not wait for its interval.
+  std::function<void()> on_disk_full;
+
+ private:
+  // After an append: starts the write-back and the flushes that are due.
+  void write_out(Partition& partition);
+  // False when one was not closed cleanly.
+  bool close_logs(std::span<Partition*> partitions);
+  void work_on();
+  void resume_work();
+  void purge_before_creating(const std::vector<log::TopicPartition>& names);
+  void sync_renamed();
+  void remove(const PartitionId& id);
+  void delete_folders(Partition& partition);
+  Result<void> delete_folder(Partition& partition, LogDirectories::Directory& directory);
+  // old: the partition was in the metadata before this process came up, so its records may lie somewhere.
+  void update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old);
+  void open_or_create(Partition& partition, const image::Partition& metadata, bool old);
+  // The directory that has the partition's folder; where there is none, `refusal` may say what stands in the way.
+  Result<LogDirectories::Directory*> find_folder(Partition& partition, const image::Partition& metadata,
+                                                 std::string& refusal);
+  log::OpenOptions open_options(const LogDirectories::Directory& directory, const Partition& partition,
+                                const image::Partition& metadata) const;
+  Result<void> try_open_or_create(Partition& partition, const image::Partition& metadata, bool old);
+  Result<void> open(Partition& partition, LogDirectories::Directory& directory, const image::Partition& metadata);
+  // In `first`, or in another directory if that one fails.
+  Result<void> create(Partition& partition, LogDirectories::Directory& first);
+  void place(Partition& partition, LogDirectories::Directory& directory);
+  void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
+  // The folder is renamed and kept.
+  void set_aside(LogDirectories::Directory& directory, const log::PartitionFolder& folder, const std::string& why);
+  void apply_metadata(Partition& partition, const image::Partition& metadata);
+  // Where it leads, and its log does not know the epoch yet.
+  void start_leader_epoch(Partition& partition);
+  // Of a log that has lost its end: what comes there next is neither synced, committed nor compacted.
+  void lower_checkpoints(Partition& partition);
+  void lower_cleaner_checkpoint(Partition& partition, int64_t offset);
+  void on_brokers_changed();
+  void apply_config(Partition& partition);
+  void stop_serving(Partition& partition);
+  void take_offline(Partition& partition, std::string reason);
+  // A folder that belongs to no partition of this broker is renamed and kept; one marked as deleted is removed.
+  void look_at_folder(const std::string& directory, const log::PartitionFolder& folder);
+  void forget_departed();
+  void remove_later(const LogDirectories::Directory& directory, std::vector<std::string> paths, int64_t delay_ms);
+  // The copy of a move takes the place of a folder that is gone. False when it is not that.
+  bool promote(LogDirectories::Directory& directory, const log::PartitionFolder& future);
+
+  // --- partitions_recovery.cc
+  void take_offline_to_reopen(Partition& partition, std::string reason, Reopening::Cause cause, Reopening::Step step);
+  void recover(Partition& partition);
+  void on_open_failed(Partition& partition, const Error& error);
+  bool on_reopened(Partition& partition, std::unique_ptr<log::Log> log);
+  // It has a log again, and the metadata was applied while it had none.
+  void resume_serving(Partition& partition);
+
+  // --- partitions_offline.cc
+  bool can_resign() const;
+  void wait_for_space(Partition& partition);
+  void offer_if_all_are_lost(Partition& partition);
+  void refuse(Partition& partition, std::string reason);
+  // It is offline: the controller is to let another replica lead.
+  void step_back(Partition& partition);
+  void report(Partition& partition, DirectoryId directory);
+  // Offsets that were on disk at the last stop, and are not.
+  void note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end);
+  // Another replica has all that is committed, and the controller does not count on this one.
+  bool others_have_it(const image::Partition& metadata) const;
+  // As soon as that is so. True when it has a log now.
+  bool make_lost_folder(Partition& partition, const image::Partition& metadata);
+  // By its topic's settings.
+  std::optional<std::string> why_not_served(const Partition& partition) const;
+
+  Context& context_;
+  LogDirectories directories_;
+  DirectoryAssignments assignments_;
+  Checkpoints checkpoints_;
+  FileRemover remover_;
+  Flusher flusher_;
+  LogRecovery recovery_;
+  NewFolders new_folders_;
+  WriteBack write_back_;
+  std::map<PartitionId, std::unique_ptr<Partition>> partitions_;
+  std::unordered_map<PartitionId, Partition*> by_id_;  // a follower's every fetch looks up all that it follows
+  std::vector<std::unique_ptr<log::Log>> retired_logs_;
+  std::map<TopicId, std::string> deleted_;  // and their names
+  // What is left to do until all is as the image says, each of it short, and whom to tell then.
+  std::deque<std::function<void()>> work_;
+  std::function<void()> work_done_;
+  std::function<bool()> work_waits_for_;  // the next piece does not begin before this holds
+  bool work_paused_ = false;
+  bool all_opened_ = false;  // those that the first image gave
+  bool eligible_in_error_ = false;
+  std::map<log::TopicPartition, std::string> unfinished_moves_;
+  std::map<log::TopicPartition, std::string> preferred_directories_;
+  std::set<std::string> renamed_in_;  // directories to sync
+};
+
+}  // namespace castellan::store

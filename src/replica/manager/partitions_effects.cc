@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What follows when a partition's log or its replicas have moved.
+
+#include "common/base/planted_fault.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::store {
+
+namespace {
+
+// True when the partition's entry was above `offset`.
+bool lower(log::OffsetsByPartition& offsets, const Partition& partition, int64_t offset) {
+  const auto entry = offsets.find(partition.topic_partition());
+  if (entry == offsets.end() || entry->second <= offset) return false;
+  entry->second = offset;
+  return true;
+}
+
+}  // namespace
+
+void Partitions::act(Partition& partition, partition::Effects effects) {
+  if (effects.high_watermark_moved && partition.log()) {
+    partition.log()->set_high_watermark(partition.state().high_watermark());
+    if (partition.is_internal() && on_committed) on_committed(partition);
+  }
+  if (effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved) partition.waiting.look();
+  if (effects.alter && on_isr_wanted) on_isr_wanted(partition, std::move(*effects.alter));
+}
+
+Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
+                                             log::AppendOrigin origin) {
+  for (bool first = true;; first = false) {
+    const auto sealed = seal(partition);
+    auto appended = sealed ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
+                           : unexpected(sealed.error());
+    if (appended || appended.error().code != ErrorCode::KAFKA_STORAGE_ERROR) return appended;
+    on_append_error(partition, appended.error());
+    // The other logs have closed their files now.
+    if (!first || partition.offline() || !io::is_too_many_open_files(appended.error())) return appended;
+  }
+}
+
+Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> batches) {
+  if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
+  TRY(const auto appended, append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator));
+  return appended.first_offset;
+}
+
+Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
+                                          record::EndTransactionMarker marker, int transaction_version) {
+  TRY_VOID(partition.log()->producers().check_marker(producer_id, producer_epoch, marker, transaction_version));
+  Bytes batch = record::end_transaction_batch(context_.now().wall.milliseconds, producer_id, producer_epoch, marker);
+  return append_own(partition, batch);
+}
+
+std::optional<ErrorCode> Partitions::check_replicated(const PartitionId& id, int32_t leader_epoch, int64_t end_offset) {
+  const Partition* partition = hosted(id);
+  // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
+  if (!partition || partition->check_leader(-1) != ErrorCode::NONE || leader_epoch < partition->state().leads_since())
+    return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  if (partition->flush.failed && partition->awaits_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
+  return partition->state().check_replicated(end_offset);
+}
+
+std::optional<ErrorCode> Partitions::check_flushed(const PartitionId& id, int32_t leader_epoch, int64_t end_offset) {
+  const Partition* partition = hosted(id);
+  if (!partition || !partition->leads() || leader_epoch < partition->state().leads_since())
+    return ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  if (partition->offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (!partition->awaits_flush(end_offset)) return ErrorCode::NONE;
+  return partition->flush.failed ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
+}
+
+void Partitions::write_out(Partition& partition) {
+  write_back_.after_append(*partition.log());
+  flusher_.flush_if_due(partition);
+  // A segment that was rolled is synced now, so that a recovery need not read it.
+  const bool flushing = partition.flush.in_flight == partition.log_id().number;
+  if (partition.log()->has_unsynced_sealed_segment() && !flushing) flusher_.flush(partition);
+}
+
+void Partitions::after_append(Partition& partition) {
+  write_out(partition);
+  if (std::exchange(partition.health.cannot_write, false)) update_resignation(partition);
+  act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
+  partition.waiting.look_at_log_end();
+}
+
+void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark) {
+  write_out(partition);
+  auto effects = partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset());
+  effects.add(partition.state().on_leader_high_watermark(leader_high_watermark));
+  act(partition, std::move(effects));
+}
+
+void Partitions::after_truncation(Partition& partition) {
+  collect_removals(partition);
+  lower_checkpoints(partition);
+  flusher_.on_truncated(partition);
+  partition.damage_noted = std::min(partition.damage_noted, partition.log()->damaged_ranges().size());
+  if (on_truncated) on_truncated(partition);
+  act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
+  partition.waiting.look();
+}
+
+void Partitions::lower_cleaner_checkpoint(Partition& partition, int64_t offset) {
+  auto& state = *directories_.by_path(partition.directory())->state;
+  if (lower(state.cleaned, partition, offset)) checkpoints_.store(partition.directory(), Checkpoints::cleaned);
+}
+
+void Partitions::lower_checkpoints(Partition& partition) {
+  const log::Log& log = *partition.log();
+  auto& state = *directories_.by_path(partition.directory())->state;
+  partition.reset_stored_log_start();
+  unsigned files = 0;
+  if (lower(state.recovery_points, partition, log.recovery_point())) files |= Checkpoints::recovery_points;
+  if (lower(state.log_starts, partition, log.log_start_offset())) files |= Checkpoints::log_starts;
+  if (lower(state.high_watermarks, partition, log.log_end_offset())) files |= Checkpoints::high_watermarks;
+  if (lower(state.cleaned, partition, log.active_segment_offset())) files |= Checkpoints::cleaned;
+  if (files == 0) return;
+  const auto pending = std::make_shared<char>();
+  partition.checkpoints_pending = pending;
+  checkpoints_.store(
+      partition.directory(), files, [pending](const Result<void>& /*stored*/) {}, Checkpoints::Wait::until_stored);
+}
+
+void Partitions::note_damage(Partition& partition) {
+  if (partition.offline()) return;
+  context_.lines.print(partition.log()->take_notices());
+  const size_t found = partition.log()->damaged_ranges().size();
+  const size_t noted = std::exchange(partition.damage_noted, found);
+  if (found > noted) {
+    context_.metrics.damage_found.add(found - noted);
+    partition.health.repair_tried.clear();
+    partition.health.repairs_postponed = 0;
+  }
+  if (found == noted) return;
+  context_.loop.post([this, id = partition.log_id()] {
+    auto* damaged = still_with(id);
+    if (!damaged) return;
+    update_resignation(*damaged);
+    if (on_damaged) on_damaged(*damaged);
+  });
+}
+
+void Partitions::suspect_damage(Partition& partition) {
+  partition.log()->forget_verified();
+  note_damage(partition);
+  if (on_unverified) on_unverified(partition);
+}
+
+}  // namespace castellan::store

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Replicas that cannot serve. Of a directory that has failed the heartbeats tell. Where a replica is offline, or has
+// lost records, in a directory that is well, the controller sees a healthy broker and would let it lead: the partition
+// would stand still, or the other replicas would cut their logs to fit. So it is told, in the two ways that every
+// controller understands:
+//
+//   offline                    the replica's directory is reported as lost (KIP-858): it is not elected
+//   full disk, damage          the same, until it is well again (replica/manager/replica_health.h)
+//   eligible, and lacks some   the broker registers anew, as after a crash (KIP-966): it is not eligible any more
+
+#include <spdlog/spdlog.h>
+
+#include "common/base/trimmed.h"
+#include "common/base/words.h"
+#include "metadata/image/image.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::store {
+
+namespace {
+
+// So long after a write has found no space, deleted files are removed without delay.
+constexpr std::chrono::seconds full_disk_memory{10};
+
+}  // namespace
+
+void Partitions::on_storage_error(Partition& partition, const Error& error) {
+  auto* directory = directories_.by_path(partition.directory());
+  if (!directory || !directory->online()) return;
+  fail_directory(*directory, error);
+  if (partition.log() && partition.log()->failed()) recover(partition);
+}
+
+void Partitions::on_append_error(Partition& partition, const Error& error) {
+  auto* directory = directories_.by_path(partition.directory());
+  if (io::is_no_space(error) && directory && directory->online()) {
+    // Below metadata.version 3.7-IV2 the replicas in sync can take over only when this broker gives the directory up.
+    if (!can_resign() && partition.leads() && partition.state().isr().size() > 1)
+      return give_directory_up(*directory, error);
+    partition.health.cannot_write = true;
+  }
+  on_storage_error(partition, error);
+  update_resignation(partition);
+}
+
+void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
+  if (!directory.online()) return;
+  if (io::is_too_many_open_files(error)) {  // what failed is asked for again
+    release_files();
+    return context_.lines.complain(
+        fmt::format("{}. Raise the limit of open files (ulimit -n, LimitNOFILE)", error.message));
+  }
+  if (!io::is_no_space(error)) return give_directory_up(directory, error);
+  context_.lines.complain(
+      fmt::format("{}. The node serves what it has and refuses what it has no room for: delete topics or records, or "
+                  "enlarge the disk of {}",
+                  error.message, directory.path));
+  directory.full_until = context_.now().monotonic + full_disk_memory;
+  remover_.remove_now(directory.path);
+  if (on_disk_full) on_disk_full();
+}
+
+void Partitions::release_files() {
+  for (auto& [id, partition] : partitions_) {
+    if (partition->log()) partition->log()->let_go();
+  }
+}
+
+void Partitions::stop_serving(Partition& partition) {
+  if (partition.leads() && partition.is_internal() && on_leadership) on_leadership(partition, false);
+  if (on_removed) on_removed(partition.id());
+}
+
+void Partitions::take_offline(Partition& partition, std::string reason) {
+  stop_serving(partition);
+  if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
+  retired_logs_.push_back(partition.take_log());  // the caller may still stand in one of its functions
+  partition.set_offline(std::move(reason));
+}
+
+void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
+  directories_.set_offline(directory, error.message);
+  for (auto& [id, partition] : partitions_) {
+    if (partition->directory() != directory.path) continue;
+    if (partition->reopening) partition->reopening->cancelled = true;
+    if (partition->offline()) continue;
+    take_offline(*partition, fmt::format("log directory {} is offline: {}", directory.path, error.message));
+  }
+  if (!directories_.roomiest()) {
+    CHECK(on_all_directories_failed, "every log directory has failed, the last one with {}", error.message);
+    return on_all_directories_failed(
+        fmt::format("every log directory has failed, the last one {}: {}", directory.path, error.message));
+  }
+  if (on_directory_failed) on_directory_failed(directory.path);
+}
+
+void Partitions::refuse(Partition& partition, std::string reason) {
+  partition.reopening.reset();
+  spdlog::error("{} is offline: {}", partition.name(), reason);
+  context_.metrics.metadata_errors.add();
+  partition.set_offline(std::move(reason));
+  step_back(partition);
+}
+
+void Partitions::step_back(Partition& partition) {
+  const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
+  // Alone it keeps the lead, and tells its clients what is wrong.
+  if (!metadata || metadata->replicas().size() < 2) return;
+  // Of a directory that is offline the heartbeats tell.
+  const auto* directory = directories_.by_id(metadata->directory_of(context_.node_id));
+  if (!directory || directory->online()) report(partition, directory_lost);
+}
+
+void Partitions::report(Partition& partition, DirectoryId directory) {
+  if (directory.value.is_zero() || !can_resign()) return;
+  assignments_.report(partition.id(), directory);
+  ReplicaHealth& health = partition.health;
+  health.resigned = directory == directory_lost;
+  health.resigned_in_partition_epoch = partition.metadata().partition_epoch();
+  health.resigned_at = context_.now().monotonic;
+}
+
+void Partitions::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
+  if (from >= end || metadata.replicas().size() < 2) return;
+  spdlog::error("{}: the records from offset {} to {} are gone here; they are copied anew when another replica leads",
+                partition.name(), from, end - 1);
+  eligible_in_error_ |= image::contains(metadata.elr(), context_.node_id);
+}
+
+bool Partitions::others_have_it(const image::Partition& metadata) const {
+  return !metadata.isr().empty() && !image::contains(metadata.isr(), context_.node_id) &&
+         !image::contains(metadata.elr(), context_.node_id);
+}
+
+bool Partitions::make_lost_folder(Partition& partition, const image::Partition& metadata) {
+  if (!partition.folder_lost || !others_have_it(metadata)) return false;
+  partition.folder_lost = false;
+  open_or_create(partition, metadata, true);
+  if (partition.offline()) return false;
+  // Also where the metadata names this directory: the report of the loss may be on its way.
+  report(partition, directories_.by_path(partition.directory())->id);
+  return true;
+}
+
+std::optional<std::string> Partitions::why_not_served(const Partition& partition) const {
+  const auto& settings = context_.image().configs.of_topic(partition.topic());
+  const auto tiered = settings.find("remote.storage.enable");
+  if (tiered == settings.end() || words::lower_case(trimmed(tiered->second)) != "true") return std::nullopt;
+  return fmt::format(
+      "topic {} has remote.storage.enable=true, and there is no tiered storage here. Reassign it to brokers of Apache "
+      "Kafka, or turn that off and restart this node",
+      partition.topic());
+}
+
+}  // namespace castellan::store

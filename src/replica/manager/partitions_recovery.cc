@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// How a partition goes offline for a while, and how it is served again (replica/manager/log_recovery.h).
+
+#include <spdlog/spdlog.h>
+
+#include "common/base/planted_fault.h"
+#include "log/repair.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::store {
+
+namespace {
+
+// A truncation that would read more to rebuild the producers' states does not run on the loop.
+constexpr uint64_t max_replay_bytes_on_loop = 32 << 20;
+
+Result<void> truncate_with_epochs(log::Log& log, int64_t offset) {
+  TRY_VOID(log.truncate_to(offset));
+  return planted(Fault::replica_epochs_survive_cut) ? Result<void>{} : log.forget_epochs_from(offset);
+}
+
+}  // namespace
+
+void Partitions::take_offline_to_reopen(Partition& partition, std::string reason, Reopening::Cause cause,
+                                        Reopening::Step step) {
+  collect_removals(partition);
+  auto reopening = std::make_shared<Reopening>();
+  reopening->cause = cause;
+  reopening->step = std::move(step);
+  stop_serving(partition);
+  reopening->log = partition.take_log();
+  // Should the broker stop now, its checkpoint claims no more than the log does.
+  auto& state = *directories_.by_path(partition.directory())->state;
+  state.recovery_points[partition.topic_partition()] = reopening->log->recovery_point();
+  partition.reopening = std::move(reopening);
+  partition.set_offline(std::move(reason));
+  update_resignation(partition);
+  // The caller may still be inside a function of the log.
+  context_.loop.post([this, id = partition.id(), weak = std::weak_ptr(partition.reopening)] {
+    auto* offline = hosted(id);
+    if (offline && offline->reopening && offline->reopening == weak.lock()) recovery_.start(*offline);
+  });
+}
+
+void Partitions::recover(Partition& partition) {
+  const std::string reason = partition.log()->failed()->message;
+  context_.lines.complain(fmt::format("{} is offline until its log is recovered: {}", partition.name(), reason));
+  const bool soon_again = context_.now().monotonic < partition.recovered_at + std::chrono::seconds(1);
+  take_offline_to_reopen(partition, reason, Reopening::Cause::failure, nullptr);
+  if (!soon_again && !planted(Fault::offline_log_not_reopened)) return;
+  // A disk that fails every sync must not keep a thread busy with recoveries.
+  partition.reopening->backoff = std::chrono::milliseconds(500);
+  partition.reopening->look_again = [this](Partition& offline) { recovery_.retry_later(offline); };
+}
+
+Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
+  if (partition.moving || partition.log()->truncation_replay_bytes(offset) <= max_replay_bytes_on_loop) {
+    TRY_VOID(truncate_with_epochs(*partition.log(), offset));
+    after_truncation(partition);
+    return {};
+  }
+  take_offline_to_reopen(partition, "its log is being truncated", Reopening::Cause::planned,
+                         [offset](Reopening& reopening) {
+                           const auto truncated = truncate_with_epochs(*reopening.log, offset);
+                           if (!truncated) spdlog::error("{}", truncated.error().message);
+                           return truncated.has_value();
+                         });
+  return {};
+}
+
+void Partitions::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
+  std::vector<log::DamagedRange> elsewhere = partition.log()->damaged_ranges();
+  std::erase_if(elsewhere, [&](const log::DamagedRange& range) { return range.file == task->file(); });
+  // The other replica may not have compacted what it sent.
+  lower_cleaner_checkpoint(partition, task->base_offset());
+  const auto install = [task, elsewhere](Reopening& reopening) {
+    auto& known = reopening.options.known_damage;
+    known = elsewhere;
+    if (const auto installed = task->install(); !installed) spdlog::error("{}", installed.error().message);
+    else known.insert(known.end(), task->remaining().begin(), task->remaining().end());
+    task->discard();
+    std::ranges::stable_sort(known, {}, &log::DamagedRange::first_offset);
+    return false;
+  };
+  take_offline_to_reopen(partition, "a repaired segment is taking the place of a damaged one",
+                         Reopening::Cause::planned, install);
+}
+
+void Partitions::on_open_failed(Partition& partition, const Error& error) {
+  const auto cause = io::is_shortage(error) ? Reopening::Cause::failure : Reopening::Cause::broken;
+  const auto before = std::exchange(partition.reopening->cause, cause);
+  auto* directory = directories_.by_path(partition.directory());
+  if (cause == Reopening::Cause::failure && directory) fail_directory(*directory, error);
+  else if (io::is_too_many_open_files(error)) release_files();
+  if (cause != before) {
+    spdlog::error("{} is offline until it can be opened: {}", partition.name(), error.message);
+    context_.metrics.metadata_errors.add();
+  }
+  partition.set_offline(error.message);
+  if (cause == Reopening::Cause::failure) update_resignation(partition);
+  else if (cause != before) step_back(partition);
+  if (!partition.reopening->log) {
+    // From the beginning, since the operator may have moved or corrected the folder by then.
+    partition.reopening->look_again = [this](Partition& offline) {
+      const image::Partition metadata = offline.metadata();
+      open_or_create(offline, metadata, offline.reopening->old);
+      if (!offline.offline()) resume_serving(offline);
+    };
+  }
+  recovery_.retry_later(partition);
+}
+
+bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
+  auto* directory = directories_.by_path(partition.directory());
+  if (!directory->online() || why_not_served(partition)) return false;
+  const Reopening& reopening = *partition.reopening;
+  if (reopening.log && reopening.log->sync_failed() && log->log_end_offset() < reopening.log->log_end_offset()) {
+    const Error lost{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} has lost the offsets from {} on in a failed sync",
+                                                                 partition.name(), log->log_end_offset())};
+    if (!can_resign()) {
+      give_directory_up(*directory, lost);
+      return false;
+    }
+    context_.lines.complain(lost.message + "; they are fetched from another replica");
+    partition.health.incomplete = true;
+    if (partition.leads()) return false;
+    // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
+    if (reopening.log->config().flush_messages == 1 && log->log_end_offset() >= reopening.log->recovery_point()) {
+      partition.health.incomplete = false;
+      partition.health.cannot_write = true;
+    }
+  } else if (reopening.log && reopening.options.known_end > 0) {
+    partition.health.incomplete = false;  // it is the last in sync, and has gone on behind what it lost
+  }
+  if (reopening.log) partition.damage_noted = reopening.options.known_damage.size();
+  log->set_config(log_config_of(partition));
+  serve(partition, std::move(log), *directory);
+  resume_serving(partition);
+  return true;
+}
+
+void Partitions::resume_serving(Partition& partition) {
+  const Now now = context_.now();
+  if (const auto reopening = std::exchange(partition.reopening, nullptr);
+      reopening && reopening->cause != Reopening::Cause::planned) {
+    spdlog::info("{} is online again", partition.name());
+    context_.metrics.log_recoveries.add();
+    partition.recovered_at = now.monotonic;
+  }
+  log::Log& log = *partition.log();
+  // What flush.messages asks for may not be on disk: it is not committed before it is.
+  (void)partition.state().reopen(now.monotonic, log.high_watermark(), log.high_watermark());
+  flusher_.flush_if_due(partition);
+  act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));
+  start_leader_epoch(partition);
+  if (partition.offline()) return;
+  if (partition.is_internal() && partition.leads() && on_leadership) on_leadership(partition, true);
+  if (on_new_leader) on_new_leader(partition);
+  if (on_unverified && !partition.offline()) on_unverified(partition);
+  if (on_online && !partition.offline()) on_online(partition);
+  update_resignation(partition);
+  partition.waiting.look();
+}
+
+}  // namespace castellan::store

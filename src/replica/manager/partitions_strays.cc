@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Folders that belong to no partition of this broker: deleted ones, unfinished moves, and strays, which are kept.
+
+#include <spdlog/spdlog.h>
+
+#include "log/partition_folder.h"
+#include "log/partition_metadata.h"
+#include "metadata/image/image.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::store {
+
+void Partitions::look_at_folder(const std::string& directory_path, const log::PartitionFolder& folder) {
+  auto& files = context_.files;
+  auto* directory = directories_.by_path(directory_path);
+  if (!directory || !directory->online()) return;
+  const auto path = io::join(directory->path, folder.name);
+  // An empty one with our suffix is what a crash has left of a move or of a removal.
+  const bool is_ours = folder.kind == log::FolderKind::deleted || folder.kind == log::FolderKind::future;
+  if (is_ours && log::is_empty_folder(files, path)) return remove_later(*directory, {path}, 0);
+  // A name alone makes no partition: other programs have folders that are called postgres-15.
+  if (!log::is_partition_folder(files, path)) return spdlog::debug("{} holds no partition and is left alone", path);
+  if (folder.kind == log::FolderKind::deleted)
+    return remove_later(*directory, {path}, context_.server().values.integer("log.segment.delete.delay.ms"));
+  if (folder.kind == log::FolderKind::future) {
+    if (promote(*directory, folder)) return;
+    unfinished_moves_[folder.partition] = directory_path;
+    return remove_later(*directory, {path}, 0);
+  }
+  if (folder.kind != log::FolderKind::live) return;
+  const auto& topics = context_.image().topics;
+  auto id = log::read_partition_metadata(files, path);
+  const auto* topic = id && *id ? topics.topic(**id) : topics.by_name(folder.partition.topic);
+  const auto* metadata = topic ? topic->partition(folder.partition.partition) : nullptr;
+  // Another topic's id in a folder whose name the metadata knows: that is looked at when the partition is opened.
+  const auto* named = topics.partition(folder.partition.topic, folder.partition.partition);
+  if ((metadata && image::contains(metadata->replicas(), context_.node_id)) ||
+      (named && id && *id && image::contains(named->replicas(), context_.node_id)))
+    return;
+  set_aside(*directory, folder, "belongs to no partition of this broker");
+}
+
+// Apache Kafka tells the controller of the new directory before it renames the copy (KAFKA-16082).
+bool Partitions::promote(LogDirectories::Directory& directory, const log::PartitionFolder& future) {
+  auto& files = context_.files;
+  const auto path = io::join(directory.path, future.name), live = directory.state->folder_path(future.partition);
+  const auto id = log::read_partition_metadata(files, path);
+  const auto* metadata = id && *id ? context_.image().topics.partition({**id, future.partition.partition}) : nullptr;
+  if (!metadata || directory.id.value.is_zero() || metadata->directory_of(context_.node_id) != directory.id)
+    return false;
+  const bool has_original = std::ranges::any_of(directories_.all(), [&](const auto& one) {
+    return one->online() && files.is_directory(one->state->folder_path(future.partition));
+  });
+  if (has_original) return false;
+  spdlog::warn("{} is all that is left of a move; it is {} now", path, live);
+  if (auto renamed = files.rename(path, live); !renamed) fail_directory(directory, renamed.error());
+  renamed_in_.insert(directory.path);
+  return true;
+}
+
+void Partitions::set_aside(LogDirectories::Directory& directory, const log::PartitionFolder& folder,
+                           const std::string& why) {
+  const auto path = io::join(directory.path, folder.name);
+  const auto stray =
+      io::join(directory.path, log::folder_name(folder.partition, log::FolderKind::stray, context_.prng.uuid()));
+  spdlog::warn("{} {}; it is kept as {}", path, why, stray);
+  if (auto renamed = context_.files.rename(path, stray); !renamed) spdlog::error("{}", renamed.error().message);
+  renamed_in_.insert(directory.path);
+  directory.state->forget(folder.partition);
+}
+
+void Partitions::forget_departed() {
+  // Entries of partitions that went while this node was down: nothing is missing there.
+  for (auto& directory : directories_.all()) {
+    if (!directory->online()) continue;
+    const auto made = directory->state->made_partitions();
+    for (const auto& [topic, index] : made) {
+      if (hosted({topic, index})) continue;
+      directory->state->forget_made(topic, index);
+      renamed_in_.insert(directory->path);
+    }
+  }
+}
+
+}  // namespace castellan::store

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/state/leader_session.h"
+
+#include <algorithm>
+
+#include "protocol/wire/messages/fetch_request.h"
+
+namespace castellan::partition {
+
+void LeaderSession::set(const FollowedKey& key, const FetchPosition& position) {
+  const auto [entry, is_new] = positions_.try_emplace(key, position);
+  if (!is_new && entry->second == position) return;
+  if (position.offset > entry->second.offset) last_served_[key] = requests_;
+  entry->second = position;
+  changed_.insert(key);
+  forgotten_.erase(key);
+}
+
+void LeaderSession::remove(const FollowedKey& key) {
+  if (positions_.erase(key) == 0) return;
+  last_served_.erase(key);
+  changed_.erase(key);
+  forgotten_.insert(key);
+}
+
+const FetchPosition* LeaderSession::position(const FollowedKey& key) const {
+  const auto found = positions_.find(key);
+  return found == positions_.end() ? nullptr : &found->second;
+}
+
+void LeaderSession::fill(wire::FetchRequest& request) {
+  if (std::exchange(restarts_, false)) next_epoch_ = epoch_of_a_new_session;
+  const bool anew = next_epoch_ == epoch_of_a_new_session;
+  request.session_id = session_id_;  // of a session that is given up, so that the leader drops it
+  request.session_epoch = next_epoch_;
+  const auto name = [&request](const FollowedKey& key, const FetchPosition& position) {
+    if (request.topics.empty() || request.topics.back().topic_id != key.topic)
+      request.topics.emplace_back().topic_id = key.topic;
+    auto& to = request.topics.back().partitions.emplace_back();
+    to.partition = key.partition;
+    to.current_leader_epoch = position.leader_epoch;
+    to.fetch_offset = position.offset;
+    to.last_fetched_epoch = position.last_fetched_epoch;
+    to.log_start_offset = position.log_start_offset;
+    to.partition_max_bytes = position.max_bytes;
+    to.replica_directory_id = position.directory;
+  };
+  ++requests_;
+  if (anew) {
+    // The leader fills its response in this order, and without a session it cannot rotate the partitions itself.
+    std::vector<std::pair<uint64_t, FollowedKey>> order;
+    order.reserve(positions_.size());
+    for (const auto& [key, position] : positions_) {
+      const auto served = last_served_.find(key);
+      order.emplace_back(served == last_served_.end() ? 0 : served->second, key);
+    }
+    std::ranges::sort(order);
+    for (const auto& [served, key] : order) name(key, positions_.at(key));
+  } else {
+    for (const auto& key : changed_) name(key, positions_.at(key));
+    for (const auto& key : forgotten_) {
+      if (request.forgotten_topics_data.empty() || request.forgotten_topics_data.back().topic_id != key.topic) {
+        request.forgotten_topics_data.emplace_back().topic_id = key.topic;
+      }
+      request.forgotten_topics_data.back().partitions.push_back(key.partition);
+    }
+  }
+  changed_.clear();
+  forgotten_.clear();
+}
+
+bool LeaderSession::on_answer(ErrorCode error, int32_t session_id) {
+  if (error != ErrorCode::NONE) {
+    const bool known = error != ErrorCode::FETCH_SESSION_ID_NOT_FOUND;
+    if (!known) session_id_ = 0;
+    next_epoch_ = epoch_of_a_new_session;
+    return false;
+  }
+  if (session_id == 0) {  // the leader has no room for a session: each request names everything, and asks again
+    session_id_ = 0;
+    next_epoch_ = epoch_of_a_new_session;
+  } else if (next_epoch_ == epoch_of_a_new_session) {
+    session_id_ = session_id;
+    next_epoch_ = 1;
+  } else {
+    next_epoch_ = next_epoch_ == INT32_MAX ? 1 : next_epoch_ + 1;
+  }
+  return true;
+}
+
+void LeaderSession::on_no_answer() { next_epoch_ = epoch_of_a_new_session; }
+
+}  // namespace castellan::partition

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Which versions of each API the active controller serves, where that is another node. What a broker only sends on for
+// its clients, it offers in versions that both know; so a cluster may be upgraded brokers first.
+//
+// Thread: the broker's reactor.
+
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "common/base/ids.h"
+#include "protocol/wire/tables.h"
+#include "system/io/channel.h"
+#include "system/io/clock.h"
+
+namespace castellan::node {
+
+class ControllerVersions {
+ public:
+  ControllerVersions(io::Channel& channel, const io::Clock& clock) : channel_(channel), clock_(clock) {}
+
+  // Who leads in which epoch; told again, it is nothing new. In another epoch the same node may run another program.
+  // None: this node leads, or nobody.
+  void on_leader(Epoch epoch, std::optional<io::Endpoint> leader);
+  // Those of `own` that it serves too: it may be none. All while it is not known.
+  wire::VersionRange both(int16_t api_key, wire::VersionRange own) const;
+
+  void tick(MonotonicTime now);
+  MonotonicTime next_deadline() const { return ask_again_; }
+
+ private:
+  void ask();
+
+  io::Channel& channel_;
+  const io::Clock& clock_;
+  Epoch epoch_{-1};
+  std::optional<io::Endpoint> leader_;
+  uint64_t generation_ = 0;  // of the leader: answers of earlier ones do not count
+  MonotonicTime ask_again_ = MonotonicTime::never();
+  std::map<int16_t, wire::VersionRange> served_;
+};
+
+}  // namespace castellan::node

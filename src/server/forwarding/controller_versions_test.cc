@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "server/forwarding/controller_versions.h"
+
+#include <gtest/gtest.h>
+
+#include "protocol/wire/codec.h"
+#include "protocol/wire/messages/api_versions_response.h"
+
+namespace castellan::node {
+namespace controller_versions_test {
+
+constexpr int16_t create_topics = 19, unregister_controller = 96;
+
+class FakeClock : public io::Clock {
+ public:
+  MonotonicTime monotonic() const override { return {1'000'000'000}; }
+  WallTime wall() const override { return {0}; }
+};
+
+// Keeps what it is asked, until the test answers.
+class FakeChannel : public io::Channel {
+ public:
+  void send(const io::Endpoint& to, int16_t, int16_t, Bytes, Duration, Callback done) override {
+    asked.push_back(to.host);
+    answer = std::move(done);
+  }
+  std::vector<std::string> asked;
+  Callback answer;
+};
+
+Bytes serves_create_topics(int16_t first, int16_t last) {
+  wire::ApiVersionsResponse response;
+  response.api_keys.push_back({.api_key = create_topics, .min_version = first, .max_version = last});
+  return *wire::encode_to_bytes(response, 0);
+}
+
+class ControllerVersionsTest : public testing::Test {
+ protected:
+  const wire::VersionRange own_{2, 7};
+  FakeClock clock_;
+  FakeChannel channel_;
+  ControllerVersions versions_{channel_, clock_};
+};
+
+TEST_F(ControllerVersionsTest, are_those_that_both_have_once_the_leader_has_told) {
+  EXPECT_EQ(versions_.both(create_topics, own_), own_);
+  versions_.on_leader(Epoch{1}, io::Endpoint{"older", 1});
+  EXPECT_EQ(versions_.both(create_topics, own_), own_);
+  channel_.answer(serves_create_topics(3, 5));
+  EXPECT_EQ(versions_.both(create_topics, own_), (wire::VersionRange{3, 5}));
+  EXPECT_TRUE(versions_.both(unregister_controller, {0, 0}).empty());
+}
+
+TEST_F(ControllerVersionsTest, are_the_brokers_own_again_when_its_node_leads) {
+  versions_.on_leader(Epoch{1}, io::Endpoint{"older", 1});
+  const auto late = channel_.answer;
+  versions_.on_leader(Epoch{2}, std::nullopt);
+  late(serves_create_topics(3, 5));
+  EXPECT_EQ(versions_.both(create_topics, own_), own_);
+}
+
+TEST_F(ControllerVersionsTest, are_asked_for_again_after_a_failure) {
+  versions_.on_leader(Epoch{1}, io::Endpoint{"silent", 1});
+  channel_.answer(fail(ErrorCode::REQUEST_TIMED_OUT, "silence"));
+  const auto due = versions_.next_deadline();
+  ASSERT_NE(due, MonotonicTime::never());
+  versions_.tick(due);
+  EXPECT_EQ(channel_.asked, (std::vector<std::string>{"silent", "silent"}));
+  channel_.answer(serves_create_topics(0, 4));
+  EXPECT_EQ(versions_.both(create_topics, own_), (wire::VersionRange{2, 4}));
+  EXPECT_EQ(versions_.next_deadline(), MonotonicTime::never());
+}
+
+}  // namespace controller_versions_test
+}  // namespace castellan::node

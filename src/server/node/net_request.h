@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A listener's request as broker/ takes it, answers it and charges it to its client's quotas.
+//
+// Thread: its reactor's.
+
+#pragma once
+
+#include "broker/charge.h"
+#include "broker/request.h"
+#include "system/net/request.h"
+
+namespace castellan::node {
+
+class NetRequest : public broker::Request {
+ public:
+  explicit NetRequest(net::Request request) : request_(std::move(request)) {}
+
+  const net::ConnectionInfo& info() const { return request_.info(); }
+  const wire::RequestStart& start() const override { return request_.start(); }
+  std::span<uint8_t> body() override { return request_.body(); }
+  const std::string& listener() const override { return request_.info().listener; }
+  const std::string& client_host() const override { return request_.info().remote_host; }
+  uint16_t client_port() const override { return request_.info().remote_port; }
+  const std::string& principal() const override { return request_.info().principal; }
+  bool by_token() const override { return request_.info().by_token; }
+  uint64_t connection() const override { return request_.info().number; }
+  void mute(Duration time) override { request_.mute(time); }
+  void send(wire::OutputChain frame) override {
+    if (charge) request_.count_network_time([counted = charge](Duration time) { counted->add_time(time); });
+    request_.respond(std::move(frame));
+  }
+  void send_nothing() override { request_.respond_nothing(); }
+  void close(const std::string& reason) override { request_.close(reason); }
+
+ private:
+  net::Request request_;
+};
+
+}  // namespace castellan::node

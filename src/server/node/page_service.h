@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Serves the page (doc/operations/web-page.md). HTTP shares its thread with the quorum, so all counting and asking is
+// done on a thread that the first viewer starts. A few seconds after the last look its connections are closed, what it
+// knew is dropped, and it sleeps.
+//
+// Threads: that of HTTP, but for construction, is_logging_in and destruction, which comes after that thread's end.
+
+#pragma once
+
+#include <thread>
+
+#include "metadata/quorum/metadata_node.h"
+#include "system/io/transport.h"
+#include "system/net/greeters.h"
+#include "system/net/http_listener.h"
+
+namespace castellan::page {
+struct Facts;
+}
+
+namespace castellan::node {
+
+class PageService {
+ public:
+  struct Parts {
+    config::ServerConfigPtr config;
+    std::string cluster_id;
+    io::Clock& clock;
+    net::Reactor& http_reactor;
+    quorum::MetadataNode& metadata;
+    io::ClientTransportFactory towards_controllers, towards_brokers;
+  };
+
+  // castellan.http.page.enable; where that is not set, whether there is no authorizer.
+  static bool is_enabled(const config::ServerConfig& config);
+  static bool serves(std::string_view path);
+
+  explicit PageService(Parts parts);
+  ~PageService();
+
+  // For a path that it serves.
+  void handle(const net::HttpRequest& request, net::HttpListener::Answer answer);
+  void close() { reactor_.stop(); }
+  bool is_logging_in() { return logins_.is_busy(); }
+
+ private:
+  struct Visit;
+
+  // On its own thread.
+  net::HttpAnswer look(std::string_view query, const quorum::QuorumReport& report);
+  void tick();
+  page::Facts facts() const;
+
+  Parts parts_;
+  net::Reactor reactor_;
+  net::Greeters logins_{2};
+  std::unique_ptr<Visit> visit_;  // while somebody looks
+  std::jthread thread_;
+};
+
+}  // namespace castellan::node

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "server/node/run_server.h"
+
+#include <malloc.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include "server/node/descriptors.h"
+#include "server/node/server.h"
+#include "server/node/server_log.h"
+#include "server/node/start_up_code.h"
+#include "server/node/stop_signals.h"
+
+namespace castellan::node {
+namespace {
+
+// By then a node has found or elected its leader and loaded the metadata, or waits for others.
+constexpr std::chrono::seconds start_is_over{5};
+
+}  // namespace
+
+int run_server(const config::ServerConfig& config, config::ConfigMap unresolved) {
+  // One heap for all threads. glibc's heaps of single threads grow page by page, a system call and a fault each, and what one
+  // thread frees another cannot use; the metadata goes from thread to thread, and would live in all of them.
+  ::mallopt(M_ARENA_MAX, 1);
+  raise_descriptor_limit();
+  set_up_log();
+  StopSignals signals;
+  Server server(config, std::move(unresolved));
+  if (auto opened = server.open(); !opened) {
+    spdlog::error("{}", opened.error().message);
+    return 1;
+  }
+  server.start();
+  if (!signals.wait_for(start_is_over)) {
+    give_back_start_up_code();
+    signals.wait();
+  }
+  const std::string failure = server.failure();
+  if (!failure.empty()) {
+    spdlog::error("{}", failure);
+    // The disk or the quorum has failed: nothing more is promised, so nothing is written any more. The other threads run until the end, and
+    // log: so the logger is not taken apart, only silent, and the reason stays the last line.
+    spdlog::default_logger_raw()->set_level(spdlog::level::off);
+    ::_exit(1);
+  }
+  server.stop();
+  if (server.is_logging_in()) ::_exit(0);  // all is on disk, and the Kerberos library waits for a silent server for ever
+  return 0;
+}
+
+}  // namespace castellan::node

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "server/node/server.h"
+
+#include <spdlog/spdlog.h>
+
+#include <future>
+
+#include "common/base/address_text.h"
+#include "metadata/image/image.h"
+#include "server/node/server_log.h"
+#include "server/node/stop_signals.h"
+
+namespace castellan::node {
+namespace {
+
+// How long a stopping node waits for its clients to take their last answers and close. One that is idle may never
+// notice, and a restart is to take less than a second all the same.
+constexpr std::chrono::milliseconds drain_patience{500};
+// A broker that does not serve by then waits for its controllers or its disks, and nobody knows how long.
+constexpr std::chrono::seconds start_patience{5};
+
+// Starts something on another thread and waits until it has called `done`. The promise is shared: that thread may still be
+// inside set_value when the wait is over.
+void wait_for(const std::function<void(std::function<void()> done)>& start) {
+  auto promise = std::make_shared<std::promise<void>>();
+  auto future = promise->get_future();
+  start([promise] { promise->set_value(); });
+  future.wait();
+}
+
+}  // namespace
+
+void Server::fail_with(const std::string& reason) {
+  {
+    std::lock_guard lock(mutex_);
+    if (!failure_.empty()) return;
+    failure_ = reason;
+  }
+  StopSignals::raise();
+}
+
+void Server::start() {
+  security_->announce();
+  sync_thread_.start(*clock_);
+  worker_thread_.start(*clock_);
+  snapshot_thread_.start(*clock_);
+  if (broker_) {
+    helper_thread_.start(*clock_);
+    cleaner_thread_.start(*clock_);
+    reader_thread_.start(*clock_);
+    recovery_thread_.start(*clock_);
+  }
+  raft_.drive(&metadata_->raft_loop());
+  metadata_thread_.start(*clock_, &metadata_->metadata_loop());
+  if (broker_) {
+    reactor_thread_ = std::thread([this] {
+      pthread_setname_np(pthread_self(), "reactor-0");
+      reactor_.run();
+    });
+  }
+  quorum_reactor_thread_ = std::thread([this] {
+    pthread_setname_np(pthread_self(), "raft");
+    quorum_reactor_.run();
+  });
+  quorum_reactor_.post([this] {
+    for (auto& listener : controller_listeners_) listener->start();
+    observability_->start({.config = config_, .clock = *clock_, .reactor = quorum_reactor_, .registry = metrics_, .metadata = metadata_.get(), .broker = broker_.get(), .broker_reactor = &reactor_, .page = page_.get()});
+  });
+  if (const auto address = observability_->address(); !address.empty()) spdlog::info("metrics, /ready and /live are served on {}", address);
+  if (page_) spdlog::info("the cluster's page is at {}", observability_->url());
+  metadata_->start();
+  if (!broker_) {
+    spdlog::info("node {} is ready: controller on {}:{}", config_->node_id, config_->controller_listeners.front().host,
+                 controller_listeners_.front()->port());
+    log_started(*config_);
+    return;
+  }
+  reader_ = std::make_unique<quorum::ImageReader>([this] { reactor_.post([this] { on_news(); }); });
+  metadata_->add_reader(reader_.get());
+  reactor_.post([this] {
+    for (auto& listener : broker_listeners_) listener->turn_away_after(start_patience);
+    broker_->start([this] { announce(); }, [this](const std::string& reason) { fail_with(reason); });
+  });
+}
+
+void Server::on_news() {
+  auto image = reader_->take();
+  if (!image) return;
+  broker_->on_image(image, [this, image] {
+    reader_->applied(*image);
+    controller_->on_image(image->last_offset);
+  });
+}
+
+void Server::announce() {
+  std::string where;
+  for (auto& listener : broker_listeners_) listener->start();
+  for (const auto& listener : advertised(config_->advertised_broker_listeners)) {
+    where += fmt::format("{}{}://{}", where.empty() ? "" : ", ", listener.name, address_text(listener.host, listener.port));
+  }
+  spdlog::info("node {} is ready to serve on {}", config_->node_id, where);
+  log_started(*config_);
+}
+
+void Server::stop() {
+  spdlog::info("node {} is stopping", config_->node_id);
+  observability_->stopping();
+  if (broker_) {
+    wait_for([this](auto left) {
+      reactor_.post([this, left] {
+        for (auto& listener : broker_listeners_) listener->stop_accepting();
+        heartbeat_keeper_->stop();
+        broker_->begin_shutdown(left);
+      });
+    });
+  }
+  if (reader_) metadata_->remove_reader(reader_.get());
+  if (!broker_listeners_.empty()) {
+    // What was answered must arrive: a client that does not know that its records are there sends them again.
+    auto left = std::make_shared<size_t>(broker_listeners_.size());
+    wait_for([&](auto drained) {
+      reactor_.post([this, left, drained] {
+        for (auto& listener : broker_listeners_) {
+          listener->drain(drain_patience, [left, drained] {
+            if (--*left == 0) drained();
+          });
+        }
+      });
+    });
+  }
+  wait_for([this](auto stopped) { metadata_->stop(stopped); });
+  shut_threads();
+  spdlog::info("node {} has stopped", config_->node_id);
+}
+
+void Server::shut_threads() {
+  const auto shut = [this](net::Reactor& reactor, std::thread& thread, auto& listeners, net::TcpChannel* channel) {
+    if (!thread.joinable()) return;
+    wait_for([&](auto closed) {
+      reactor.post([this, &reactor, &listeners, channel, closed] {
+        if (&reactor == &quorum_reactor_) observability_->close();
+        for (auto& listener : listeners) listener->close();
+        if (channel) channel->close();
+        if (&reactor == &quorum_reactor_ && heartbeat_channel_) heartbeat_channel_->close();
+        if (&reactor == &reactor_ && replica_channel_) replica_channel_->close();
+        closed();
+      });
+    });
+    reactor.stop();
+    thread.join();
+  };
+  shut(reactor_, reactor_thread_, broker_listeners_, broker_channel_.get());
+  shut(quorum_reactor_, quorum_reactor_thread_, controller_listeners_, quorum_channel_.get());
+  for (auto* thread : {&reader_thread_, &recovery_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
+}
+
+}  // namespace castellan::node

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a server does before it runs: directories, ports, and its parts put together.
+
+#include <spdlog/spdlog.h>
+
+#include "metadata/image/image.h"
+#include "system/io/posix/posix_file_system.h"
+#include "system/net/listener_group.h"
+#include "server/node/address_families.h"
+#include "server/node/broker_listener.h"
+#include "server/node/client_limits.h"
+#include "server/node/controller_listener.h"
+#include "server/node/descriptors.h"
+#include "server/node/host_names.h"
+#include "server/node/server.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::node {
+
+Server::Server(const config::ServerConfig& config, config::ConfigMap unresolved)
+    : config_(std::make_shared<config::ServerConfig>(config)),
+      unresolved_(std::move(unresolved)),
+      files_(io::make_posix_file_system()),
+      partition_files_(io::make_posix_file_system(descriptor_shares().partitions)),
+      clock_(io::make_system_clock()),
+      entropy_(io::make_system_entropy()) {}
+
+Result<void> Server::bind_listeners() {
+  const auto& values = config_->values;
+  // Apart, as in Apache Kafka: clients cannot take what the quorum needs.
+  const auto of_broker = std::make_shared<net::ListenerGroup>(values.integer("queued.max.request.bytes"));
+  const auto of_controller = std::make_shared<net::ListenerGroup>(values.integer("queued.max.request.bytes"));
+  const auto open = [&](const config::Listener& listener, const std::string& address, uint16_t port,
+                        net::Reactor& reactor, net::RequestSink& sink) {
+    net::ListenerOptions options;
+    options.name = listener.name;
+    options.protocol = listener.protocol;
+    options.host = address;
+    options.port = port;
+    options.dual_stack = is_dual_stack(address, port, config_->listeners);
+    options.max_request_bytes = static_cast<uint32_t>(values.integer("socket.request.max.bytes"));
+    options.idle_limit = config_->milliseconds("connections.max.idle.ms");
+    options.backlog = static_cast<int>(values.integer("socket.listen.backlog.size"));
+    options.send_buffer_bytes = static_cast<int>(values.integer("socket.send.buffer.bytes"));
+    options.receive_buffer_bytes = static_cast<int>(values.integer("socket.receive.buffer.bytes"));
+    options.limits = connection_limits(*config_, listener.name);
+    options.metrics = &metrics_;
+    options.make_room = [this] {
+      reactor_.post([this] {
+        if (broker_) broker_->partitions().release_files();
+      });
+    };
+    if (&reactor == &reactor_) {
+      options.group = of_broker;
+      options.privileged = listener.name == config_->inter_broker_listener_name && config_->broker_listeners.size() > 1;
+      options.address_rates = &broker_address_rates_;
+    } else {
+      options.group = of_controller;
+      options.address_rates = &controller_address_rates_;
+      options.limits.descriptors = descriptor_shares().controllers;
+    }
+    options.greeters = &reactor == &reactor_ && !options.privileged ? &client_greeters_ : &node_greeters_;
+    security_->secure(options);
+    return net::Listener::open(reactor, std::move(options), sink);
+  };
+  // Every address that the host has, on one port. The first has to be there; of the others it is enough to say so.
+  const auto bind = [&](const config::Listener& listener, net::Reactor& reactor, net::RequestSink& sink,
+                        std::vector<std::unique_ptr<net::Listener>>& listeners) -> Result<void> {
+    uint16_t port = listener.port;
+    for (const auto& address : addresses_to_bind(listener.host)) {
+      auto bound = open(listener, address, port, reactor, sink);
+      if (bound) {
+        port = (*bound)->port();
+        bound_ports_[listener.name] = port;
+        listener_names_[bound->get()] = listener.name;
+        listeners.push_back(std::move(*bound));
+      } else if (bound_ports_.contains(listener.name)) {
+        spdlog::warn("{}; {} is served at its other address", bound.error().message, listener.host);
+      } else {
+        return unexpected(std::move(bound).error());
+      }
+    }
+    return {};
+  };
+  for (const auto& listener : config_->broker_listeners) {
+    TRY_VOID(bind(listener, reactor_, broker_sink_, broker_listeners_));
+  }
+  if (config_->is_controller) {
+    for (const auto& listener : config_->controller_listeners) {
+      TRY_VOID(bind(listener, quorum_reactor_, controller_sink_, controller_listeners_));
+    }
+  }
+  TRY(observability_, Observability::open(config_, quorum_reactor_));
+  return {};
+}
+
+void Server::limit_controller_listeners(const image::Image& image) {
+  const auto& cluster = image.configs.of_cluster();
+  const auto& own = image.configs.of_broker(config_->node_id);
+  if (cluster == cluster_settings_ && own == own_settings_) return;
+  cluster_settings_ = cluster;
+  own_settings_ = own;
+  quorum_reactor_.post([this, config = config_->with_dynamic(cluster, own)] {
+    for (auto& listener : controller_listeners_) {
+      auto limits = connection_limits(config, listener_names_.at(listener.get()));
+      limits.descriptors = descriptor_shares().controllers;
+      listener->set_limits(std::move(limits));
+    }
+  });
+}
+
+void Server::apply_controller_quotas(const image::Image& image) {
+  if (quotas_seen_.client_quotas.same_version(image.client_quotas)) return;
+  quotas_seen_.client_quotas = image.client_quotas;
+  quorum_reactor_.post([this, quotas = quotas_seen_] {
+    controller_quotas_.on_changed(broker::limits_request_time(quotas) ? quotas : image::Image());
+    controller_sink_.wants_network_time = controller_quotas_.any();
+    limit_addresses(controller_address_rates_, quotas, *config_);
+  });
+}
+
+// What others are told: an empty host is this machine, a port of 0 the one that was bound.
+std::vector<config::Listener> Server::advertised(const std::vector<config::Listener>& listeners) const {
+  std::vector<config::Listener> told = listeners;
+  for (auto& listener : told) {
+    if (listener.host.empty()) listener.host = own_host_name();
+    const auto bound = bound_ports_.find(listener.name);
+    if (listener.port == 0 && bound != bound_ports_.end()) listener.port = bound->second;
+  }
+  return told;
+}
+
+Result<void> Server::open() {
+  TRY_VOID(config_->check_supported());
+  for (const auto& warning : config_->warnings) spdlog::warn("{}", warning);
+  TRY(directories_, claim_directories(*files_, *entropy_, *config_, clock_->wall()));
+  for (const auto& note : directories_.notes) spdlog::warn("{}", note);
+  security_ = std::make_unique<ListenerSecurity>(config_, std::move(unresolved_), *clock_);
+  // A node that has never run has no dynamic settings, so a mistake in its file is found before its log is begun.
+  const bool has_run = files_->exists(io::join(config_->metadata_log_dir, "__cluster_metadata-0/partition.metadata"));
+  if (!has_run) TRY_VOID(security_->load({}, metrics_));
+  TRY_VOID(bind_listeners());
+
+  quorum::Options options;
+  options.config = config_;
+  options.cluster_id = directories_.cluster_id;
+  options.directory = config_->metadata_log_dir;
+  options.directory_id = directories_.metadata_directory_id;
+  for (const auto& listener : advertised(config_->advertised_controller_listeners)) {
+    options.controller_listeners[listener.name] = {listener.host, listener.port};
+  }
+  options.seed = entropy_->next();
+  options.metrics = &metrics_;
+  // A broker is to know at once what is committed; a standby controller only has to be near.
+  if (!config_->is_broker) options.standby_patience = std::chrono::milliseconds(20);
+  options.print = [](int level, const std::string& line) {
+    spdlog::log(level <= 0 ? spdlog::level::debug : level == 1 ? spdlog::level::info : level == 2 ? spdlog::level::warn : spdlog::level::err, "{}", line);
+  };
+  options.fatal = [this](const std::string& reason) { fail_with(reason); };
+  options.published = [this](const image::Image& image) {
+    security_->follow(image);
+    if (!config_->is_controller) return;
+    limit_controller_listeners(image);
+    apply_controller_quotas(image);
+  };
+  image::Image logged;
+  if (security_->is_needed()) options.logged_access = [&logged](const image::Image& image) { logged = image; };
+  quorum_channel_ = std::make_unique<net::TcpChannel>(
+      quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("raft-client-{}", config_->node_id),
+                                              .post = [this](std::function<void()> work) { raft_.post(std::move(work)); },
+                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+  // Snapshots can wait for room, and are large.
+  metadata_files_ = std::make_unique<io::ReservedFiles>(
+      *files_, io::ReservedFiles::Options{.path = io::join(config_->metadata_log_dir, "castellan.reserve"),
+                                          .may_use = [](const std::string& path) { return !path.ends_with(".part"); }});
+  quorum::Surroundings surroundings{.files = *metadata_files_,
+                                    .clock = *clock_,
+                                    .channel = quorum_channel_.get(),
+                                    .raft = raft_,
+                                    .metadata = metadata_thread_.mailbox(),
+                                    .log_sync = sync_thread_.mailbox(),
+                                    .workers = worker_thread_.mailbox(),
+                                    .snapshots = snapshot_thread_.mailbox(),
+                                    .connector = &connector_};
+  TRY(metadata_, quorum::MetadataNode::open(surroundings, std::move(options)));
+  metadata_files_->keep();
+  if (has_run) TRY_VOID(security_->load(logged, metrics_));
+  security_->follow(logged);
+  security_->check_own_rights(logged);
+  controller_sink_.sink =
+      std::make_unique<ControllerListener>(*metadata_, quorum_reactor_, worker_thread_.mailbox(), *clock_,
+                                           controller_quotas_, config_, directories_.cluster_id);
+  if (config_->is_broker) TRY_VOID(open_broker());
+  export_turns();
+  if (!observability_->address().empty() && PageService::is_enabled(*config_)) {
+    page_ = std::make_unique<PageService>(PageService::Parts{
+        .config = config_, .cluster_id = directories_.cluster_id, .clock = *clock_, .http_reactor = quorum_reactor_,
+        .metadata = *metadata_, .towards_controllers = security_->towards_controllers(),
+        .towards_brokers = config_->is_broker ? security_->towards_brokers() : nullptr});
+  }
+  return {};
+}
+
+void Server::export_turns() {
+  metrics_.on_read([this](metrics::Readings& to) {
+    const auto read = [&to](const char* name, const net::Turns& turns) {
+      to.gauge("castellan_event_loop_longest_turn_seconds", "Longest turn of an event loop in the last one to two minutes.",
+               std::chrono::duration<double>(turns.longest()).count(), {{"loop", name}});
+      to.counter("castellan_event_loop_stalls_total", "Turns of an event loop that took more than 100 ms.",
+                 static_cast<double>(turns.stalls()), {{"loop", name}});
+    };
+    if (broker_) read("broker", reactor_.turns());
+    read("quorum", quorum_reactor_.turns());
+  });
+}
+
+void Server::open_heartbeat_keeper() {
+  heartbeat_channel_ = std::make_unique<net::TcpChannel>(
+      quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id),
+                                              .post = [](const std::function<void()>& work) { work(); },
+                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+  const Duration interval = config_->milliseconds("broker.heartbeat.interval.ms");
+  const auto send = [this](const io::ControllerRequest& heartbeat) {
+    const auto ignore = [](const Result<Bytes>&) {};
+    if (const auto view = metadata_->view(); view.active || view.is_leader) {
+      metadata_->handle({.api_key = heartbeat.api_key, .api_version = heartbeat.api_version, .body = heartbeat.body}, ignore);
+    } else if (view.leader_endpoint) {
+      heartbeat_channel_->send({view.leader_endpoint->host, view.leader_endpoint->port}, heartbeat.api_key, heartbeat.api_version,
+                               heartbeat.body, config_->milliseconds("broker.session.timeout.ms") / 2, ignore);
+    }
+  };
+  heartbeat_keeper_ = std::make_unique<HeartbeatKeeper>(*controller_, quorum_reactor_, *clock_, interval, send);
+}
+
+Result<void> Server::open_broker() {
+  const auto as_turn = [this](const char* what) {
+    return [this, what](const std::function<void()>& work) { reactor_.turns().run(work, [what] { return what; }); };
+  };
+  broker_channel_ = std::make_unique<net::TcpChannel>(
+      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = as_turn("a response of the controller"),
+                                       .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+  replica_channel_ = std::make_unique<net::TcpChannel>(
+      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
+                                       .connections_max = 32,  // eight for fetches, the others for coordinator::Peers
+                                       .make_transport = security_->towards_brokers(), .greeters = &broker_logins_});
+  controller_ = std::make_unique<ActiveController>(*metadata_, *this, *broker_channel_, [this](const io::Endpoint& leader) { broker_channel_->keep_only(leader); }, *clock_,
+                                                   ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
+                                                                            .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});
+  metadata_->on_view_changed([this](const quorum::QuorumView& view) { controller_->on_view(view); });
+  open_heartbeat_keeper();
+  Prng prng(entropy_->next());
+  broker::Options options;
+  options.server = config_;
+  options.cluster_id = directories_.cluster_id;
+  options.incarnation = IncarnationId{prng.uuid()};
+  options.seed = entropy_->next();
+  options.advertised_listeners = advertised(config_->advertised_broker_listeners);
+  options.authorizer = [this] { return metadata_->authorizer(); };
+  options.kraft_version = [this] { return metadata_->view().finalized_kraft_version(); };
+  options.metrics = &metrics_;
+  options.settings_changed = [this](const config::ServerConfig& config) {
+    for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener_names_.at(listener.get())));
+  };
+  options.check_settings = [this](const auto& before, const auto& after) { return security_->check(before, after); };
+  options.quotas_changed = [this](const image::Image& image, const config::ServerConfig& config) {
+    broker_sink_.wants_network_time = broker::limits_request_time(image);
+    limit_addresses(broker_address_rates_, image, config);
+  };
+  broker_ = std::make_unique<broker::Broker>(
+      broker::Surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_, .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_},
+      std::move(options));
+  TRY_VOID(broker_->open_directories());
+  broker_sink_.sink = std::make_unique<BrokerListener>(*broker_);
+  reactor_.on_alarm([this] {
+    controller_->tick(clock_->monotonic());
+    broker_->tick();
+    reactor_.arm(controller_->next_deadline());
+  });
+  return {};
+}
+
+}  // namespace castellan::node

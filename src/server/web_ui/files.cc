@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "server/web_ui/files.h"
+
+#include <algorithm>
+#include <array>
+
+namespace castellan::page {
+namespace {
+
+#include "server/web_ui/embedded.inc"
+
+constexpr std::array files{
+    File{"/", "text/html; charset=utf-8", index_html},
+    File{"/page.css", "text/css; charset=utf-8", page_css},
+    File{"/page.js", "text/javascript; charset=utf-8", page_js},
+    File{"/icon.svg", "image/svg+xml", icon_svg},
+};
+
+}  // namespace
+
+const File* file_at(std::string_view path) {
+  const auto* found = std::ranges::find(files, path, &File::path);
+  return found == files.end() ? nullptr : found;
+}
+
+}  // namespace castellan::page

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// state.json, which web/page.js shows. Its size does not grow with topics, partitions or groups: lists come a window
+// at a time, and long texts are cut. Always UTF-8. A number that is not known is negative. Pure.
+
+#pragma once
+
+#include "server/web_ui/query.h"
+#include "server/web_ui/watch.h"
+
+namespace castellan::page {
+
+std::string state_json(const Watch& watch, const Query& query, MonotonicTime now);
+
+}  // namespace castellan::page

@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Asks for state.json (server/web_ui/state.cc) again and again, describes what should be on the screen, and changes only what
+// differs: so focus, selection and a screen reader's place stay. Strings become text nodes and nothing else.
+
+const PERIOD_MS = 400;
+const STALE_AFTER_MS = 1200;
+const GIVE_UP_AFTER_MS = 8000;
+const OPEN_MOST = 10; // Query::open_most
+
+const filters = document.querySelectorAll("input");
+const view = { open: [], from: new Map(), paused: false };
+
+// Descriptions, and the document made to agree with them
+
+const present = (children) => children.flat(Infinity).filter(Boolean);
+const h = (tag, { key, onclick, ...attributes }, ...children) =>
+  ({ tag, key, onclick, attributes, children: present(children) });
+const keys = new WeakMap();
+
+function update(node, wanted) {
+  if (!wanted.tag) {
+    if (node.textContent !== wanted) node.textContent = wanted;
+    return;
+  }
+  for (const name of node.getAttributeNames()) if (!(name in wanted.attributes)) node.removeAttribute(name);
+  for (const [name, value = ""] of Object.entries(wanted.attributes)) {
+    if (node.getAttribute(name) !== `${value}`) node.setAttribute(name, value);
+  }
+  node.onclick = wanted.onclick;
+  patch(node, wanted.children);
+}
+
+function patch(parent, children) {
+  const old = new Map([...parent.childNodes].map((node) => [keys.get(node), node]));
+  const nodes = children.map((child, place) => {
+    const key = `${child.tag} ${child.key ?? place}`;
+    const node = old.get(key) ?? (child.tag ? document.createElement(child.tag) : new Text());
+    old.delete(key);
+    keys.set(node, key);
+    update(node, child);
+    return node;
+  });
+  for (const node of [...parent.childNodes]) if (!nodes.includes(node)) node.remove();
+  if (nodes.every((node, place) => node === parent.childNodes[place])) return;
+  // A node that is moved loses focus and selection, so the others move around it.
+  const selection = getSelection();
+  const held = [document.activeElement, selection.isCollapsed ? null : selection.anchorNode];
+  let next = parent.firstChild;
+  for (const node of nodes) {
+    if (node === next || held.some((inner) => node.contains(inner))) next = node.nextSibling;
+    else parent.insertBefore(node, next);
+  }
+}
+
+const show = (id, ...children) => patch(document.getElementById(id), present(children));
+
+// Pieces
+
+const digits = new Intl.NumberFormat("en");
+const number = (value) => (value >= 0 ? digits.format(value) : "–");
+const nodeId = (id) => (id >= 0 ? `${id}` : "none");
+const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;
+const badge = (text, tone = "") => h("span", { class: `badge ${tone}` }, text);
+const note = (text) => text && h("p", { class: "note warn" }, text);
+const aside = (text) => h("p", { class: "aside" }, text);
+// What others have named. Characters that do not show, or that turn the text around, are spelled out.
+const spelled = (character) => `\\u{${character.codePointAt(0).toString(16)}}`;
+const foreign = (text) => h("bdi", {}, text.replace(/[\p{Cc}\p{Bidi_Control}\u200b\ufeff]/gu, spelled) || "(empty)");
+
+function ago(ms) {
+  if (!(ms >= 0)) return "–";
+  if (ms < 1000) return "now";
+  return ms < 120000 ? `${Math.round(ms / 1000)} s ago` : `${number(Math.round(ms / 60000))} min ago`;
+}
+
+// A column is [title, classes, cell of a row]; the first one names the row. "wide" ones are left out on a phone.
+function table(label, rows, keyOf, columns, detailsOf) {
+  const titles = columns.map(([title, kind]) => h("th", { scope: "col", class: kind }, title));
+  const cells = (row) => columns.map(([, kind, cell], place) =>
+    place ? h("td", { class: kind }, cell(row)) : h("th", { scope: "row", class: kind }, cell(row)));
+  const body = rows.map((row) => [
+    h("tr", { key: keyOf(row) }, cells(row)),
+    row.details &&
+      h("tr", { key: `in ${keyOf(row)}`, class: "details" }, h("td", { colspan: columns.length }, detailsOf(row))),
+  ]);
+  return rows.length > 0 &&
+    h("table", { key: label, "aria-label": label }, h("thead", {}, h("tr", {}, titles)), h("tbody", {}, body));
+}
+
+// A table of which the node has sent one window.
+function paged(label, { key, rows, from, step, count }, ...layout) {
+  const turn = (text, to, possible) => {
+    const onclick = () => {
+      if (possible) view.from.set(key, to);
+      setPaused(false);
+    };
+    return h("button", { "aria-label": `${text} ${label}`, "aria-disabled": !possible, onclick }, text);
+  };
+  return [
+    table(label, rows, ...layout),
+    count > rows.length && h("div", { key, class: "pager" },
+      `${number(from + 1)}–${number(from + rows.length)} of ${number(count)}`,
+      turn("Previous", Math.max(0, from - step), from > 0),
+      turn("Next", from + step, from + step < count)),
+  ];
+}
+
+function opener({ key, name, details }) {
+  const onclick = () => {
+    const others = view.open.filter((open) => open !== key);
+    view.open = details ? others : [...others, key].slice(-OPEN_MOST);
+    view.from.delete(key);
+    setPaused(false);
+  };
+  return h("button", { class: "opener", "aria-expanded": Boolean(details), onclick }, foreign(name));
+}
+
+// The sections
+
+const NODE_TONES = { up: "good", stopping: "warn", fenced: "bad", silent: "bad", unreachable: "bad", down: "bad" };
+const GROUP_TONES = { Stable: "good", Empty: "", Dead: "", Unknown: "bad" };
+const TROUBLES = [
+  ["offline", "offline", "bad"],
+  ["under_min_isr", "below min ISR", "bad"],
+  ["under_replicated", "under-replicated", "warn"],
+  ["reassigning", "reassigning", ""],
+];
+const isLost = (node) => NODE_TONES[node.state] === "bad";
+const troublesIn = (trouble) => TROUBLES.filter(([kind]) => trouble[kind]);
+
+function showVerdict({ nodes, quorum, topics, doubts }) {
+  const lost = nodes.filter(isLost);
+  const troubles = troublesIn(topics.trouble).filter(([, , tone]) => tone);
+  const findings = present([
+    quorum.leader < 0 ? "The quorum has no leader." : doubts.length > 0 && "The metadata stands still.",
+    lost.length > 3 ? `${lost.length} nodes do not serve.` : lost.map(({ id, state }) => `Node ${id} is ${state}.`),
+    troubles.map(([kind, words]) => `${counted(topics.trouble[kind], "partition")} ${words}.`),
+  ]);
+  const grave = doubts.length > 0 || troubles.some(([, , tone]) => tone === "bad");
+  const allUp = nodes.every(({ state }) => state === "up");
+  const calm = allUp ? "All nodes are up and all partitions in sync." : "All partitions are in sync.";
+  show("verdict", h("p", { class: grave ? "bad" : findings.length ? "warn" : "good" }, findings.join(" ") || calm));
+  document.title = findings.length ? `⚠ ${findings[0]} Castellan` : "Castellan";
+}
+
+function showSummary({ nodes, topics, groups, doubts }) {
+  const figure = (title, text, tone) => h("div", {}, h("dt", {}, title), h("dd", { class: tone || "" }, text));
+  const expected = nodes.filter(({ state }) => state !== "gone").length;
+  const up = nodes.filter(({ state }) => state === "up").length;
+  const { offline, under_replicated } = topics.trouble;
+  show("summary",
+    doubts.map((doubt) => note(`Leaders and replicas may be outdated: ${doubt}.`)),
+    h("dl", { key: "figures" },
+      figure("Nodes up", `${up} of ${expected}`, nodes.some(isLost) && "bad"),
+      figure("Topics", number(topics.total)),
+      figure("Partitions", number(topics.partitions)),
+      figure("Under-replicated", number(under_replicated), under_replicated && "warn"),
+      figure("Offline", number(offline), offline && "bad"),
+      figure("Groups", number(groups?.total))));
+}
+
+function showNodes({ nodes }) {
+  const small = (text) => text && h("small", {}, foreign(text));
+  show("nodes", table("nodes", [...nodes].sort((a, b) => isLost(b) - isLost(a)), (node) => node.id, [
+    ["Node", "", (node) => [`${node.id}`, h("small", {}, node.roles.join(", "))]],
+    ["State", "", (node) => badge(node.state, NODE_TONES[node.state])],
+    ["Listeners", "listeners", ({ addresses, rack, why }) =>
+      [foreign(addresses.join(", ")), small(rack && `rack ${rack}`), small(why)]],
+    ["Leads", "number wide", (node) => number(node.leaders)],
+    ["Replicas", "number wide", (node) => number(node.replicas)],
+  ]));
+}
+
+function showQuorum({ nodes, quorum }) {
+  const members = nodes.filter((node) => node.voter || node.metadata).sort((a, b) => b.voter - a.voter);
+  const role = (node) => (node.id === quorum.leader ? "leader" : node.voter ? "voter" : "observer");
+  show("epoch", `epoch ${quorum.epoch} · high watermark ${number(quorum.high_watermark)}`);
+  show("quorum", note(quorum.note), table("quorum", members, (node) => node.id, [
+    ["Node", "", (node) => `${node.id}`],
+    ["Role", "", (node) => badge(role(node), isLost(node) ? "bad" : node.id === quorum.leader ? "good" : "")],
+    ["Log end", "number wide", (node) => number(node.metadata?.end)],
+    ["Lag", "number", (node) => number(node.metadata?.lag)],
+    ["Fetched", "number", (node) => ago(node.metadata?.fetched_ms_ago)],
+  ]));
+}
+
+function showTopics({ topics, nodes }) {
+  const lost = new Map(nodes.filter(isLost).map(({ id, state }) => [id, state]));
+  const health = (trouble, prefix) => {
+    const badges = troublesIn(trouble).map(([kind, words, tone]) => badge(prefix(trouble[kind]) + words, tone));
+    return badges.length ? badges : badge("in sync", "good");
+  };
+  const partitions = (topic) => paged("partitions", topic.details, (row) => row.partition, [
+    ["Partition", "", (row) => `${row.partition}`],
+    ["Leader", "", ({ leader }) => (lost.has(leader) ? badge(`${leader} ${lost.get(leader)}`, "bad") : nodeId(leader))],
+    ["Replicas", "", (row) => row.replicas.join(", ")],
+    ["In sync", "", (row) =>
+      h("span", { class: troublesIn(row.trouble)[0]?.[2] }, row.isr.join(", ") || "none")],
+    ["State", "wide", (row) => health(row.trouble, () => "")],
+  ]);
+  show("topics",
+    paged("topics", topics, (topic) => topic.key, [
+      ["Topic", "name", opener],
+      ["State", "", (topic) => health(topic.trouble, (count) => `${number(count)} `)],
+      ["Partitions", "number wide", (topic) => number(topic.partitions)],
+      ["Replicas", "number wide", (topic) => number(topic.replication_factor)],
+      ["Min ISR", "number wide", (topic) => number(topic.min_isr)],
+    ], partitions),
+    !topics.count && aside(topics.total ? "No topic matches the filter." : "No topics."));
+}
+
+function groupDetails({ type, complete, details: { positions, members } }) {
+  return [
+    paged("offsets", positions, (row) => `${row.partition} ${row.topic}`, [
+      ["Topic", "name", (row) => foreign(row.topic)],
+      ["Partition", "number", (row) => `${row.partition}`],
+      [type === "share" ? "Start offset" : "Committed", "number wide", (row) => number(row.offset)],
+      ["Log end", "number wide", (row) => number(row.end)],
+      ["Lag", "number", (row) => number(row.lag)],
+    ]),
+    !positions.count && aside(complete ? "No offsets." : "Its offsets are not known."),
+    paged("members", members, (member) => member.id, [
+      ["Member", "name", (member) => foreign(member.id)],
+      ["Client", "", (member) => foreign(member.client_id)],
+      ["Host", "", (member) => foreign(member.host)],
+    ]),
+  ];
+}
+
+function showGroups({ groups, is_broker, has_authorizer }) {
+  if (!is_broker) return show("groups", aside("This node is only a controller. A broker's page shows the groups."));
+  if (!groups) return show("groups", aside("Asking the coordinators…"));
+  const total = ({ lag, complete }) => (complete ? number(lag) : lag < 0 ? "unknown" : `≥ ${number(lag)}`);
+  show("groups",
+    groups.notes.map(note),
+    paged("groups", groups, (group) => group.key, [
+      ["Group", "name", opener],
+      ["State", "", (group) => badge(group.state.replace(/\B(?=[A-Z])/g, " "), GROUP_TONES[group.state] ?? "warn")],
+      ["Type", "wide", (group) => group.type],
+      ["Coordinator", "number wide", (group) => nodeId(group.coordinator)],
+      ["Members", "number wide", (group) => number(group.members)],
+      ["Lag", "number", total],
+    ], groupDetails),
+    !groups.count && aside(groups.total ? "No group matches the filter." : "No groups."),
+    has_authorizer && aside("Only groups and offsets that this node's inter-broker principal may describe."),
+    groups.age_ms > 3000 && aside(`Asked ${ago(groups.age_ms)}.`));
+}
+
+// Asking
+
+let timer;
+let asking = false;
+let askAgain = false;
+let answeredAt;
+
+function showStale() {
+  const since = answeredAt ? ` What you see is from ${answeredAt.toLocaleTimeString()}.` : "";
+  show("stale", h("p", {}, `The node that serves this page does not answer.${since}`));
+  document.title = "⚠ No answer. Castellan";
+}
+
+async function fetchState() {
+  const query = new URLSearchParams([
+    ...[...filters].map(({ name, value }) => [name, value.trim()]),
+    ...view.open.map((key) => ["open", key]),
+    ...[...view.from].map(([key, row]) => [`from.${key}`, row]),
+  ]);
+  // The page's own address may hold a proxy's password, which fetch refuses.
+  const address = Object.assign(new URL(`state.json?${query}`, location.href), { username: "", password: "" });
+  const answer = await fetch(address, { signal: AbortSignal.timeout(GIVE_UP_AFTER_MS) });
+  return answer.ok ? answer.json() : null;
+}
+
+// One request at a time, and none from a tab that is hidden.
+async function refresh() {
+  clearTimeout(timer);
+  askAgain = asking;
+  if (asking || document.hidden) return;
+  asking = true;
+  const overdue = setTimeout(showStale, STALE_AFTER_MS);
+  const state = await fetchState().catch(() => null);
+  clearTimeout(overdue);
+  asking = false;
+  if (askAgain || !view.paused) timer = setTimeout(refresh, askAgain ? 0 : PERIOD_MS);
+  if (!state) return showStale();
+  answeredAt = new Date();
+  show("stale");
+  show("cluster", `cluster ${state.cluster_id} · metadata ${state.metadata_version} · seen from node ${state.node}`);
+  for (const section of [showVerdict, showSummary, showNodes, showQuorum, showTopics, showGroups]) section(state);
+}
+
+function setPaused(paused) {
+  view.paused = paused;
+  show("pause", paused ? `Paused at ${new Date().toLocaleTimeString()}. Resume` : "Pause");
+  refresh();
+}
+
+for (const filter of filters) {
+  filter.oninput = () => {
+    view.from.delete(filter.name);
+    setPaused(false);
+  };
+}
+document.getElementById("pause").onclick = () => setPaused(!view.paused);
+document.onvisibilitychange = () => view.paused || refresh();
+refresh();

@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "system/net/connection.h"
+
+#include <poll.h>
+#include <spdlog/spdlog.h>
+
+#include "common/base/bytes.h"
+#include "common/base/check.h"
+#include "common/base/planted_fault.h"
+#include "system/net/greeters.h"
+#include "system/net/greeting.h"
+#include "system/net/reactor_core.h"
+
+namespace castellan::net {
+
+namespace asio = boost::asio;
+using boost::system::error_code;
+
+namespace {
+// So many requests of one connection in a row, then the others' turn.
+constexpr int requests_in_a_row = 16;
+constexpr size_t taken_in_a_row = 1 << 20;
+}  // namespace
+
+Connection::Connection(std::shared_ptr<Listener::Core> listener, asio::ip::tcp::socket socket, std::unique_ptr<io::Transport> transport, ConnectionInfo info)
+    : listener_(std::move(listener)), socket_(std::move(socket)), transport_(std::move(transport)), info_(std::move(info)) {}
+
+void Connection::wait(io::Transport::Outcome wanted, void (Connection::*then)()) {
+  const auto what = wanted == io::Transport::Outcome::wants_write ? asio::ip::tcp::socket::wait_write : asio::ip::tcp::socket::wait_read;
+  socket_.async_wait(what, [self = shared_from_this(), then](const error_code& error) {
+    if (self->state_ == State::closed) return;
+    self->listener_->reactor.turns().run([&] { error ? self->close({}) : (self.get()->*then)(); },
+                                         [&] { return "reading or writing " + self->info_.text; });
+  });
+}
+
+// Waits with no buffer in hand: most connections are silent most of the time.
+void Connection::read() {
+  read_pending_ = true;
+  if (!transport_->holds_bytes()) return wait(read_wants_, &Connection::on_readable);
+  listener_->reactor.post([self = shared_from_this()] {
+    if (self->state_ != State::closed) self->on_readable();
+  });
+}
+
+void Connection::on_readable() {
+  read_pending_ = false;
+  if (state_ == State::lingering) in_.clear();
+  switch (receive()) {
+    case io::Transport::Outcome::ended:
+      return close({});
+    case io::Transport::Outcome::failed:
+      return close(transport_->error());
+    case io::Transport::Outcome::wants_read:
+    case io::Transport::Outcome::wants_write:
+      return read();
+    case io::Transport::Outcome::moved:
+      break;
+  }
+  if (state_ == State::lingering) return read();
+  listener_->touch(*this);
+  serve();
+}
+
+io::Transport::Outcome Connection::receive() {
+  const auto step = timed(listener_->sink.wants_network_time, [this] { return transport_->read(in_.room()); });
+  in_.received(step.bytes);
+  read_wants_ = step.outcome == io::Transport::Outcome::wants_write ? step.outcome : io::Transport::Outcome::wants_read;
+  return step.outcome;
+}
+
+void Connection::linger() {
+  if (state_ == State::closed || state_ == State::lingering) return;
+  if (state_ == State::writing) {
+    linger_when_written_ = true;
+    return;
+  }
+  if (state_ == State::greeting || state_ == State::logging_in) return close({});
+  release_memory();
+  state_ = State::lingering;
+  mute_timer_.reset();
+  transport_->say_goodbye();
+  error_code ignored;
+  socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  if (!read_pending_) read();
+}
+
+bool Connection::frame_complete() {
+  if (in_.size() < frame_length_bytes) return false;
+  const auto length = load_big_endian<int32_t>(in_.bytes().data());
+  if (length < 0 || static_cast<uint32_t>(length) > listener_->options.max_request_bytes) {
+    close(describe_bad_length(in_.bytes(), length, listener_->options.max_request_bytes));
+    return false;
+  }
+  if (stranger_) {
+    if (const uint32_t most = listener_->options.max_login_bytes; static_cast<uint32_t>(length) > most) {
+      close(fmt::format("a frame of {} bytes before its login; sasl.server.max.receive.size is {}", length, most));
+      return false;
+    }
+    weigh(first_read_bytes + in_.size());  // not the length, which costs its sender nothing
+    if (state_ == State::closed) return false;
+  }
+  return in_.size() >= frame_length_bytes + static_cast<size_t>(length);
+}
+
+bool Connection::rest_is_there() {
+  size_t taken = 0;
+  while (state_ == State::reading && taken < taken_in_a_row) {
+    // A frame's first bytes are waited for, unless they have left the socket already.
+    if (in_.size() < frame_length_bytes && !transport_->holds_bytes()) return false;
+    if (in_.size() >= frame_length_bytes && !reserve_memory()) return false;
+    const size_t before = in_.size();
+    if (receive() != io::Transport::Outcome::moved) return false;  // nothing yet; or the end of the stream, which read() meets again
+    taken += in_.size() - before;
+    if (frame_complete()) return true;
+  }
+  return false;
+}
+
+bool Connection::reserve_memory() {
+  if (reserved_ > 0 || stranger_) return true;  // strangers have a memory of their own
+  const size_t bytes = load_big_endian<uint32_t>(in_.bytes().data());
+  if (listener_->options.group->reserve(*this, bytes)) reserved_ = bytes;
+  else state_ = State::queued;
+  return state_ != State::queued;
+}
+
+void Connection::on_memory(size_t bytes) {
+  reserved_ = bytes;
+  listener_->reactor.post([self = shared_from_this()] {
+    if (self->state_ != State::queued) return;
+    self->state_ = State::reading;
+    self->listener_->touch(*self);
+    self->serve();
+  });
+}
+
+void Connection::release_memory() {
+  if (state_ == State::queued) listener_->options.group->stop_waiting(*this);
+  if (reserved_ > 0) listener_->options.group->release(std::exchange(reserved_, 0));
+}
+
+void Connection::hand_over() {
+  // Not only with the answer: records that wait for their followers would keep the followers' fetches out.
+  release_memory();
+  const size_t size = frame_length_bytes + load_big_endian<uint32_t>(in_.bytes().data());
+  Buffer frame = in_.take(size);
+  wire::Reader reader(BytesView(frame.span()).subspan(frame_length_bytes));
+  if (authenticator_ && !authenticator_->passes(reader.rest(), listener_->now())) return log_in(std::move(frame));
+  auto start = wire::read_request_header(reader);
+  if (!start) return close(start.error().message);
+  state_ = State::working;
+  api_ = start->api;
+  received_ = last_active_;
+  answer_bytes_ = 0;
+  if (listener_->metrics) listener_->metrics->bytes_in.add(size);
+  listener_->reactor.turns().run(
+      [&] { listener_->sink.on_request(Request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position())); },
+      [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
+}
+
+void Connection::serve() {
+  if (serving_) return;
+  serving_ = true;
+  auto self = shared_from_this();
+  int turn = 0;
+  while (state_ == State::reading && (frame_complete() || rest_is_there())) {
+    if (turn++ == requests_in_a_row || (turn > 1 && listener_->reactor.turns().should_yield())) {
+      serving_ = false;
+      listener_->reactor.post([self] { self->serve(); });
+      return;
+    }
+    hand_over();
+  }
+  serving_ = false;
+  if (state_ == State::reading) read();
+}
+
+void Connection::respond(wire::OutputChain response) {
+  if (state_ == State::closed || state_ == State::lingering) return;
+  CHECK(state_ == State::working, "{}: an answer without a request", info_.text);
+  answer_bytes_ = response.size();
+  out_.load(std::move(response));
+  state_ = State::writing;
+  write();
+}
+
+void Connection::respond_nothing() {
+  if (state_ == State::closed || state_ == State::lingering) return;
+  CHECK(state_ == State::working, "{}: an answer without a request", info_.text);
+  written();
+}
+
+void Connection::write() {
+  const bool counts = listener_->sink.wants_network_time && !serving_;  // within on_request the sink's own clock runs
+  switch (const auto outcome = timed(counts, [this] { return out_.flush(*transport_); })) {
+    case io::Transport::Outcome::moved:
+      return written();
+    case io::Transport::Outcome::wants_read:
+    case io::Transport::Outcome::wants_write:
+      return wait(outcome, &Connection::write_on);
+    case io::Transport::Outcome::ended:
+      return close({});
+    case io::Transport::Outcome::failed:
+      return close(fmt::format("the answer cannot be sent: {}", transport_->error()));
+  }
+}
+
+void Connection::write_on() {
+  listener_->touch(*this);
+  write();
+}
+
+void Connection::report_network_time() {
+  const Duration time = std::exchange(network_time_, Duration::zero());
+  if (count_network_time_) std::exchange(count_network_time_, nullptr)(time);
+}
+
+void Connection::written() {
+  if (api_) report_network_time();  // that of a login goes to the request behind it
+  if (listener_->metrics) {
+    listener_->metrics->bytes_out.add(answer_bytes_);
+    if (api_) listener_->metrics->answered(*api_, listener_->now() - received_);
+  }
+  state_ = State::reading;
+  if (linger_when_written_) return linger();
+  if (muted_until_ > listener_->now()) return wait_muted();
+  if (serving_) return;  // serve() continues when the handler has returned
+  if (in_.size() == 0) return read();
+  if (planted(Fault::completion_reenters)) return serve();
+  // The caller may be halfway through a change, which the next request must not see.
+  listener_->reactor.defer([self = shared_from_this()] { self->serve(); });
+}
+
+void Connection::wait_muted() {
+  state_ = State::muted;
+  mute_timer_ = std::make_unique<asio::steady_timer>(listener_->reactor.core().io, std::chrono::steady_clock::time_point(std::chrono::nanoseconds(muted_until_.nanoseconds)));
+  mute_timer_->async_wait([self = shared_from_this()](const error_code&) {
+    if (self->state_ != State::muted) return;
+    self->mute_timer_.reset();
+    self->state_ = State::reading;
+    self->listener_->touch(*self);
+    self->listener_->reactor.turns().run([&self] { self->serve(); });
+  });
+}
+
+bool Connection::may_be_idle() {
+  pollfd gone{.fd = socket_.native_handle(), .events = POLLRDHUP};
+  return state_ == State::reading || state_ == State::greeting || (state_ == State::muted && ::poll(&gone, 1, 0) > 0);
+}
+
+void Connection::abandoned() {
+  if (state_ != State::working) return;
+  if (listener_->draining) return linger();
+  close("its request was dropped without an answer");
+}
+
+void Connection::close(const std::string& reason) {
+  if (state_ == State::closed) return;
+  if (state_ == State::writing) report_network_time();
+  release_memory();
+  state_ = State::closed;
+  mute_timer_.reset();
+  if (!reason.empty() && listener_->metrics) listener_->metrics->refused.add();
+  if (!reason.empty()) listener_->complain(fmt::format("closed {} of listener {}: {}", info_.text, info_.listener, reason));
+  auto self = shared_from_this();  // the list may hold the last pointer
+  listener_->remove(*this);
+  if (aside_ && listener_->options.greeters->withdraw(this)) aside_ = false;
+  // A greeter still has the descriptor: its number must not become another connection's.
+  if (error_code ignored; aside_) socket_.shutdown(asio::ip::tcp::socket::shutdown_both, ignored);
+  else close_socket();
+  out_.clear();
+  listener_->sink.on_closed(info_);
+}
+
+void Connection::close_socket() {
+  transport_->say_goodbye();
+  error_code ignored;
+  socket_.close(ignored);
+}
+
+Request::Request(std::shared_ptr<Connection> connection, Buffer frame, wire::RequestStart start, size_t body_start)
+    : connection_(std::move(connection)),
+      frame_(std::move(frame)),
+      start_(std::move(start)),
+      body_start_(body_start),
+      received_(connection_->last_active()) {}
+
+Request::~Request() {
+  if (connection_) connection_->abandoned();
+}
+
+const ConnectionInfo& Request::info() const { return connection_->info(); }
+
+std::function<void()> Request::closer() const {
+  return [weak = std::weak_ptr(connection_)] {
+    if (const auto connection = weak.lock(); connection && connection->may_be_idle()) connection->close({});
+  };
+}
+
+void Request::mute(Duration time) {
+  CHECK(connection_, "a request was answered twice");
+  connection_->mute_until(connection_->now() + time);
+}
+
+void Request::count_network_time(std::function<void(Duration)> count) {
+  CHECK(connection_, "a request was answered twice");
+  connection_->count_network_time(std::move(count));
+}
+
+void Request::respond(wire::OutputChain response) {
+  CHECK(connection_, "a request was answered twice");
+  std::exchange(connection_, nullptr)->respond(std::move(response));
+}
+
+void Request::respond_nothing() {
+  CHECK(connection_, "a request was answered twice");
+  std::exchange(connection_, nullptr)->respond_nothing();
+}
+
+void Request::close(const std::string& reason) {
+  CHECK(connection_, "a request was answered twice");
+  std::exchange(connection_, nullptr)->close(reason);
+}
+
+}  // namespace castellan::net

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One accepted connection: reads a frame, hands it to the sink, writes the answer, reads the next.
+//
+//   greeting --the transport's handshake is over--> idle --bytes--> reading --whole frame--> working --respond--> writing --all written--> idle
+//     writing --all written, and the request muted its connection--> muted --time over--> idle
+//     reading --a frame has begun, and the group has no memory for it--> queued --its turn--> reading
+//     reading --a frame that is the authenticator's--> logging_in --its answer--> writing
+//     any of them --close, end of stream, bad frame--> closed
+//     any of them --linger--> lingering: what was answered gets through, nothing more is served, until the client closes
+//
+// While working or writing nothing is read: the client's window fills and it waits.
+//
+// Internal to net/. Owned by shared pointers: its listener's list, its pending operations, its request.
+
+#pragma once
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <list>
+
+#include "system/net/frame_buffer.h"
+#include "system/net/listener_core.h"
+#include "system/net/send_queue.h"
+
+namespace castellan::net {
+
+class Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  Connection(std::shared_ptr<Listener::Core> listener, boost::asio::ip::tcp::socket socket, std::unique_ptr<io::Transport> transport, ConnectionInfo info);
+
+  void start();
+  void respond(wire::OutputChain response);
+  void respond_nothing();
+  void mute_until(MonotonicTime time) { muted_until_ = time; }
+  void count_network_time(std::function<void(Duration)> count) { count_network_time_ = std::move(count); }
+  // `reason` empty: nothing to log (the client's own doing).
+  void close(const std::string& reason);
+  // Ends the stream to the client once the answer on its way is out, and reads off what it still sends: a close with unread bytes
+  // would be a reset, which takes answers with it. The owner closes it when the client does not.
+  void linger();
+  // The request in work was dropped without an answer.
+  void abandoned();
+  // The memory that it has waited for is its own now.
+  void on_memory(size_t bytes);
+
+  const ConnectionInfo& info() const { return info_; }
+  // It waits for its client; or it is muted, and its client has gone.
+  bool may_be_idle();
+  MonotonicTime last_active() const { return last_active_; }
+  MonotonicTime now() const { return listener_->now(); }
+
+ private:
+  friend struct Listener::Core;
+  enum class State { greeting, logging_in, reading, queued, working, writing, muted, lingering, closed };
+
+  // One step of the handshake. It does not count as activity: who never comes to its end is closed like one who is silent.
+  void greet();
+  void log_in(Buffer frame);
+  void know(const io::Identity& identity);
+  void refuse(io::Authenticator::Step step);
+  // Tells the listener what a stranger holds. Others may be closed for it, and in the end this one.
+  void weigh(size_t frame_bytes);
+  // `step` runs on a greeter when it takes time, and nothing else touches the connection meanwhile; `then` runs here, unless it was closed.
+  void aside(bool takes_time, std::function<void()> step, std::function<void()> then);
+  void close_socket();
+  // Calls `then` when the socket is ready for what the transport wants.
+  void wait(io::Transport::Outcome wanted, void (Connection::*then)());
+  void read();
+  void on_readable();
+  // Into in_ what the transport has, as much as there is room for.
+  io::Transport::Outcome receive();
+  // Hands over the frames that are there; then reads on.
+  void serve();
+  // True when a whole frame is there; closes when there never will be one.
+  bool frame_complete();
+  // Takes what is there of a frame that has begun: each wait in the loop costs more than it. True when the frame is whole.
+  bool rest_is_there();
+  // For the frame that has begun. False: queued.
+  bool reserve_memory();
+  void release_memory();
+  void hand_over();
+  void write();
+  void write_on();
+  void written();
+  void wait_muted();
+  void report_network_time();
+  // What `work` takes is network time, if `counts`.
+  template <class Work>
+  auto timed(bool counts, const Work& work) {
+    if (!counts) return work();
+    const MonotonicTime begun = now();
+    const auto result = work();
+    network_time_ += now() - begun;
+    return result;
+  }
+
+  std::shared_ptr<Listener::Core> listener_;
+  boost::asio::ip::tcp::socket socket_;
+  std::unique_ptr<io::Transport> transport_;
+  std::unique_ptr<io::Authenticator> authenticator_;  // none: no SASL
+  bool stranger_ = false;                             // has yet to show who it is
+  bool aside_ = false, was_aside_ = false;
+  size_t greeting_bytes_ = 0;
+  ConnectionInfo info_;
+  State state_ = State::greeting;
+  bool serving_ = false;     // serve() is on the stack: it goes on itself
+  bool read_pending_ = false;
+  io::Transport::Outcome read_wants_ = io::Transport::Outcome::wants_read;
+  bool linger_when_written_ = false;
+  FrameBuffer in_;
+  size_t reserved_ = 0;  // bytes of the group's memory, until the frame is handed over
+  SendQueue out_;
+  MonotonicTime last_active_;
+  MonotonicTime muted_until_;
+  std::unique_ptr<boost::asio::steady_timer> mute_timer_;  // while muted
+  Duration network_time_{0};                               // since the last request was answered
+  std::function<void(Duration)> count_network_time_;       // of the request in work; mostly none
+  // For the metrics: what is in work, and since when.
+  const wire::ApiInfo* api_ = nullptr;
+  MonotonicTime received_;
+  size_t answer_bytes_ = 0;
+  std::list<std::shared_ptr<Connection>>::iterator place_;  // in the listener's list, the longest silent first
+};
+
+}  // namespace castellan::net

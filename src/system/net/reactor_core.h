@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The Asio half of a Reactor. Only .cc files of net/ include this: Asio's headers are slow to compile.
+
+#pragma once
+
+#include <atomic>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "system/net/reactor.h"
+
+namespace castellan::net {
+
+// What other threads hand in. Asio would wake the loop while it holds the lock that the loop takes first of all: two more sleeps, and
+// that is most of what a commit costs which goes from thread to thread.
+class Inbox {
+ public:
+  Inbox(boost::asio::io_context& io, Turns& turns);
+  void put(std::function<void()> task);
+  // On the loop's thread, once.
+  void watch();
+
+ private:
+  void empty();
+
+  Turns& turns_;
+  boost::asio::posix::stream_descriptor wake_;  // an eventfd
+  uint64_t times_ = 0;
+  std::mutex mutex_;
+  std::vector<std::function<void()>> tasks_;
+  std::vector<std::function<void()>> running_;
+};
+
+struct Reactor::Core {
+  boost::asio::io_context io{1};
+  Turns turns{[this](Turns::Task task) { boost::asio::post(io, std::move(task)); }};
+  Inbox inbox{io, turns};
+  boost::asio::steady_timer alarm{io};
+  MonotonicTime armed = MonotonicTime::never();
+  std::function<void()> on_alarm;
+  std::atomic<std::thread::id> thread;  // that runs it; any asks whether it is it
+};
+
+}  // namespace castellan::net

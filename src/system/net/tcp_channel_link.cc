@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One connection of a channel, from the address to the end.
+
+#include <boost/asio/connect.hpp>
+#include <boost/asio/post.hpp>
+
+#include "system/net/frame_buffer.h"
+#include "system/net/tcp_channel_core.h"
+#include "protocol/wire/header.h"
+
+namespace castellan::net {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using boost::system::error_code;
+
+namespace {
+
+// Above anything that a node sends: a snapshot's piece or a fetch is a few MiB at most.
+constexpr uint32_t response_bytes_max = 256 << 20;
+constexpr uint32_t tls_alert = 0x1503;
+constexpr size_t kept_bytes_max = 64 << 10;
+constexpr Duration look_up_patience = std::chrono::seconds(1);
+constexpr Duration overdue_patience = std::chrono::milliseconds(100);
+
+}  // namespace
+
+void Link::open(CallPtr call) {
+  call_ = std::move(call);
+  suspicious_ = std::exchange(peer_.lost_connection, false);
+  arm(call_->deadline);
+  connect();
+}
+
+void Link::check(CallPtr call) {
+  call_ = std::move(call);
+  state_ = State::checking;
+  suspicious_ = true;
+  connect();
+}
+
+void Link::connect() {
+  channel_->look_up(peer_);
+  awaits_address_ = peer_.addresses.empty();
+  // How long a name server takes says nothing about the node.
+  if (suspicious_) {
+    const auto patience = awaits_address_ ? look_up_patience : peer_.distance.patience(channel_->options.lost_after);
+    arm(std::min(state_ == State::connecting ? call_->deadline : Clock::time_point::max(), Clock::now() + patience));
+  }
+  if (awaits_address_) return;
+  connecting_since_ = Clock::now();
+  asio::async_connect(socket_, peer_.addresses, [self = shared_from_this()](const error_code& error, const tcp::endpoint& address) {
+    if (self->state_ == State::closed) return;
+    if (error) return self->connect_failed(error.message(), error == asio::error::connection_refused ? Failure::refused : Failure::other);
+    self->address_ = address;
+    self->connected();
+  });
+}
+
+bool Link::leads_to_known_address() const {
+  return peer_.addresses.empty() || std::ranges::find(peer_.addresses, address_) != peer_.addresses.end();
+}
+
+void Link::on_addresses(const std::optional<Error>& error) {
+  if (state_ == State::closed) return;
+  if (awaits_address_) return error ? connect_failed(error->message, Failure::other) : connect();
+  if (!error && state_ == State::idle && !leads_to_known_address()) end_moved();
+}
+
+void Link::end_moved() { end({ErrorCode::NETWORK_EXCEPTION, fmt::format("{} has another address now", name())}); }
+
+void Link::connected() {
+  // Looked up meanwhile: what was at that address may be there still, and be another node.
+  if (!leads_to_known_address()) {
+    error_code ignored;
+    socket_.close(ignored);
+    return connect();
+  }
+  peer_.distance.connected_in(Clock::now() - connecting_since_);
+  error_code ignored;
+  socket_.set_option(tcp::no_delay(true), ignored);
+  socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+  socket_.non_blocking(true, ignored);
+  const auto& make = channel_->options.make_transport;
+  transport_ = make ? make(socket_.native_handle(), peer_.endpoint.host) : std::make_unique<io::PlainTransport>(socket_.native_handle());
+  // The node is there. How long it takes to show who it is says nothing about that.
+  suspicious_ = false;
+  arm(state_ == State::connecting ? call_->deadline : Clock::now() + look_up_patience);
+  greet();
+}
+
+void Link::ready() {
+  due_ = Clock::time_point::max();
+  if (channel_->on_connection) channel_->options.post([made = channel_->on_connection, to = peer_.endpoint] { made(to); });
+  const bool was_checking = state_ == State::checking;
+  state_ = State::idle;
+  read();
+  auto call = std::move(call_);
+  if (!was_checking) return start(std::move(call));
+  channel_->finish(std::move(call), fail(ErrorCode::NETWORK_EXCEPTION, "the connection to {} has ended", name()));
+  channel_->pump(peer_);
+}
+
+void Link::connect_failed(const std::string& why, Failure failure) {
+  peer_.addresses.clear();
+  peer_.outdated = true;
+  if (failure == Failure::refused) peer_.rebuffs = 0;
+  const bool gone = (suspicious_ && !awaits_address_) || failure == Failure::refused;
+  const auto code = gone ? ErrorCode::BROKER_NOT_AVAILABLE : failure == Failure::timed_out ? ErrorCode::REQUEST_TIMED_OUT : ErrorCode::NETWORK_EXCEPTION;
+  end({code, fmt::format("cannot connect to {}: {}", name(), why)});
+}
+
+// The timer is touched only for a deadline earlier than the one it waits for. One request after another moves the deadline on
+// and on; the timer rings once in a while, finds that it is too early, and waits for the rest.
+void Link::arm(Clock::time_point due) {
+  due_ = due;
+  if (waiting_ && timer_.expiry() <= due) return;
+  wait_for_timer();
+}
+
+void Link::wait_for_timer() {
+  waiting_ = true;
+  timer_.expires_at(due_);
+  timer_.async_wait([self = shared_from_this()](const error_code& error) {
+    if (error || self->state_ == State::closed) return;  // armed for an earlier time, or not wanted any more
+    self->waiting_ = false;
+    if (self->due_ == Clock::time_point::max()) return;
+    if (self->due_ > Clock::now()) return self->wait_for_timer();
+    self->due_ = Clock::time_point::max();
+    self->on_time();
+  });
+}
+
+void Link::on_time() {
+  switch (state_) {
+    case State::connecting:
+    case State::checking:
+      return connect_failed("no answer in time", Failure::timed_out);
+    case State::busy:
+      // A process that stood still finds the answer beside the alarm: it came in time, and says more than that the time is over.
+      if (error_code ignored; !std::exchange(overdue_, true) && socket_.available(ignored) > 0) return arm(Clock::now() + overdue_patience);
+      return end({ErrorCode::REQUEST_TIMED_OUT, fmt::format("{} was not answered by {} in time", call_->api->name, name())});
+    case State::idle:
+    case State::closed:
+      return;
+  }
+}
+
+void Link::start(CallPtr call) {
+  state_ = State::busy;
+  overdue_ = false;
+  call_ = std::move(call);
+  arm(call_->deadline);
+  write();
+}
+
+void Link::wait(io::Transport::Outcome wanted, void (Link::*then)()) {
+  const auto what = wanted == io::Transport::Outcome::wants_write ? tcp::socket::wait_write : tcp::socket::wait_read;
+  socket_.async_wait(what, [self = shared_from_this(), then](const error_code& error) {
+    if (self->state_ == State::closed) return;
+    if (error) return self->on_end(error.message());
+    (self.get()->*then)();
+  });
+}
+
+void Link::write() {
+  out_ = std::move(call_->frame);
+  written_ = 0;
+  writing_ = true;
+  write_on();
+}
+
+void Link::write_on() {
+  while (written_ < out_.size()) {
+    const iovec piece{out_.data() + written_, out_.size() - written_};
+    const auto step = transport_->write({&piece, 1}, false);
+    if (step.outcome == io::Transport::Outcome::wants_read || step.outcome == io::Transport::Outcome::wants_write) return wait(step.outcome, &Link::write_on);
+    if (step.outcome != io::Transport::Outcome::moved) {
+      // Not from within send: its caller does not expect to be called back before it returns.
+      asio::post(channel_->io, [self = shared_from_this()] {
+        if (self->state_ != State::closed) self->on_end("it cannot be written to");
+      });
+      return;
+    }
+    written_ += step.bytes;
+  }
+  writing_ = false;
+}
+
+void Link::read() {
+  if (!transport_->holds_bytes()) return wait(io::Transport::Outcome::wants_read, &Link::take);
+  asio::post(channel_->io, [self = shared_from_this()] {
+    if (self->state_ != State::closed) self->take();
+  });
+}
+
+void Link::take() {
+  make_room_for_frame(in_);
+  const auto step = transport_->read(in_.room());
+  if (step.outcome == io::Transport::Outcome::moved) return on_read(step.bytes);
+  if (step.outcome == io::Transport::Outcome::ended) return on_end("it was closed");
+  if (step.outcome != io::Transport::Outcome::failed) return wait(step.outcome, &Link::take);
+  warn(transport_->error());
+  on_end(transport_->error());
+}
+
+void Link::on_read(size_t bytes) {
+  in_.set_size(in_.size() + bytes);
+  const auto strange = [&](std::string_view what) { end({ErrorCode::NETWORK_EXCEPTION, fmt::format("{} sent {}", name(), what)}); };
+  if (state_ != State::busy || writing_) return strange("an answer to nothing");
+  if (in_.size() < frame_length_bytes) return read();
+  const auto length = load_big_endian<uint32_t>(in_.data());
+  if (length >> 16 == tls_alert) warn("it speaks TLS, and listener.security.protocol.map here says that its listener does not");
+  if (length > response_bytes_max) return strange(fmt::format("a response of {} bytes", length));
+  if (in_.size() < frame_length_bytes + length) return read();
+  wire::Reader reader(BytesView(in_.data(), frame_length_bytes + length).subspan(frame_length_bytes));
+  const auto correlation_id = wire::read_response_header(*call_->api, call_->version, reader);
+  if (!correlation_id || *correlation_id != call_->correlation_id || in_.size() > frame_length_bytes + length) return strange("what is not the answer");
+  Bytes body(reader.rest().begin(), reader.rest().end());
+  served_ |= call_->api->key != wire::ApiKey::API_VERSIONS;
+  if (served_) peer_.rebuffs = 0;
+  // Large answers are rare: their memory is not kept.
+  if (in_.capacity() > kept_bytes_max) in_ = Buffer();
+  in_.set_size(0);
+  due_ = Clock::time_point::max();
+  state_ = State::idle;
+  channel_->finish(std::move(call_), std::move(body));
+  if (!leads_to_known_address()) return end_moved();
+  read();
+  channel_->pump(peer_);
+}
+
+// The other side ended the connection, or the network did.
+void Link::on_end(const std::string& why) {
+  const bool was_busy = state_ == State::busy;
+  auto call = was_busy ? std::move(call_) : nullptr;
+  peer_.lost_connection = !was_busy;
+  if (was_busy) note_rebuff();
+  auto self = shared_from_this();
+  end({ErrorCode::NETWORK_EXCEPTION, fmt::format("the connection to {} has ended: {}", name(), why)});
+  if (!call || channel_->closed) return;
+  auto check = std::make_shared<Link>(channel_, peer_);
+  peer_.links.push_back(check);
+  check->check(std::move(call));
+}
+
+void Link::end(const Error& error) {
+  if (state_ == State::closed) return;
+  auto self = shared_from_this();
+  if (state_ == State::idle || state_ == State::busy) peer_.outdated = true;
+  state_ = State::closed;
+  timer_.cancel();
+  close_socket();
+  peer_.links.remove(self);
+  if (call_) channel_->finish(std::move(call_), unexpected(error));
+  channel_->pump(peer_);
+}
+
+}  // namespace castellan::net

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The turns of one event loop. A turn is one handler, followed by the tasks that it deferred. A deferred task starts
+// on an empty stack, so it never sees a half-done change, and it costs no system call. Deferred tasks that do not fit
+// into the time slice run in later turns, after the loop has polled its sockets.
+//
+// Every turn is timed: the longest is a metric, and a stall is logged with the work that took most of it.
+//
+//   turns.run([&] { handle(request); }, [&] { return fmt::format("a {} request", name); });
+//   turns.defer([&] { complete(request); });
+//
+// Owner: Reactor. Thread: the loop's; longest() and stalls() from any.
+
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <string>
+
+#include "common/base/time.h"
+
+namespace castellan::net {
+
+class Turns {
+ public:
+  using Task = std::function<void()>;
+  using Clock = std::chrono::steady_clock;
+
+  static constexpr Duration slice = std::chrono::milliseconds(2);
+  static constexpr Duration stall = std::chrono::milliseconds(100);
+
+  // `post` runs a task on the loop after its next poll. `now` is replaced by tests.
+  explicit Turns(std::function<void(Task)> post, Clock::time_point (*now)() = Clock::now)
+      : post_(std::move(post)), now_(now) {}
+
+  // Runs `work` now, as a turn or as part of the current one. `describe` is called only when the work was slow.
+  template <class Work, class Describe>
+  void run(const Work& work, const Describe& describe) {
+    const auto begun = now_();
+    if (depth_++ == 0) turn_begun_ = last_reading_ = begun;
+    work();
+    last_reading_ = now_();
+    // Twice: work is not named instead of a part of it that took most of its time.
+    if (const Duration took = last_reading_ - begun; took > stall / 10 && took > 2 * slowest_time_) {
+      slowest_time_ = took;
+      slowest_ = describe();
+    }
+    if (depth_ == 1) end_turn();
+    --depth_;
+  }
+  // The same, described by the name of the function that created the task.
+  void run(const Task& task);
+  void defer(Task task);
+
+  // The current turn has used its time slice: work that can continue in a later turn should do so.
+  bool should_yield() const { return last_reading_ - turn_begun_ > slice; }
+
+  // Of this minute and the previous one.
+  Duration longest() const;
+  uint64_t stalls() const { return stalls_.load(std::memory_order_relaxed); }
+
+ private:
+  struct Minute {
+    std::atomic<int64_t> number{-1};
+    std::atomic<Duration> longest{};
+  };
+
+  void run_for_a_slice(std::deque<Task>& tasks);
+  void post_backlog();
+  void end_turn();
+
+  std::function<void(Task)> post_;
+  Clock::time_point (*now_)();
+  int depth_ = 0;
+  Clock::time_point turn_begun_;
+  Clock::time_point last_reading_;
+  std::deque<Task> deferred_;  // by the current turn
+  std::deque<Task> backlog_;   // by earlier turns; kept apart so that other clients do not wait behind it
+  bool backlog_posted_ = false;
+  Duration slowest_time_{0};
+  std::string slowest_;
+  std::array<Minute, 2> minutes_;
+  std::atomic<uint64_t> stalls_{0};
+};
+
+}  // namespace castellan::net

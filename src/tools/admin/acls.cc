@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-acls.
+
+#include <cstdio>
+
+#include "protocol/wire/messages/create_acls_request.h"
+#include "protocol/wire/messages/create_acls_response.h"
+#include "protocol/wire/messages/delete_acls_request.h"
+#include "protocol/wire/messages/delete_acls_response.h"
+#include "protocol/wire/messages/describe_acls_request.h"
+#include "protocol/wire/messages/describe_acls_response.h"
+#include "tools/admin/acl_arguments.h"
+
+namespace castellan::cli::admin {
+namespace {
+
+Result<Acls> ask_acls(Admin& admin, const AclResource& filter, const Route& route = Route::controller()) {
+  const wire::DescribeAclsRequest request{filter.type,  filter.name, filter.pattern, std::nullopt,
+                                          std::nullopt, acl_any,     acl_any};
+  TRY(const auto answer, admin.ask<wire::DescribeAclsResponse>("describeAcls", route, request));
+  TRY_VOID(outcome(answer.error_code, answer.error_message));
+  Acls acls;
+  for (const auto& resource : answer.resources) {
+    AclRules& rules = acls[{resource.resource_type, resource.resource_name, resource.pattern_type}];
+    for (const auto& one : resource.acls) rules.insert({one.principal, one.host, one.operation, one.permission_type});
+  }
+  return acls;
+}
+
+// Until each broker has `count` of the rules; no rules stand for all.
+void until_acls_known(Admin& admin, const AclResource& filter, const AclRules& rules, size_t count) {
+  admin.until_known([&](const Route& broker) -> Result<bool> {
+    TRY(const Acls acls, ask_acls(admin, filter, broker));
+    size_t found = 0;
+    for (const auto& [resource, present] : acls) {
+      for (const AclRule& rule : present) found += rules.empty() || rules.contains(rule);
+    }
+    return found == count;
+  });
+}
+
+std::string rule_lines(const AclRules& rules) {
+  std::string text;
+  for (const AclRule& rule : rules) text += "\t" + rule.text() + "\n";
+  return text;
+}
+
+Result<void> add_acls(Invocation& run, const AclResource& resource, const AclRules& wanted) {
+  TRY(Acls present, ask_acls(run.admin(), resource));
+  AclRules rules;
+  wire::CreateAclsRequest request;
+  for (const AclRule& rule : wanted) {
+    if (present[resource].contains(rule)) {
+      run.print("Acl (pattern={}, entry={}) already exists.\n", resource.text(), rule.text());
+      continue;
+    }
+    rules.insert(rule);
+    request.creations.push_back({resource.type, resource.name.value_or(""), resource.pattern, rule.principal, rule.host,
+                                 rule.operation, rule.permission});
+  }
+  if (rules.empty()) return {};
+  run.print("Adding ACLs for resource `{}`: \n {}\n", resource.text(), rule_lines(rules));
+  TRY(const auto answer,
+      run.admin().ask<wire::CreateAclsResponse>("createAcls", Route::controller(), request,
+                                                [](const auto& response) { return first_code(response.results); }));
+  TRY_VOID(each_outcome(answer.results));
+  until_acls_known(run.admin(), resource, rules, rules.size());
+  return {};
+}
+
+Result<bool> is_confirmed(Invocation& run, const AclResource& filter, const AclRules& rules) {
+  if (run.has("force")) return true;
+  if (rules.empty())
+    run.print("Are you sure you want to delete all ACLs for resource filter `{}`? (y/n)\n", filter.text());
+  else
+    run.print("Are you sure you want to remove ACLs: \n {} from resource filter `{}`? (y/n)\n", rule_lines(rules),
+              filter.text());
+  std::string answer;
+  for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) answer += static_cast<char>(c);
+  if (answer.empty() && std::feof(stdin)) return mistake("there is nobody to answer; --force does not ask");
+  return answer == "y" || answer == "Y";
+}
+
+Result<void> remove_acls(Invocation& run, const AclResource& filter, const AclRules& rules) {
+  TRY(const bool confirmed, is_confirmed(run, filter, rules));
+  if (!confirmed) return {};
+  wire::DeleteAclsRequest request;
+  if (rules.empty())
+    request.filters.push_back({filter.type, filter.name, filter.pattern, std::nullopt, std::nullopt, acl_any, acl_any});
+  for (const AclRule& rule : rules)
+    request.filters.push_back(
+        {filter.type, filter.name, filter.pattern, rule.principal, rule.host, rule.operation, rule.permission});
+  TRY(const auto answer,
+      run.admin().ask<wire::DeleteAclsResponse>("deleteAcls", Route::controller(), request, [](const auto& response) {
+        return first_code(response.filter_results);
+      }));
+  TRY_VOID(each_outcome(answer.filter_results));
+  for (const auto& result : answer.filter_results) TRY_VOID(each_outcome(result.matching_acls));
+  until_acls_known(run.admin(), filter, rules, 0);
+  return {};
+}
+
+// `principal` empty: of all.
+void print_acls(Invocation& run, Acls acls, const std::string& principal) {
+  for (auto& [resource, rules] : acls) {
+    if (!principal.empty()) std::erase_if(rules, [&](const AclRule& rule) { return rule.principal != principal; });
+    if (!rules.empty()) run.print("Current ACLs for resource `{}`:\n{}\n", resource.text(), rule_lines(rules));
+    for (const AclRule& rule : rules) run.row(json_of(resource, rule));
+  }
+}
+
+Result<void> list_acls(Invocation& run, Acls filters) {
+  Names named = run.given.values("principal");
+  std::erase(named, "");
+  TRY(named, principals(named));
+  if (filters.empty()) filters[{}];
+  Acls acls;
+  for (const auto& [filter, none] : filters) {
+    TRY(Acls found, ask_acls(run.admin(), filter));
+    acls.merge(found);
+  }
+  if (named.empty()) print_acls(run, acls, "");
+  const auto hash = [](std::string_view one) {
+    return 31 * java_hash(one.substr(0, one.find(':'))) + java_hash(one.substr(one.find(':') + 1));
+  };
+  for (const std::string& principal : hash_order_by(hash_order(named), hash)) {
+    run.print("ACLs for principal `{}`\n", principal);
+    print_acls(run, acls, principal);
+  }
+  return {};
+}
+
+Result<void> act_on_acls(Invocation& run) {
+  TRY(const Acls acls, acls_of(run));
+  if (run.has("list")) return list_acls(run, acls);
+  for (const auto& [resource, rules] : acls) TRY_VOID((run.has("add") ? add_acls : remove_acls)(run, resource, rules));
+  return {};
+}
+
+int report_acls(Invocation& run, const Error& error) {
+  run.print("Error while executing ACL command: {}\n", run.explained(error));
+  return 1;
+}
+
+}  // namespace
+
+AdminTool acls_tool() {
+  static constexpr Flag flags[] = {
+      {.name = "list", .help = "Shows the rules of the resources that are named, or all."},
+      {.name = "add", .help = "Adds a rule for each resource, principal, host and operation."},
+      {.name = "remove", .help = "Removes such rules; without a principal, all rules of the resources."},
+      {.name = "force", .help = "Removes without asking."},
+      {.name = "topic", .value = "name", .repeated = true, .help = "A resource; * is every topic."},
+      {.name = "group", .value = "id", .repeated = true, .help = "A resource; * is every group."},
+      {.name = "cluster", .help = "The cluster as a resource."},
+      {.name = "transactional-id", .value = "id", .repeated = true, .help = "A resource; * is every transactional id."},
+      {.name = "delegation-token", .value = "id", .repeated = true, .help = "A resource; * is every token."},
+      {.name = "user-principal",
+       .value = "principal",
+       .repeated = true,
+       .help = "A resource: a user for whom tokens are made or described."},
+      {.name = "resource-pattern-type",
+       .value = "literal|prefixed|any|match",
+       .help = "How names are meant; literal without it. To list or remove, any takes both kinds, and match every rule "
+               "that applies to the name."},
+      {.name = "allow-principal", .value = "type:name", .repeated = true, .help = "Who may; User:* is everybody."},
+      {.name = "deny-principal",
+       .value = "type:name",
+       .repeated = true,
+       .help = "Who may not, whatever else allows it."},
+      {.name = "allow-host", .value = "address", .repeated = true, .help = "From where they may; anywhere without it."},
+      {.name = "deny-host",
+       .value = "address",
+       .repeated = true,
+       .help = "From where they may not; anywhere without it."},
+      {.name = "operation",
+       .value = "operation",
+       .repeated = true,
+       .help = "Read, Write, Create, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, "
+               "IdempotentWrite, CreateTokens, DescribeTokens, TwoPhaseCommit; All without it."},
+      {.name = "producer", .help = "Write, Describe and Create on topics; Write and Describe on transactional ids."},
+      {.name = "idempotent", .help = "With --producer: IdempotentWrite on the cluster too."},
+      {.name = "consumer", .help = "Read and Describe on topics, Read on groups."},
+      {.name = "principal",
+       .value = "type:name",
+       .value_optional = true,
+       .repeated = true,
+       .help = "Lists only the rules of this principal."},
+  };
+  return {.program = "kafka-acls",
+          .purpose = "Lists, adds and removes the rules that say who may do what.",
+          .flags = flags,
+          .controllers = true,
+          .looking = {"list"},
+          .what_stays = "Rules that were added or removed until now stay so; --list shows them.",
+          .check = check_acls,
+          .act = act_on_acls,
+          .report = report_acls};
+}
+
+}  // namespace castellan::cli::admin

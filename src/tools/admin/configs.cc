@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-configs.
+
+#include <algorithm>
+
+#include "client/admin/configs.h"
+#include "client/admin/groups.h"
+#include "client/admin/topics.h"
+#include "metadata/controller/topics.h"
+#include "tools/admin/config_entities.h"
+
+namespace castellan::cli::admin {
+namespace {
+
+ResourceType resource_type_of(const std::string& type) {
+  if (type == "topics") return ResourceType::TOPIC;
+  if (type == "brokers") return ResourceType::BROKER;
+  if (type == "broker-loggers") return ResourceType::BROKER_LOGGER;
+  return type == "groups" ? ResourceType::GROUP : ResourceType::CLIENT_METRICS;
+}
+
+// Those that are there, and those that have only settings; if the latter cannot be listed, `asked` may be such.
+Result<Names> configurable_groups(Admin& admin, const Names& asked) {
+  TRY(const auto groups, list_groups(admin));
+  Names names;
+  for (const GroupListing& group : groups) names.push_back(group.id);
+  names = hash_order(names);
+  auto others = list_config_resources(admin, ResourceType::GROUP);
+  if (!others && others.error().code != ErrorCode::UNSUPPORTED_VERSION &&
+      others.error().code != ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+    return others;
+  for (const std::string& name : others.value_or(asked)) {
+    if (!contains(names, name)) names.push_back(name);
+  }
+  return names;
+}
+
+Result<Names> existing_resources(Admin& admin, ResourceType type, const Names& asked) {
+  if (type == ResourceType::GROUP) return configurable_groups(admin, asked);
+  if (type == ResourceType::CLIENT_METRICS) return list_config_resources(admin, type);
+  if (type == ResourceType::TOPIC) {
+    TRY(const Topics topics, all_topics(admin));
+    return hash_order(topics.names);
+  }
+  TRY(const Ids ids, admin.node_ids());
+  Names names;
+  for (const int32_t id : hash_order(ids)) names.push_back(std::to_string(id));
+  names.emplace_back();
+  return names;
+}
+
+Json print_setting(Invocation& run, const Setting& setting) {
+  Names texts;
+  Json synonyms = Json::array();
+  for (const auto& one : setting.synonyms) {
+    texts.push_back(fmt::format("{}:{}={}", source_name(one.source), one.name, one.value.value_or("null")));
+    synonyms.add(Json::object().set("name", one.name).set("value", one.value).set("source", source_name(one.source)));
+  }
+  run.print("  {}={} sensitive={} synonyms={{{}}}\n", setting.name, setting.value.value_or("null"),
+            setting.is_sensitive, joined(texts, ", "));
+  return Json::object()
+      .set("value", setting.value)
+      .set("source", source_name(setting.config_source))
+      .set("sensitive", setting.is_sensitive)
+      .set("synonyms", synonyms);
+}
+
+Result<void> describe_resources(Invocation& run, const Entities& entities) {
+  const ResourceType type = resource_type_of(entities.type());
+  const bool all = run.has("all");
+  Names names = entities.names.empty() ? Names() : Names{entities.names.front()};
+  if (type == ResourceType::TOPIC && !names.empty()) TRY_VOID(controller::validate_topic_name(names.front()));
+  if (names.empty() || !all) {
+    TRY(const Names existing, existing_resources(run.admin(), type, names));
+    if (names.empty()) {
+      names = existing;
+    } else if (!contains(existing, names.front())) {
+      run.print("The {} '{}' doesn't exist and doesn't have dynamic config.\n", entities.singular(), names.front());
+      return {};
+    }
+  }
+  auto results = describe_configs(run.admin(), type, names);
+  for (size_t i = 0; i < names.size(); ++i) {
+    const std::string& name = names[i];
+    if (name.empty()) run.print("Default configs for {} in the cluster are:\n", entities.type());
+    else run.print("{} configs for {} {} are:\n", all ? "All" : "Dynamic", entities.singular(), name);
+    TRY(const Settings settings, std::move(results[i]));
+    std::map<std::string, const Setting*> sorted;
+    for (const Setting& setting : settings) {
+      if (all || setting.config_source == own_source(type, name)) sorted[setting.name] = &setting;
+    }
+    Json configs = Json::object();
+    for (const auto& [key, setting] : sorted) configs.set(key, print_setting(run, *setting));
+    run.row(Json::object()
+                .set("entityType", entities.type())
+                .set("entityName", name.empty() ? Json() : Json(name))
+                .set("configs", configs));
+  }
+  return {};
+}
+
+Result<void> alter_resource(Invocation& run, const Entities& entities, const ConfigChanges& wanted) {
+  const ResourceType type = resource_type_of(entities.type());
+  std::vector<SettingChange> changes;
+  changes.reserve(wanted.deleted.size() + wanted.added.size());
+  for (const std::string& key : wanted.deleted) changes.push_back({key});
+  for (const std::string& key : hash_order(keys_in(wanted.added))) changes.push_back({key, wanted.added.at(key)});
+  if (type == ResourceType::BROKER_LOGGER) {
+    TRY(const Settings loggers, describe_configs(run.admin(), type, entities.names).front());
+    Names unknown;
+    for (const SettingChange& change : changes) {
+      if (std::ranges::find(loggers, change.key, &Setting::name) == loggers.end()) unknown.push_back(change.key);
+    }
+    if (!unknown.empty()) return mistake("Invalid broker logger(s): {}", joined(unknown));
+  }
+  return alter_configs(run.admin(), type, entities.names.front(), changes);
+}
+
+Result<void> act_on_configs(Invocation& run) {
+  const Entities entities = entities_of(run.given);
+  if (run.has("describe")) return (entities.have_quotas() ? describe_quotas : describe_resources)(run, entities);
+  TRY(const ConfigChanges changes, changes_of(run));
+  TRY_VOID((entities.have_quotas() ? alter_quotas : alter_resource)(run, entities, changes));
+  if (entities.names.front().empty())
+    run.print("Completed updating default config for {} in the cluster.\n", entities.type());
+  else run.print("Completed updating config for {} {}.\n", entities.singular(), entities.names.front());
+  return {};
+}
+
+// Kafka's tool repeats its arguments here, passwords and all.
+int report_configs(Invocation& run, const Error& error) {
+  run.warn("{}{}\n",
+           error.code == ErrorCode::NONE ? "" : "Error while executing config command: ", run.explained(error));
+  return 1;
+}
+
+}  // namespace
+
+AdminTool configs_tool() {
+  static constexpr Flag flags[] = {
+      {.name = "describe", .help = "Shows what is set for an entity, or for all of a type."},
+      {.name = "all", .help = "With --describe: defaults and static settings too."},
+      {.name = "alter", .help = "Changes the settings of one entity."},
+      {.name = "add-config",
+       .value = "key=value,...",
+       .help = "What to set. A value with commas goes in brackets: cleanup.policy=[compact,delete], "
+               "SCRAM-SHA-256=[iterations=8192,password=...]. castellan config-doc lists the keys; quotas are "
+               "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate and "
+               "connection_creation_rate."},
+      {.name = "add-config-file", .value = "file", .help = "The same from a properties file."},
+      {.name = "delete-config", .value = "key,...", .repeated = true, .help = "What goes back to its default."},
+      {.name = "entity-type",
+       .value = "topics|clients|users|brokers|broker-loggers|ips|client-metrics|groups",
+       .repeated = true,
+       .help = "users and clients may be given together."},
+      {.name = "entity-name", .value = "name", .repeated = true, .help = "One for each type, in the same order."},
+      {.name = "entity-default",
+       .help = "In place of a name: all users, clients, brokers or ips that have no setting of their own."},
+      {.name = "topic", .value = "name", .help = "Short for the type topics and this name."},
+      {.name = "client", .value = "id", .help = "Short for the type clients and this name."},
+      {.name = "user", .value = "name", .help = "Short for the type users and this name."},
+      {.name = "broker", .value = "id", .help = "Short for the type brokers and this name."},
+      {.name = "broker-logger", .value = "id", .help = "Short for the type broker-loggers and this name."},
+      {.name = "ip", .value = "address", .help = "Short for the type ips and this name."},
+      {.name = "group", .value = "id", .help = "Short for the type groups and this name."},
+      {.name = "client-metrics", .value = "name", .help = "Short for the type client-metrics and this name."},
+      {.name = "client-defaults", .help = "Short for the default of clients."},
+      {.name = "user-defaults", .help = "Short for the default of users."},
+      {.name = "broker-defaults", .help = "Short for the default of brokers."},
+      {.name = "ip-defaults", .help = "Short for the default of ips."},
+  };
+  return {.program = "kafka-configs",
+          .purpose = "Shows and changes the settings of a running cluster, its quotas and its SCRAM passwords.",
+          .flags = flags,
+          .controllers = true,
+          .looking = {"describe"},
+          .what_stays = "The change is made wholly or not at all; --describe shows which.",
+          .check = check_configs,
+          .act = act_on_configs,
+          .report = report_configs};
+}
+
+}  // namespace castellan::cli::admin

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/admin/invocation.h"
+
+#include <algorithm>
+#include <ostream>
+
+namespace castellan::cli::admin {
+namespace {
+
+FlagLine line_of(const AdminTool& tool) {
+  std::vector<Flag> flags{
+      {.name = "bootstrap-server", .value = "host:port,...", .help = "Some brokers of the cluster."},
+      {.name = "command-config",
+       .value = "file",
+       .help = "The properties of a Java client: security.protocol, ssl.*, sasl.*, timeouts."},
+  };
+  if (tool.controllers)
+    flags.push_back(
+        {.name = "bootstrap-controller", .value = "host:port,...", .help = "Some controllers, in place of brokers."});
+  flags.insert(flags.end(), tool.flags.begin(), tool.flags.end());
+  if (!tool.looking.empty()) flags.push_back({.name = "json", .help = "Prints what it finds as one JSON array."});
+  return {tool.program, tool.purpose, std::move(flags)};
+}
+
+}  // namespace
+
+Invocation::Invocation(FlagValues values, Environment& world) : given(std::move(values)), environment(world) {}
+
+Names Invocation::list(std::string_view flag) const {
+  Names items = split(joined(given.values(flag)), ',');
+  std::erase(items, "");
+  return items;
+}
+
+Result<void> Invocation::prepare_admin() {
+  config::ConfigMap properties = overrides;
+  if (has("command-config")) {
+    TRY(auto read, read_properties_file(value("command-config")));
+    properties.merge(read);
+  }
+  properties.merge(defaults);
+  const std::string flag = has("bootstrap-controller") ? "bootstrap-controller" : "bootstrap-server";
+  auto options = cluster_options("--" + flag, value(flag), properties, "adminclient-1");
+  if (!options) return mistake("Failed to create new KafkaAdminClient: {}", options.error().message);
+  admin_ = std::make_unique<Admin>(std::move(*options));
+  return {};
+}
+
+Result<void> Invocation::accept_old_config_option(std::string_view flag) {
+  TRY_VOID(given.exclude(flag, {"command-config"}));
+  if (!has(flag)) return {};
+  print("Option --{} has been deprecated and will be removed in a future version. Use --command-config instead.\n",
+        flag);
+  given.given["command-config"] = given.values(flag);
+  return {};
+}
+
+// Nothing waits in a buffer: after Ctrl-C the output says how far the tool came.
+void Invocation::write(bool to_error, fmt::string_view format, fmt::format_args arguments) {
+  clear_progress();
+  if (to_error) environment.err << fmt::vformat(format, arguments);
+  else if (!json()) environment.out << fmt::vformat(format, arguments) << std::flush;
+}
+
+void Invocation::row(const Json& row) {
+  if (json()) rows_.add(row);
+}
+
+std::unexpected<Error> Invocation::usage(std::string_view text) {
+  misused_ = true;
+  return given.usage(text);
+}
+
+std::string Invocation::explained(const Error& error) const {
+  if (!admin_ || admin_->trouble().empty()) return exception_text(error);
+  return fmt::format("{} ({})", exception_text(error), admin_->trouble());
+}
+
+int Invocation::end(const Result<void>& done, int (*report)(Invocation&, const Error&)) {
+  clear_progress();
+  if (!done && report && !misused_ && !json()) return report(*this, done.error());
+  if (!done) {
+    warn("{}\n", explained(done.error()));
+    return 1;
+  }
+  if (json()) environment.out << rows_.text() << "\n";
+  return exit_code;
+}
+
+int report_while_executing(std::string_view what, Invocation& run, const Error& error) {
+  run.print("Error while executing {} command : {}\n", what, error.message);
+  run.warn("ERROR {}\n", run.explained(error));
+  return 1;
+}
+
+Manual manual_of(AdminTool (*make)()) { return line_of(make()).manual(); }
+
+int run_tool(AdminTool (*make)(), std::span<const std::string> arguments, Environment& environment) {
+  const AdminTool tool = make();
+  const FlagLine line = line_of(tool);
+  Invocation run(line.parse(arguments), environment);
+  if (run.given.exit_code) return end_with(*run.given.exit_code, run.given.message, environment);
+  const bool looks =
+      std::ranges::any_of(tool.looking, [&](std::string_view flag) { return flag.empty() || run.has(flag); });
+  on_interrupt_say(looks ? "Nothing was changed." : tool.what_stays);
+  if (const auto checked = tool.check(run); !checked) return run.end(checked);
+  if (run.json() && !looks) return run.end(mistake("--json goes with --{}", fmt::join(tool.looking, ", --")));
+  // Where check() has not asked for a cluster, none is needed.
+  if (run.given.count({"bootstrap-server", "bootstrap-controller"}) > 0) {
+    if (const auto prepared = run.prepare_admin(); !prepared) return run.end(prepared);
+  }
+  return run.end(tool.act(run), tool.report);
+}
+
+Result<JsonNode> read_json_file(const std::string& path) {
+  TRY(const std::string text, read_text_file(path));
+  auto root = JsonNode::parse(text);
+  if (!root) return mistake("The input string is not a valid JSON: {}: {}", path, root.error().message);
+  TRY_VOID(root->expect(JsonNode::Kind::object));
+  TRY(const int32_t version, root->find("version") ? root->int_at("version") : 1);
+  if (version != 1) return mistake("Not supported version field value {}", version);
+  return root;
+}
+
+Result<Partition> partition_in(const JsonNode& node) {
+  TRY(std::string topic, node.string_at("topic"));
+  TRY(const int32_t index, node.int_at("partition"));
+  return Partition{std::move(topic), index};
+}
+
+Json json_of(const Partition& partition) {
+  return Json::object().set("topic", partition.topic).set("partition", partition.index);
+}
+
+}  // namespace castellan::cli::admin

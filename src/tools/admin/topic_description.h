@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-topics --describe.
+
+#pragma once
+
+#include "client/admin/topics.h"
+#include "tools/admin/invocation.h"
+
+namespace castellan::cli::admin {
+
+// Of the topics that `names` has, in that order; the options of `run` say which lines.
+Result<void> print_topics(Invocation& run, const Topics& topics, const Names& names);
+
+}  // namespace castellan::cli::admin

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-topics.
+
+#include "common/base/trimmed.h"
+#include "common/config/table.h"
+#include "protocol/wire/messages/create_partitions_request.h"
+#include "protocol/wire/messages/create_partitions_response.h"
+#include "protocol/wire/messages/create_topics_request.h"
+#include "protocol/wire/messages/create_topics_response.h"
+#include "tools/admin/topic_description.h"
+#include "tools/admin/topic_filter.h"
+
+namespace castellan::cli::admin {
+namespace {
+
+Result<void> check_topics(Invocation& run) {
+  const FlagValues& given = run.given;
+  if (given.count({"create", "list", "alter", "describe", "delete"}) != 1)
+    return given.usage("Command must include exactly one action: --list, --describe, --create, --alter or --delete");
+  if (run.has("delete-config"))
+    run.warn(
+        "delete-config option is no longer supported and deprecated since version 4.0. The config will be fully "
+        "removed in future releases.\n");
+  if (!run.has("bootstrap-server")) return mistake("--bootstrap-server must be specified");
+  if (run.has("describe") && run.has("if-exists")) {
+    const size_t named = given.count({"topic", "topic-id"});
+    if (named == 0) return given.usage("--topic or --topic-id is required to describe a topic");
+    if (named == 2)
+      run.print(
+          "Only topic id will be used when both --topic and --topic-id are specified and topicId is not "
+          "Uuid.ZERO_UUID\n");
+  }
+  if (given.count({"list", "describe"}) == 0) TRY_VOID(given.require({"topic"}));
+  if (run.has("alter") && run.has("config")) {
+    return given.usage(
+        "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\" (To alter topic "
+        "configurations, the kafka-configs tool can be used.)");
+  }
+  if (run.has("alter")) TRY_VOID(given.require({"partitions"}));
+  for (const auto* flag : {"config", "partitions", "replication-factor", "replica-assignment", "if-not-exists"})
+    TRY_VOID(given.exclude(flag, {"describe", "list", "delete"}));
+  for (const auto* flag : {"replication-factor", "if-not-exists"}) TRY_VOID(given.exclude(flag, {"alter"}));
+  if (run.has("create")) TRY_VOID(given.exclude("replica-assignment", {"partitions", "replication-factor"}));
+  for (const auto* flag : {"under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions",
+                           "unavailable-partitions", "topics-with-overrides"}) {
+    TRY_VOID(given.exclude(flag, {"create", "alter", "list", "delete", "topics-with-overrides"}));
+  }
+  TRY_VOID(given.exclude("if-exists", {"create", "list"}));
+  return given.exclude("exclude-internal", {"create", "alter", "delete"});
+}
+
+// "1:2,2:3"
+Result<std::vector<Ids>> replica_assignment(const std::string& text) {
+  std::vector<Ids> partitions;
+  if (text.empty()) return partitions;
+  for (const std::string& one : split(text, ',')) {
+    Ids& replicas = partitions.emplace_back();
+    for (const std::string& id : split(one, ':')) {
+      TRY(replicas.emplace_back(), integer(trimmed(id)));
+    }
+    if (const Ids twice = duplicates(replicas); !twice.empty())
+      return mistake("Partition replica lists may not contain duplicate entries: {}", joined(twice));
+    if (replicas.size() != partitions.front().size())
+      return mistake("Partition {} has different replication factor: [{}]", partitions.size() - 1,
+                     joined(replicas, ", "));
+  }
+  return partitions;
+}
+
+Result<config::ConfigMap> new_topic_settings(const Names& given) {
+  config::ConfigMap settings;
+  for (const std::string& text : given) {
+    const Names parts = split(trimmed(text), '=');
+    if (parts.size() != 2)
+      return mistake(
+          "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");
+    settings[std::string(trimmed(parts[0]))] = trimmed(parts[1]);
+  }
+  for (const auto& [name, value] : settings) {
+    const config::Key* key = config::find_key(config::Scope::topic, name);
+    if (!key) return fail(ErrorCode::INVALID_CONFIG, "Unknown topic config name: {}", name);
+    if (const auto good = config::parse_value(*key, value); !good) return mistake("{}", good.error().message);
+  }
+  return settings;
+}
+
+Result<void> create_topic(Invocation& run) {
+  const std::string name = run.value("topic");
+  TRY(const int32_t partitions, run.given.number("partitions", -1));
+  TRY(const int32_t factor, run.given.number("replication-factor", -1));
+  TRY(const auto assignment, replica_assignment(run.value("replica-assignment")));
+  TRY(const auto settings, new_topic_settings(run.given.values("config")));
+  if (name.contains('.') || name.contains('_')) {
+    run.print(
+        "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To "
+        "avoid issues it is best to use either, but not both.\n");
+  }
+  if (run.has("replication-factor") && (factor < 1 || factor > INT16_MAX))
+    return mistake("The replication factor must be between 1 and 32767 inclusive");
+  if (run.has("partitions") && partitions < 1) return mistake("The partitions must be greater than 0");
+  if (name.empty())
+    return fail(ErrorCode::INVALID_TOPIC_EXCEPTION, "The given topic name '' cannot be represented in a request.");
+
+  wire::CreateTopicsRequest request{.timeout_ms = run.admin().timeout_ms()};
+  request.topics.push_back({name, partitions, static_cast<int16_t>(factor)});
+  auto& topic = request.topics.front();
+  for (const Ids& replicas : assignment)
+    topic.assignments.push_back({static_cast<int32_t>(topic.assignments.size()), replicas});
+  for (const auto& [key, value] : settings) topic.configs.push_back({key, value});
+  TRY(const auto answer,
+      run.admin().ask<wire::CreateTopicsResponse>("createTopics", Route::broker(), request,
+                                                  [](const auto& response) { return first_code(response.topics); }));
+  auto made = first_outcome(answer.topics);
+  if (made) run.print("Created topic {}.\n", name);
+  else if (made.error().code != ErrorCode::TOPIC_ALREADY_EXISTS || !run.has("if-not-exists")) return made;
+  until_topics_known(run.admin(), {name}, [](const Topic& shown) { return !shown.partitions.empty(); });
+  return {};
+}
+
+Result<void> grow_topics(Invocation& run, const Topics& all, const Names& names) {
+  TRY(const int32_t count, run.given.number("partitions", 0));
+  TRY(const auto assignment, replica_assignment(run.value("replica-assignment")));
+  if (names.empty()) return {};
+  wire::CreatePartitionsRequest request{.timeout_ms = run.admin().timeout_ms()};
+  for (const std::string& name : hash_order(names)) {
+    request.topics.push_back({name, count, std::nullopt});
+    if (assignment.empty()) continue;
+    auto& added = request.topics.back().assignments.emplace();
+    for (size_t i = all.by_name.at(name).partitions.size(); i < assignment.size(); ++i)
+      added.push_back({assignment[i]});
+  }
+  TRY(const auto answer, run.admin().ask<wire::CreatePartitionsResponse>(
+                             "createPartitions", Route::broker(), request,
+                             [](const auto& response) { return first_code(response.results); }));
+  TRY_VOID(each_outcome(answer.results));
+  until_topics_known(run.admin(), names, [&](const Topic& shown) { return std::ssize(shown.partitions) >= count; });
+  return {};
+}
+
+// Sorted. An id that is not zero goes before --topic.
+Result<Names> chosen_topics(const Invocation& run, const Topics& all, const Uuid& id) {
+  TRY(const auto filter, TopicFilter::parse(run.has("topic") && id.is_zero() ? run.value("topic") : ".*"));
+  Names names;
+  for (const auto& [name, topic] : all.by_name) {
+    if (topic.internal && run.has("exclude-internal")) continue;
+    if (id.is_zero() ? filter.matches(name) : topic.id == id) names.push_back(name);
+  }
+  if (!names.empty() || run.has("list") || run.has("if-exists")) return names;
+  if (!id.is_zero()) return mistake("TopicId '{}' does not exist as expected", id.text());
+  if (!run.value("topic").empty()) return mistake("Topic '{}' does not exist as expected", run.value("topic"));
+  return names;
+}
+
+Result<void> act_on_topics(Invocation& run) {
+  if (run.has("create")) return create_topic(run);
+  const auto id = run.has("describe") && run.has("topic-id") ? Uuid::parse(run.value("topic-id")) : Uuid();
+  if (!id) return mistake("{}", id.error().message);
+  TRY(const Topics all, all_topics(run.admin()));
+  TRY(const Names names, chosen_topics(run, all, *id));
+  if (run.has("alter")) return grow_topics(run, all, names);
+  if (run.has("delete")) return delete_topics(run.admin(), names);
+  if (run.has("list")) {
+    run.print("{}\n", joined(names, "\n"));
+    for (const std::string& name : names) run.row(name);
+    return {};
+  }
+  if (!id->is_zero()) return print_topics(run, all, names);
+  TRY(const int32_t page, run.given.number("partition-size-limit-per-response", 2000));
+  TRY(const Topics described, describe_topics(run.admin(), names, page));
+  return print_topics(run, described, described_order(names));
+}
+
+}  // namespace
+
+AdminTool topics_tool() {
+  static constexpr Flag flags[] = {
+      {.name = "create", .help = "Creates a topic."},
+      {.name = "list", .help = "Prints the names of topics."},
+      {.name = "describe", .help = "Shows partitions, replicas and the settings that are not the default."},
+      {.name = "alter", .help = "Adds partitions. Settings are changed with kafka-configs."},
+      {.name = "delete", .help = "Deletes topics with all their records."},
+      {.name = "topic",
+       .value = "topic",
+       .help = "The name for --create; otherwise a regular expression for whole names."},
+      {.name = "topic-id", .value = "id", .help = "For --describe, in place of --topic."},
+      {.name = "partitions",
+       .value = "count",
+       .help = "How many there are to be; the broker's num.partitions without it. With more of them, keys go to other "
+               "partitions than before."},
+      {.name = "replication-factor",
+       .value = "count",
+       .help = "Replicas of each partition; the broker's default.replication.factor without it."},
+      {.name = "replica-assignment",
+       .value = "1:2,2:3,...",
+       .help = "The brokers of each partition, the preferred leader first."},
+      {.name = "config",
+       .value = "key=value",
+       .repeated = true,
+       .help = "A setting of the new topic. May be repeated."},
+      {.name = "delete-config", .value = "key", .repeated = true, .help = "Has no effect any more."},
+      {.name = "if-exists", .help = "A topic that is missing is no error."},
+      {.name = "if-not-exists", .help = "A topic that is there already is no error."},
+      {.name = "exclude-internal", .help = "Leaves out __consumer_offsets and its like."},
+      {.name = "under-replicated-partitions", .help = "Describes only partitions with a replica that is not in sync."},
+      {.name = "unavailable-partitions", .help = "Describes only partitions without a leader."},
+      {.name = "under-min-isr-partitions", .help = "Describes only partitions below min.insync.replicas."},
+      {.name = "at-min-isr-partitions", .help = "Describes only partitions right at min.insync.replicas."},
+      {.name = "topics-with-overrides",
+       .help = "Describes only topics with settings that are not the default, without their partitions."},
+      {.name = "partition-size-limit-per-response",
+       .value = "count",
+       .help = "How many partitions are asked for at once. 2000 without it."},
+  };
+  return {.program = "kafka-topics",
+          .purpose = "Creates, lists, describes, grows and deletes topics.",
+          .flags = flags,
+          .looking = {"list", "describe"},
+          .what_stays = "A request that was sent may still be carried out; --describe shows the topics as they are.",
+          .check = check_topics,
+          .act = act_on_topics,
+          .report = [](Invocation& run, const Error& error) { return report_while_executing("topic", run, error); }};
+}
+
+}  // namespace castellan::cli::admin

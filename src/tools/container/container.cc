@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// castellan container configure|setup: what the image's start scripts call before the server. `setup` has the arguments
+// of Apache Kafka's KafkaDockerWrapper, since people's own start scripts call that.
+
+#include <unistd.h>
+
+#include <ostream>
+
+#include "common/base/words.h"
+#include "tools/command_line.h"
+#include "tools/container/properties.h"
+#include "tools/tools.h"
+
+namespace castellan::cli {
+namespace {
+
+CommandLine container_command_line() {
+  constexpr auto value = Option::Kind::value;
+  const std::vector<Option> folders{
+      {"--default-configs-dir", "-D", value, false, 0, "Has the default server.properties: /etc/kafka/docker."},
+      {"--mounted-configs-dir", "-M", value, false, 0, "May have your server.properties: /mnt/shared/config."},
+      {"--final-configs-dir", "-F", value, false, 0, "Where server.properties is written: /opt/kafka/config."},
+      {"--secrets-dir", "", value, false, 0, "Has the files that KAFKA_SSL_* name: /etc/kafka/secrets."},
+      {"--root-dir", "", value, false, 0, "Has the volumes var/lib/kafka/data and bitnami: /."}};
+  return {"castellan container",
+          "Prepares a node from KAFKA_* variables, as the images apache/kafka, cp-kafka and bitnami/kafka do.",
+          {{"configure", "Write server.properties.", folders},
+           {"setup", "Write it, and format new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.", folders}}};
+}
+
+config::ConfigMap process_variables() {
+  config::ConfigMap variables;
+  for (char** entry = ::environ; *entry != nullptr; ++entry) {
+    if (const auto parts = words::split(*entry, '=', 2); parts.size() == 2) variables.emplace(parts[0], parts[1]);
+  }
+  return variables;
+}
+
+Result<ContainerPlan> write_container_properties(const std::string& path, const Parsed& parsed,
+                                                 const config::ConfigMap& variables, io::FileSystem& files) {
+  const ContainerFolders folders{.defaults = parsed.value("--default-configs-dir").value_or("/etc/kafka/docker"),
+                                 .mounted = parsed.value("--mounted-configs-dir").value_or("/mnt/shared/config"),
+                                 .secrets = parsed.value("--secrets-dir").value_or("/etc/kafka/secrets"),
+                                 .root = parsed.value("--root-dir").value_or("")};
+  TRY(ContainerPlan plan, plan_container(variables, folders, files));
+  // In place: it may be a mount point, and each start writes it anew.
+  TRY(const auto file, files.open(path, io::OpenMode::create));
+  TRY_VOID(file->truncate(0));
+  TRY_VOID(file->write_at(0, as_bytes(plan.properties)));
+  return plan;
+}
+
+}  // namespace
+
+Manual container_manual() { return container_command_line().manual(); }
+
+int run_container(std::span<const std::string> arguments, Environment& environment) {
+  const Parsed parsed = container_command_line().parse(arguments, environment.files);
+  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+  config::ConfigMap variables = process_variables();
+  const auto path = io::join(parsed.value("--final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
+  const auto plan = write_container_properties(path, parsed, variables, environment.files);
+  if (!plan) return end_with(Result<void>(unexpected(plan.error())), environment);
+  for (const std::string& warning : plan->warnings) environment.err << "WARN " << warning << "\n";
+  if (parsed.command == "configure" || !plan->formats) return 0;
+
+  if (plan->cluster_id.empty())
+    return end_with(1, "CLUSTER_ID is not set: give all nodes the same one.\n", environment);
+  std::vector<std::string> formatting{"format", "--ignore-formatted", "--cluster-id=" + plan->cluster_id, "--config",
+                                      path};
+  formatting.insert(formatting.end(), plan->format_options.begin(), plan->format_options.end());
+  for (const std::string_view word : words::split(variables["CASTELLAN_FORMAT_OPTIONS"], ' ')) {
+    if (!word.empty()) formatting.emplace_back(word);
+  }
+  return run_storage(formatting, environment);
+}
+
+}  // namespace castellan::cli

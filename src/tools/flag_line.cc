@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/flag_line.h"
+
+#include <algorithm>
+
+#include "common/base/parse_number.h"
+#include "tools/exceptions.h"
+#include "tools/version.h"
+
+namespace castellan::cli {
+namespace {
+
+constexpr size_t help_column = 38;
+constexpr size_t line_width = 110;
+
+std::string wrapped(std::string_view text) {
+  std::string out;
+  size_t column = help_column;
+  while (!text.empty()) {
+    const size_t end = std::min(text.find(' '), text.size());
+    if (column + end > line_width) {
+      if (out.ends_with(' ')) out.pop_back();
+      out += "\n" + std::string(help_column, ' ');
+      column = help_column;
+    }
+    out += text.substr(0, end);
+    column += end + 1;
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (!text.empty()) out += ' ';
+  }
+  return out;
+}
+
+template <class Number>
+Result<Number> flag_number(const FlagValues& given, std::string_view flag, Number otherwise) {
+  if (!given.has(flag)) return otherwise;
+  const std::string_view text = given.values(flag).back();
+  if (const auto number = parse_number<Number>(text.substr(text.starts_with('+') ? 1 : 0))) return *number;
+  return mistake("Cannot parse argument '{}' of option {}", text, flag);
+}
+
+}  // namespace
+
+bool FlagValues::has(std::string_view flag) const { return given.contains(flag); }
+
+size_t FlagValues::count(FlagNames flags) const {
+  return static_cast<size_t>(std::ranges::count_if(flags, [this](std::string_view flag) { return has(flag); }));
+}
+
+const std::vector<std::string>& FlagValues::values(std::string_view flag) const {
+  static const std::vector<std::string> none;
+  const auto found = given.find(flag);
+  return found == given.end() ? none : found->second;
+}
+
+std::string FlagValues::value(std::string_view flag, std::string_view otherwise) const {
+  const auto found = given.find(flag);
+  return found == given.end() || found->second.back().empty() ? std::string(otherwise) : found->second.back();
+}
+
+Result<int32_t> FlagValues::number(std::string_view flag, int32_t otherwise) const { return flag_number(*this, flag, otherwise); }
+Result<int64_t> FlagValues::long_number(std::string_view flag, int64_t otherwise) const { return flag_number(*this, flag, otherwise); }
+
+std::unexpected<Error> FlagValues::usage(std::string_view text) const {
+  std::string table = line->table();
+  table.pop_back();  // whoever prints an error ends its line
+  return mistake("{}\n{}", text, table);
+}
+
+Result<void> FlagValues::require(FlagNames flags) const {
+  for (const std::string_view flag : flags) {
+    if (!has(flag)) return usage(fmt::format("Missing required argument \"[{}]\"", flag));
+  }
+  return {};
+}
+
+Result<void> FlagValues::exclude(std::string_view used, FlagNames others) const {
+  for (const std::string_view other : others) {
+    if (other != used && has(used) && has(other)) return usage(fmt::format(R"(Option "[{}]" can't be used with option "[{}]")", used, other));
+  }
+  return {};
+}
+
+Result<void> FlagValues::exactly_one(FlagNames flags) const {
+  if (count(flags) == 1) return {};
+  return usage(fmt::format("Exactly one of the following arguments is required: [{}]", fmt::join(flags, "], [")));
+}
+
+FlagLine::FlagLine(std::string_view program, std::string_view purpose, std::vector<Flag> flags) : program_(program), purpose_(purpose), flags_(std::move(flags)) {
+  flags_.push_back({.name = "help", .help = "Print usage information."});
+  flags_.push_back({.name = "version", .help = "Display Kafka version."});
+}
+
+Manual FlagLine::manual() const {
+  Manual::Section section;
+  for (const Flag& flag : flags_) {
+    section.entries.push_back({fmt::format("--{}", flag.name), "", std::string(flag.value), fmt::format("{}{}", flag.required ? "REQUIRED: " : "", flag.help)});
+  }
+  return {std::string(purpose_), {std::move(section)}};
+}
+
+std::string FlagLine::table() const {
+  std::string out = fmt::format("{:<{}}{}\n{:<{}}{}\n", "Option", help_column, "Description", "------", help_column, "-----------");
+  const auto row = [&](const Flag& flag) {
+    std::string left = fmt::format("--{}", flag.name);
+    if (!flag.value.empty()) left += flag.value_optional ? fmt::format(" [{}]", flag.value) : fmt::format(" <{}>", flag.value);
+    // What is too long for its column has a line of its own.
+    out += left.size() + 1 < help_column ? fmt::format("{:<{}}", left, help_column) : fmt::format("{}\n{}", left, std::string(help_column, ' '));
+    out += wrapped(flag.required ? fmt::format("REQUIRED: {}", flag.help) : std::string(flag.help)) + "\n";
+  };
+  for (const Flag& flag : flags_) row(flag);
+  return out;
+}
+
+std::string FlagLine::help() const { return fmt::format("usage: {} OPTION...\n\n{}\n\n{}", program_, purpose_, table()); }
+
+FlagValues FlagLine::parse(std::span<const std::string> arguments) const {
+  FlagValues values{.line = this};
+  const auto end = [&](int code, std::string message) {
+    values.exit_code = code;
+    values.message = std::move(message);
+    return values;
+  };
+  if (arguments.empty()) return end(1, help());
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    std::string_view argument = arguments[i];
+    if (argument == "--") break;
+    if (argument.size() < 2 || argument[0] != '-') continue;
+    argument.remove_prefix(argument.starts_with("--") ? 2 : 1);
+    const size_t equals = argument.find('=');
+    const std::string_view name = argument.substr(0, equals);
+    if (name == "help") return end(1, help());
+    if (name == "version") return end(0, fmt::format("{}\n", kafka_version));
+    const auto flag = std::ranges::find(flags_, name, &Flag::name);
+    if (flag == flags_.end()) return end(1, fmt::format("{} is not a recognized option\n{}", name, table()));
+    std::vector<std::string>& to = values.given[flag->name];
+    values.order.push_back(flag->name);
+    const bool more = i + 1 < arguments.size();
+    if (flag->value.empty()) {
+      to.emplace_back();
+    } else if (equals != std::string_view::npos) {
+      to.emplace_back(argument.substr(equals + 1));
+    } else if (flag->value_optional ? more && (!arguments[i + 1].starts_with("-") || parse_number<int64_t>(arguments[i + 1])) : more) {
+      to.push_back(arguments[++i]);
+    } else if (flag->value_optional) {
+      to.emplace_back();
+    } else {
+      return end(1, fmt::format("Option {} requires an argument\n{}", name, table()));
+    }
+    if (!flag->value.empty() && !flag->repeated && to.size() > 1) return end(1, fmt::format("Found multiple arguments for option {}, but you asked for only one\n{}", name, table()));
+  }
+  for (const Flag& flag : flags_) {
+    if (flag.required && !values.has(flag.name)) return end(1, fmt::format("Missing required argument \"[{}]\"\n{}", flag.name, table()));
+  }
+  return values;
+}
+
+}  // namespace castellan::cli

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// `castellan completion SHELL`. The three scripts only pass the words that are typed to `castellan completion words`,
+// so they cannot grow old. Where that has nothing to offer, the shell offers files.
+
+#include <algorithm>
+#include <ostream>
+
+#include "tools/command_line.h"
+#include "tools/tools.h"
+
+namespace castellan::cli {
+namespace {
+
+// {0}: the names of the program.
+constexpr std::string_view bash_script = R"(_castellan() {{
+  local word help
+  COMPREPLY=()
+  while IFS=$'\t' read -r word help; do
+    [[ $word == "${{COMP_WORDS[COMP_CWORD]}}"* ]] && COMPREPLY+=("$word")
+  done < <(castellan completion words -- "${{COMP_WORDS[@]:0:COMP_CWORD}}" 2>/dev/null)
+  return 0
+}}
+complete -o default -F _castellan {0}
+)";
+
+constexpr std::string_view zsh_script = R"zsh(#compdef {0}
+_castellan() {{
+  local -a offers
+  offers=(${{(f)"$(castellan completion words -- "${{(@)words[1,CURRENT-1]}}" 2>/dev/null)"}})
+  offers=("${{(@)offers/$'\t'/:}}")
+  _describe castellan offers || _files
+}}
+if [[ $funcstack[1] == _castellan ]]; then _castellan "$@"; else compdef _castellan {0}; fi
+)zsh";
+
+constexpr std::string_view fish_script = R"(function __castellan_words
+    castellan completion words -- (commandline -opc) 2>/dev/null
+end
+for name in {0}
+    complete -c $name -a '(__castellan_words)'
+end
+)";
+
+CommandLine completion_line() {
+  return {"castellan completion",
+          "Prints a script that lets a shell complete commands and options.",
+          {{"bash", "source <(castellan completion bash)", {}},
+           {"zsh", "source <(castellan completion zsh)", {}},
+           {"fish", "castellan completion fish | source", {}},
+           {"words",
+            "For those scripts: what may follow, one a line, with its help behind a tab.",
+            {},
+            "WORD",
+            "What is typed so far, behind --."}}};
+}
+
+std::string offer(std::string_view word, std::string_view help) {
+  return fmt::format("{}\t{}\n", word, help.substr(0, std::min(help.find(". "), help.find('\n'))));
+}
+
+// Of "a|b"; nothing for a value that is free.
+std::string offer_choices(std::string_view value) {
+  if (!value.contains('|') || value.contains(' ')) return {};
+  std::string lines(value);
+  std::ranges::replace(lines, '|', '\n');
+  return lines + "\n";
+}
+
+std::string offers_of(const Manual& manual, std::span<const std::string> words) {
+  const auto chosen = std::ranges::find_if(manual.sections, [&](const Manual::Section& section) {
+    return section.command.empty() || std::ranges::count(words, section.command) > 0;
+  });
+  const bool before_command = chosen == manual.sections.end();
+  std::string offers;
+  for (const Manual::Entry& entry : (before_command ? manual.sections.front() : *chosen).entries) {
+    if (!entry.value.empty() && (words.back() == entry.name || words.back() == entry.short_name))
+      return offer_choices(entry.value);
+    // These may stand before the command.
+    if (!before_command || entry.name.starts_with("--bootstrap-") || entry.name == "--command-config")
+      offers += offer(entry.name, entry.help);
+  }
+  for (const Manual::Section& section : manual.sections) {
+    if (before_command) offers += offer(section.command, section.help);
+  }
+  return offers;
+}
+
+std::string offers_behind(std::span<const std::string> words) {
+  const Tool* tool = find_tool(io::base_name(words[0]));
+  if (!tool && words.size() > 1) tool = find_tool(words[1]);
+  if (tool) return offers_of(tool->manual(), words);
+  std::string offers;
+  for (const Tool& one : tools()) {
+    if (words.size() == 1) offers += offer(one.name, one.summary);
+  }
+  return offers;
+}
+
+}  // namespace
+
+Manual completion_manual() { return completion_line().manual(); }
+
+int run_completion(std::span<const std::string> arguments, Environment& environment) {
+  const Parsed parsed = completion_line().parse(arguments, environment.files);
+  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+  if (parsed.command == "words") return end_with(0, offers_behind(parsed.positionals), environment);
+  std::string names = "castellan";
+  for (const Tool& tool : tools()) {
+    for (const std::string_view script : tool.script_names()) names.append(" ").append(script);
+  }
+  const std::string_view script = parsed.command == "bash"  ? bash_script
+                                  : parsed.command == "zsh" ? zsh_script
+                                                            : fish_script;
+  return end_with(0, fmt::format(fmt::runtime(script), names), environment);
+}
+
+}  // namespace castellan::cli

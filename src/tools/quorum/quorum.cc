@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-metadata-quorum: what the quorum of controllers looks like, and changes of its voters (KIP-595, KIP-853). tools.md section 4.
+
+#include <algorithm>
+#include <ostream>
+#include <thread>
+
+#include "common/base/parse_number.h"
+#include "tools/admin_connection.h"
+#include "tools/command_line.h"
+#include "tools/quorum/describe.h"
+#include "tools/quorum/new_controller.h"
+#include "tools/quorum/recover.h"
+#include "tools/terminal.h"
+#include "tools/tools.h"
+#include "client/cluster.h"
+#include "common/config/table.h"
+#include "protocol/wire/messages/add_raft_voter_request.h"
+#include "protocol/wire/messages/add_raft_voter_response.h"
+#include "protocol/wire/messages/describe_cluster_request.h"
+#include "protocol/wire/messages/describe_cluster_response.h"
+#include "protocol/wire/messages/describe_quorum_request.h"
+#include "protocol/wire/messages/remove_raft_voter_request.h"
+#include "protocol/wire/messages/remove_raft_voter_response.h"
+#include "protocol/wire/messages/unregister_controller_request.h"
+#include "protocol/wire/messages/unregister_controller_response.h"
+
+namespace castellan::cli {
+
+namespace {
+
+using Kind = Option::Kind;
+
+// Between two attempts at a voter change that cannot be made yet. Apache Kafka's retry.backoff.ms.
+constexpr std::chrono::milliseconds change_pause{100};
+
+CommandLine quorum_command_line() {
+  return {"kafka-metadata-quorum",
+          "This tool describes kraft metadata quorum status.",
+          {{"describe", "Describe the metadata quorum info",
+            with_connection({{"--status", "", Kind::flag, false, 0, "A short summary of the quorum."},
+                             {"--replication", "", Kind::flag, false, 0, "How far each replica is."},
+                             {"--human-readable", "", Kind::flag, false, 0, "Times as distances from now."}, json_option})},
+           {"add-controller", "Add a controller to the KRaft controller cluster",
+            with_connection({{"--dry-run", "", Kind::flag, false, 0, "Print what would be done, but do not do it."}})},
+           {"remove-controller", "Remove a controller from the KRaft controller cluster",
+            with_connection({{"--controller-id", "-i", Kind::value, true, 0, "The id of the controller to remove."},
+                             {"--controller-directory-id", "-d", Kind::value, true, 0, "The directory ID of the controller to remove."},
+                             {"--dry-run", "", Kind::flag, false, 0, "Print what would be done, but do not do it."},
+                             {"--unregister", "", Kind::flag, false, 0, "Unregister the controller as well."}})},
+           {"recover", "Make a stopped controller the only voter of a quorum that has lost its majority for ever",
+            {{"--config", "-c", Kind::value, true, 0, "The controller's configuration. Its controller address becomes the quorum's only one."},
+             {"--dry-run", "", Kind::flag, false, 1, "Print what would be done, but do not do it."},
+             {"--yes", "", Kind::flag, false, 1, "Do it."}}},
+           {"compare", "Say which of some stopped controllers has the longest log", {}, "DIR", "The metadata log directory of a stopped controller."}}};
+}
+
+Result<wire::DescribeQuorumResponse> describe_quorum(client::Cluster& cluster) {
+  wire::DescribeQuorumRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_name = metadata_topic_name;
+  topic.partitions.emplace_back();
+  const auto error_of = [](const wire::DescribeQuorumResponse& response) {
+    if (response.error_code != 0) return top_error(response);
+    if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return ErrorCode::NONE;
+    return static_cast<ErrorCode>(response.topics[0].partitions[0].error_code);
+  };
+  TRY(auto response, cluster.ask<wire::DescribeQuorumResponse>(request, 0, error_of));
+  if (const auto error = error_of(response); error != ErrorCode::NONE) return fail(error, "the quorum cannot be described: {}", error_name(error));
+  return response;
+}
+
+Result<bool> is_voter(client::Cluster& cluster, int32_t id, Uuid directory) {
+  TRY(const auto quorum, describe_quorum(cluster));
+  for (const auto& topic : quorum.topics) {
+    for (const auto& partition : topic.partitions) {
+      for (const auto& voter : partition.current_voters) {
+        if (voter.replica_id == id && voter.replica_directory_id == directory) return true;
+      }
+    }
+  }
+  return false;
+}
+
+// Asks again while the quorum says that now is not the time, as Apache Kafka's tool does: a leader that was just elected, another change,
+// an observer that has not caught up. A change that was not confirmed in time may have come about nevertheless; then it is no error that
+// the next attempt finds it done.
+template <class Response, class Request>
+Result<void> change_voters(client::Cluster& cluster, const Request& request, bool adds) {
+  const auto deadline = client::Deadline::in(cluster.timeout());
+  for (bool doubtful = false;; doubtful = true) {
+    TRY(const auto response, cluster.ask<Response>(request, 0, top_error<Response>));
+    const ErrorCode error = top_error(response);
+    if (error == ErrorCode::REQUEST_TIMED_OUT && !deadline.over()) {
+      std::this_thread::sleep_for(change_pause);
+      continue;
+    }
+    if (doubtful && error == (adds ? ErrorCode::DUPLICATE_VOTER : ErrorCode::VOTER_NOT_FOUND)) {
+      TRY(const bool there, is_voter(cluster, request.voter_id, request.voter_directory_id));
+      if (there == adds) return {};
+    }
+    return succeeded(response);
+  }
+}
+
+Result<std::string> describe(client::Cluster& cluster, const Parsed& parsed, bool controllers, Environment& environment) {
+  const auto refuse = [](std::string_view words) { return fail(ErrorCode::INVALID_REQUEST, "{}", words); };
+  if (parsed.has("--status") && parsed.has("--replication")) return refuse("Only one of --status or --replication should be specified with describe sub-command");
+  if (!parsed.has("--status") && !parsed.has("--replication")) return refuse("One of --status or --replication must be specified with describe sub-command");
+  if (parsed.has("--replication") && !parsed.has("--json")) {
+    TRY(const auto quorum, describe_quorum(cluster));
+    return quorum_replication(quorum, parsed.has("--human-readable") ? std::optional(environment.clock.wall()) : std::nullopt);
+  }
+  if (parsed.has("--human-readable")) return refuse("The option --human-readable is only supported along with --replication");
+  wire::DescribeClusterRequest request;
+  if (controllers) request.endpoint_type = 2;
+  TRY(const auto described, cluster.ask<wire::DescribeClusterResponse>(request, controllers ? int16_t{1} : int16_t{0}, top_error<wire::DescribeClusterResponse>));
+  TRY_VOID(succeeded(described));
+  TRY(const auto quorum, describe_quorum(cluster));
+  return (parsed.has("--json") ? quorum_json : quorum_status)(described.cluster_id, quorum);
+}
+
+Result<std::string> add_controller(client::Cluster& cluster, const Parsed& parsed, const std::optional<config::ConfigMap>& properties, Environment& environment) {
+  if (!properties) return fail(ErrorCode::INVALID_REQUEST, "You must supply the configuration file of the controller you are adding when using add-controller.");
+  TRY(const auto controller, read_new_controller(*properties, environment.files));
+  if (!parsed.has("--dry-run")) {
+    wire::AddRaftVoterRequest request;
+    request.cluster_id.reset();  // any
+    request.timeout_ms = 60'000;
+    request.voter_id = controller.id;
+    request.voter_directory_id = controller.directory_id;
+    for (const auto& listener : controller.listeners) {
+      auto& to = request.listeners.emplace_back();
+      to.name = listener.name;
+      to.host = listener.host;
+      to.port = listener.port;
+    }
+    TRY_VOID(change_voters<wire::AddRaftVoterResponse>(cluster, request, true));
+  }
+  return fmt::format("{} controller {} with directory id {} and endpoints: {}\n", parsed.has("--dry-run") ? "DRY RUN of adding" : "Added", controller.id,
+                     controller.directory_id, endpoints_text(controller.listeners));
+}
+
+Result<std::string> remove_controller(client::Cluster& cluster, const Parsed& parsed) {
+  const std::string id_text = *parsed.value("--controller-id");
+  const auto id = parse_number<int32_t>(id_text);
+  if (!id) return fail(ErrorCode::INVALID_REQUEST, "could not convert '{}' to an integer", id_text);
+  if (*id < 0) return fail(ErrorCode::INVALID_REQUEST, "Invalid negative --controller-id: {}", *id);
+  const std::string directory_text = *parsed.value("--controller-directory-id");
+  const auto directory_id = Uuid::parse(directory_text);
+  if (!directory_id) return fail(ErrorCode::INVALID_REQUEST, "Failed to parse --controller-directory-id: {} is not the text of a UUID", directory_text);
+
+  const bool dry_run = parsed.has("--dry-run");
+  const auto way_out = [&](const Error& why) {
+    return fail(why.code, "{}\nWhen the controller is no voter any more, use `kafka-cluster.sh unregister-controller --id {}` to unregister it.", why.message, *id);
+  };
+  if (!dry_run) {
+    wire::RemoveRaftVoterRequest request;
+    request.cluster_id.reset();
+    request.voter_id = *id;
+    request.voter_directory_id = *directory_id;
+    if (auto removed = change_voters<wire::RemoveRaftVoterResponse>(cluster, request, false); !removed) {
+      const bool no_voter = removed.error().code == ErrorCode::UNSUPPORTED_VERSION || removed.error().code == ErrorCode::VOTER_NOT_FOUND;
+      if (parsed.has("--unregister") && no_voter) return way_out(removed.error());
+      return unexpected(removed.error());
+    }
+  }
+  std::string text = fmt::format("{} KRaft controller {} with directory id {}\n", dry_run ? "DRY RUN of removing" : "Removed", *id, *directory_id);
+  if (!parsed.has("--unregister")) return text;
+  if (!dry_run) {
+    wire::UnregisterControllerRequest request;
+    request.controller_id = *id;
+    auto response = cluster.ask<wire::UnregisterControllerResponse>(request, 0, top_error<wire::UnregisterControllerResponse>);
+    auto unregistered = response ? succeeded(*response) : unexpected(response.error());
+    if (!unregistered) return way_out({unregistered.error().code, text + unregistered.error().message});
+  }
+  return text + fmt::format("{} KRaft controller {}\n", dry_run ? "DRY RUN of unregistering" : "Unregistered", *id);
+}
+
+Result<std::string> run_quorum_command(const Parsed& parsed, Environment& environment) {
+  TRY(const AdminConnection connection, read_connection(parsed, "kafka-metadata-quorum", environment.files));
+  client::Cluster cluster(connection.options);
+  if (parsed.command == "describe") return describe(cluster, parsed, connection.options.controllers, environment);
+  if (parsed.command == "add-controller") return add_controller(cluster, parsed, connection.properties, environment);
+  return remove_controller(cluster, parsed);
+}
+
+}  // namespace
+
+Manual quorum_manual() { return quorum_command_line().manual(); }
+
+int run_quorum(std::span<const std::string> arguments, Environment& environment) {
+  on_interrupt_say("A change that has begun is not undone; describe --status shows the voters.");
+  const Parsed parsed = quorum_command_line().parse(command_first(arguments, connection_options()), environment.files);
+  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+  if (parsed.command == "compare") return end_with(compare_directories(parsed.positionals, environment), environment);
+  if (parsed.command == "recover") {
+    const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
+    return end_with(recover_quorum(*parsed.value("--config"), mode, environment), environment);
+  }
+  if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))
+    return end_with(1, "kafka-metadata-quorum: error: one of the arguments --bootstrap-server --bootstrap-controller is required\n", environment);
+  return end_with(run_quorum_command(parsed, environment), environment);
+}
+
+}  // namespace castellan::cli

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-console-consumer: records to standard output.
+
+#include <ostream>
+
+#include "client/records/consumer.h"
+#include "common/base/upper_case.h"
+#include "tools/records/printing.h"
+#include "tools/records/tools.h"
+
+namespace castellan::cli::records {
+
+namespace {
+
+const FlagLine& console_consumer_line() {
+  static const FlagLine line{
+      "kafka-console-consumer", "Prints the records of topics.",
+      with_printing_flags({
+          {.name = "include",
+           .value = "pattern",
+           .help = "Instead of --topic: all topics whose names match this regular expression."},
+          {.name = "from-beginning",
+           .help = "Where the group has no offset, begin at the oldest record instead of at the end."},
+          {.name = "partition", .value = "number", .help = "Read this partition only, and join no group."},
+          {.name = "offset",
+           .value = "offset",
+           .help = "Where to begin in --partition: a number, earliest or latest. Default: latest."},
+          {.name = "isolation-level",
+           .value = "read_uncommitted|read_committed",
+           .help = "Whether records of open and aborted transactions are printed. Default: they are."},
+          {.name = "skip-message-on-error", .help = "Go on after a record that cannot be formatted."},
+          {.name = "consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
+      })};
+  return line;
+}
+
+// An offset, earliest_offset or latest_offset.
+Result<int64_t> read_start(const FlagValues& given) {
+  TRY_VOID(given.exactly_one({"topic", "include"}));
+  if (given.has("partition") && !given.has("topic"))
+    return given.usage("The topic is required when partition is specified.");
+  if (!given.has("offset")) return given.has("from-beginning") ? earliest_offset : latest_offset;
+  if (!given.has("partition")) return given.usage("The partition is required when offset is specified.");
+  if (given.has("from-beginning"))
+    return given.usage("Options from-beginning and offset cannot be specified together.");
+  const std::string text = given.value("offset");
+  if (upper_case(text) == "EARLIEST") return earliest_offset;
+  if (upper_case(text) == "LATEST") return latest_offset;
+  if (const int64_t offset = given.long_number("offset", -1).value_or(-1); offset >= 0) return offset;
+  return given.usage(fmt::format(
+      "The provided offset value '{}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.",
+      text));
+}
+
+Result<ConfigMap> console_consumer_properties(const FlagValues& given, Environment& environment) {
+  TRY(ConfigMap properties, console_properties(given, "consumer.config", environment));
+  if (!properties.contains("group.id")) {
+    // Nobody will come back to this group.
+    properties["group.id"] = fmt::format("console-consumer-{}", environment.entropy.next() % 100'000);
+    properties["enable.auto.commit"] = text_of(properties, "enable.auto.commit", "false");
+  } else if (given.has("partition")) {
+    return given.usage("Options group and partition cannot be specified together.");
+  }
+  if (given.has("from-beginning")) {
+    const std::string reset = text_of(properties, "auto.offset.reset", "earliest");
+    if (reset != "earliest")
+      return mistake(
+          "Can't simultaneously specify --from-beginning and 'auto.offset.reset={}', please remove one option", reset);
+    properties["auto.offset.reset"] = reset;
+  }
+  if (given.has("isolation-level")) properties["isolation.level"] = given.value("isolation-level");
+  properties["client.id"] = text_of(properties, "client.id", "console-consumer");
+  return properties;
+}
+
+Result<void> consume_to_console(const FlagValues& given, Environment& environment) {
+  TRY(const int64_t start, read_start(given));
+  TRY(const int32_t partition, given.number("partition", 0));
+  TRY(const ConfigMap properties, console_consumer_properties(given, environment));
+  TRY(Printing printing, read_printing(given, environment));
+  if (given.has("skip-message-on-error")) {
+    printing.pass_over = [&](const Error& error) {
+      log_line(environment, "ERROR", "Error processing message, skipping this message: \n" + describe(error));
+    };
+  }
+  TRY(ConsumerSettings settings, read_consumer_settings(properties));
+  Consumer consumer(std::move(settings), surroundings_of(environment));
+  if (!given.has("partition")) {
+    if (consumer.settings().protocol == GroupProtocol::classic) {
+      environment.err << "The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer "
+                         "to try it out. See https://kafka.apache.org/documentation/#consumer_rebalance_protocol\n";
+    }
+    TRY_VOID(subscribe(consumer, given));
+  } else if (start < 0) {
+    consumer.assign_at_time({given.value("topic"), partition}, start);
+  } else {
+    consumer.assign_at_offset({given.value("topic"), partition}, start);
+  }
+  return print_records(consumer, printing, environment);
+}
+
+}  // namespace
+
+int run_console_consumer(std::span<const std::string> arguments, Environment& environment) {
+  return run_tool(console_consumer_line(), arguments, environment, consume_to_console);
+}
+
+Manual console_consumer_manual() { return console_consumer_line().manual(); }
+
+}  // namespace castellan::cli::records

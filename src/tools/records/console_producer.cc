@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-console-producer: a record of each line of standard input.
+
+#include <unistd.h>
+#include <ostream>
+
+#include "client/records/producer.h"
+#include "tools/records/input_lines.h"
+#include "tools/records/line_reader.h"
+#include "tools/records/tools.h"
+
+namespace castellan::cli::records {
+
+namespace {
+
+constexpr std::string_view line_reader_class = "org.apache.kafka.tools.LineMessageReader";
+
+// Options that stand for a property. The option wins over the property, and that over the tool's own default.
+struct Shorthand {
+  std::string_view flag;
+  std::string_view value;
+  const char* key;
+  std::string_view otherwise;
+  std::string_view help;
+};
+constexpr Shorthand shorthands[] = {
+    {"timeout", "ms", "linger.ms", "1000",
+     "How long a record waits for others to fill its batch: linger.ms. Default: 1000."},
+    {"request-required-acks", "all|-1|0|1", "acks", "-1",
+     "Whose acknowledgement is waited for: acks. Default: -1, all in sync."},
+    {"request-timeout-ms", "ms", "request.timeout.ms", "1500", "How long an answer may take. Default: 1500."},
+    {"message-send-max-retries", "count", "retries", "3", "How often a batch is sent again: retries. Default: 3."},
+    {"retry-backoff-ms", "ms", "retry.backoff.ms", "100", "The pause before the first retry. Default: 100."},
+    {"socket-buffer-size", "bytes", "send.buffer.bytes", "102400", "The socket's send buffer. Default: 102400."},
+    {"max-memory-bytes", "bytes", "buffer.memory", "33554432",
+     "Room for records that wait: buffer.memory. Default: 32 MiB."},
+    {"batch-size", "bytes", "batch.size", "16384", "The size at which a batch is full. Default: 16384."},
+    {"max-partition-memory-bytes", "bytes", "batch.size", "16384", "Deprecated: use --batch-size."},
+    {"metadata-expiry-ms", "ms", "metadata.max.age.ms", "300000",
+     "How often new partitions are looked for. Default: 300000."},
+    {"max-block-ms", "ms", "max.block.ms", "60000",
+     "How long a record waits for its topic or for room. Default: 60000."},
+};
+
+std::vector<Flag> console_producer_flags() {
+  std::vector<Flag> flags{
+      {.name = "bootstrap-server", .value = "host:port,...", .help = "REQUIRED: Brokers to begin with."},
+      {.name = "topic", .value = "topic", .required = true, .help = "The topic to write to."},
+      {.name = "command-config", .value = "file", .help = "A Java producer's properties."},
+      {.name = "command-property",
+       .value = "key=value",
+       .repeated = true,
+       .help = "One such property; it wins over the file."},
+      {.name = "reader-config", .value = "file", .help = "Properties that say how lines are read."},
+      {.name = "reader-property",
+       .value = "key=value",
+       .repeated = true,
+       .help = "One such property. With parse.headers=true and parse.key=true a line is h1:v1,h2:v2 TAB key TAB value. "
+               "Others: key.separator, headers.delimiter, headers.separator, headers.key.separator, null.marker, "
+               "ignore.error."},
+      {.name = "line-reader", .value = "class", .help = "Only org.apache.kafka.tools.LineMessageReader."},
+      {.name = "sync",
+       .help = "Wait for each record's acknowledgement, and end with exit code 1 at the first that fails."},
+      {.name = "compression-codec",
+       .value = "none|gzip|snappy|lz4|zstd",
+       .value_optional = true,
+       .help = "How batches are compressed; without a value, gzip."},
+      {.name = "producer.config", .value = "file", .help = "Deprecated: use --command-config."},
+      {.name = "producer-property",
+       .value = "key=value",
+       .repeated = true,
+       .help = "Deprecated: use --command-property."},
+      {.name = "property", .value = "key=value", .repeated = true, .help = "Deprecated: use --reader-property."},
+  };
+  for (const Shorthand& shorthand : shorthands)
+    flags.push_back({.name = shorthand.flag, .value = shorthand.value, .help = shorthand.help});
+  return flags;
+}
+
+const FlagLine& console_producer_line() {
+  static const FlagLine line{"kafka-console-producer", "Writes each line of standard input to a topic.",
+                             console_producer_flags()};
+  return line;
+}
+
+Result<void> check_producer_options(const FlagValues& given, Environment& environment) {
+  TRY_VOID(not_together(given, "command-config", "producer.config"));
+  TRY_VOID(not_together(given, "command-property", "producer-property"));
+  TRY_VOID(not_together(given, "reader-property", "property"));
+  warn_if_deprecated(given, "Warning:", "producer-property", "command-property", environment);
+  warn_if_deprecated(given, "Warning:", "producer.config", "command-config", environment);
+  warn_if_deprecated(given, "Warning:", "property", "reader-property", environment);
+  if (given.has("max-partition-memory-bytes")) {
+    say(environment,
+        "Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka 5.0. Use --batch-size "
+        "instead.");
+  }
+  TRY_VOID(check_addresses(given, "bootstrap-server"));
+  if (given.value("line-reader", line_reader_class) == line_reader_class) return {};
+  return mistake("--line-reader {}: this tool runs no Java classes; it has {}", given.value("line-reader"),
+                 line_reader_class);
+}
+
+Result<ProducerSettings> console_producer_settings(const FlagValues& given) {
+  TRY(ConfigMap properties, properties_of_file(given, {"command-config", "producer.config"}));
+  add_pairs(properties, given, {"command-property", "producer-property"});
+  properties["bootstrap.servers"] = given.value("bootstrap-server");
+  properties["compression.type"] = given.has("compression-codec") ? given.value("compression-codec", "gzip") : "none";
+  properties["client.id"] = text_of(properties, "client.id", "console-producer");
+  for (const Shorthand& shorthand : shorthands) {
+    if (shorthand.flag != "request-required-acks") {
+      TRY_VOID(given.long_number(shorthand.flag, 0));
+    }
+    properties[shorthand.key] = given.value(shorthand.flag, text_of(properties, shorthand.key, shorthand.otherwise));
+  }
+  TRY_VOID(refuse_transactions(properties));
+  return read_producer_settings(properties);
+}
+
+class ConsoleProducer {
+ public:
+  ConsoleProducer(ProducerSettings settings, const std::string& topic, bool sync, Environment& environment)
+      : environment_(environment),
+        topic_(topic),
+        sync_(sync),
+        producer_(std::move(settings), topic, surroundings_of(environment),
+                  [this](int32_t, const OutgoingBatch& batch) { take_outcome(batch); }) {}
+
+  Result<void> run(LineReader& reader) {
+    auto done = send_lines(reader);
+    producer_.flush();
+    clear_progress();
+    if (interrupted() && !typed_)
+      environment_.err << fmt::format("Interrupted. No line after line {} was sent.\n", reader.lines());
+    return done;
+  }
+
+ private:
+  Result<void> send_lines(LineReader& reader) {
+    InputLines lines(STDIN_FILENO);
+    prompt();
+    while (!lines.ended()) {
+      const bool was_healthy = producer_.health().has_value();
+      producer_.wait(MonotonicTime::never(), STDIN_FILENO);
+      if (was_healthy && !producer_.health()) log_line(environment_, "ERROR", describe(producer_.health().error()));
+      if (interrupted()) return {};
+      TRY_VOID(lines.read());
+      OutgoingRecord record{.timestamp = wall_now()};
+      while (const auto line = lines.next()) {
+        TRY_VOID(reader.read(*line, record));
+        if (const auto sent = producer_.send(record); !sent) failed(record.key, record.value, sent.error());
+        if (sync_) {
+          producer_.flush();
+          record.timestamp = wall_now();
+        }
+        if (!outcome_ || interrupted()) return outcome_;
+        prompt();
+      }
+      if (!typed_ && progress_.due()) progress_.show(fmt::format("{} lines", reader.lines()));
+    }
+    return {};
+  }
+
+  void prompt() {
+    if (prompts_) environment_.out << '>' << std::flush;
+  }
+
+  void take_outcome(const OutgoingBatch& batch) {
+    if (batch.error.code == ErrorCode::NONE) return;
+    record::RecordReader reader(batch.view());
+    for (record::Record record; reader.next(record).value_or(false);) failed(record.key, record.value, batch.error);
+  }
+
+  void failed(std::optional<BytesView> key, std::optional<BytesView> value, const Error& error) {
+    if (sync_) {
+      outcome_ = unexpected(error);
+      return;
+    }
+    const auto size = [](std::optional<BytesView> bytes) {
+      return bytes ? fmt::format("{} bytes", bytes->size()) : "null";
+    };
+    log_line(environment_, "ERROR",
+             fmt::format("Error when sending message to topic {} with key: {}, value: {} with error:\n{}", topic_,
+                         size(key), size(value), describe(error)));
+  }
+
+  Environment& environment_;
+  std::string topic_;
+  bool sync_;
+  bool typed_ = ::isatty(STDIN_FILENO) != 0;
+  bool prompts_ = typed_ && ::isatty(STDOUT_FILENO) != 0;
+  Progress progress_;
+  Result<void> outcome_;
+  Producer producer_;
+};
+
+Result<void> produce_lines(const FlagValues& given, Environment& environment) {
+  TRY_VOID(check_producer_options(given, environment));
+  TRY(ConfigMap reading, properties_of_file(given, {"reader-config"}));
+  reading["topic"] = given.value("topic");
+  add_pairs(reading, given, {"reader-property", "property"});
+  TRY(LineReader reader, LineReader::make(reading));
+  TRY(ProducerSettings settings, console_producer_settings(given));
+  return ConsoleProducer(std::move(settings), reading["topic"], given.has("sync"), environment).run(reader);
+}
+
+}  // namespace
+
+int run_console_producer(std::span<const std::string> arguments, Environment& environment) {
+  return run_tool(console_producer_line(), arguments, environment, produce_lines);
+}
+
+Manual console_producer_manual() { return console_producer_line().manual(); }
+
+}  // namespace castellan::cli::records

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-console-share-consumer: records of a share group's queues to standard output.
+
+#include "client/records/share_consumer.h"
+#include "tools/records/printing.h"
+#include "tools/records/tools.h"
+
+namespace castellan::cli::records {
+
+namespace {
+
+const FlagLine& console_share_consumer_line() {
+  static const FlagLine line{
+      "kafka-console-share-consumer", "Prints the records that a share group hands to it, and accepts them.",
+      with_printing_flags({
+          {.name = "release", .help = "Give each record back, to be delivered again."},
+          {.name = "reject", .help = "Reject each record: it is not delivered again."},
+          {.name = "reject-message-on-error", .help = "Reject a record that cannot be formatted, and go on."},
+          {.name = "consumer-config", .value = "file", .help = "Deprecated: use --command-config."},
+      })};
+  return line;
+}
+
+Result<void> share_to_console(const FlagValues& given, Environment& environment) {
+  if (!given.has("topic")) return given.usage("--topic is a required argument");
+  if (given.count({"reject", "release"}) > 1)
+    return given.usage("At most one of --reject and --release may be specified.");
+  TRY(ConfigMap properties, console_properties(given, "consumer-config", environment));
+  for (const char* key : {"group.id", "client.id"})
+    properties[key] = text_of(properties, key, "console-share-consumer");
+  TRY(Printing printing, read_printing(given, environment));
+  TRY(ConsumerSettings settings, read_consumer_settings(properties, true));
+  using enum Acknowledgement;
+  ShareConsumer consumer(std::move(settings), surroundings_of(environment),
+                         given.has("reject")    ? reject
+                         : given.has("release") ? release
+                                                : accept);
+  if (given.has("reject-message-on-error")) {
+    printing.pass_over = [&](const Error& error) {
+      log_line(environment, "ERROR", "Error processing message, rejecting this message: \n" + describe(error));
+      consumer.acknowledge_last(reject);
+    };
+  }
+  TRY_VOID(subscribe(consumer, given));
+  return print_records(consumer, printing, environment);
+}
+
+}  // namespace
+
+int run_console_share_consumer(std::span<const std::string> arguments, Environment& environment) {
+  return run_tool(console_share_consumer_line(), arguments, environment, share_to_console);
+}
+
+Manual console_share_consumer_manual() { return console_share_consumer_line().manual(); }
+
+}  // namespace castellan::cli::records

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Options that several of these tools have: properties from files and from the command line, under their present names
+// and their deprecated ones. Errors are mistakes.
+
+#pragma once
+
+#include "client/records/subscriber.h"
+#include "tools/records/running.h"
+
+namespace castellan::cli::records {
+
+using config::ConfigMap;
+
+// Of whichever of the flags is given; empty without any.
+Result<ConfigMap> properties_of_file(const FlagValues& given, FlagNames flags);
+// KEY=VALUE of each of the flags, over what is there.
+void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags);
+// Of --command-config or of its deprecated name, with the warning.
+Result<ConfigMap> properties_of_file(const Parsed& parsed, std::string_view old_name, Environment& environment);
+
+// As readers and formatters take their properties: only "true" is true, and blanks count in a text.
+bool is_set(const ConfigMap& properties, std::string_view key, bool otherwise = false);
+std::string text_of(const ConfigMap& properties, std::string_view key, std::string_view otherwise);
+
+Result<void> not_together(const FlagValues& given, std::string_view one, std::string_view other);
+// If `old_name` is given. `opening`: the first word, which differs from tool to tool.
+void warn_if_deprecated(const FlagValues& given, std::string_view opening, std::string_view old_name,
+                        std::string_view name, Environment& environment);
+Result<void> check_addresses(const FlagValues& given, std::string_view flag);
+Result<void> refuse_transactions(const ConfigMap& properties);
+// To --topic or --include.
+Result<void> subscribe(Subscriber& consumer, const FlagValues& given);
+std::unexpected<Error> usage_error(const CommandLine& line, std::string_view text);
+
+}  // namespace castellan::cli::records

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-producer-perf-test: writes made-up records, and says how fast and with what latency.
+
+#include <ostream>
+
+#include "tools/records/figures.h"
+#include "tools/records/options.h"
+#include "tools/records/pace.h"
+#include "tools/records/payloads.h"
+#include "tools/records/tools.h"
+
+namespace castellan::cli::records {
+
+namespace {
+
+const CommandLine& producer_perf_line() {
+  using enum Option::Kind;
+  using enum Option::Type;
+  static constexpr Option options[] = {
+      {.name = "--bootstrap-server", .kind = value, .help = "Brokers to begin with; it wins over bootstrap.servers."},
+      {.name = "--topic", .kind = value, .required = true, .help = "The topic to write to."},
+      {.name = "--num-records", .kind = value, .required = true, .help = "How many records.", .type = int64},
+      {.name = "--record-size",
+       .kind = value,
+       .required = true,
+       .exclusive_group = 1,
+       .help = "Values are so many random letters.",
+       .type = int32},
+      {.name = "--payload-file",
+       .kind = value,
+       .required = true,
+       .exclusive_group = 1,
+       .help = "Values are drawn from the lines of this file."},
+      {.name = "--payload-monotonic", .required = true, .exclusive_group = 1, .help = "Values are 0, 1, 2..."},
+      {.name = "--payload-delimiter",
+       .kind = value,
+       .help = "What parts the values in the file, a regular expression. Default: \\n."},
+      {.name = "--throughput",
+       .kind = value,
+       .required = true,
+       .help = "Records a second; -1 for as many as can be.",
+       .type = fraction},
+      {.name = "--producer-props", .kind = several, .help = "Deprecated: use --command-property."},
+      {.name = "--command-property",
+       .kind = several,
+       .help = "A Java producer's properties as KEY=VALUE; they win over the file."},
+      {.name = "--producer.config", .kind = value, .help = "Deprecated: use --command-config."},
+      {.name = "--command-config", .kind = value, .help = "A file with such properties."},
+      {.name = "--print-metrics", .help = "Print the producer's counters at the end."},
+      {.name = "--transactional-id", .kind = value, .help = "Write in transactions, under this id."},
+      {.name = "--transaction-duration-ms",
+       .kind = value,
+       .help = "Write in transactions of this length. Default, with an id: 3000.",
+       .type = int64},
+      {.name = "--warmup-records",
+       .kind = value,
+       .help = "Print a second summary, without the first so many records.",
+       .type = int64},
+      {.name = "--reporting-interval",
+       .kind = value,
+       .help = "Milliseconds between two lines of figures. Default: 5000.",
+       .type = int64},
+      {.name = "--record-key-range", .kind = value, .help = "Keys are the numbers below this one.", .type = int32},
+      {.name = "--key-distribution",
+       .kind = value,
+       .help = "No keys (the default), keys in turn, or keys by chance.",
+       .choices = "none|range|random"},
+      {.name = "--random-seed",
+       .kind = value,
+       .help = "The same seed gives the same records. Default: 0.",
+       .type = int64},
+  };
+  static const CommandLine line{"kafka-producer-perf-test",
+                                "Measures how fast records can be written to a topic.",
+                                {{.options = {std::begin(options), std::end(options)}}}};
+  return line;
+}
+
+std::string perf_objection(const Parsed& parsed) {
+  for (const char* option :
+       {"--num-records", "--record-size", "--transaction-duration-ms", "--reporting-interval", "--record-key-range"}) {
+    if (parsed.number(option, 1) <= 0) return fmt::format("{} should be greater than zero.", option);
+  }
+  if (parsed.number("--warmup-records", 0) >= parsed.number("--num-records", 0)) {
+    return "The value for --warmup-records must be strictly fewer than the number of records in the test, "
+           "--num-records.";
+  }
+  const int pairs = int{parsed.has("--command-property")} + int{parsed.has("--producer-props")};
+  const int files = int{parsed.has("--command-config")} + int{parsed.has("--producer.config")};
+  if (pairs + files == 0 && !parsed.has("--bootstrap-server")) {
+    return "At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or "
+           "--command-config must be specified.";
+  }
+  if (pairs > 1) return "--command-property and --producer-props cannot be specified together.";
+  if (files > 1) return "--command-config and --producer.config cannot be specified together.";
+  const bool keys = parsed.value("--key-distribution").value_or("none") != "none";
+  if (keys == parsed.has("--record-key-range")) return "";
+  return keys ? "--record-key-range is required when --key-distribution is 'range' or 'random'."
+              : "--key-distribution must be 'range' or 'random' when --record-key-range is specified.";
+}
+
+Result<ProducerSettings> perf_producer_settings(const Parsed& parsed, Environment& environment) {
+  const bool old = parsed.has("--producer-props");
+  if (old)
+    say(environment,
+        "Option --producer-props has been deprecated and will be removed in a future version. Use --command-property "
+        "instead.");
+  TRY(ConfigMap properties, properties_of_file(parsed, "--producer.config", environment));
+  for (const std::string& pair : parsed.values(old ? "--producer-props" : "--command-property")) {
+    const size_t equals = pair.find('=');
+    if (equals == std::string::npos || equals + 1 == pair.size()) return mistake("Invalid property: {}", pair);
+    properties[pair.substr(0, equals)] = pair.substr(equals + 1);
+  }
+  properties["client.id"] = text_of(properties, "client.id", "perf-producer-client");
+  if (const auto servers = parsed.value("--bootstrap-server")) properties["bootstrap.servers"] = *servers;
+  if (const auto id = parsed.value("--transactional-id")) properties["transactional.id"] = *id;
+  if (parsed.has("--transaction-duration-ms") && !properties.contains("transactional.id")) {
+    properties["transactional.id"] = "performance-producer-" + random_uuid(environment.entropy).text();
+  }
+  return read_producer_settings(properties);
+}
+
+class ProducerFigures {
+ public:
+  ProducerFigures(const Parsed& parsed, Environment& environment)
+      : environment_(environment),
+        warmup_(parsed.number("--warmup-records", 0)),
+        interval_(parsed.number("--reporting-interval", 5000)) {}
+
+  void start() {
+    if (warmup_ > 0)
+      say(environment_,
+          fmt::format("Warmup first {} records. Steady state results will print after the complete test summary.",
+                      warmup_));
+    start_ = steady_start_ = window_start_ = wall_now();
+  }
+
+  void failed(const Error& error, int64_t records) {
+    errors_ += records;
+    environment_.err << describe(error) + "\n";
+  }
+
+  // A record's timestamp is when it was handed over. Those of one millisecond are counted at once.
+  void take(const OutgoingBatch& batch) {
+    retries_ += batch.failures * batch.view().records_count();
+    if (batch.error.code != ErrorCode::NONE) return failed(batch.error, batch.view().records_count());
+    ++batches_;
+    plain_bytes_ += static_cast<double>(batch.plain->size());
+    packed_bytes_ += static_cast<double>(batch.packed->size());
+    const int64_t now = wall_now();
+    record::RecordReader reader(batch.view(), record::Detail::sizes);
+    Alike run;
+    for (record::Record record; reader.next(record).value_or(false);) {
+      if (record.timestamp != run.sent_at || all_.records() + run.records == warmup_)
+        count(std::exchange(run, {record.timestamp}), now);
+      ++run.records;
+      run.bytes += record.value_size;
+    }
+    count(run, now);
+    if (now - window_start_ < interval_) return;
+    if (steady_.records() == window_.records()) say(environment_, "In steady state.");
+    say(environment_, std::exchange(window_, {}).interval_line(now - std::exchange(window_start_, now)));
+  }
+
+  void print_totals() {
+    say(environment_, all_.total_line(wall_now() - start_, ""));
+    if (warmup_ > 0) say(environment_, steady_.total_line(wall_now() - steady_start_, " steady state"));
+  }
+
+  void print_metrics(Producer& producer) {
+    MetricsTable table(producer.settings().client.client_id, wall_now() - start_);
+    table.add_traffic("producer-metrics", producer.traffic());
+    table.add_count("producer-metrics:record-send", all_.records());
+    table.add_count("producer-metrics:record-error", errors_);
+    table.add_count("producer-metrics:record-retry", retries_);
+    table.add("producer-metrics:batch-size-avg", packed_bytes_ / batches_);
+    table.add("producer-metrics:compression-rate-avg", packed_bytes_ / plain_bytes_);
+    table.add("producer-metrics:produce-throttle-time-max", static_cast<double>(producer.traffic().throttle_ms_max));
+    say(environment_, table.text());
+  }
+
+ private:
+  struct Alike {
+    int64_t sent_at = 0;
+    int64_t records = 0;
+    int64_t bytes = 0;
+  };
+
+  void count(const Alike& run, int64_t now) {
+    if (run.records == 0) return;
+    if (warmup_ > 0 && all_.records() >= warmup_) {
+      if (steady_.records() == 0) {
+        steady_start_ = window_start_ = run.sent_at;
+        window_ = {};
+      }
+      steady_.add(now - run.sent_at, run.records, run.bytes);
+    }
+    all_.add(now - run.sent_at, run.records, run.bytes);
+    window_.add(now - run.sent_at, run.records, run.bytes);
+  }
+
+  Environment& environment_;
+  int64_t warmup_;
+  int64_t interval_;
+  Latencies all_, steady_, window_;
+  int64_t start_ = 0, steady_start_ = 0, window_start_ = 0;
+  int64_t errors_ = 0, retries_ = 0;
+  double batches_ = 0, plain_bytes_ = 0, packed_bytes_ = 0;
+};
+
+Result<void> measure_producing(const Parsed& parsed, Environment& environment) {
+  if (const std::string objection = perf_objection(parsed); !objection.empty())
+    return usage_error(producer_perf_line(), objection);
+  TRY(Payloads payloads, Payloads::make(parsed, environment));
+  TRY(ProducerSettings settings, perf_producer_settings(parsed, environment));
+  const bool transactional = settings.transactional_id.has_value();
+  ProducerFigures figures(parsed, environment);
+  Producer producer(std::move(settings), parsed.value("--topic").value_or(""), surroundings_of(environment),
+                    [&](int32_t, const OutgoingBatch& batch) { figures.take(batch); });
+  if (transactional) {
+    TRY_VOID(producer.init_transactions());
+  }
+  figures.start();
+  const Pace pace(std::strtod(parsed.value("--throughput").value_or("").c_str(), nullptr));
+  const int64_t transaction_length = parsed.number("--transaction-duration-ms", 3000);
+  int64_t transaction_start = wall_now();
+  OutgoingRecord record;
+  for (int64_t number = 0, count = parsed.number("--num-records", 0); number < count; ++number) {
+    pace.wait_for(number, producer);
+    if (must_stop(environment)) break;
+    payloads.fill(number, record);
+    record.timestamp = wall_now();
+    if (const auto sent = producer.send(record); !sent) figures.failed(sent.error(), 1);
+    if (!producer.health()) break;
+    if (transactional && record.timestamp - transaction_start >= transaction_length) {
+      TRY_VOID(producer.end_transaction(true));
+      transaction_start = wall_now();
+    }
+  }
+  if (transactional) {
+    TRY_VOID(producer.end_transaction(true));
+  }
+  producer.flush();
+  figures.print_totals();
+  if (parsed.has("--print-metrics")) figures.print_metrics(producer);
+  return {};
+}
+
+}  // namespace
+
+int run_producer_perf_test(std::span<const std::string> arguments, Environment& environment) {
+  return run_tool(producer_perf_line(), arguments, environment, measure_producing);
+}
+
+Manual producer_perf_test_manual() { return producer_perf_line().manual(); }
+
+}  // namespace castellan::cli::records

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-verifiable-consumer: reads in a group, and says what it is given, reads and commits.
+
+#include "client/records/consumer.h"
+#include "common/base/upper_case.h"
+#include "tools/records/events.h"
+#include "tools/records/options.h"
+#include "tools/records/output.h"
+#include "tools/records/tools.h"
+
+namespace castellan::cli::records {
+
+namespace {
+
+const CommandLine& verifiable_consumer_line() {
+  using enum Option::Kind;
+  using enum Option::Type;
+  static constexpr Option options[] = {
+      {.name = "--bootstrap-server", .kind = value, .required = true, .help = "Brokers to begin with."},
+      {.name = "--topic", .kind = value, .required = true, .help = "The topic to read."},
+      {.name = "--group-protocol", .kind = value, .help = "classic (the default) or consumer."},
+      {.name = "--group-remote-assignor",
+       .kind = value,
+       .help = "The coordinator's assignor, under the consumer protocol."},
+      {.name = "--group-id", .kind = value, .required = true, .help = "The group to read in."},
+      {.name = "--group-instance-id", .kind = value, .help = "Be a static member of this name."},
+      {.name = "--max-messages",
+       .kind = value,
+       .help = "End after so many records. Default: -1, never.",
+       .type = int32},
+      {.name = "--session-timeout",
+       .kind = value,
+       .help = "session.timeout.ms, under the classic protocol.",
+       .type = int32},
+      {.name = "--verbose", .help = "Print each record too."},
+      {.name = "--enable-autocommit", .help = "Commit now and then, instead of after each set of records."},
+      {.name = "--close-timeout",
+       .kind = value,
+       .help = "Milliseconds for committing and leaving at the end. Default: 30000.",
+       .type = int32},
+      {.name = "--reset-policy",
+       .kind = value,
+       .help = "Where to begin without an offset: earliest (the default), latest or none."},
+      {.name = "--assignment-strategy",
+       .kind = value,
+       .help = "The class of one of Kafka's assignors, under the classic protocol. Default: RangeAssignor."},
+      {.name = "--consumer.config", .kind = value, .help = "Deprecated: use --command-config."},
+      {.name = "--command-config", .kind = value, .help = "A Java consumer's properties."},
+  };
+  static const CommandLine line{"kafka-verifiable-consumer",
+                                "Reads a topic in a group, and prints assignments, records and commits as JSON.",
+                                {{.options = {std::begin(options), std::end(options)}}}};
+  return line;
+}
+
+Result<ConsumerSettings> verifiable_consumer_settings(const Parsed& parsed, Environment& environment) {
+  TRY(ConfigMap properties, properties_of_file(parsed, "--consumer.config", environment));
+  const auto take = [&](std::string_view option, const char* key, const char* otherwise = "") {
+    if (parsed.has(option) || *otherwise != 0) properties[key] = parsed.value(option).value_or(otherwise);
+  };
+  take("--bootstrap-server", "bootstrap.servers");
+  take("--group-id", "group.id");
+  take("--group-instance-id", "group.instance.id");
+  take("--session-timeout", "session.timeout.ms");
+  take("--reset-policy", "auto.offset.reset", "earliest");
+  take("--group-protocol", "group.protocol", "classic");
+  if (upper_case(properties["group.protocol"]) == "CONSUMER") {
+    take("--group-remote-assignor", "group.remote.assignor");
+  } else {
+    take("--assignment-strategy", "partition.assignment.strategy", "org.apache.kafka.clients.consumer.RangeAssignor");
+  }
+  properties["enable.auto.commit"] = parsed.has("--enable-autocommit") ? "true" : "false";
+  return read_consumer_settings(properties);
+}
+
+Json partition_json(const TopicPartition& partition) {
+  return Json::object().set("topic", partition.topic).set("partition", partition.index);
+}
+
+class VerifiableConsumer {
+ public:
+  VerifiableConsumer(ConsumerSettings settings, const Parsed& parsed, Environment& environment)
+      : environment_(environment),
+        consumer_(std::move(settings), surroundings_of(environment)),
+        output_(consumer_),
+        left_(parsed.number("--max-messages", -1)),
+        verbose_(parsed.has("--verbose")) {
+    consumer_.listen({[this](const Partitions& partitions) { announce("partitions_assigned", partitions); },
+                      [this](const Partitions& partitions) { announce("partitions_revoked", partitions); }});
+    consumer_.subscribe(parsed.value("--topic").value_or(""));
+  }
+
+  void run(Milliseconds close_timeout) {
+    say(environment_, event("startup_complete").text());
+    Result<void> going;
+    while (going && left_ != 0 && !must_stop(environment_)) going = read_some();
+    if (!going)
+      log_line(environment_, "ERROR",
+               "Error during processing, terminating consumer process: \n" + describe(going.error()));
+    // Kafka's tool prints this as the JVM begins to end, which without a signal is after all else.
+    const bool signalled = interrupted();
+    if (signalled) say(environment_, event("shutdown_requested").text());
+    consumer_.close(close_timeout);
+    say(environment_, event("shutdown_complete").text());
+    if (!signalled) say(environment_, event("shutdown_requested").text());
+  }
+
+ private:
+  struct Summary {
+    int64_t count = 0;
+    int64_t first = 0;
+    int64_t last = 0;
+  };
+
+  void announce(std::string_view name, const Partitions& partitions) {
+    Json list = Json::array();
+    for (const TopicPartition& partition : partitions) list.add(partition_json(partition));
+    say(environment_, event(name).set("partitions", list).text());
+  }
+
+  void note(const Json& line) { output_.text().append(line.text()).append("\n"); }
+
+  Result<void> read_some() {
+    TRY_VOID(consumer_.poll(MonotonicTime::never()));
+    std::map<TopicPartition, Summary> summaries;
+    int32_t count = 0;
+    for (ConsumedRecord record; left_ != 0 && count < consumer_.settings().poll_records_max; ++count, --left_) {
+      TRY(const bool more, consumer_.next(record));
+      if (!more) break;
+      Summary& summary = summaries[*record.partition];
+      if (summary.count++ == 0) summary.first = record.offset;
+      summary.last = record.offset;
+      if (verbose_)
+        note(record_event("record_data", record.key, record.value, record.partition->topic)
+                 .set("partition", record.partition->index)
+                 .set("offset", record.offset));
+    }
+    Json read = Json::array();
+    for (const auto& [partition, summary] : summaries) {
+      read.add(partition_json(partition)
+                   .set("count", summary.count)
+                   .set("minOffset", summary.first)
+                   .set("maxOffset", summary.last));
+    }
+    if (count > 0) note(event("records_consumed").set("count", count).set("partitions", read));
+    if (!output_.flush()) return mistake("Unable to write to standard out, closing consumer.");
+    consumer_.mark_processed();
+    if (count > 0 && !consumer_.settings().auto_commit) commit(summaries);
+    return {};
+  }
+
+  void commit(const std::map<TopicPartition, Summary>& summaries) {
+    Json offsets = Json::array();
+    for (const auto& [partition, summary] : summaries)
+      offsets.add(partition_json(partition).set("offset", consumer_.position(partition)));
+    const Result<void> committed = consumer_.commit();
+    Json line = event("offsets_committed").set("offsets", offsets);
+    if (!committed) line.set("error", message_of(committed.error()));
+    note(line.set("success", committed.has_value()));
+    if (!output_.flush()) left_ = 0;
+  }
+
+  Environment& environment_;
+  Consumer consumer_;
+  Output output_;
+  int64_t left_;  // below zero: no end
+  bool verbose_;
+};
+
+Result<void> consume_verifiably(const Parsed& parsed, Environment& environment) {
+  TRY(ConsumerSettings settings, verifiable_consumer_settings(parsed, environment));
+  VerifiableConsumer(std::move(settings), parsed, environment)
+      .run(Milliseconds(parsed.number("--close-timeout", 30'000)));
+  return {};
+}
+
+}  // namespace
+
+int run_verifiable_consumer(std::span<const std::string> arguments, Environment& environment) {
+  return run_tool(verifiable_consumer_line(), arguments, environment, consume_verifiably);
+}
+
+Manual verifiable_consumer_manual() { return verifiable_consumer_line().manual(); }
+
+}  // namespace castellan::cli::records

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-verifiable-producer: writes rising numbers, and says of each whether it was acknowledged and where it is.
+
+#include <ostream>
+
+#include "tools/records/events.h"
+#include "tools/records/figures.h"
+#include "tools/records/options.h"
+#include "tools/records/pace.h"
+#include "tools/records/tools.h"
+
+namespace castellan::cli::records {
+
+namespace {
+
+const CommandLine& verifiable_producer_line() {
+  using enum Option::Kind;
+  using enum Option::Type;
+  static constexpr Option options[] = {
+      {.name = "--topic", .kind = value, .required = true, .help = "The topic to write to."},
+      {.name = "--bootstrap-server",
+       .kind = value,
+       .required = true,
+       .exclusive_group = 1,
+       .help = "Brokers to begin with."},
+      {.name = "--max-messages",
+       .kind = value,
+       .help = "End after so many records. Default: -1, never.",
+       .type = int32},
+      {.name = "--throughput",
+       .kind = value,
+       .help = "Records a second. Default: -1, as many as can be.",
+       .type = int32},
+      {.name = "--acks",
+       .kind = value,
+       .help = "Whose acknowledgement is waited for. Default: -1, all in sync.",
+       .type = int32,
+       .choices = "0|1|-1"},
+      {.name = "--producer.config", .kind = value, .help = "Deprecated: use --command-config."},
+      {.name = "--message-create-time",
+       .kind = value,
+       .help = "The first record's timestamp, in milliseconds since 1970.",
+       .type = int64},
+      {.name = "--value-prefix",
+       .kind = value,
+       .help = "A number that comes, with a dot, before each value.",
+       .type = int32},
+      {.name = "--repeating-keys",
+       .kind = value,
+       .help = "Keys are the numbers below this one, in turn.",
+       .type = int32},
+      {.name = "--command-config",
+       .kind = value,
+       .help = "A Java producer's properties. Unless they say so, nothing is sent twice."},
+  };
+  static const CommandLine line{"kafka-verifiable-producer",
+                                "Writes rising numbers to a topic, and prints what became of each as JSON.",
+                                {{.options = {std::begin(options), std::end(options)}}}};
+  return line;
+}
+
+struct SendEvents {
+  void failed(std::optional<BytesView> key, std::optional<BytesView> value, const Error& error) const {
+    say(environment, record_event("producer_send_error", key, value, topic)
+                         .set("exception", "class " + exception_class_of(error))
+                         .set("message", message_of(error))
+                         .text());
+  }
+
+  void take(int32_t partition, const OutgoingBatch& batch) {
+    record::RecordReader reader(batch.view());
+    for (record::Record record; reader.next(record).value_or(false);) {
+      if (batch.error.code != ErrorCode::NONE) {
+        failed(record.key, record.value, batch.error);
+        continue;
+      }
+      ++acknowledged;
+      const int64_t offset = batch.base_offset < 0 ? -1 : saturating_add(batch.base_offset, record.offset_delta);
+      environment.out << record_event("producer_send_success", record.key, record.value, topic)
+                             .set("partition", partition)
+                             .set("offset", offset)
+                             .text()
+                      << '\n';
+    }
+    environment.out.flush();
+  }
+
+  Environment& environment;
+  std::string topic;
+  int64_t acknowledged = 0;
+};
+
+// How many were handed over.
+int64_t send_numbers(const Parsed& parsed, Producer& producer, SendEvents& events) {
+  const int64_t count = parsed.number("--max-messages", -1);
+  const bool keyed = parsed.has("--repeating-keys");
+  const int64_t keys = parsed.number("--repeating-keys", 0);
+  const std::string prefix = parsed.has("--value-prefix") ? fmt::format("{}.", parsed.number("--value-prefix", 0)) : "";
+  int64_t create_time = parsed.number("--message-create-time", -1);
+  const int64_t start = wall_now();
+  const Pace pace(static_cast<double>(parsed.number("--throughput", -1)));
+  int64_t number = 0;
+  for (; number != count; ++number) {
+    pace.wait_for(number, producer);
+    if (must_stop(events.environment)) break;
+    const std::string key = std::to_string(keys > 0 ? number % keys : number);
+    const std::string value = prefix + std::to_string(number);
+    OutgoingRecord record{.timestamp = wall_now(), .value = as_bytes(value)};
+    if (keyed) record.key = as_bytes(key);
+    if (create_time >= 0)
+      record.timestamp = std::exchange(create_time, saturating_add(create_time, record.timestamp - start));
+    if (const auto sent = producer.send(record); !sent) events.failed(record.key, record.value, sent.error());
+    producer.retry_authentication();
+    if (!producer.health() && count < 0) return number + 1;
+  }
+  return number;
+}
+
+Result<void> produce_verifiably(const Parsed& parsed, Environment& environment) {
+  TRY(ConfigMap properties, properties_of_file(parsed, "--producer.config", environment));
+  properties["bootstrap.servers"] =
+      text_of(properties, "bootstrap.servers", parsed.value("--bootstrap-server").value_or(""));
+  properties["acks"] = text_of(properties, "acks", parsed.value("--acks").value_or("-1"));
+  properties["retries"] = text_of(properties, "retries", "0");
+  TRY_VOID(refuse_transactions(properties));
+  TRY(ProducerSettings settings, read_producer_settings(properties));
+  SendEvents events{environment, parsed.value("--topic").value_or("")};
+  Producer producer(std::move(settings), events.topic, surroundings_of(environment),
+                    [&](int32_t partition, const OutgoingBatch& batch) { events.take(partition, batch); });
+  const int64_t start = wall_now();
+  say(environment, event("startup_complete").text());
+  const int64_t sent = send_numbers(parsed, producer, events);
+  producer.flush();
+  say(environment, event("shutdown_complete").text());
+  say(environment, event("tool_data")
+                       .set("sent", sent)
+                       .set("acked", events.acknowledged)
+                       .set("target_throughput", parsed.number("--throughput", -1))
+                       .set("avg_throughput", per_second(static_cast<double>(events.acknowledged), wall_now() - start))
+                       .text());
+  return {};
+}
+
+}  // namespace
+
+int run_verifiable_producer(std::span<const std::string> arguments, Environment& environment) {
+  return run_tool(verifiable_producer_line(), arguments, environment, produce_verifiably);
+}
+
+Manual verifiable_producer_manual() { return verifiable_producer_line().manual(); }
+
+}  // namespace castellan::cli::records

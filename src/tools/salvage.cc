@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// `castellan salvage [--yes] FOLDER...`: gives up the damaged batches of partitions while their node is down
+// (log/salvage.h, doc/operations/recovery.md).
+
+#include "log/salvage.h"
+
+#include <filesystem>
+
+#include "log/directory.h"
+#include "tools/command_line.h"
+#include "tools/tools.h"
+
+namespace castellan::cli {
+
+namespace {
+
+CommandLine salvage_command_line() {
+  return {"castellan salvage",
+          "Gives up the damaged batches of a partition that no other replica can repair, so that the rest can be read. "
+          "The node must be stopped.",
+          {{.name = "",
+            .help = "",
+            .options = {{.name = "--yes", .help = "Changes the files. Without it the damage is only listed."}},
+            .positional = "FOLDER",
+            .positional_help = "A partition's folder, such as /var/lib/kafka/__consumer_offsets-7."}}};
+}
+
+Result<std::vector<log::DamagedRange>> salvage_folder(const std::string& given, bool apply, Environment& environment) {
+  auto& files = environment.files;
+  std::error_code ignored;
+  std::string folder = std::filesystem::absolute(given, ignored).lexically_normal().string();
+  if (folder.size() > 1 && folder.ends_with('/')) folder.pop_back();
+  const auto name = log::parse_folder_name(io::base_name(folder));
+  if (!name || name->kind != log::FolderKind::live || !files.is_directory(folder) ||
+      !files.exists(io::join(io::parent(folder), log::meta_properties_name))) {
+    return fail(ErrorCode::INVALID_REQUEST, "{} is no partition's folder; name one like LOG_DIR/TOPIC-0", given);
+  }
+  if (name->partition.topic == "__cluster_metadata") {
+    return fail(ErrorCode::INVALID_REQUEST,
+                "{} is the metadata log, which cannot skip records; see castellan quorum recover", given);
+  }
+  TRY(const auto lock, log::lock_directory(files, io::parent(folder)));
+  TRY(const auto directory, log::LogDirectory::open(files, io::parent(folder)));
+  return log::salvage(files, folder, directory->open_options(name->partition, environment.clock.wall()), apply);
+}
+
+}  // namespace
+
+Manual salvage_manual() { return salvage_command_line().manual(); }
+
+int run_salvage(std::span<const std::string> arguments, Environment& environment) {
+  const Parsed parsed = salvage_command_line().parse(arguments, environment.files);
+  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+  const bool apply = parsed.has("--yes");
+  bool damage_left = false;
+  for (const std::string& folder : parsed.positionals) {
+    const auto damage = salvage_folder(folder, apply, environment);
+    if (!damage) return end_with(1, fmt::format("castellan salvage: {}\n", damage.error().message), environment);
+    if (damage->empty()) environment.out << fmt::format("{} is not damaged.\n", folder);
+    for (const log::DamagedRange& range : *damage) {
+      environment.out << range.text() << "\n";
+      if (apply)
+        environment.out << fmt::format("  Given up. The bytes are kept in {}.\n", log::salvaged_bytes_path(range));
+    }
+    damage_left |= !apply && !damage->empty();
+  }
+  if (!damage_left) return 0;
+  return end_with(1, "Nothing was given up. If no other replica has these offsets, run again with --yes.\n",
+                  environment);
+}
+
+}  // namespace castellan::cli

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// kafka-server-start.sh [-daemon] FILE [--override KEY=VALUE]...: reads and checks the configuration, then is the node until it is told to end. Exit code 0
+// after SIGTERM, 1 with one line for what cannot be.
+
+#include <ostream>
+
+#include "tools/background.h"
+#include "tools/directory_spelling.h"
+#include "tools/process_title.h"
+#include "tools/server_arguments.h"
+#include "tools/tools.h"
+#include "tools/version.h"
+#include "common/config/mask_secrets.h"
+#include "common/config/server_config.h"
+#include "auth/java_compat/providers.h"
+#include "server/node/run_server.h"
+
+namespace castellan::cli {
+namespace {
+
+constexpr std::string_view server_usage = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n";
+
+Result<config::ServerConfig> read(const ServerArguments& arguments, const io::FileSystem& files, config::ConfigMap& unresolved) {
+  TRY(unresolved, arguments.read(files));
+  TRY(const auto properties, jvm::resolve_providers(unresolved));
+  auto server = config::ServerConfig::parse(properties);
+  if (server) {
+    if (auto supported = server->check_supported(); !supported) server = unexpected(supported.error());
+  }
+  if (!server) return fail(server.error().code, "{}: {}", arguments.file, server.error().message);
+  settle_directory_names(*server, files);
+  return server;
+}
+
+}  // namespace
+
+Manual server_manual() {
+  return {"Runs a broker, a controller or both, as a properties file says, until SIGTERM or Ctrl-C.",
+          {{.entries = {{"-daemon", "", "", "go on in the background, and write to $LOG_DIR/kafkaServer.out"},
+                        {"--override", "", "property=value", "a setting that holds instead of the file's"},
+                        {"--version", "", "", "print the version and end"}},
+            .positional = "server.properties"}}};
+}
+
+int run_server(std::span<const std::string> given, Environment& environment) {
+  if (std::find(given.begin(), given.end(), "--version") != given.end()) {
+    environment.out << kafka_version << " (castellan " << program_version << ")\n";
+    return 0;
+  }
+  const auto arguments = ServerArguments::parse(given);
+  if (!arguments) {
+    environment.err << server_usage << entries_text(server_manual());
+    return 1;
+  }
+  config::ConfigMap unresolved;
+  auto server = read(*arguments, environment.files, unresolved);
+  if (!server) {
+    environment.err << "castellan: " << config::mask_secrets(server.error().message) << "\n";
+    return 1;
+  }
+  if (arguments->background) {
+    if (const auto gone = go_to_background(background_output()); !gone) {
+      environment.err << "castellan: " << gone.error().message << "\n";
+      return 1;
+    }
+  }
+  add_process_title(arguments->file);
+  return node::run_server(*server, std::move(unresolved));
+}
+
+}  // namespace castellan::cli

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The commands of the metadata shell: cat, cd, exit, find, help, history, ls, man, pwd, tree. What is wrong is said on the same output, and ends nothing.
+//
+//   Shell shell(metadata_tree(image), std::cout);
+//   shell.run({"ls", "/image/topics/byName"});
+
+#pragma once
+
+#include <functional>
+#include <iosfwd>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "common/base/result.h"
+#include "tools/json.h"
+#include "tools/shell/node.h"
+
+namespace castellan::cli {
+
+class Shell {
+ public:
+  // `interactive`: with the commands that need a user, and columns for a screen of that width.
+  Shell(ShellNode root, std::ostream& out, bool interactive = false, size_t width = 0)
+      : root_(std::move(root)), out_(out), interactive_(interactive), width_(width) {}
+
+  void run(std::vector<std::string> words);
+  // What cat, find, ls or tree would show, as an array of {"path", "directory", "text"}; only cat and tree have texts.
+  // A path that is not there is an error.
+  Result<Json> as_json(std::span<const std::string> words) const;
+  // One line of a user; it goes into the history.
+  void run_line(const std::string& line);
+  bool ended() const { return ended_; }
+
+  struct Command {
+    std::string_view name;
+    std::string_view arguments;
+    std::string_view description;
+    size_t least, most;  // arguments
+    bool interactive;
+    void (Shell::*run)(std::span<const std::string> arguments);
+  };
+
+ private:
+  struct Found {
+    std::vector<std::string> path;
+    ShellNode node;
+
+    std::string name() const { return path.empty() ? "/" : path.back(); }
+  };
+  // Every node that the path means, in order; none when it is not there.
+  std::vector<Found> look_up(const std::string& path) const;
+  void look_up(std::span<const std::string> parts, Found at, std::vector<Found>& found) const;
+  void print_tree(const ShellNode& node, size_t depth);
+  void print_below(const std::string& path, const ShellNode& node);
+
+  void cat(std::span<const std::string> targets);
+  void cd(std::span<const std::string> target);
+  void exit(std::span<const std::string>) { ended_ = true; }
+  void find(std::span<const std::string> paths);
+  void help(std::span<const std::string>);
+  void history(std::span<const std::string> count);
+  void ls(std::span<const std::string> targets);
+  void man(std::span<const std::string> name);
+  void pwd(std::span<const std::string>);
+  void tree(std::span<const std::string> targets);
+
+  static std::span<const Command> commands();
+
+  ShellNode root_;
+  std::ostream& out_;
+  bool interactive_;
+  size_t width_;
+  std::vector<std::string> directory_;  // the parts of the working directory's path
+  std::vector<std::string> history_;
+  bool ended_ = false;
+};
+
+}  // namespace castellan::cli

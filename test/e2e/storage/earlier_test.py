@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""What an earlier program wrote and offered is there in this one (test/golden/earlier/README.md)."""
+
+import json
+import struct
+import sys
+import tarfile
+import time
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib import wire  # noqa: E402
+from lib.cluster import Cluster  # noqa: E402
+from lib.contents import contents  # noqa: E402
+from lib.group_members import COORDINATOR_ERRORS, call  # noqa: E402
+from lib.node import Node, produce_by, wait_until  # noqa: E402
+from lib.offers import apis_and_metrics, flags, keys  # noqa: E402
+from lib.paths import ROOT, skip, system_under_test  # noqa: E402
+from lib.static_quorum import static_quorum  # noqa: E402
+
+EARLIER = ROOT / "test" / "golden" / "earlier"
+
+
+def setUpModule():
+    if system_under_test() != "castellan":
+        skip("it is our own past")
+
+
+def unpack(name, node):
+    """That node's directory of an archive, as the node's own."""
+    with tarfile.open(EARLIER / f"{name}.tar.xz") as archive:
+        # Debian 12's Python 3.11.2 has no `filter` argument. Later versions read this attribute instead.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(node.folder)
+    (node.folder / f"node-{node.properties['node.id']}").rename(node.data)
+
+
+def expected(name):
+    return json.loads((EARLIER / f"{name}.json").read_text())
+
+
+class Directories(unittest.TestCase):
+    maxDiff = 4000
+
+    def test_a_nodes_directory_opens_whole(self):
+        for name in ("stopped", "killed"):
+            with self.subTest(name), Node(start=False) as node:
+                unpack(name, node)
+                node.start()
+                before = expected(name)
+                self.assertEqual(contents(node, ["readers"]), before["topics"])
+                last = [(None, b"7")]
+                again = wire.record_batch(last, *before["producer"], base_sequence=7, timestamp=4_102_444_800_000)
+                with node.connect() as connection:
+                    self.assertEqual(connection.produce("once", 0, again), (0, 7), "the producer is known")
+                self.assertEqual(
+                    node.produce("codecs", 0, wire.record_batch(last)), before["topics"]["codecs"]["ends"][0][1]
+                )
+                self.assertEqual(node.create_topic("gone"), "gone")
+
+    def test_a_quorums_directories_open_whole(self):
+        def prepare(node):
+            node.format() if node.properties["process.roles"] == "broker" else unpack("quorum", node)
+
+        with static_quorum(prepare=prepare) as quorum:
+            quorum.wait_for_topics(expected("quorum")["topics"])
+            quorum.create("one-more")
+
+
+class GroupsInTheirFormerPartition(unittest.TestCase):
+    """Earlier releases cleared the sign bit of a group's hash (doc/internals/formats/consumer-offsets.md)."""
+
+    GROUP, HASH, TOPIC = "my-group", -1906497762, "__consumer_offsets"
+    FORMER, PROPER = (HASH & 0x7FFFFFFF) % 3, abs(HASH) % 3
+    PROPERTIES = {"offsets.topic.num.partitions": "3", "offsets.topic.replication.factor": "1"}
+
+    def write_as_before(self, node):
+        """Offsets 10 and 11 of t."""
+        key, now = b"\0\1" + wire.string(self.GROUP) + wire.string("t"), int(time.time() * 1000)
+        records = [(key + struct.pack(">i", p), struct.pack(">hqihq", 3, 10 + p, -1, 0, now)) for p in (0, 1)]
+        with wire.Connection(node.port, client_id="__admin_client") as connection:
+            produce_by(connection, self.TOPIC, self.FORMER, wire.record_batch(records))
+
+    def first_offsets_told(self, node):
+        def attempt():
+            call(node, "FindCoordinator", 6, CoordinatorKeys=[self.GROUP])
+            topics = [{"Name": "t", "PartitionIndexes": [0, 1]}]
+            answer = call(node, "OffsetFetch", 7, GroupId=self.GROUP, Topics=topics)
+            return answer["ErrorCode"] not in COORDINATOR_ERRORS and answer["Topics"][0]["Partitions"]
+
+        return [partition["CommittedOffset"] for partition in wait_until(attempt, 60, "a coordinator", interval=0.001)]
+
+    def test_one_node_moves_them_once_before_it_answers(self):
+        node = self.enterContext(Node(properties=self.PROPERTIES))
+        node.create_topic("t", 2)
+        self.assertEqual(self.first_offsets_told(node), [-1, -1])
+        self.write_as_before(node)
+        for _ in range(2):
+            self.assertEqual(self.first_offsets_told(node.restart()), [10, 11])
+        self.assertEqual(node.log_text().count(f"moved group {self.GROUP}"), 1)
+
+    def test_their_new_coordinator_waits_for_the_broker_that_has_them(self):
+        cluster = self.enterContext(Cluster(properties=self.PROPERTIES))
+        cluster.create("t", 2)
+        cluster.ask(lambda c: not call(cluster.nodes[0], "FindCoordinator", 2, Key=self.GROUP)["ErrorCode"])
+        former, proper = (cluster.leader(self.TOPIC, partition) for partition in (self.FORMER, self.PROPER))
+        self.write_as_before(former)
+        former.stop()
+        proper.kill()
+        former.start()
+        wait_until(lambda: "wait to be moved" in former.log_text(), 60, former.log_tail)
+        self.assertEqual(self.first_offsets_told(proper.start()), [10, 11])
+
+    def test_another_broker_is_given_what_it_lacks_when_it_is_back(self):
+        cluster = self.enterContext(Cluster(properties=self.PROPERTIES))
+        cluster.create("t", 2)
+        cluster.wait_all_in_sync()
+        cluster.ask(lambda c: not call(cluster.nodes[0], "FindCoordinator", 2, Key=self.GROUP)["ErrorCode"])
+        former, proper = (cluster.leader(self.TOPIC, partition) for partition in (self.FORMER, self.PROPER))
+        self.assertIsNot(former, proper)
+        self.assertEqual(self.first_offsets_told(proper), [-1, -1])
+        topics = [{"Name": "t", "Partitions": [{"PartitionIndex": 1, "CommittedOffset": 5}]}]
+        call(proper, "OffsetCommit", 8, GroupId=self.GROUP, GenerationIdOrMemberEpoch=-1, Topics=topics)
+        self.write_as_before(former)
+        former.stop()
+        proper.kill()
+        former.start()
+        wait_until(lambda: "wait to be moved" in former.log_text(), 60, former.log_tail)
+        proper.start()
+        wait_until(lambda: f"moved group {self.GROUP}" in former.log_text(), 60, former.log_tail)
+        self.assertEqual(self.first_offsets_told(proper), [10, 5])
+
+
+class Offers(unittest.TestCase):
+    """The lists have a line for each thing offered; nothing may be missing today."""
+
+    def assert_offered(self, name, now):
+        before = (EARLIER / f"{name}.txt").read_text().splitlines()
+        self.assertEqual([line for line in before if line not in set(now)], [], f"{name} that are gone")
+
+    def test_tools_and_their_flags(self):
+        self.assert_offered("flags", flags())
+
+    def test_configuration_keys(self):
+        self.assert_offered("keys", keys())
+
+    def test_apis_and_metrics(self):
+        apis, metrics = apis_and_metrics()
+        self.assert_offered("metrics", metrics)
+        now = {int(key): (int(low), int(high)) for key, low, high in map(str.split, apis)}
+        for line in (EARLIER / "apis.txt").read_text().splitlines():
+            key, low, high = map(int, line.split())
+            with self.subTest(api=key):
+                self.assertIn(key, now)
+                self.assertTrue(now[key][0] <= low and high <= now[key][1], now[key])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The README's commands in a fresh Debian 12 with only git and make. Only with FRESH_DEBIAN=1, as root.
+
+It clones the last commit, so changes that are not committed are not tried. It builds everything, which takes an hour.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib.debian import debootstrap
+from lib.paths import ROOT, skip
+from lib.secure import run
+
+# ROOT SCRIPT. The mounts and all processes end with the namespaces.
+ENTER = """mount --bind "$1" "$1"; cd "$1"; mount -t proc proc proc; mount --rbind /dev dev; mount --rbind /sys sys
+exec chroot . env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin bash -ec "cd /castellan; $2"
+"""
+IMPORT_ALL = """cd test; export CASTELLAN_BIN=/usr/bin/true  # some ask for its path while they are imported
+for file in {e2e,interop}/*/*_test.py; do name=${file%.py}; python3 -c "import ${name//\\//.}"; done"""
+QUICKSTART = """ip link set lo up; make run > /tmp/run.log 2>&1 &
+until grep -q 'Kafka Server started' /tmp/run.log; do kill -0 $! || { cat /tmp/run.log; exit 1; }; sleep 1; done
+kcat -b localhost:9092 -t hello -P <<< "a first record"; kcat -b localhost:9092 -t hello -C -e"""
+
+
+class FreshDebian(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        if not os.environ.get("FRESH_DEBIAN"):
+            skip("scripts/proof debian runs these")
+        cls.root = debootstrap(Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "root", "git,make")
+        for name in ("hosts", "resolv.conf"):
+            shutil.copy(f"/etc/{name}", cls.root / "etc")
+        no_services = cls.root / "usr/sbin/policy-rc.d"  # or installing a package would start its server
+        no_services.write_text("#!/bin/sh\nexit 101\n")
+        no_services.chmod(0o755)
+        run("git", "clone", "--quiet", "--no-hardlinks", ROOT, cls.root / "castellan")
+
+    def shell(self, script, *namespaces):
+        words = ["unshare", "-mpf", "--kill-child", *namespaces, "sh", "-ec", ENTER, "-", self.root, script]
+        done = subprocess.run(words, input="", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout[-8000:])
+        return done.stdout
+
+    def test_1_make_run_builds_and_serves(self):
+        """Only the build's packages are there for the build. The node's fixed ports are in a network of their own."""
+        self.shell("make build; apt-get install -y -qq --no-install-recommends iproute2 kcat")
+        self.assertIn("a first record\n", self.shell(QUICKSTART, "--net"))
+
+    def test_2_the_tests_load_with_debians_python(self):
+        self.assertIn("Python 3.11.2", self.shell("scripts/setup build test; python3 --version"))
+        self.shell(IMPORT_ALL)
+
+    def test_3_make_test_passes(self):
+        self.assertRegex(self.shell("make test"), r"\d+ passed, 0 failed")
+
+
+if __name__ == "__main__":
+    unittest.main()
