@@ -97,6 +97,16 @@ enum class Fault : uint8_t {
   reads_do_not_wait,
   producer_ids_twice,
   broker_epoch_reused,
+  // Feature levels
+  downgrade_keeps_credentials,
+  downgrade_keeps_directories,
+  downgrade_not_atomic,
+  level_inside_transaction,
+  safe_downgrade_removes,
+  level_support_unchecked,
+  unsupported_level_applied,
+  level_change_without_snapshot,
+  downgrade_keeps_segments,
   // Replicas of partitions: found by worlds of brokers
   replica_cut_to_high_watermark,
   replica_epoch_not_told,
@@ -120,6 +130,9 @@ enum class Fault : uint8_t {
   fetch_epoch_unchecked,
   sequences_not_copied,
   earlier_life_in_sync,
+  lease_from_response,
+  lease_waits_for_isr_only,
+  lease_survives_disconnect,
   // Transactions: found by worlds of brokers with transactional producers
   markers_before_commit,
   end_answered_early,
@@ -177,7 +190,7 @@ struct PlantedFault {
   std::string_view sentence;  // what the program does wrong
 
   // Made by brokers, not by the quorum: another kind of world has them (sim/replicas/).
-  bool of_replicas() const { return fault > Fault::broker_epoch_reused; }
+  bool of_replicas() const { return fault >= Fault::replica_cut_to_high_watermark; }
   bool of_transactions() const { return fault >= Fault::markers_before_commit && !of_cluster(); }
   // These need failing disks, background work or groups beside replication.
   bool of_cluster() const { return fault >= Fault::failed_append_kept; }
