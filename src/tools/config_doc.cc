@@ -22,17 +22,26 @@ std::string escape(std::string_view text) {
   return out;
 }
 
-// scripts/settings sees to it that this is so.
+// scripts/settings checks this list against the code.
 constexpr std::string_view without_effect[] = {
 #include "common/config/without_effect.inc"
 };
+
+constexpr std::string_view refused_keys[] = {
+#include "common/config/refused.inc"
+};
+
+std::string_view key_status(const config::Key& key) {
+  if (std::ranges::find(refused_keys, key.name) != std::end(refused_keys)) return "refused";
+  return std::ranges::find(without_effect, key.name) != std::end(without_effect) ? "ignored" : "effective";
+}
 
 // Our own keys, which Apache Kafka does not have; everything else that is internal is for tests.
 bool is_ours(const config::Key& key) { return key.name.starts_with("castellan."); }
 
 void print_keys(std::ostream& out, config::Scope scope) {
   const bool broker = scope == config::Scope::broker;
-  out << "| key | type | default | limits |" << (broker ? " change |" : "") << " what it is for |\n|---|---|---|---|" << (broker ? "---|" : "") << "---|\n";
+  out << "| Key | Status | Type | Default | Valid values |" << (broker ? " Update mode |" : "") << " Description |\n|---|---|---|---|---|" << (broker ? "---|" : "") << "---|\n";
   for (const config::Key& key : config::keys_of(scope)) {
     if (key.internal && !is_ours(key)) continue;
     std::string value = key.required ? "*required*" : !key.default_text ? "" : *key.default_text ? fmt::format("`{}`", key.default_text) : "*empty*";
@@ -42,8 +51,7 @@ void print_keys(std::ostream& out, config::Scope scope) {
     } else if (scope == config::Scope::group) {
       if (auto name = config::broker_key_of_group_key(key.name)) behind = fmt::format(" Broker: `{}`.", *name);
     }
-    if (std::ranges::find(without_effect, key.name) != std::end(without_effect)) behind += " *No effect yet.*";
-    out << fmt::format("| `{}` | {} | {} | {} |{} {}{} |\n", key.name, config::type_name(key.type), value, escape(config::limit_text(key)),
+    out << fmt::format("| `{}` | {} | {} | {} | {} |{} {}{} |\n", key.name, key_status(key), config::type_name(key.type), value, escape(config::limit_text(key)),
                        broker ? fmt::format(" {} |", config::dynamic_name(key.dynamic)) : "", escape(key.documentation), behind);
   }
   out << "\n";
@@ -59,15 +67,20 @@ int run_config_doc(std::span<const std::string> arguments, Environment& environm
   if (!arguments.empty() && arguments[0] == "--help") return end_with(0, "usage: castellan config-doc\n" + entries_text(config_doc_manual()), environment);
   std::ostream& out = environment.out;
   out << "# Configuration\n\n"
-         "Made by `castellan config-doc` from the table in `src/common/config/keys_*.inc`; do not edit.\n\n"
-         "A node reads Kafka's `server.properties`. Unknown keys are named in a warning. Keys that would change security or durability and are not honoured yet\n"
-         "(an authorizer, SSL, SASL, a principal builder, policies, remote storage) make the server refuse to start, with the reason.\n"
-         "`change` says how a broker key is changed: read-only by a restart; per-broker and cluster-wide while it runs, for one broker, or for one or all.\n"
-         "What is marked with *No effect yet* is read, checked and described, and changes nothing here.\n"
-         "Keys that begin with `castellan.` are ours; descriptions show them only where they are set.\n\n"
+         "`castellan config-doc` generates this page from `src/common/config/keys_*.inc`. Do not edit it.\n\n"
+         "A node reads Apache Kafka's `server.properties` format. It logs a warning for each unknown key.\n"
+         "Keys that start with `castellan.` exist only in Castellan. DescribeConfigs shows them only if they are set.\n\n"
+         "| Column | Value | Meaning |\n"
+         "|---|---|---|\n"
+         "| Status | effective | Castellan uses the key. |\n"
+         "| Status | ignored | Castellan validates and describes the key. The value has no other effect. |\n"
+         "| Status | refused | The key requests a Java plugin or tiered storage. A node does not start with it, and names the key. The description lists the exceptions. |\n"
+         "| Update mode | read-only | A change requires a restart. |\n"
+         "| Update mode | per-broker | The key can be changed at run time for one broker. Castellan refuses this for listeners, SASL keys, and SSL keys other than the stores. |\n"
+         "| Update mode | cluster-wide | The key can be changed at run time for one broker or for all. |\n\n"
          "## Brokers and controllers\n\n";
   print_keys(out, config::Scope::broker);
-  out << "## Topics\n\nA topic's own setting holds before the broker's.\n\n";
+  out << "## Topics\n\nA topic setting overrides the broker setting.\n\n";
   print_keys(out, config::Scope::topic);
   out << "## Groups\n\n";
   print_keys(out, config::Scope::group);

@@ -5,8 +5,8 @@
 // hidden(): DescribeConfigs does not show it unless it is set, so that descriptions stay equal. Included by table.cc.
 
 hidden("castellan.http.address", STRING, "", LOW, read_only, any(),
-    "host:port where /metrics, /ready, /live and the cluster's page are served over plain HTTP to whoever can connect; an empty host is every interface, empty is off."),
+    "host:port that serves /metrics, /ready, /live and the web page over HTTP without authentication. An empty host means every interface. Empty disables it."),
 hidden("castellan.http.page.enable", BOOLEAN, null, LOW, read_only, any(),
-    "Whether castellan.http.address serves the page, which shows nodes, topics and groups without a login. Not set: only where there is no authorizer."),
+    "Whether castellan.http.address serves the web page, which shows nodes, topics and groups without a login. Default: only if there is no authorizer."),
 hidden("castellan.log.scrub.bytes.per.second", LONG, "2097152", LOW, read_only, at_least(0),
-    "How fast the broker reads its logs again in the background to find damage. 0 turns the scrub off."),
+    "Rate at which the broker reads its logs in the background to find corruption. 0 disables the scrub."),

@@ -5,8 +5,8 @@
 // hidden(): works, but is not described unless it is set. Included by table.cc.
 
 key("interval.ms", INT, "300000", MEDIUM, cluster_wide, any(),
-    "Time between two pushes of the clients that match."),
+    "Interval between pushes of the clients that match."),
 key("match", LIST, "", MEDIUM, cluster_wide, list(),
-    "Which clients: name=regular expression each, all of them have to match."),
+    "Selects the clients, as name=regular expression. All entries must match."),
 key("metrics", LIST, "", MEDIUM, cluster_wide, list(),
-    "Prefixes of the names of metrics to push; * for all."),
+    "Prefixes of the names of metrics to push. * means all."),
