@@ -3,8 +3,11 @@
 #
 #   make run                  builds, and starts one node on localhost:9092
 #   make cluster              builds, and starts three nodes on localhost:9092, 9094 and 9096
-#   make test                 builds and runs every test
-#   make install PREFIX=DIR   DIR/bin/castellan, castellan-sim, and Kafka's script names beside them
+#   make test                 unit tests, simulator seeds and test/e2e; needs only Debian packages
+#   make interop              the tests against Apache Kafka and other projects' clients
+#   make test-all             both, in one pool of jobs and with one total
+#   make install PREFIX=DIR   DIR/bin/castellan, and Kafka's script names beside it
+#   make sim                  the optimised simulator, build/release/castellan-sim
 #   make package              a .deb and a .tar.gz, in build/packages
 #   make image                a container image, in build/packages
 # HACKING.md has the rest.
@@ -12,10 +15,10 @@
 PREFIX ?= /usr/local
 SHELL := /bin/bash
 
-.PHONY: run cluster build test test-programs test-peers install package image check asan tsan fuzz bench proof lint clean
+.PHONY: run cluster build test interop test-all test-programs test-server test-peers sim install package image check asan tsan fuzz bench proof lint clean
 
 # The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
-test asan tsan proof: export PATH := /usr/bin:$(PATH)
+test interop test-all asan tsan proof: export PATH := /usr/bin:$(PATH)
 
 run:
 	@scripts/run
@@ -29,21 +32,37 @@ build:
 
 test:
 	@scripts/setup build test
+	@scripts/test --suite local
+
+interop:
+	@scripts/setup build test
+	@$(MAKE) --no-print-directory -j2 test-server test-peers
+	@scripts/test --suite interop
+
+test-all:
+	@scripts/setup build test
 	@$(MAKE) --no-print-directory -j2 test-programs test-peers
 	@scripts/test
 
-# Side by side, since one computes and the other mostly waits. Of a build that fails, scripts/test tells.
+# The build computes and test-peers mostly waits, so they run side by side. scripts/test reports a failed build.
 test-programs:
 	@scripts/build all || true
 
+test-server:
+	@scripts/build castellan || true
+
 test-peers:
-	@scripts/setup interop || echo "make test: going on without what could not be installed; the tests that need it will skip"
+	@scripts/setup interop || echo "setup: continuing without the missing packages; the tests that need them will skip"
 	@[ -z "$$LINT" ] || scripts/setup lint || true
 	@cd test && python3 -m lib.prepare && python3 -m lib.class_archive || true
 
+sim:
+	@scripts/setup build
+	@scripts/build -p release castellan-sim
+
 install:
 	@scripts/setup build
-	@scripts/build -p release castellan castellan-sim
+	@scripts/build -p release castellan
 	@scripts/install-tree "$(DESTDIR)$(PREFIX)"
 
 package:

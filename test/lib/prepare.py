@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""python3 -m lib.prepare: fetches and builds what the interop tests would each wait for; `make test` does it beside the
-build. What cannot be had is left to the tests, which skip with the reason."""
+"""python3 -m lib.prepare: fetches and builds what the interop tests would each wait for; `make interop` does it
+beside the build. What cannot be had is left to the tests, which skip with the reason."""
 
 import contextlib
 import os

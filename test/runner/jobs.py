@@ -66,6 +66,7 @@ def run(job: Job) -> Tally:
         took = time.monotonic() - begun
         with _printing:
             tally = job.count(ended)
+            tally.durations.append((took, job.name))
             sanitizers.tell(folder, job.name, tally)
             print(f"{job.name}: {tally.passed} passed in {took:.1f} s", flush=True)
         return tally

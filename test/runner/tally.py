@@ -14,6 +14,7 @@ class Tally:
         self.passed = 0
         self.failures: list[str] = []
         self.skipped: list[str] = []
+        self.durations: list[tuple[float, str]] = []  # seconds of wall time, and the job's name
 
     def fail(self, name: str, why: str = "", logged: Sequence[str] = ()) -> None:
         """The end of `why` is told again in the summary, which is all that some people see of a long run; and
@@ -30,6 +31,7 @@ class Tally:
         self.passed += other.passed
         self.failures += other.failures
         self.skipped += other.skipped
+        self.durations += other.durations
 
     def write(self, path: Path) -> None:
         """For the process that started this one."""
@@ -47,7 +49,8 @@ class Tally:
 
     def summary(self) -> str:
         lines = []
-        for word, names in (("failed:", self.failures), ("skipped:", self.skipped)):
+        slowest = [f"{seconds:6.1f} s  {name}" for seconds, name in sorted(self.durations, reverse=True)[:10]]
+        for word, names in (("slowest:", slowest), ("failed:", self.failures), ("skipped:", self.skipped)):
             if names:
                 lines += [word, *(f"  {name}" for name in names)]
         return "\n".join([*lines, f"{self.passed} passed, {len(self.failures)} failed, {len(self.skipped)} skipped"])

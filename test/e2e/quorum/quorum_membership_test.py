@@ -50,9 +50,6 @@ class Membership(unittest.TestCase):
     def test_one_to_three_to_five_to_one_by_our_tool(self):
         self.one_three_five_one(kind="castellan")
 
-    def test_one_to_three_to_five_to_one_by_apache_kafkas_tool(self):
-        self.one_three_five_one(pause=effort(0.1, 0), kind="kafka")
-
     def test_a_removal_that_would_leave_no_majority_waits_for_one(self):
         with Quorum(["castellan"] * 3, "castellan", start=False) as quorum:
             for controller in quorum.controllers:

@@ -6,11 +6,9 @@ lost.
 KILLS sets how often a leader is killed.
 """
 
-import contextlib
 import os
 import signal
 import statistics
-import subprocess
 import sys
 import time
 import unittest
@@ -18,11 +16,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib import wire  # noqa: E402
 from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.messages import ask  # noqa: E402
-from lib.node import free_ports, wait_until  # noqa: E402
-from lib.paths import ROOT, castellan_binary, need_program  # noqa: E402
+from lib.node import wait_until  # noqa: E402
 
 KILLS = int(os.environ.get("KILLS", 6))
 
@@ -121,63 +117,6 @@ class Replication(unittest.TestCase):
             writer.wait_for_next()
             writer.stop()
             writer.check()
-
-    def test_make_cluster_starts_three_nodes_that_replicate(self):
-        need_program("kcat")
-        port = free_ports(1)[0]
-        with Cluster(start=False) as folders:  # for its folder, which goes in the end
-            data = folders.nodes[0].folder / "cluster"
-            environment = {
-                **os.environ,
-                "CASTELLAN_BIN": str(castellan_binary()),
-                "CASTELLAN_DATA": str(data),
-                "CASTELLAN_PORT": str(port),
-            }
-            with subprocess.Popen([ROOT / "scripts/cluster"], env=environment, stdout=subprocess.DEVNULL) as script:
-                try:
-
-                    def produce():
-                        return (
-                            subprocess.run(
-                                [
-                                    "kcat",
-                                    "-b",
-                                    f"localhost:{port}",
-                                    "-t",
-                                    "greetings",
-                                    "-P",
-                                    "-X",
-                                    "acks=all",
-                                    "-X",
-                                    "message.timeout.ms=5000",
-                                ],
-                                input=b"hello\n",
-                                capture_output=True,
-                                timeout=30,
-                            ).returncode
-                            == 0
-                        )
-
-                    def last_node_names_a_leader():
-                        with contextlib.suppress(OSError), wire.Connection(port + 4) as connection:
-                            return connection.replicas().get("greetings", {}).get(0, [-1])[0] >= 0
-
-                    def replicas():
-                        return len(list(data.glob("node-*/log/greetings-0")))
-
-                    wait_until(produce, 60, "a record is acknowledged")
-                    # Two nodes are enough for that: the third may still be starting.
-                    wait_until(last_node_names_a_leader, 60, "the last node knows the topic")
-                    read = subprocess.run(
-                        ["kcat", "-b", f"localhost:{port + 4}", "-t", "greetings", "-C", "-e"],
-                        capture_output=True,
-                        text=True,
-                        timeout=30,
-                    )
-                    self.assertIn("hello", read.stdout)
-                    wait_until(lambda: replicas() == 3, 60, lambda: f"three replicas, not {replicas()}")
-                finally:
-                    script.terminate()
 
 
 if __name__ == "__main__":

@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""Keys as operators bring them: from config providers, twice in one text, and several for one host."""
+"""Keys as operators bring them: from config providers, and twice in one text."""
 
-import socket
-import ssl
-import unittest
 
 from lib import secure
 from lib.messages import ask
@@ -79,24 +76,3 @@ class KeyMaterialTest(SecuredNodeTest):
 
     def test_one_text_may_be_both_the_key_and_the_chain(self):
         self.assertEqual(self.shown("TWICE"), self.server.der)
-
-
-class SeveralKeysTest(SecuredNodeTest):
-    def test_a_client_gets_the_key_that_it_can_use(self):
-        rsa, store = self.ca.issue("rsa", "/CN=localhost", rsa=True), self.folder / "both.p12"
-        try:
-            for alias, one in (("ec", self.server), ("rsa", rsa)):
-                words = f"-srcalias own -destalias {alias} -srcstorepass {secure.PASSWORD} -storepass {secure.PASSWORD}"
-                secure.run(
-                    "keytool", "-importkeystore", "-srckeystore", one.pkcs12(), "-destkeystore", store, *words.split()
-                )
-        except FileNotFoundError:
-            raise unittest.SkipTest("needs a JDK") from None
-        self.start(BOTH=("SSL", {"ssl.keystore.location": store, "ssl.keystore.password": secure.PASSWORD}))
-        for suites, expected in (("ECDHE+aRSA", rsa), ("ECDHE+aECDSA", self.server)):
-            context = secure.context(self.ca, newest=ssl.TLSVersion.TLSv1_2)
-            context.set_ciphers(suites)
-            with context.wrap_socket(
-                socket.create_connection(("127.0.0.1", self.ports["BOTH"])), server_hostname="localhost"
-            ) as sealed:
-                self.assertEqual(sealed.getpeercert(True), expected.der)

@@ -9,7 +9,6 @@ import shutil
 import socket
 import ssl
 import subprocess
-import unittest
 
 from lib import secure, watching, wire
 from lib.messages import ask
@@ -109,18 +108,6 @@ class TlsTest(SecuredNodeTest):
         ) as tool:
             wait_until(lambda: len(tool.events("producer_send_error")) >= 3, 30, lambda: tool.lines)
             self.assertTrue(tool.events("producer_send_error")[2]["exception"].endswith(".SslAuthenticationException"))
-
-    @unittest.skipUnless(shutil.which("keytool"), "needs a JDK")
-    def test_jks_opens_with_both_passwords_and_unharmed_only(self):
-        path = self.alice.jks("of-the-key")
-        client = {"security.protocol": "SSL", **stores(None, self.ca), **keystore(path)}
-        self.assertIn("ssl.key.password", self.tool("MAPPED", client))
-        client["ssl.key.password"] = "of-the-key"
-        self.assertIn("hers", self.tool("MAPPED", client))
-        whole = path.read_bytes()
-        for content, text in ((whole.replace(b"own", b"owl"), "tampered"), (whole[:300], "cut short")):
-            path.write_bytes(content)
-            self.assertIn(text, self.tool("MAPPED", client))
 
     def test_a_changed_file_is_served_unless_it_is_bad(self):
         with secure.connect(self.ports["WATCHED"], self.ca) as old:

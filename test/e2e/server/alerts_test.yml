@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 # For promtool: ten good minutes, then all goes wrong. The second cluster is the one that loses its controller.
-rule_files: [../../packaging/monitoring/alerts.yml]
+rule_files: [../../../packaging/monitoring/alerts.yml]
 tests:
   - interval: 1m
     input_series:

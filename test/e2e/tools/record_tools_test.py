@@ -3,8 +3,8 @@
 """The tools that write and read records answer golden/record_tools/lines.txt as Apache Kafka's do.
 
 Exit code and standard output are the same, but for times. Each line of our errors is part of theirs, which have stack
-traces around it. Their answers are recorded: ALL_COMMANDS=1 asks them anew, on a node of each kind, and
-RECORD=1 writes down what they say on their own.
+traces around it. Their answers are recorded: RECORD=1 records them again, and
+test/interop/tools/same_record_tools_test.py compares with the live tools.
 """
 
 import json
@@ -23,7 +23,6 @@ from lib.ports import free_ports
 
 GOLDEN = ROOT / "test" / "golden" / "record_tools"
 LINES = [line for line in (GOLDEN / "lines.txt").read_text().splitlines() if line and not line.startswith("#")]
-LIVE = os.environ.get("ALL_COMMANDS")
 GROUP_RESOURCE = 32
 WORDS = {
     "R": "--reader-property",
@@ -143,9 +142,3 @@ class RecordTools(unittest.TestCase):
         if os.environ.get("RECORD"):
             path.write_text("".join(json.dumps(entry) + "\n" for entry in answers(theirs, "kafka").items()))
         self.compare(dict(map(json.loads, path.read_text().splitlines())), answers(ours))
-
-    @unittest.skipUnless(LIVE, "needs ALL_COMMANDS=1")
-    def test_answers_are_those_of_apache_kafkas_tools_on_either_kind_of_node(self):
-        for kind in ("castellan", "kafka"):
-            with self.subTest(kind):
-                self.compare(answers(theirs, kind), answers(ours, kind))

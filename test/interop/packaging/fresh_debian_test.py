@@ -50,15 +50,20 @@ class FreshDebian(unittest.TestCase):
 
     def test_1_make_run_builds_and_serves(self):
         """Only the build's packages are there for the build. The node's fixed ports are in a network of their own."""
-        self.shell("make build; apt-get install -y -qq --no-install-recommends iproute2 kcat")
+        self.shell("scripts/setup build; scripts/build -p release castellan")
+        self.shell("apt-get install -y -qq --no-install-recommends iproute2 kcat")
         self.assertIn("a first record\n", self.shell(QUICKSTART, "--net"))
 
     def test_2_the_tests_load_with_debians_python(self):
         self.assertIn("Python 3.11.2", self.shell("scripts/setup build test; python3 --version"))
         self.shell(IMPORT_ALL)
 
-    def test_3_make_test_passes(self):
+    def test_3_make_test_passes_without_other_toolchains(self):
         self.assertRegex(self.shell("make test"), r"\d+ passed, 0 failed")
+        self.shell("! command -v java mvn npm go")
+
+    def test_4_make_interop_passes(self):
+        self.assertRegex(self.shell("make interop"), r"\d+ passed, 0 failed")
 
 
 if __name__ == "__main__":
