@@ -9,8 +9,9 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
-          description: "See whether it runs, and read the end of its log."
+          summary: "{{ $labels.instance }} does not respond."
+          description: "Check whether the process runs, and read the end of its log."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/node-down.md
 
       - alert: CastellanNoActiveController
         expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
@@ -18,22 +19,25 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no active controller."
-          description: "No partition gets a new leader. Bring a majority of the voters back."
+          description: "Partitions cannot get new leaders. Start a majority of the voters."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/no-active-controller.md
 
       - alert: CastellanNodeWithoutQuorum
         expr: kafka_server_raftmetrics_current_leader < 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader of the quorum."
-          description: "Its metadata gets old. Check its way to the controllers."
+          summary: "{{ $labels.instance }} does not know the quorum leader."
+          description: "Its metadata is stale. Check its connections to the controllers."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/node-without-quorum.md
 
       - alert: CastellanQuorumUnstable
         expr: max by (job) (increase(kafka_controller_kafkacontroller_newactivecontrollerscount[15m])) > 5
         labels: {severity: warning}
         annotations:
-          summary: "The quorum of {{ $labels.job }} elects again and again."
+          summary: "The active controller of {{ $labels.job }} changes repeatedly."
           description: "Check the controllers' disks and the network between them."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/quorum-unstable.md
 
       - alert: CastellanMetadataStandsStill
         expr: castellan_metadata_standstill_seconds > 60
@@ -41,7 +45,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The metadata on {{ $labels.instance }} does not advance."
-          description: "Its /ready says why. Remove this rule where metadata.max.idle.interval.ms is 0."
+          description: "Its /ready response gives the reason. Remove this rule if metadata.max.idle.interval.ms is 0."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/metadata-stalled.md
 
       - alert: CastellanBrokerFenced
         expr: kafka_controller_kafkacontroller_fencedbrokercount > 0
@@ -50,7 +55,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} fenced brokers."
-          description: "Start them, or unregister those that are gone for good."
+          description: "Start them, or unregister those that will not return."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/broker-fenced.md
 
       - alert: CastellanOfflinePartitions
         expr: kafka_controller_kafkacontroller_offlinepartitionscount > 0
@@ -59,7 +65,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} partitions without a leader."
-          description: "They can be neither read nor written. A node's page names them and their brokers."
+          description: "They can be neither read nor written. The web page lists them and their brokers."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/offline-partitions.md
 
       - alert: CastellanUnderMinIsr
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
@@ -67,7 +74,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} leads {{ $value }} partitions below min.insync.replicas."
-          description: "They refuse writes with acks=all until their replicas are back."
+          description: "Writes with acks=all fail until enough replicas are in sync."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/under-min-isr.md
 
       - alert: CastellanUnderReplicated
         expr: kafka_server_replicamanager_underreplicatedpartitions > 0
@@ -75,7 +83,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} leads {{ $value }} under-replicated partitions."
-          description: "A follower is down or too slow. A node's page shows which."
+          description: "A follower is down or too slow. The web page shows which."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/under-replicated.md
 
       - alert: CastellanUncleanElection
         expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[30m]) > 0
@@ -83,6 +92,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has elected a leader that was not in sync."
           description: "Acknowledged records may be lost."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
 
       - alert: CastellanHangingTransaction
         expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
@@ -91,20 +101,23 @@ groups:
         annotations:
           summary: "A transaction hangs on {{ $labels.instance }}."
           description: "Consumers with read_committed wait for it. Run kafka-transactions find-hanging."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/hanging-transaction.md
 
       - alert: CastellanLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has lost a log directory."
+          summary: "{{ $labels.instance }} has an offline log directory."
           description: "Its log names the directory and the error."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/failed-disk.md
 
       - alert: CastellanDamagedPartitions
         expr: castellan_damaged_partitions > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has records that cannot be read."
-          description: "Its log names file and position."
+          summary: "{{ $labels.instance }} has corrupt records."
+          description: "Its log names the file and the position."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/corrupt-partitions.md
 
       - alert: CastellanDescriptorsRunOut
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) castellan_uptime_seconds
@@ -113,11 +126,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has few file descriptors left."
           description: "Raise its limit, or find the clients that leave connections open."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/file-descriptors.md
 
       - alert: CastellanCertificateExpires
         expr: castellan_certificate_valid_seconds < 14 * 86400
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The certificate {{ $labels.subject }} on {{ $labels.instance }} is good for less than 14 days."
+          summary: "The certificate {{ $labels.subject }} on {{ $labels.instance }} expires within 14 days."
           description: "Renew it in the store of listener {{ $labels.listener }}."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/certificate-expiry.md

@@ -13,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import wire  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
-from lib.paths import castellan_binary, skip, system_under_test  # noqa: E402
+from lib.paths import ROOT, castellan_binary, skip, system_under_test  # noqa: E402
 
 
 def setUpModule():
@@ -52,6 +52,14 @@ class Refusals(unittest.TestCase):
         node.properties.update({k.replace("_", "."): v for k, v in properties.items()})
         self.assert_refused(node, *words)
         self.assertEqual(picture(node.data), before, "nothing half-written")
+
+    def test_each_broker_setting_that_the_reference_marks_as_refused_is_refused(self):
+        page = (ROOT / "doc/reference/configuration.md").read_text().split("## Topics")[0]
+        refused = re.findall(r"(?m)^\| `([\w.]+)` \| refused \| (\w+)", page)
+        self.assertGreater(len(refused), 10)
+        for key, kind in refused:
+            with self.subTest(key):
+                self.refused_properties(key, **{key: "true" if kind == "boolean" else "com.example.Plugin"})
 
     # -- directories
 

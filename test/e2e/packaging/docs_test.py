@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The manual's links, paths and metric names resolve, each page is in the index, and each alert has a runbook."""
+
+import os
+import re
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib.paths import ROOT
+
+FOLDERS = [ROOT / name for name in "bench cmake config doc fuzz packaging schema scripts spec src test".split()]
+PAGES = sorted([*ROOT.glob("*.md"), *(page for folder in FOLDERS for page in folder.rglob("*.md"))])
+RUNBOOKS = ROOT / "doc/operations/runbooks"
+
+
+def prose(page):
+    return re.sub(r"(?ms)^ *```.*?^ *```", "", page.read_text())
+
+
+def anchors(page):
+    """As GitHub derives them from the headings."""
+    titles = re.findall(r"(?m)^#+ (.*)", prose(page))
+    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
+
+
+def links(page):
+    """(target file, anchor) of each link that stays in the repository."""
+    for link in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "code", prose(page))):
+        if "://" not in link:
+            path, _, anchor = link.partition("#")
+            yield Path(os.path.normpath(page.parent / path)) if path else page, anchor
+
+
+def without_braces(pattern):
+    if not (choice := re.search(r"\{([^{}]*)\}", pattern)):
+        return [pattern]
+    return [one for word in choice[1].split(",") for one in without_braces(pattern.replace(choice[0], word, 1))]
+
+
+def named_paths(page):
+    """Words in backticks that start with a top-level folder of the repository or of src/, or that name a C++ file."""
+    tops = {path.name for path in [*FOLDERS, *(ROOT / "src").iterdir()]}
+    for quoted in re.findall(r"`([^`\n]+)`", prose(page)):
+        for word in quoted.split():
+            is_path = "/" in word and word.split("/")[0] in tops or word.endswith((".h", ".cc"))
+            if is_path and re.fullmatch(r"[\w./*{},-]+", word):
+                yield from without_braces(word.rstrip("/"))
+
+
+class Manual(unittest.TestCase):
+    maxDiff = None
+
+    def test_each_link_and_anchor_resolves(self):
+        found = [(page, target, anchor) for page in PAGES for target, anchor in links(page)]
+        self.assertGreater(len(found), 200)
+        broken = [
+            f"{page.relative_to(ROOT)}: {os.path.relpath(target, ROOT)}#{anchor}"
+            for page, target, anchor in found
+            if not target.exists() or (anchor and anchor not in anchors(target))
+        ]
+        self.assertEqual(broken, [])
+
+    def test_each_named_path_exists(self):
+        """A path is relative to the top or to src/. A C++ file may be named by the end of its path."""
+        sources = [str(path) for folder in FOLDERS for path in folder.rglob("*") if path.suffix in (".h", ".cc")]
+        generated = (ROOT / "src/protocol/schemac/main.cc").read_text()
+
+        def exists(path):
+            is_source = any(source.endswith(f"/{path}") for source in sources) or f'{path}"' in generated
+            return is_source or any(any(base.glob(path)) for base in (ROOT, ROOT / "src"))
+
+        found = [(page, path) for page in PAGES for path in named_paths(page)]
+        self.assertGreater(len(found), 200)
+        self.assertEqual([f"{page.relative_to(ROOT)}: {path}" for page, path in found if not exists(path)], [])
+
+    def test_each_page_is_in_an_index(self):
+        listed = {target for index in (ROOT / "doc").rglob("README.md") for target, _ in links(index)}
+        pages = set((ROOT / "doc").rglob("*.md")) - {ROOT / "doc/README.md"}
+        self.assertEqual(sorted(pages - listed), [])
+
+    def test_each_metric_in_the_operations_guide_is_in_the_reference(self):
+        reference = (ROOT / "doc/reference/metrics.md").read_text()
+        guide = "".join(page.read_text() for page in (ROOT / "doc/operations").rglob("*.md"))
+        named = set(re.findall(r"`((?:kafka|castellan|process)_\w+)`", guide))
+        self.assertGreater(len(named), 10)
+        self.assertEqual([name for name in sorted(named) if f"`{name}`" not in reference], [])
+
+    def test_each_alert_links_to_its_own_runbook(self):
+        rules = (ROOT / "packaging/monitoring/alerts.yml").read_text().split("- alert: ")[1:]
+        self.assertTrue(rules)
+        for rule in rules:
+            alert = rule.split()[0]
+            with self.subTest(alert):
+                url = re.search(r"runbook_url: file:///usr/share/doc/castellan/(\S+)", rule)
+                self.assertTrue(url, "it has no runbook_url")
+                runbook = ROOT / url[1]
+                self.assertIn(f"`{alert}`", runbook.read_text())
+                self.assertRegex((RUNBOOKS / "README.md").read_text(), rf"`{alert}` .*\({runbook.name}\)")
+
+
+if __name__ == "__main__":
+    unittest.main()
