@@ -43,6 +43,7 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(KERBEROS REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
 set_property(TARGET PkgConfig::KERBEROS PROPERTY INTERFACE_INCLUDE_DIRECTORIES "")  # its headers are in the usual place too
 pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # only its headers: it is loaded when needed (auth/sasl/oauth/http.h)
+pkg_check_modules(EDIT REQUIRED libedit)  # likewise (tools/shell/line_editor.h)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 set_property(TARGET PkgConfig::RE2 PROPERTY INTERFACE_COMPILE_OPTIONS "")  # it asks for C++11
 find_package(GTest REQUIRED)

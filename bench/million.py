@@ -83,32 +83,33 @@ def quorum(kind, count):
     return controllers
 
 
-figures = Figures(f"a controller with {PARTITIONS} partitions")
-for _ in range(rounds(1)):
-    for kind in KINDS:
-        [alone] = quorum(kind, 1)
-        with alone:
-            before = alone.checkpoints()
-            alone.start(wait=False)
-            alone.write(1, 300)
-            figures.add("start to the first write", kind, time.monotonic() - alone.started_at)
-            loaded = alone.cpu_seconds()
-            figures.add("start to the first write, CPU", kind, loaded)
-            figures.add("resident memory", kind, alone.resident_kib() / 1024)
-            # Time alone brings it on; an idle controller does nothing else that counts.
-            wait_until(lambda: alone.checkpoints()[-1] > before[-1], 300, "a snapshot is written")
-            figures.add("a snapshot, CPU", kind, alone.cpu_seconds() - loaded)
-            figures.add("resident memory, highest", kind, alone.resident_peak_kib() / 1024)
-        full, empty = quorum(kind, 2)
-        with full, empty:
-            full.start(wait=False)
-            wait_until(full.ready, 300, "the first of two is up")
-            time.sleep(1)
-            empty.start(wait=False)
-            # Neither has a majority alone: what is acknowledged is on the one that had nothing.
-            full.write(1, 600)
-            figures.add("a new follower's start to the first write", kind, time.monotonic() - empty.started_at)
-            time.sleep(10)  # it has the snapshot; now it loads it
-            figures.add("a new follower until it has loaded all, CPU", kind, empty.cpu_seconds())
-            figures.add("resident memory of that follower", kind, empty.resident_kib() / 1024)
-figures.report({**dict.fromkeys(figures.order, "s"), **{q: "MiB" for q in figures.order if "memory" in q}}, dict.fromkeys(figures.order, "less"))
+if __name__ == "__main__":
+    figures = Figures(f"a controller with {PARTITIONS} partitions")
+    for _ in range(rounds(1)):
+        for kind in KINDS:
+            [alone] = quorum(kind, 1)
+            with alone:
+                before = alone.checkpoints()
+                alone.start(wait=False)
+                alone.write(1, 300)
+                figures.add("start to the first write", kind, time.monotonic() - alone.started_at)
+                loaded = alone.cpu_seconds()
+                figures.add("start to the first write, CPU", kind, loaded)
+                figures.add("resident memory", kind, alone.resident_kib() / 1024)
+                # Time alone brings it on; an idle controller does nothing else that counts.
+                wait_until(lambda: alone.checkpoints()[-1] > before[-1], 300, "a snapshot is written")
+                figures.add("a snapshot, CPU", kind, alone.cpu_seconds() - loaded)
+                figures.add("resident memory, highest", kind, alone.resident_peak_kib() / 1024)
+            full, empty = quorum(kind, 2)
+            with full, empty:
+                full.start(wait=False)
+                wait_until(full.ready, 300, "the first of two is up")
+                time.sleep(1)
+                empty.start(wait=False)
+                # Neither has a majority alone: what is acknowledged is on the one that had nothing.
+                full.write(1, 600)
+                figures.add("a new follower's start to the first write", kind, time.monotonic() - empty.started_at)
+                time.sleep(10)  # it has the snapshot; now it loads it
+                figures.add("a new follower until it has loaded all, CPU", kind, empty.cpu_seconds())
+                figures.add("resident memory of that follower", kind, empty.resident_kib() / 1024)
+    figures.report({**dict.fromkeys(figures.order, "s"), **{q: "MiB" for q in figures.order if "memory" in q}}, dict.fromkeys(figures.order, "less"))

@@ -13,13 +13,13 @@ bundle() {
   bundled+=("${@:2}")
 }
 
-# bundle_libraries DIR PROGRAM...: all that they are linked with, and what is loaded on demand: libcurl for OAuth, and
-# OpenSSL's ciphers for old keystores.
+# bundle_libraries DIR PROGRAM...: all that they are linked with, and what is loaded on demand: libcurl for OAuth,
+# libedit for the metadata shell, and OpenSSL's ciphers for old keystores.
 bundle_libraries() {
-  local linked
-  linked=$(ldd "${@:2}" "$libraries/libcurl.so.4" | awk '$2 == "=>" { print ($3 == "not" ? $1 : $3) }' | sort -u)
+  local linked on_demand=("$libraries/libcurl.so.4" "$libraries/libedit.so.2")
+  linked=$(ldd "${@:2}" "${on_demand[@]}" | awk '$2 == "=>" { print ($3 == "not" ? $1 : $3) }' | sort -u)
   # shellcheck disable=SC2086  # a word each
-  bundle "$1" $linked "$libraries/libcurl.so.4"
+  bundle "$1" $linked "${on_demand[@]}"
   bundle "$1/ossl-modules" "$libraries/ossl-modules/legacy.so"
 }
 

@@ -151,6 +151,12 @@ Result<void> Connection::learn_versions(Deadline deadline) {
 
 Result<void> Connection::ask_message(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
                                      int16_t version_min, Deadline deadline, int16_t version_max) {
+  TRY_VOID(ask_keeping_body(request_info, request, response_info, response, version_min, deadline, version_max));
+  return {};
+}
+
+Result<Bytes> Connection::ask_keeping_body(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
+                                           int16_t version_min, Deadline deadline, int16_t version_max) {
   const wire::ApiInfo& api = *wire::find_api(request_info.key);
   const auto found = versions_.find(request_info.key);
   const int16_t first = found == versions_.end() ? int16_t{1} : std::max({found->second.first, api.valid.first, version_min});
@@ -158,9 +164,10 @@ Result<void> Connection::ask_message(const wire::MessageInfo& request_info, cons
   if (first > last) return fail(ErrorCode::UNSUPPORTED_VERSION, "{} does not support {} version {} or later", name(), api.name, version_min);
   wire::Writer writer;
   TRY_VOID(wire::encode_message(request_info, request, last, writer));
-  TRY(const auto answer, exchange(request_info.key, last, writer.take_bytes(), deadline));
+  TRY(auto answer, exchange(request_info.key, last, writer.take_bytes(), deadline));
   wire::Reader reader(answer);
-  return wire::decode_message(response_info, response, last, reader);
+  TRY_VOID(wire::decode_message(response_info, response, last, reader));
+  return answer;
 }
 
 }  // namespace castellan::client

@@ -60,6 +60,11 @@ class Connection {
     TRY_VOID(ask_message(Request::info(), &request, Response::info(), &response, version_min, deadline));
     return response;
   }
+  // For a response with records: they point into the bytes that are returned.
+  template <class Request, class Response>
+  Result<Bytes> ask_for_records(const Request& request, Response& response, int16_t version_min, Deadline deadline) {
+    return ask_keeping_body(Request::info(), &request, Response::info(), &response, version_min, deadline, INT16_MAX);
+  }
   // `response` is in its default state.
   Result<void> ask_message(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
                            int16_t version_min, Deadline deadline, int16_t version_max = INT16_MAX);
@@ -67,6 +72,8 @@ class Connection {
 
  private:
   Connection(io::Endpoint to, std::string client_id) : to_(std::move(to)), client_id_(std::move(client_id)) {}
+  Result<Bytes> ask_keeping_body(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
+                                 int16_t version_min, Deadline deadline, int16_t version_max);
   Result<void> connect(Deadline deadline);
   Result<void> shake_hands(Deadline deadline);
   // Waits for what a step of the transport wants; an error when the step says that the connection is over.

@@ -28,7 +28,7 @@ constexpr Tool table[] = {
     {"cluster", "kafka-cluster.sh", "show the cluster's id, its nodes and what they can do; take out a node that is gone", run_cluster, cluster_manual},
     {"dump-log", "kafka-dump-log.sh", "show what is in the files of a log", run_dump_log, dump_log_manual},
     {"salvage", "", "give up the damaged batches of a partition, so that the rest can be read", run_salvage, salvage_manual},
-    {"metadata-shell", "kafka-metadata-shell.sh", "look around in the cluster's metadata as a file has it", run_metadata_shell, metadata_shell_manual},
+    {"metadata-shell", "kafka-metadata-shell.sh", "look around in the cluster's metadata, live or in a file", run_metadata_shell, metadata_shell_manual},
     admin_tool<admin::topics_tool>("topics", "kafka-topics.sh", "create, list, describe, grow and delete topics"),
     admin_tool<admin::configs_tool>("configs", "kafka-configs.sh", "show and change settings, quotas and SCRAM passwords"),
     admin_tool<admin::acls_tool>("acls", "kafka-acls.sh", "list, add and remove access rules"),

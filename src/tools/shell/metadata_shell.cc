@@ -1,77 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// `castellan metadata-shell`, kafka-metadata-shell.sh: a look around in the cluster's metadata as a file has it, a snapshot or a segment of the metadata log.
+// `castellan metadata-shell`, kafka-metadata-shell.sh: a look around in the cluster's metadata, as the controllers have committed it or as a file has it.
 // doc/reference/tools/metadata-shell.md.
 
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <iostream>
 
-#include "tools/dump_log/batch_file.h"
-#include "tools/shell/image_tree.h"
-#include "tools/shell/shell.h"
+#include "tools/admin_connection.h"
+#include "tools/input_file.h"
+#include "tools/shell/cluster_source.h"
+#include "tools/shell/file_source.h"
+#include "tools/shell/line_editor.h"
+#include "tools/shell/shell_arguments.h"
+#include "tools/shell/shell_session.h"
 #include "tools/terminal.h"
 #include "tools/tools.h"
-#include "metadata/image/apply.h"
-#include "protocol/record/reader.h"
 
 namespace castellan::cli {
 namespace {
 
-constexpr const char* shell_usage = "usage: kafka-metadata-shell [-h] [--json] --snapshot SNAPSHOT [command ...]\n";
+constexpr const char* shell_usage =
+    "usage: kafka-metadata-shell [-h] [--json] (--snapshot SNAPSHOT | --controllers CONTROLLERS [--config CONFIG]) [--at-offset OFFSET] [command ...]\n";
+constexpr const char* shell_prompt = ">> ";
 
-struct Arguments {
-  std::string snapshot;
-  std::vector<std::string> command;
-  bool json = false;
-  std::optional<int> exit_code;  // say the usage and end
-};
+// On a terminal Ctrl-C ends the line or the command, not the shell.
+volatile std::sig_atomic_t shell_interrupted = 0;
+bool is_shell_interrupted() { return shell_interrupted != 0; }
 
-Arguments parse(std::span<const std::string> given) {
-  Arguments arguments;
-  for (size_t i = 0; i < given.size(); ++i) {
-    const std::string& word = given[i];
-    if (word == "-h" || word == "--help") {
-      arguments.exit_code = 0;
-    } else if (word == "--json") {
-      arguments.json = true;
-    } else if (word == "-s" || word == "--snapshot") {
-      if (++i < given.size()) arguments.snapshot = given[i];
-    } else if (word.starts_with("--snapshot=")) {
-      arguments.snapshot = word.substr(11);
-    } else if (word.starts_with("-") && arguments.command.empty()) {
-      arguments.exit_code = 1;
-    } else {
-      arguments.command.push_back(word);
-    }
-  }
-  if (arguments.snapshot.empty() && !arguments.exit_code) arguments.exit_code = 1;
-  return arguments;
+void let_interrupt_end_the_command() {
+  struct sigaction action{};
+  action.sa_handler = [](int) { shell_interrupted = 1; };
+  ::sigaction(SIGINT, &action, nullptr);
 }
 
-// What a file alone can say: changes of things that came before it are passed over, and so is what cannot be read; both are counted.
-Result<image::Image> read_metadata(io::FileSystem& files, const std::string& path, size_t& passed_over) {
-  TRY(BatchFile file, BatchFile::open(files, path));
-  image::Replay replay;
-  for (uint64_t position = 0;;) {
-    TRY(const auto bytes, file.at(position, file.size()));
-    if (!bytes) break;
-    const record::BatchView batch(*bytes);
-    position += bytes->size();
-    if (batch.is_control()) continue;
-    record::RecordReader records(batch);
-    record::Record record;
-    while (true) {
-      TRY(const bool more, records.next(record));
-      if (!more) break;
-      const auto decoded = image::decode_metadata_record(record.value.value_or(BytesView()));
-      if (!decoded || !replay.apply(*decoded, Offset{record.offset})) ++passed_over;
-    }
-    replay.set_provenance(Epoch{batch.leader_epoch()}, WallTime{batch.max_timestamp()});
+Result<std::unique_ptr<MetadataSource>> open_metadata_source(const ShellArguments& arguments, Environment& environment) {
+  if (!arguments.snapshot.empty()) return open_file_source(environment.files, arguments.snapshot, environment.err);
+  config::ConfigMap properties;
+  if (!arguments.config.empty()) {
+    TRY(properties, read_properties(arguments.config, environment.files));
   }
-  return replay.stable();
+  TRY(auto options, cluster_options("--controllers", arguments.controllers, properties, "kafka-metadata-shell"));
+  return std::make_unique<ClusterSource>(make_quorum_reader(std::move(options), is_shell_interrupted), environment.err);
 }
 
 size_t screen_width() {
@@ -79,54 +52,84 @@ size_t screen_width() {
   return ::isatty(STDOUT_FILENO) && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
-void talk(Shell& shell, std::ostream& out) {
-  out << "[ Kafka Metadata Shell ]\n>> " << std::flush;
-  for (std::string line; std::getline(std::cin, line);) {
-    shell.run_line(line);
-    if (shell.ended() || !out) return;
-    out << ">> " << std::flush;
+int report_shell_error(const Error& error, Environment& environment) {
+  clear_progress();
+  environment.err << fmt::format("Error: {}\n", error.message);
+  return 1;
+}
+
+// Null without a terminal.
+std::unique_ptr<LineEditor> open_line_editor(Shell& shell, std::ostream& err) {
+  if (!::isatty(STDIN_FILENO) || !::isatty(STDOUT_FILENO)) return nullptr;
+  auto editor = LineEditor::open(shell_prompt, std::bind_front(&Shell::completions, &shell), screen_width());
+  if (!editor) {
+    err << fmt::format("There is no line editing: {}\n", editor.error().message);
+    return nullptr;
   }
-  out << "\n";
+  let_interrupt_end_the_command();
+  return std::move(*editor);
+}
+
+std::optional<std::string> read_plain_line(std::ostream& out) {
+  out << shell_prompt << std::flush;
+  std::string line;
+  return std::getline(std::cin, line) ? std::optional(line) : std::nullopt;
+}
+
+// Without a terminal the commands are a script's, which learns of a failure by the exit code.
+int talk(ShellSession& session, Environment& environment) {
+  std::ostream& out = environment.out;
+  out << "[ Kafka Metadata Shell ]\n" << std::flush;
+  const auto editor = open_line_editor(session.shell(), environment.err);
+  int exit_code = 0;
+  while (!session.shell().ended() && out) {
+    const auto line = editor ? editor->read_line() : read_plain_line(out);
+    if (const auto done = session.run_line(line.value_or("")); !done) exit_code = report_shell_error(done.error(), environment);
+    if (!line || is_shell_interrupted()) out << "\n";
+    out << std::flush;
+    shell_interrupted = 0;
+    if (!line) break;
+  }
+  return editor ? 0 : exit_code;
 }
 
 }  // namespace
 
 Manual metadata_shell_manual() {
-  return {"Shows the cluster's metadata as it is in a file: a snapshot (.checkpoint), or a segment of the metadata log.\n"
-          "Runs a command (ls, cat, tree, find); without one it asks for commands until exit.",
-          {{.entries = {{"--snapshot", "-s", "SNAPSHOT", "the file"}, {"--json", "", "", "prints what the command finds as one JSON array"}}, .positional = "[command ...]"}}};
+  return {"Shows the metadata of a running cluster, or of a file: a snapshot (.checkpoint), or a segment of the metadata log.\n"
+          "Runs a command (ls, cat, tree, find, diff, watch); without one it asks for commands until exit.",
+          {{.entries = {{"--snapshot", "-s", "SNAPSHOT", "the file"},
+                        {"--controllers", "-C", "CONTROLLERS", "the controllers of a running cluster: id@host:port,... or host:port,..."},
+                        {"--bootstrap-controller", "", "CONTROLLERS", "the same"},
+                        {"--config", "-c", "CONFIG", "a properties file for the connection to the controllers"},
+                        {"--command-config", "", "CONFIG", "the same"},
+                        {"--at-offset", "", "OFFSET", "shows the metadata as it was after the record at this offset"},
+                        {"--json", "", "", "prints what the command finds as one JSON array"}},
+            .positional = "[command ...]"}}};
 }
 
 int run_metadata_shell(std::span<const std::string> given, Environment& environment) {
   on_interrupt_say("Nothing was changed.");
-  const Arguments arguments = parse(given);
-  if (arguments.exit_code) return end_with(*arguments.exit_code, shell_usage + entries_text(metadata_shell_manual()), environment);
-  // A node that runs may clean the file away while it is read.
-  const std::string lock_path = io::join(io::parent(io::parent(arguments.snapshot)), ".lock");
-  Result<std::unique_ptr<io::FileLock>> lock(nullptr);
-  if (environment.files.exists(lock_path)) lock = environment.files.lock(lock_path);
-  if (!lock) {
-    environment.err << fmt::format("Error: {}. No broker or controller may use the directory meanwhile: stop it, or copy the file elsewhere.\n", lock.error().message);
-    return 1;
-  }
-  size_t passed_over = 0;
-  const auto image = read_metadata(environment.files, arguments.snapshot, passed_over);
-  if (!image) {
-    environment.err << fmt::format("Error: {}: {}\n", arguments.snapshot, image.error().message);
-    return 1;
-  }
-  if (passed_over > 0) environment.err << fmt::format("{} records of {} change what came before it, or cannot be read: they are passed over\n", passed_over, arguments.snapshot);
-  if (arguments.json) {
-    const auto rows = Shell(metadata_tree(*image), environment.out).as_json(arguments.command);
-    return end_with(rows ? 0 : 1, (rows ? rows->text() : rows.error().message) + "\n", environment);
-  }
-  if (!arguments.command.empty()) {
-    Shell(metadata_tree(*image), environment.out).run(arguments.command);
-    return 0;
-  }
-  Shell shell(metadata_tree(*image), environment.out, true, screen_width());
-  talk(shell, environment.out);
-  return 0;
+  const auto arguments = parse_shell_arguments(given);
+  const std::string help = shell_usage + entries_text(metadata_shell_manual());
+  if (!arguments) return end_with(1, fmt::format("{}\nError: {}\n", help, arguments.error().message), environment);
+  if (arguments->help) return end_with(0, help, environment);
+  const auto source = open_metadata_source(*arguments, environment);
+  if (!source) return report_shell_error(source.error(), environment);
+  const bool interactive = arguments->command.empty() && !arguments->json;
+  ShellSession session(**source, environment.out, environment.err,
+                       {.at_offset = arguments->at_offset,
+                        .interactive = interactive,
+                        .width = interactive ? screen_width() : 0,
+                        .stop_watching = [] { return is_shell_interrupted() || !output_is_wanted(); }});
+  // diff reads only the offsets that it compares.
+  auto done = !arguments->command.empty() && arguments->command.front() == "diff" ? Result<void>() : session.refresh();
+  if (done && !arguments->json) done = session.run(arguments->command);
+  if (!done) return report_shell_error(done.error(), environment);
+  if (interactive) return talk(session, environment);
+  if (!arguments->json) return 0;
+  const auto rows = session.shell().as_json(arguments->command);
+  return end_with(rows ? 0 : 1, (rows ? rows->text() : rows.error().message) + "\n", environment);
 }
 
 }  // namespace castellan::cli

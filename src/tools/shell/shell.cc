@@ -54,19 +54,28 @@ void add_node_rows(Json& rows, const std::string& path, const ShellNode& node, b
 
 std::span<const Shell::Command> Shell::commands() {
   static constexpr Command all[] = {
-      {"cat", "targets [targets ...]", "Show the contents of metadata files.", 1, any_number, false, &Shell::cat},
-      {"cd", "[target]", "Set the current working directory.", 0, 1, true, &Shell::cd},
+      {"cat", "targets [targets ...]", "Show the contents of metadata files.", 1, any_number, false, &Shell::cat, true},
+      {"cd", "[target]", "Set the current working directory.", 0, 1, true, &Shell::cd, true},
+      {"diff", "from to [paths ...]", "Show what changed between two offsets of the metadata log.", 2, any_number, false, &Shell::diff},
       {"exit", "", "Exit the metadata shell.", 0, 0, true, &Shell::exit},
-      {"find", "[paths ...]", "Search for nodes in the directory hierarchy.", 0, any_number, false, &Shell::find},
+      {"find", "[paths ...]", "Search for nodes in the directory hierarchy.", 0, any_number, false, &Shell::find, true},
       {"help", "", "Display this help message.", 0, 0, true, &Shell::help},
       {"history", "[numEntriesToShow]", "Print command history.", 0, 1, true, &Shell::history},
-      {"ls", "[targets ...]", "List metadata nodes.", 0, any_number, false, &Shell::ls},
+      {"ls", "[targets ...]", "List metadata nodes.", 0, any_number, false, &Shell::ls, true},
       {"man", "cmd", "Show the help text for a specific command.", 1, 1, true, &Shell::man},
       {"pwd", "", "Print the current working directory.", 0, 0, true, &Shell::pwd},
-      {"tree", "targets [targets ...]", "Show the contents of metadata nodes in a tree structure.", 1, any_number, false, &Shell::tree},
+      {"tree", "targets [targets ...]", "Show the contents of metadata nodes in a tree structure.", 1, any_number, false, &Shell::tree, true},
+      {"watch", "[paths ...]", "Show each change as it is committed, until Ctrl-C.", 0, any_number, false, &Shell::watch},
   };
   return all;
 }
+
+bool Shell::is_offered(const Command& command) const {
+  if (command.run == &Shell::diff || command.run == &Shell::watch) return hooks.diff && hooks.watch;
+  return interactive_ || !command.interactive;
+}
+
+std::vector<std::string> Shell::absolute(const std::string& path) const { return parts_of(directory_, path); }
 
 void Shell::run(std::vector<std::string> words) {
   while (!words.empty() && words.back().empty()) words.pop_back();
@@ -75,14 +84,14 @@ void Shell::run(std::vector<std::string> words) {
   std::vector<std::string_view> names;
   std::string_view longer;  // that begins like it
   for (const Command& command : commands()) {
-    if (command.interactive && !interactive_) continue;
+    if (!is_offered(command)) continue;
     names.push_back(command.name);
     if (command.name.starts_with(name)) longer = command.name;
     if (command.name != name) continue;
     const size_t arguments = words.size() - 1;
     if (arguments < command.least) out_ << "too few arguments\n";
     else if (arguments > command.most) out_ << fmt::format("unrecognized arguments: '{}'\n", words[command.most + 1]);
-    else (this->*command.run)(std::span(words).subspan(1));
+    else if (!command.reads_tree || !hooks.before_reading || hooks.before_reading()) (this->*command.run)(std::span(words).subspan(1));
     return;
   }
   if (!longer.empty()) out_ << fmt::format("invalid choice: '{}': did you mean '{}'?\n", name, longer);

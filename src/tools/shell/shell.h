@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The commands of the metadata shell: cat, cd, exit, find, help, history, ls, man, pwd, tree. What is wrong is said on the same output, and ends nothing.
+// The commands of the metadata shell: cat, cd, diff, exit, find, help, history, ls, man, pwd, tree, watch. What is wrong is said on the same output, and ends nothing.
 //
 //   Shell shell(metadata_tree(image), std::cout);
 //   shell.run({"ls", "/image/topics/byName"});
@@ -33,6 +33,19 @@ class Shell {
   // One line of a user; it goes into the history.
   void run_line(const std::string& line);
   bool ended() const { return ended_; }
+  // The working directory keeps its path.
+  void set_root(ShellNode root) { root_ = std::move(root); }
+  // The parts of the path, without "." and "..".
+  std::vector<std::string> absolute(const std::string& path) const;
+  // Everything that the last word of the line could become: commands or paths, directories with their slash.
+  std::vector<std::string> completions(std::string_view line) const;
+
+  // For metadata that has a history (tools/shell/shell_session.h). Without them there is neither diff nor watch.
+  struct Hooks {
+    std::function<bool()> before_reading;  // the tree; false: the command does not run
+    std::function<void(std::span<const std::string>)> diff;
+    std::function<void(std::span<const std::string>)> watch;
+  } hooks;
 
   struct Command {
     std::string_view name;
@@ -41,6 +54,7 @@ class Shell {
     size_t least, most;  // arguments
     bool interactive;
     void (Shell::*run)(std::span<const std::string> arguments);
+    bool reads_tree = false;
   };
 
  private:
@@ -58,6 +72,7 @@ class Shell {
 
   void cat(std::span<const std::string> targets);
   void cd(std::span<const std::string> target);
+  void diff(std::span<const std::string> arguments) { hooks.diff(arguments); }
   void exit(std::span<const std::string>) { ended_ = true; }
   void find(std::span<const std::string> paths);
   void help(std::span<const std::string>);
@@ -66,8 +81,10 @@ class Shell {
   void man(std::span<const std::string> name);
   void pwd(std::span<const std::string>);
   void tree(std::span<const std::string> targets);
+  void watch(std::span<const std::string> paths) { hooks.watch(paths); }
 
   static std::span<const Command> commands();
+  bool is_offered(const Command& command) const;
 
   ShellNode root_;
   std::ostream& out_;

@@ -125,6 +125,7 @@ TEST(MetadataShell, shows_what_a_snapshot_of_apache_kafka_has) {
   EXPECT_TRUE(show({"cat", "/image/scram/SCRAM-SHA-256/alice"}).starts_with("ScramCredentialData(salt="));
   EXPECT_TRUE(show({"cat", "/image/topics/byName/*/0"}).starts_with("PartitionRegistration(replicas=["));
   EXPECT_TRUE(show({"cat", "/image/cluster/controllers/1"}).starts_with("ControllerRegistration(id=1, incarnationId="));
+  EXPECT_TRUE(run_on(*files, {"-s", snapshot, "--at-offset", "5", "ls"}).err.contains("a snapshot has no earlier offsets"));
   // Everything there can be looked at.
   EXPECT_EQ(show({"find", "/"}).find("no such"), std::string::npos);
   EXPECT_GT(show({"tree", "/"}).size(), 4000u);
