@@ -86,6 +86,7 @@ class Node:
         self.data = self.folder / "data"
         self.port, self.controller_port = free_ports(2)
         self.process = None
+        self.program = None  # of the kind castellan: another one than the program under test
         self.properties = {
             "process.roles": "broker,controller", "node.id": "1", "controller.listener.names": "CONTROLLER",
             "controller.quorum.bootstrap.servers": f"127.0.0.1:{self.controller_port}",
@@ -131,13 +132,13 @@ class Node:
         arguments = ["format", "-t", CLUSTER_ID, "-c", str(self.write_properties()), "--standalone"]
         if self.kind != "castellan":
             return maven.java("kafka.tools.StorageTool", *arguments, version=self.kafka_version())
-        return [str(castellan_binary()), "storage", *arguments]
+        return [str(self.program or castellan_binary()), "storage", *arguments]
 
     def server_command(self):
         path = str(self.write_properties())
         if self.kind != "castellan":
             return maven.java("kafka.Kafka", path, heap="1g" if self.full_speed else "512m", quick=not self.full_speed, version=self.kafka_version())
-        return [str(castellan_binary()), "server", path]
+        return [str(self.program or castellan_binary()), "server", path]
 
     def format(self):
         command = self.format_command()

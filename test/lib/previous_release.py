@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The program of the commit that upgrades are tested from.
+
+PREVIOUS_CASTELLAN_BIN names it. With BUILD_PREVIOUS=1 it is built from this repository's history instead, once.
+"""
+
+import os
+import subprocess
+from pathlib import Path
+
+from lib.paths import INTEROP, ROOT, skip
+
+COMMIT = "524db51"
+
+
+def previous_binary() -> Path:
+    if "PREVIOUS_CASTELLAN_BIN" in os.environ:
+        return Path(os.environ["PREVIOUS_CASTELLAN_BIN"]).resolve()
+    if not os.environ.get("BUILD_PREVIOUS"):
+        skip(f"needs the program of commit {COMMIT}: set PREVIOUS_CASTELLAN_BIN, or BUILD_PREVIOUS=1 to build it")
+    tree = INTEROP / f"castellan-{COMMIT}"
+    program = tree / "build" / "dev" / "castellan"
+    if not program.exists():
+        archive = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, capture_output=True)
+        if archive.returncode:
+            skip(f"needs commit {COMMIT}: it is not in this repository's history")
+        tree.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
+        subprocess.run([tree / "scripts" / "build", "castellan"], check=True, stdout=subprocess.DEVNULL)
+    return program
