@@ -58,6 +58,15 @@ groups:
           description: "Start them, or unregister those that will not return."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/broker-fenced.md
 
+      - alert: CastellanIsolatedPartitions
+        expr: castellan_isolated_partitions > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses records for {{ $value }} partitions."
+          description: "It reaches no controller, and a replica that could be elected does not fetch from it."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/isolated-partitions.md
+
       - alert: CastellanOfflinePartitions
         expr: kafka_controller_kafkacontroller_offlinepartitionscount > 0
           and on (job, instance) kafka_controller_kafkacontroller_activecontrollercount == 1

@@ -6,13 +6,14 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/api_table.h"
-#include "broker/doubt.h"
+#include "broker/lease.h"
 #include "broker/lifecycle.h"
 #include "broker/metrics.h"
 #include "broker/own_request.h"
 #include "broker/producer_ids.h"
 #include "broker/quotas.h"
 #include "broker/topic_creation.h"
+#include "common/base/planted_fault.h"
 #include "common/config/alter.h"
 #include "coordinator/service/groups.h"
 #include "coordinator/service/peers.h"
@@ -74,7 +75,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       maintenance_(std::make_unique<store::Maintenance>(context_, *partitions_)),
       compaction_(std::make_unique<store::Compaction>(context_, *partitions_, *maintenance_)),
       moves_(std::make_unique<store::DirectoryMoves>(context_, *partitions_)),
-      doubt_(std::make_unique<Doubt>(*this)),
+      lease_(std::make_unique<Lease>(*this)),
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
       verification_(std::make_unique<store::Verification>(context_, *partitions_)),
@@ -166,6 +167,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
 void Broker::on_applied(const std::function<void()>& applied) {
   applying_ = false;
   applied_offset_ = image().last_offset;
+  lease_->on_image();
   if (following_) lifecycle_->on_image();
   // Who leaves waits until all others know who leads instead of it.
   std::vector<NodeId> leaving;
@@ -207,14 +209,12 @@ void Broker::apply_subscriptions() {
 
 void Broker::handle(RequestPtr request) {
   if (stopped_) return dropped_.push_back(std::move(request));
-  doubt_->on_turn();
   const auto* api = find_api(static_cast<int16_t>(request->start().api->key));
   if (!api) return request->close(fmt::format("{} is not served here", request->start().api->name));
   if (const auto served = served_versions(*api, server()); request->start().version_supported && !served.contains(request->version())) {
     return request->close(fmt::format("{} version {} is not served, {} to {} are", request->start().api->name, request->version(),
                                       served.first, served.last));
   }
-  if (api->key == wire::ApiKey::PRODUCE && doubt_->holds(request)) return;
   if (!quotas_->any()) return api->handle(*this, std::move(request));
   const auto charge = request->charge = quotas_->open(*request);
   api->handle(*this, std::move(request));
@@ -230,9 +230,13 @@ void Broker::on_closed(uint64_t connection) {
   });
 }
 
+void Broker::on_controller_disconnected() {
+  if (stopped_ || planted(Fault::lease_survives_disconnect)) return;
+  if (lease_->end()) lifecycle_->hurry();
+}
+
 void Broker::tick() {
   if (stopped_) return;
-  doubt_->on_tick();
   run_timer(now().monotonic);
 }
 

@@ -57,7 +57,7 @@ class ClientMetrics;
 
 namespace castellan::broker {
 
-class Doubt;
+class Lease;
 class Lifecycle;
 struct Metrics;
 class ProducerIds;
@@ -93,6 +93,8 @@ struct Options {
   std::vector<config::Listener> advertised_listeners;
   // The finalized level of kraft.version, which the quorum knows; none: not told to clients.
   std::function<int16_t()> kraft_version;
+  // The leader of the quorum as this node knows it, or no_node. None: the lease goes by the broker's own settings.
+  std::function<NodeId()> active_controller;
   // Where the broker counts, outliving it; none: for itself only.
   metrics::Registry* metrics = nullptr;
   // The effective settings are others now: what the broker itself does not hold may follow. On its loop.
@@ -122,6 +124,8 @@ class Broker {
   void handle(RequestPtr request);
   // Nothing more will come of that Request::connection().
   void on_closed(uint64_t connection);
+  // A connection that has carried heartbeats has ended. That controller may fence this broker before its session times out.
+  void on_controller_disconnected();
   void tick();
   // The gauges as they are now.
   void update_metrics();
@@ -165,7 +169,7 @@ class Broker {
   replication::Replication& replication() { return *replication_; }
   partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
   Lifecycle& lifecycle() { return *lifecycle_; }
-  const Doubt& doubt() const { return *doubt_; }
+  Lease& lease() { return *lease_; }
   ProducerIds& producer_ids() { return *producer_ids_; }
   TopicCreation& topic_creation() { return *topic_creation_; }
   telemetry::ClientMetrics& client_metrics() { return *client_metrics_; }
@@ -207,7 +211,7 @@ class Broker {
   std::unique_ptr<store::Maintenance> maintenance_;
   std::unique_ptr<store::Compaction> compaction_;
   std::unique_ptr<store::DirectoryMoves> moves_;
-  std::unique_ptr<Doubt> doubt_;
+  std::unique_ptr<Lease> lease_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<TopicCreation> topic_creation_;
   std::unique_ptr<store::Verification> verification_;

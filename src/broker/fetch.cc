@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "broker/broker.h"
+#include "broker/lease.h"
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
@@ -176,6 +177,7 @@ void locate(Broker& broker, std::vector<FetchTarget>& targets) {
 }
 
 void note_follower(Broker& broker, const std::vector<FetchTarget>& targets, const FetchLimits& limits) {
+  const bool has_lease = broker.lease().is_held(broker.now());
   for (const auto& target : targets) {
     auto* partition = target.partition;
     if (!partition || (limits.version >= 13 && partition->id().topic != target.topic_id) || check(*partition, target, limits) != ErrorCode::NONE) continue;
@@ -184,6 +186,8 @@ void note_follower(Broker& broker, const std::vector<FetchTarget>& targets, cons
     const auto divergence = find_divergence(*partition, target);
     // What it has there is not what we have.
     if ((divergence.error != ErrorCode::NONE || divergence.at) && !planted(Fault::fetch_diverging_counted)) continue;
+    // Without the lease, Produce requests also wait for followers that do not move the high watermark.
+    if (!has_lease && partition->state().follower(NodeId{limits.replica_id})->log_end < target.offset) partition->waiting.look();
     broker.replication().on_follower_fetch(*partition, {.replica = NodeId{limits.replica_id},
                                                        .fetch_offset = target.offset,
                                                        .log_start_offset = target.log_start,

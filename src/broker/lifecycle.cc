@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/broker.h"
+#include "broker/lease.h"
 #include "metadata/image/image.h"
 #include "replica/manager/partitions.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
@@ -91,6 +92,9 @@ void Lifecycle::heartbeat() {
       for (const auto& id : directories.cordoned_ids()) request.cordoned_log_dirs->push_back(id.value);
     }
   }
+  // The controller gives this broker's partitions to others as soon as it reads that.
+  if (request.want_shut_down) broker_.lease().end();
+  broker_.lease().on_heartbeat_sent();
   in_flight_ = true;
   broker_.context().controller.ask<wire::BrokerHeartbeatResponse>(request, version, [this](const auto& response) { on_heartbeat(response); });
 }
@@ -99,6 +103,9 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
   in_flight_ = false;
   if (state_ == State::left) return;
   const auto error = response ? static_cast<ErrorCode>(response->error_code) : response.error().code;
+  const bool wants_lease = state_ == State::unfencing || state_ == State::running;
+  if (error == ErrorCode::NONE && !response->is_fenced && wants_lease) broker_.lease().on_heartbeat_accepted();
+  else if (error != ErrorCode::NONE || state_ == State::running) broker_.lease().end();
   if (error != ErrorCode::NONE) {
     // Somebody has taken it out of the cluster: it comes back when it is started again, not by itself. Where the metadata goes on naming it, the
     // controllers have lost their memory, and it registers anew.
@@ -151,6 +158,7 @@ void Lifecycle::on_image() {
       return register_as(IncarnationId{broker_.prng().uuid()});
     }
     state_ = State::unfencing;
+    broker_.lease().begin();
     return heartbeat();
   }
   again_in(retry_first);

@@ -3,7 +3,15 @@
 
 #include "broker/metadata_view.h"
 
+#include "broker/broker.h"
+#include "broker/lease.h"
+#include "replica/manager/partitions.h"
+
 namespace castellan::broker {
+
+MetadataView MetadataView::of(Broker& broker, std::string_view listener) {
+  return {broker.image(), listener, broker.lease().is_held(broker.now()) ? nullptr : &broker};
+}
 
 std::vector<const image::BrokerRegistration*> MetadataView::alive_brokers() const {
   std::vector<const image::BrokerRegistration*> brokers;
@@ -21,6 +29,12 @@ const image::Endpoint* MetadataView::endpoint(NodeId id) const {
 bool MetadataView::alive(NodeId id) const {
   const auto* broker = image.cluster.broker(id);
   return broker && !broker->fenced && broker->endpoint(listener);
+}
+
+NodeId MetadataView::leader(const image::Topic& topic, int32_t index, const image::Partition& partition) const {
+  if (!without_lease || partition.leader() != without_lease->node_id()) return partition.leader();
+  const Partition* led = without_lease->partitions().hosted({topic.id, index});
+  return led && without_lease->lease().is_isolated(*led, without_lease->now()) ? no_node : partition.leader();
 }
 
 std::vector<int32_t> MetadataView::offline_replicas(const image::Partition& partition) const {

@@ -14,14 +14,21 @@
 
 namespace castellan::broker {
 
+class Broker;
+
 struct MetadataView {
   const image::Image& image;
   std::string_view listener;
+  Broker* without_lease = nullptr;  // the broker that responds, if it has no lease
+
+  static MetadataView of(Broker& broker, std::string_view listener);
 
   // Unfenced brokers that have the client's listener, by id.
   std::vector<const image::BrokerRegistration*> alive_brokers() const;
   const image::Endpoint* endpoint(NodeId broker) const;
   bool alive(NodeId broker) const;
+  // The image's leader, but no_node for a partition that is isolated on this broker (broker/lease.h).
+  NodeId leader(const image::Topic& topic, int32_t index, const image::Partition& partition) const;
   // Replicas that cannot serve this client: their broker is away or fenced, lacks the listener, or lost their directory.
   std::vector<int32_t> offline_replicas(const image::Partition& partition) const;
 };

@@ -4,6 +4,7 @@
 #include "broker/metrics.h"
 
 #include "broker/broker.h"
+#include "broker/lease.h"
 #include "broker/lifecycle.h"
 #include "metadata/image/image.h"
 #include "replica/state/fetch_session.h"
@@ -35,17 +36,21 @@ Metrics::Metrics(metrics::Registry& registry)
                                         "Partitions led here with a transaction that is open five minutes beyond transaction.max.timeout.ms: it hangs.")),
       offline_directories_(registry.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that are offline.")),
       damaged_partitions_(registry.gauge("castellan_damaged_partitions", "Partitions kept here with records that cannot be read any more.")),
+      lease_held_(registry.gauge("castellan_broker_lease_held", "1 while heartbeats prove that no controller has fenced this broker.")),
+      isolated_partitions_(registry.gauge("castellan_isolated_partitions", "Partitions led here that accept no records, because the broker has no lease and an electable replica does not fetch.")),
       fetch_sessions_(registry.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions.")),
       log_bytes_(registry.gauge("castellan_log_bytes", "Bytes of all segments of the partitions kept here.")),
       applied_offset_(registry.gauge("kafka_server_brokermetadatametrics_last_applied_record_offset", "Offset of the last metadata record that this broker acts by.")) {}
 
 void Metrics::update(Broker& broker) {
-  size_t leaders = 0, offline = 0, under_min_isr = 0, at_min_isr = 0, under_replicated = 0, reassigning = 0, damaged = 0, late = 0;
-  const int64_t late_before = broker.now().wall.milliseconds - broker.server().values.integer("transaction.max.timeout.ms") - 5 * 60 * 1000;
+  size_t leaders = 0, offline = 0, under_min_isr = 0, at_min_isr = 0, under_replicated = 0, reassigning = 0, damaged = 0, late = 0, isolated = 0;
+  const Now now = broker.now();
+  const int64_t late_before = now.wall.milliseconds - broker.server().values.integer("transaction.max.timeout.ms") - 5 * 60 * 1000;
   uint64_t bytes = 0;
   for (const auto& [id, partition] : broker.partitions().all()) {
     if (partition->leads()) {
       ++leaders;
+      isolated += broker.lease().is_isolated(*partition, now);
       under_min_isr += partition->under_min_isr();
       at_min_isr += partition->state().isr().size() == static_cast<size_t>(partition->state().min_isr());
       under_replicated += partition->under_replicated();
@@ -73,6 +78,8 @@ void Metrics::update(Broker& broker) {
   broker.replication().update_metrics();
   offline_directories_.set(static_cast<double>(std::ranges::count_if(broker.partitions().directories().all(), [](const auto& one) { return !one->online(); })));
   damaged_partitions_.set(static_cast<double>(damaged));
+  lease_held_.set(broker.lease().is_held(now) ? 1 : 0);
+  isolated_partitions_.set(static_cast<double>(isolated));
   fetch_sessions_.set(static_cast<double>(broker.fetch_sessions().size()));
   log_bytes_.set(static_cast<double>(bytes));
   applied_offset_.set(static_cast<double>(broker.applied_offset().value));

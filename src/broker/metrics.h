@@ -41,6 +41,8 @@ struct Metrics {
   metrics::Gauge& late_transactions_;
   metrics::Gauge& offline_directories_;
   metrics::Gauge& damaged_partitions_;
+  metrics::Gauge& lease_held_;
+  metrics::Gauge& isolated_partitions_;
   metrics::Gauge& fetch_sessions_;
   metrics::Gauge& log_bytes_;
   metrics::Gauge& applied_offset_;

@@ -4,6 +4,8 @@
 #include "broker/test_cluster.h"
 
 #include "log/meta_properties.h"
+#include "protocol/wire/messages/allocate_producer_ids_request.h"
+#include "protocol/wire/messages/allocate_producer_ids_response.h"
 #include "protocol/wire/messages/alter_partition_request.h"
 #include "protocol/wire/messages/alter_partition_response.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_request.h"
@@ -36,6 +38,7 @@ class TestCluster::Channel : public io::Channel {
   void send(const io::Endpoint& to, int16_t api_key, int16_t api_version, Bytes body, Duration,
             Callback done) override {
     const int32_t broker = to.port - first_port;
+    cluster_.last_versions[api_key] = api_version;
     const auto request = std::make_shared<Forwarded>(api_key, api_version, std::move(body));
     request->arrived = [this, broker, api_version, api = request->start().api,
                         done = std::move(done)](Result<Bytes> answer) {
@@ -102,6 +105,7 @@ TestCluster::TestCluster(int brokers, const config::ConfigMap& settings) {
     options.incarnation = IncarnationId{incarnation_of(id)};
     options.seed = static_cast<uint64_t>(id);
     options.advertised_listeners = parsed->advertised_broker_listeners;
+    options.active_controller = [this] { return active_controller; };
     node.controller.on_call = [this, id](const io::ControllerRequest& request) { return control(id, request); };
     node.broker = std::make_unique<Broker>(Surroundings{.files = node.disk,
                                                         .clock = clock_,
@@ -132,6 +136,7 @@ TestCluster::~TestCluster() {
 
 Broker& TestCluster::at(int32_t broker) { return *nodes_.at(broker)->broker; }
 io::MemoryFileSystem& TestCluster::disk(int32_t broker) { return nodes_.at(broker)->disk; }
+TestController& TestCluster::controller(int32_t broker) { return nodes_.at(broker)->controller; }
 
 template <class M>
 void TestCluster::apply(M record, int16_t version) {
@@ -141,8 +146,15 @@ void TestCluster::apply(M record, int16_t version) {
 
 void TestCluster::publish() {
   const auto shared = std::make_shared<image::Image>(image);
-  for (auto& [id, node] : nodes_) node->broker->on_image(shared, [] {});
+  for (auto& [id, node] : nodes_) {
+    if (!without_metadata_.contains(id)) node->broker->on_image(shared, [] {});
+  }
   settle();
+}
+
+void TestCluster::release_metadata(int32_t broker) {
+  without_metadata_.erase(broker);
+  publish();
 }
 
 // Fetches that wait for records never end, so the loop is run until nothing is posted.
@@ -154,8 +166,10 @@ void TestCluster::pass(std::chrono::milliseconds time) {
   settle();
 }
 
-void TestCluster::enable_directory_assignment() {
-  apply(wire::FeatureLevelRecord{.name = "metadata.version", .feature_level = 17}, 0);
+void TestCluster::enable_directory_assignment() { set_metadata_version(17); }
+
+void TestCluster::set_metadata_version(int16_t level) {
+  apply(wire::FeatureLevelRecord{.name = "metadata.version", .feature_level = level}, 0);
   publish();
 }
 
@@ -181,11 +195,12 @@ void TestCluster::create_topic(const std::string& name, std::vector<int32_t> rep
   publish();
 }
 
-void TestCluster::elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr) {
+void TestCluster::elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr, std::vector<int32_t> elr) {
   wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = image.topics.by_name(topic)->id.value};
   change.leader = leader;
   change.isr = std::move(isr);
-  apply(change, 1);
+  if (!elr.empty()) change.eligible_leader_replicas = std::move(elr);
+  apply(change, change.eligible_leader_replicas ? 2 : 1);
   publish();
 }
 
@@ -247,9 +262,20 @@ Result<Bytes> TestCluster::assign_directories(int32_t broker, const io::Controll
   return wire::encode_to_bytes(wire::AssignReplicasToDirsResponse{}, request.api_version);
 }
 
+Result<Bytes> TestCluster::allocate_producer_ids(int32_t broker) {
+  wire::AllocateProducerIdsResponse response{.error_code = static_cast<int16_t>(ErrorCode::NOT_CONTROLLER)};
+  if (grants) {
+    response = {.producer_id_start = std::max<int64_t>(image.next_producer_id, 0), .producer_id_len = 1000};
+    apply(wire::ProducerIdsRecord{.broker_id = broker, .next_producer_id = response.producer_id_start + 1000}, 0);
+    loop_.post([this] { publish(); });
+  }
+  return wire::encode_to_bytes(response, 0);
+}
+
 Result<Bytes> TestCluster::control(int32_t broker, const io::ControllerRequest& request) {
   if (away_.contains(broker)) return fail(ErrorCode::NETWORK_EXCEPTION, "cut off");
   if (request.api_key == wire::AssignReplicasToDirsRequest::info().key) return assign_directories(broker, request);
+  if (request.api_key == wire::AllocateProducerIdsRequest::info().key) return allocate_producer_ids(broker);
   if (request.api_key == wire::BrokerRegistrationRequest::info().key) {
     return wire::encode_to_bytes(wire::BrokerRegistrationResponse{.broker_epoch = 10 + broker}, request.api_version);
   }

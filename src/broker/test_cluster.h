@@ -28,16 +28,23 @@ class TestCluster {
 
   // Raises metadata.version to where replicas have directories: the test's controller then takes resignations.
   void enable_directory_assignment();
+  void set_metadata_version(int16_t level);
   int32_t leader(const std::string& topic) const;
   void create_topic(const std::string& name, std::vector<int32_t> replicas, const config::ConfigMap& settings = {});
   // Another leader, in the next leader epoch; and other in-sync replicas.
-  void elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr);
+  void elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr, std::vector<int32_t> elr = {});
   std::vector<int32_t> isr(const std::string& topic) const;
 
   // Answers of other brokers to it, and its to them, do not arrive any more; what is under way is lost.
   void cut_off(int32_t broker) { away_.insert(broker); }
   void reconnect(int32_t broker) { away_.erase(broker); }
   void pass(std::chrono::milliseconds time);
+  // No timer runs, as in a process that is paused.
+  void advance_clock(std::chrono::milliseconds time) { clock_.advance(time); }
+  // New images do not reach that broker until they are released.
+  void withhold_metadata(int32_t broker) { without_metadata_.insert(broker); }
+  void release_metadata(int32_t broker);
+  TestController& controller(int32_t broker);
 
   // Until it is answered, or a second has passed.
   ErrorCode produce(int32_t broker, const std::string& topic, std::string_view value, int16_t acks = -1);
@@ -61,7 +68,9 @@ class TestCluster {
   bool may_end = false;
   image::Image image;
   int alterations = 0;  // of in-sync replicas that were granted
-  bool grants = true;
+  bool grants = true;   // those, and producer ids
+  NodeId active_controller = no_node;
+  std::map<int16_t, int16_t> last_versions;  // of the requests between brokers, by API key
 
  private:
   struct Node;
@@ -72,6 +81,7 @@ class TestCluster {
   void publish();
   void settle();
   Result<Bytes> assign_directories(int32_t broker, const io::ControllerRequest& request);
+  Result<Bytes> allocate_producer_ids(int32_t broker);
   Result<Bytes> control(int32_t broker, const io::ControllerRequest& request);
 
   TestClock clock_;
@@ -79,6 +89,7 @@ class TestCluster {
   TestWorkers workers_;
   std::map<int32_t, std::unique_ptr<Node>> nodes_;
   std::set<int32_t> away_;
+  std::set<int32_t> without_metadata_;
   std::shared_ptr<TestRequest> last_;
   uint64_t last_topic_ = 100;
 };

@@ -26,10 +26,11 @@ void refuse(Request& request, const wire::DescribeTopicPartitionsRequest& body) 
   reply(request, response);
 }
 
-DescribedPartition describe(const MetadataView& view, int32_t index, const image::Partition& partition) {
+DescribedPartition describe(const MetadataView& view, const image::Topic& topic, int32_t index, const image::Partition& partition) {
   DescribedPartition described;
   described.partition_index = index;
-  described.leader_id = view.endpoint(partition.leader()) ? partition.leader().value : -1;
+  const NodeId leader = view.leader(topic, index, partition);
+  described.leader_id = view.endpoint(leader) ? leader.value : -1;
   described.leader_epoch = partition.leader_epoch().value;
   described.replica_nodes = to_numbers(partition.replicas());
   described.isr_nodes = to_numbers(partition.isr());
@@ -42,7 +43,7 @@ DescribedPartition describe(const MetadataView& view, int32_t index, const image
 }  // namespace
 
 void handle_describe_topic_partitions(Broker& broker, RequestPtr request, wire::DescribeTopicPartitionsRequest& body) {
-  const MetadataView view{broker.image(), request->listener()};
+  const auto view = MetadataView::of(broker, request->listener());
   const Rights rights = broker.rights(*request);
   const bool all = body.topics.empty();
   const std::string first = body.cursor ? body.cursor->topic_name : "";
@@ -90,7 +91,7 @@ void handle_describe_topic_partitions(Broker& broker, RequestPtr request, wire::
     const int64_t end = std::min<int64_t>(count, start + room);
     for (int64_t index = start; index < end; ++index) {
       if (const auto* partition = topic->partition(static_cast<int32_t>(index))) {
-        described.partitions.push_back(describe(view, static_cast<int32_t>(index), *partition));
+        described.partitions.push_back(describe(view, *topic, static_cast<int32_t>(index), *partition));
       }
     }
     room -= static_cast<int64_t>(described.partitions.size());

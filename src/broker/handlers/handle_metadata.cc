@@ -33,7 +33,7 @@ std::vector<int32_t> maybe_alive(const MetadataView& view, std::span<const NodeI
   return numbers;
 }
 
-PartitionMetadata describe(const MetadataView& view, int32_t index, const image::Partition& partition, Versioned versioned) {
+PartitionMetadata describe(const MetadataView& view, const image::Topic& topic, int32_t index, const image::Partition& partition, Versioned versioned) {
   PartitionMetadata described;
   described.partition_index = index;
   described.leader_epoch = partition.leader_epoch().value;
@@ -41,12 +41,13 @@ PartitionMetadata describe(const MetadataView& view, int32_t index, const image:
   described.isr_nodes = maybe_alive(view, partition.isr(), versioned.hides_missing_replicas);
   described.offline_replicas = view.offline_replicas(partition);
   ErrorCode error = ErrorCode::NONE;
-  if (!view.endpoint(partition.leader())) {
-    const bool registered = view.image.cluster.broker(partition.leader());
+  const NodeId leader = view.leader(topic, index, partition);
+  if (!view.endpoint(leader)) {
+    const bool registered = view.image.cluster.broker(leader);
     error = registered && versioned.knows_listener_not_found ? ErrorCode::LISTENER_NOT_FOUND : ErrorCode::LEADER_NOT_AVAILABLE;
     described.leader_id = -1;
   } else {
-    described.leader_id = partition.leader().value;
+    described.leader_id = leader.value;
     if (described.replica_nodes.size() < partition.replicas().size() || described.isr_nodes.size() < partition.isr().size()) {
       error = ErrorCode::REPLICA_NOT_AVAILABLE;
     }
@@ -60,7 +61,7 @@ TopicMetadata describe(const MetadataView& view, const image::Topic& topic, Vers
   described.name = topic.name;
   described.topic_id = topic.id.value;
   described.is_internal = store::is_internal_topic(topic.name);
-  for (const auto& [index, partition] : topic.partitions) described.partitions.push_back(describe(view, index, partition, versioned));
+  for (const auto& [index, partition] : topic.partitions) described.partitions.push_back(describe(view, topic, index, partition, versioned));
   return described;
 }
 
@@ -138,7 +139,7 @@ void handle_metadata(Broker& broker, RequestPtr request, wire::MetadataRequest& 
     const auto bad = [](const auto& topic) { return !topic.name || !topic.topic_id.is_zero(); };
     if (std::ranges::any_of(*body.topics, bad)) return refuse_ids(*request, body);
   }
-  const MetadataView view{broker.image(), request->listener()};
+  const auto view = MetadataView::of(broker, request->listener());
   const int16_t version = request->version();
   wire::MetadataResponse response;
   const auto brokers = view.alive_brokers();

@@ -7,8 +7,8 @@
 #include "common/base/planted_fault.h"
 #include "broker/broker.h"
 #include "broker/charge.h"
-#include "broker/doubt.h"
 #include "broker/handlers/handlers.h"
+#include "broker/lease.h"
 #include "broker/lifecycle.h"
 #include "broker/metadata_view.h"
 #include "broker/metrics.h"
@@ -32,8 +32,9 @@ struct Outcome {
   Partition* partition = nullptr;  // good only while the request is handled: a partition may go while it waits
   PartitionId id;
   int32_t leader_epoch = -1;       // under which the records were appended
-  int64_t required_offset = -1;    // acks=all: the high watermark must pass it
-  bool flush_only = false;         // acks=1: a flush must
+  int64_t required_offset = -1;    // the end of the appended records, until they may be acknowledged
+  bool awaits_commit = false;      // acks=all: the high watermark must pass it
+  bool awaits_flush = false;       // acks=1: a flush must
 };
 
 void refuse(ProducedPartition& response, ErrorCode error, std::optional<std::string> message = std::nullopt) {
@@ -68,33 +69,38 @@ void answer(Broker& broker, Request& request, wire::ProduceResponse& response, s
   reply(request, response);
 }
 
+constexpr std::string_view no_lease_message = "The leader has no lease from the controller, and a replica that may have been elected does not fetch from it.";
+
 class WaitingProduce : public store::Waiting {
  public:
   WaitingProduce(Broker& broker, RequestPtr request, wire::ProduceResponse response, std::vector<Outcome> outcomes)
-      : Waiting(broker.context().loop), broker_(broker), request_(std::move(request)), response_(std::move(response)), outcomes_(std::move(outcomes)) {}
+      : Waiting(broker.context().loop), broker_(broker), request_(std::move(request)), response_(std::move(response)), outcomes_(std::move(outcomes)),
+        begun_(broker.now().monotonic) {}
 
   bool try_complete() override {
-    if (broker_.doubt().doubts()) return false;
+    const Now now = broker_.now();
     bool all = true;
     for (auto& outcome : outcomes_) {
       if (outcome.required_offset < 0) continue;
-      const auto check = outcome.flush_only ? &store::Partitions::check_flushed : &store::Partitions::check_replicated;
-      if (const auto replicated = (broker_.partitions().*check)(outcome.id, outcome.leader_epoch, outcome.required_offset)) {
-        if (*replicated != ErrorCode::NONE) refuse(outcome.response, *replicated);
-      } else {
+      const auto error = check(outcome, now);
+      if (!error) {
         all = false;
         continue;
       }
+      if (*error != ErrorCode::NONE) refuse(outcome.response, *error);
       outcome.required_offset = -1;
     }
-    if (!all) return false;
-    finish();
-    return true;
+    if (all) finish();
+    else if (!broker_.lease().is_held(now) && !std::exchange(watches_lease_, true)) watch(broker_.lease().waiting);
+    return all;
   }
 
   void expire() override {
     for (auto& outcome : outcomes_) {
-      if (outcome.required_offset >= 0) refuse(outcome.response, ErrorCode::REQUEST_TIMED_OUT);
+      if (outcome.required_offset < 0) continue;
+      const bool awaits_only_lease = !outcome.awaits_commit && !outcome.awaits_flush;
+      const auto error = awaits_only_lease ? check(outcome, broker_.now()).value_or(ErrorCode::NOT_LEADER_OR_FOLLOWER) : ErrorCode::REQUEST_TIMED_OUT;
+      if (error != ErrorCode::NONE) refuse(outcome.response, error);
     }
     finish();
   }
@@ -106,12 +112,27 @@ class WaitingProduce : public store::Waiting {
   }
 
  private:
+  // None while the records have to wait.
+  std::optional<ErrorCode> check(const Outcome& outcome, Now now) {
+    store::Partitions& partitions = broker_.partitions();
+    const auto error = outcome.awaits_commit ? partitions.check_replicated(outcome.id, outcome.leader_epoch, outcome.required_offset)
+                                             : partitions.check_flushed(outcome.id, outcome.leader_epoch, outcome.awaits_flush ? outcome.required_offset : 0);
+    const Partition* partition = partitions.hosted(outcome.id);
+    if (!partition || (error && *error != ErrorCode::NONE)) return error;
+    if (error && broker_.lease().covers(*partition, outcome.required_offset, now)) return error;
+    // Not at once: the records are in the log, so a retry may duplicate them.
+    const bool gives_up = now.monotonic >= begun_ + Lease::min_wait && broker_.lease().is_isolated(*partition, now);
+    return gives_up ? std::optional(ErrorCode::NOT_LEADER_OR_FOLLOWER) : std::nullopt;
+  }
+
   void finish() { answer(broker_, *request_, response_, outcomes_); }
 
   Broker& broker_;
   RequestPtr request_;
   wire::ProduceResponse response_;
   std::vector<Outcome> outcomes_;
+  MonotonicTime begun_;
+  bool watches_lease_ = false;
 };
 
 void append(Broker& broker, Request& request, int16_t acks, wire::Records& records, const coordinator::Verdicts* verdicts, Outcome& outcome) {
@@ -130,6 +151,8 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
     }
     return refuse(response, error);
   }
+  const Now now = broker.now();
+  if (broker.lease().is_isolated(partition, now)) return refuse(response, ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(no_lease_message));
   if (verdicts && verdicts->contains(outcome.id)) {
     Error refusal = refusal_of(verdicts->at(outcome.id), request.version());
     return refuse(response, refusal.code, std::move(refusal.message));
@@ -139,7 +162,6 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
     return refuse(response, ErrorCode::NOT_ENOUGH_REPLICAS,
                   fmt::format("The size of the current ISR of {} is below min.insync.replicas", partition.name()));
   }
-  const Now now = broker.now();
   // The frame is this request's own memory: the batch is patched where it lies.
   const std::span<uint8_t> bytes(const_cast<uint8_t*>(records.view.data()), records.view.size());
   auto checked = record::validate_produce(bytes, partition.rules(), now.wall);
@@ -170,11 +192,19 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
     broker.metrics().bytes_in.add(static_cast<uint64_t>(appended->bytes));
     broker.partitions().after_append(partition);
   }
-  outcome.flush_only = acks == 1 && partition.awaits_flush(appended->last_offset + 1) && appended->last_offset < partition.flush.required;
-  if (outcome.flush_only || (acks == -1 && !planted(Fault::acks_all_before_isr))) {
-    outcome.leader_epoch = partition.leader_epoch();
-    outcome.required_offset = appended->last_offset + 1;
-  }
+  if (acks == 0) return;
+  outcome.leader_epoch = partition.leader_epoch();
+  outcome.required_offset = appended->last_offset + 1;
+  outcome.awaits_commit = acks == -1 && !planted(Fault::acks_all_before_isr);
+  outcome.awaits_flush = acks == 1 && partition.awaits_flush(outcome.required_offset) && appended->last_offset < partition.flush.required;
+}
+
+// Right after the append. The clock is read again, because the process may have been paused in it.
+bool may_acknowledge(Broker& broker, const Outcome& outcome) {
+  const Partition& partition = *outcome.partition;
+  const bool committed = partition.log() && partition.high_watermark() >= outcome.required_offset;
+  if (!committed && (outcome.awaits_commit || outcome.awaits_flush)) return false;
+  return partition.metadata().replicas().size() == 1 || broker.lease().covers(partition, outcome.required_offset, broker.now());
 }
 
 bool knows_end(const Outcome& outcome) { return !outcome.partition || outcome.partition->offline() || outcome.partition->log()->end_known(); }
@@ -316,8 +346,7 @@ void append_from(size_t first, Broker& broker, RequestPtr request, wire::Produce
     if (first > 0) find_again(broker, outcome);
     if (!outcome.partition) continue;
     append(broker, *request, body.acks, *records[i], verdicts, outcome);
-    const bool committed = outcome.required_offset >= 0 && outcome.partition->log() && outcome.partition->high_watermark() >= outcome.required_offset;
-    if (committed) outcome.required_offset = -1;
+    if (outcome.required_offset >= 0 && may_acknowledge(broker, outcome)) outcome.required_offset = -1;
   }
   for (size_t i = 0; i < first; ++i)
     if (outcomes[i].required_offset >= 0) find_again(broker, outcomes[i]);
@@ -328,9 +357,13 @@ void append_from(size_t first, Broker& broker, RequestPtr request, wire::Produce
 
   if (body.acks == 0) return end_unacknowledged(*request, response, outcomes);
   if (!waits) return answer(broker, *request, response, outcomes);
+  Duration timeout = std::chrono::milliseconds(std::max(body.timeout_ms, 0));
+  // Apache Kafka ignores the timeout with acks=1, so a client may send any.
+  if (body.acks == 1 && !broker.lease().is_held(broker.now())) timeout = std::max<Duration>(timeout, Lease::min_wait);
+  if (planted(Fault::silence_taken_for_pause) && !broker.lease().is_held(broker.now())) timeout = std::chrono::minutes(50);
   auto waiting = std::make_shared<WaitingProduce>(broker, request, std::move(response), std::move(outcomes));
   waiting->watch_all();
-  waiting->start(broker.deadlines(), broker.now().monotonic + std::chrono::milliseconds(std::max(body.timeout_ms, 0)));
+  waiting->start(broker.deadlines(), broker.now().monotonic + timeout);
   waiting->look();
 }
 

@@ -4,6 +4,8 @@
 // What Apache Kafka does not have. A row: name, type, default, importance, how it is changed at run time, limit, what it is for.
 // hidden(): DescribeConfigs does not show it unless it is set, so that descriptions stay equal. Included by table.cc.
 
+hidden("castellan.broker.lease.enable", BOOLEAN, "true", LOW, read_only, any(),
+    "Whether a leader that cannot reach the controllers acknowledges only records that every electable replica has fetched. With false it can acknowledge records that are then lost."),
 hidden("castellan.http.address", STRING, "", LOW, read_only, any(),
     "host:port that serves /metrics, /ready, /live and the web page over HTTP without authentication. An empty host means every interface. Empty disables it."),
 hidden("castellan.http.page.enable", BOOLEAN, null, LOW, read_only, any(),

@@ -19,6 +19,8 @@
 
 namespace castellan::node {
 
+constexpr auto heartbeat_key = static_cast<int16_t>(wire::ApiKey::BROKER_HEARTBEAT);
+
 Server::Server(const config::ServerConfig& config, config::ConfigMap unresolved)
     : config_(std::make_shared<config::ServerConfig>(config)),
       unresolved_(std::move(unresolved)),
@@ -220,7 +222,8 @@ void Server::open_heartbeat_keeper() {
   heartbeat_channel_ = std::make_unique<net::TcpChannel>(
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id),
                                               .post = [](const std::function<void()>& work) { work(); },
-                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_,
+                                              .watched = {heartbeat_key, [this] { reactor_.post([this] { broker_->on_controller_disconnected(); }); }}});
   const Duration interval = config_->milliseconds("broker.heartbeat.interval.ms");
   const auto send = [this](const io::ControllerRequest& heartbeat) {
     const auto ignore = [](const Result<Bytes>&) {};
@@ -240,7 +243,8 @@ Result<void> Server::open_broker() {
   };
   broker_channel_ = std::make_unique<net::TcpChannel>(
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = as_turn("a response of the controller"),
-                                       .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+                                       .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_,
+                                       .watched = {heartbeat_key, [this] { reactor_.defer([this] { broker_->on_controller_disconnected(); }); }}});
   replica_channel_ = std::make_unique<net::TcpChannel>(
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
                                        .connections_max = 32,  // eight for fetches, the others for coordinator::Peers
@@ -259,6 +263,7 @@ Result<void> Server::open_broker() {
   options.advertised_listeners = advertised(config_->advertised_broker_listeners);
   options.authorizer = [this] { return metadata_->authorizer(); };
   options.kraft_version = [this] { return metadata_->view().finalized_kraft_version(); };
+  options.active_controller = [this] { return metadata_->view().leader.value_or(no_node); };
   options.metrics = &metrics_;
   options.settings_changed = [this](const config::ServerConfig& config) {
     for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener_names_.at(listener.get())));

@@ -78,7 +78,12 @@ void ControllerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNo
       decide({.api = api->key, .version = request.api_version, .message = std::move(message)}, request.principal);
   wire::Writer writer;
   CHECK(wire::encode_message(*answer.info, answer.message.get(), request.api_version, writer).has_value());
-  schedule_.after(commit, [reply = std::move(reply), body = writer.take_bytes()] { reply(body); });
+  const Duration delay = api->key == wire::ApiKey::BROKER_HEARTBEAT ? heartbeat_delay_ : Duration::zero();
+  schedule_.after(commit + delay, [reply = std::move(reply), body = writer.take_bytes()] { reply(body); });
+}
+
+void ControllerHost::fence_gone(NodeId broker, BrokerEpoch epoch) {
+  take(controller_.fence_gone(controller_.context(tip_, now(), tip_.last_offset + 1), broker, epoch));
 }
 
 void ControllerHost::release_isr_changes() {

@@ -43,6 +43,9 @@ class ControllerHost final : public Host, public MetadataSource {
   // AlterPartition requests stay on their way, for longer than their senders wait, and then arrive in their order.
   void hold_isr_changes() { holds_isr_changes_ = true; }
   void release_isr_changes();
+  void delay_heartbeat_responses(Duration delay) { heartbeat_delay_ = delay; }
+  // Before its session has ended.
+  void fence_gone(NodeId broker, BrokerEpoch epoch);
 
  private:
   struct Follower {
@@ -61,6 +64,7 @@ class ControllerHost final : public Host, public MetadataSource {
   ImagePtr image_;
   std::vector<Follower> followers_;
   bool holds_isr_changes_ = false;
+  Duration heartbeat_delay_{};
   std::vector<std::pair<quorum::MetadataRequest, quorum::MetadataNode::Reply>> held_;
 };
 

@@ -47,6 +47,7 @@ void History::compare(int32_t partition, const std::vector<std::string>& content
   }
   std::map<std::string, int64_t> last;  // of each producer
   for (const auto& value : contents) {
+    if (value.starts_with(unsequenced_prefix)) continue;
     const size_t colon = value.find(':');
     const int64_t number = parse_number<int64_t>(std::string_view(value).substr(colon + 1)).value_or(-1);
     const auto [known, first] = last.emplace(value.substr(0, colon), -1);

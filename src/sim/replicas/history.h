@@ -25,6 +25,9 @@ class History {
   static constexpr std::string_view lost = "acknowledged records", twice = "once and in order",
                                     gone = "nothing read is gone", backwards = "high watermark";
 
+  // Begins the values of producers without idempotence, which may be lost or repeated.
+  static constexpr std::string_view unsequenced_prefix = "probe-";
+
   explicit History(Report& report) : report_(report) {}
 
   void acknowledged(int32_t partition, int64_t offset, const std::string& value);

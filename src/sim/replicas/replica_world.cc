@@ -24,7 +24,8 @@ constexpr uint64_t events_of_replicas_max = 5'000'000;
 constexpr std::string_view broker_properties =
     "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\nreplica.lag.time.max.ms=1200\nreplica.fetch."
     "wait.max.ms=200\n"
-    "replica.socket.timeout.ms=700\ninitial.broker.registration.timeout.ms=3600000\noffsets.topic.num.partitions=1\n";
+    "replica.socket.timeout.ms=700\ninitial.broker.registration.timeout.ms=3600000\noffsets.topic.num.partitions=1\n"
+    "controller.quorum.fetch.timeout.ms=50\n";  // no other controller takes over, so the lease may be nearly a session
 constexpr std::string_view transaction_properties =
     "request.timeout.ms=1000\ntransaction.abort.timed.out.transaction.cleanup.interval.ms=400\n";
 
@@ -105,6 +106,7 @@ void ReplicaWorld::tell_of_changes() {
 // The high watermark that a leader shows, as long as it is one.
 void ReplicaWorld::look() {
   tell_of_changes();
+  if (probes_) probes_->note_fencing();
   for (const auto& broker : brokers_) {
     if (!broker->failure().empty())
       return report.violate("start", "broker {} stopped by itself: {}", broker->id(), broker->failure());
@@ -145,6 +147,9 @@ Workload& ReplicaWorld::begin_workload() {
   applications_ = std::make_unique<Applications>(schedule, network, own, *controller_, history, report,
                                                  partitions_[0].topic, partitions_of_clients);
   applications_->begin(2, 1);
+  probes_ =
+      std::make_unique<LeaseProbes>(LeaseProbes::World{schedule, network, *controller_, brokers_, history, report},
+                                    Prng(seed_ ^ 0x1f83d9abfb41bd6bull), partitions_[0].topic, partitions_of_clients);
   return *applications_;
 }
 
@@ -182,6 +187,7 @@ void ReplicaWorld::go() {
   const int before = workload.acknowledged_by_the_slowest() + (applications_ ? 1 : 0);
   demand("a producer is not acknowledged", [&] { return workload.acknowledged_by_the_slowest() > before; });
   workload.finish();
+  if (probes_) probes_->finish();
   // What the producers leave open, a coordinator that has never heard from them must end.
   if (Prng own(seed_ * 1000 + 999); transactions_ && own.chance(0.2)) {
     demand_everybody_in_sync();
@@ -257,7 +263,7 @@ void ReplicaWorld::harm(Prng& own) {
   const auto later = [this, &victim](int64_t most, Prng& random) {
     schedule.after(milliseconds(random.between(1, most)), [&victim] { victim.start(); });
   };
-  switch (own.below(12)) {
+  switch (own.below(probes_ ? 14 : 12)) {
     case 0:
     case 1:
       // Whoever was killed does not count as one that has everything (KIP-966), so that the machine without its records
@@ -290,7 +296,8 @@ void ReplicaWorld::harm(Prng& own) {
           .loss = own.chance(0.5) ? 0.02 : 0, .reset = own.chance(0.5) ? 0.05 : 0, .slow = own.chance(0.5) ? 0.2 : 0};
       return;
     case 10: return reassign(own);
-    default: return elect_preferred();
+    case 11: return elect_preferred();
+    default: return cut_off_from_controller(victim, own);
   }
 }
 

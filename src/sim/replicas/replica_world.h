@@ -10,6 +10,7 @@
 
 #include "sim/replicas/applications.h"
 #include "sim/replicas/broker_host.h"
+#include "sim/replicas/lease_probes.h"
 #include "sim/transactions/workload.h"
 
 namespace castellan::sim {
@@ -39,6 +40,8 @@ class ReplicaWorld {
   Workload& begin_workload();
   void harm(Prng& random);
   void cut(int broker, bool brokers, bool controller, bool both_ways);
+  void cut_off_from_controller(BrokerHost& victim, Prng& own);
+  void refuse_connections(BrokerHost& victim);
   void reassign(Prng& random);
   void elect_preferred();
   void delay_isr_change(Prng& random);
@@ -69,6 +72,7 @@ class ReplicaWorld {
   std::unique_ptr<ControllerHost> controller_;
   std::vector<std::unique_ptr<BrokerHost>> brokers_;
   std::unique_ptr<Applications> applications_;
+  std::unique_ptr<LeaseProbes> probes_;
   std::unique_ptr<TransactionWorkload> transactions_;
   struct Watched {
     TopicId topic;

@@ -44,6 +44,11 @@ struct TcpChannelOptions {
   // The numeric addresses of a host name. Called on the reactor's thread, calls back there. None: the system's resolver.
   using Resolved = std::function<void(Result<std::vector<std::string>> addresses)>;
   std::function<void(const std::string& host, Resolved done)> resolve;
+  // Called by `post` when a connection that has carried a request of this API ends, idle or not, whichever side ends it. Not after close().
+  struct {
+    int16_t api_key = -1;
+    std::function<void()> on_end;
+  } watched;
 };
 
 class TcpChannel : public io::Channel {

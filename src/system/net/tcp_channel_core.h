@@ -130,6 +130,7 @@ class Link : public std::enable_shared_from_this<Link> {
   bool awaits_address_ = false;
   bool aside_ = false;  // a greeter has its transport
   bool served_ = false;
+  bool watched_ = false;  // TcpChannelOptions::watched
   Clock::time_point connecting_since_;
   boost::asio::ip::tcp::endpoint address_;  // once connected
   CallPtr call_;

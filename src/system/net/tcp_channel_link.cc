@@ -151,6 +151,7 @@ void Link::on_time() {
 void Link::start(CallPtr call) {
   state_ = State::busy;
   overdue_ = false;
+  watched_ |= static_cast<int16_t>(call->api->key) == channel_->options.watched.api_key;
   call_ = std::move(call);
   arm(call_->deadline);
   write();
@@ -250,6 +251,7 @@ void Link::end(const Error& error) {
   if (state_ == State::closed) return;
   auto self = shared_from_this();
   if (state_ == State::idle || state_ == State::busy) peer_.outdated = true;
+  if (watched_ && !channel_->closed) channel_->options.post(channel_->options.watched.on_end);
   state_ = State::closed;
   timer_.cancel();
   close_socket();

@@ -97,6 +97,21 @@ TEST_F(TcpChannelTest, a_request_is_answered_and_the_connection_is_kept) {
   EXPECT_NE(sink_.last.number, first);
 }
 
+TEST_F(TcpChannelTest, the_end_of_an_idle_connection_is_reported_if_it_has_carried_the_watched_api) {
+  for (const int16_t watched : {api_versions, int16_t{0}}) {
+    std::atomic<int> reports = 0;
+    in_loop([&] {
+      if (!listener_) listen(0);
+      channel_ = std::make_unique<TcpChannel>(reactor_, TcpChannelOptions{.post = [](auto work) { work(); }, .watched = {watched, [&] { ++reports; }}});
+    });
+    EXPECT_EQ(text(ask().get()), "yes");
+    EXPECT_EQ(reports, 0);
+    in_loop([&] { std::exchange(listener_, nullptr)->close(); });
+    EXPECT_EQ(text(ask().get()), "BROKER_NOT_AVAILABLE");
+    EXPECT_EQ(reports, watched == api_versions ? 1 : 0);
+  }
+}
+
 TEST_F(TcpChannelTest, a_question_does_not_wait_behind_one_that_waits_for_data) {
   sink_.handler = [&](Request request) { waiting_.push_back(std::make_shared<Request>(std::move(request))); };
   auto parked = ask();

@@ -22,6 +22,7 @@ tests:
       - {series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{job="a"}', values: 0x10 1x20}
       - {series: 'kafka_log_logmanager_offlinelogdirectorycount{job="a"}', values: 0x10 1x20}
       - {series: 'castellan_damaged_partitions{job="a"}', values: 0x10 1x20}
+      - {series: 'castellan_isolated_partitions{job="a"}', values: 0x10 1x20}
       - {series: 'process_open_fds{job="a"}', values: 100x10 990x20}
       - {series: 'castellan_certificate_valid_seconds{job="a"}', values: 9000000x10 3600x20}
     promql_expr_test:
@@ -35,6 +36,7 @@ tests:
           - {labels: '{alertname="CastellanQuorumUnstable"}', value: 1}
           - {labels: '{alertname="CastellanMetadataStandsStill"}', value: 1}
           - {labels: '{alertname="CastellanBrokerFenced"}', value: 1}
+          - {labels: '{alertname="CastellanIsolatedPartitions"}', value: 1}
           - {labels: '{alertname="CastellanOfflinePartitions"}', value: 1}
           - {labels: '{alertname="CastellanUnderMinIsr"}', value: 1}
           - {labels: '{alertname="CastellanUnderReplicated"}', value: 1}

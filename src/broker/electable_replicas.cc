@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/electable_replicas.h"
+
+#include <algorithm>
+
+#include "common/base/planted_fault.h"
+
+namespace castellan::broker {
+
+ElectableProgress electable_progress(const store::Partition& partition) {
+  const image::Partition& metadata = partition.metadata();
+  const std::vector<NodeId> isr = partition.state().maximal_isr();
+  // The response to AlterPartition brings the new ISR, but not the eligible leader replicas that go with it.
+  const bool metadata_is_behind = metadata.partition_epoch() != partition.state().partition_epoch();
+  const auto is_electable = [&](NodeId replica) {
+    if (image::contains(isr, replica)) return true;
+    if (planted(Fault::lease_waits_for_isr_only)) return false;
+    return metadata_is_behind || partition.config().unclean_leader_election_enable ||
+           image::contains(metadata.elr(), replica) || image::contains(metadata.last_known_elr(), replica);
+  };
+  ElectableProgress slowest;
+  for (const NodeId replica : metadata.replicas()) {
+    const partition::FollowerProgress* follower = partition.state().follower(replica);
+    if (!follower || !is_electable(replica)) continue;
+    slowest.log_end = std::min(slowest.log_end, follower->log_end);
+    slowest.last_fetch = std::min(slowest.last_fetch, follower->last_fetch);
+  }
+  return slowest;
+}
+
+}  // namespace castellan::broker

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The other replicas of a partition that a controller may have elected without its leader hearing of it: the ISR, the
+// eligible leader replicas, and all replicas under unclean leader election. The leader needs them while it has no lease
+// (broker/lease.h). Only an unclean election that an operator forces can choose another one.
+
+#pragma once
+
+#include "replica/manager/partition.h"
+
+namespace castellan::broker {
+
+// How far the slowest of them are, in the current leader epoch.
+struct ElectableProgress {
+  int64_t log_end = INT64_MAX;
+  MonotonicTime last_fetch = MonotonicTime::never();
+};
+
+// `partition` is led here. Without such replicas both values are the largest possible.
+ElectableProgress electable_progress(const store::Partition& partition);
+
+}  // namespace castellan::broker
