@@ -62,7 +62,8 @@ class Lifecycle {
   void on_registered(const Result<wire::BrokerRegistrationResponse>& response);
   // The metadata has this broker's log directories.
   bool directories_known() const;
-  // It was made under a metadata.version before 3.7-IV2, which has been raised since.
+  Offset registration_offset() const;
+  // It was written under a metadata.version before 3.7-IV2, or by a downgrade to one, and the level was raised since.
   bool registration_lacks_directories() const;
 
   void heartbeat();
@@ -79,7 +80,7 @@ class Lifecycle {
   bool was_ready_ = false;
   bool hurry_ = false;
   bool fenced_ = false;
-  bool registered_again_ = false;  // while it ran; the metadata shows that a moment later
+  Offset replaced_registration_{-1};  // by registering again; the metadata shows that a moment later
   int attempts_ = 0;
   size_t offline_sent_ = 0;  // directories, in the last heartbeat; none comes back while the broker runs
   size_t offline_told_ = 0;  // in the last one that was answered

@@ -25,9 +25,15 @@ bool Lifecycle::directories_known() const {
   return self && !self->log_dirs.empty();
 }
 
+Offset Lifecycle::registration_offset() const {
+  const Offset* offset = broker_.image().cluster.registration_offsets.find(broker_.node_id());
+  return offset ? *offset : Offset{-1};
+}
+
 bool Lifecycle::registration_lacks_directories() const {
-  return !registered_again_ && broker_.image().features.version_or_minimum().directory_assignment_supported() &&
-         broker_.image().cluster.broker(broker_.node_id()) && !directories_known();
+  return broker_.image().features.version_or_minimum().directory_assignment_supported() &&
+         broker_.image().cluster.broker(broker_.node_id()) && !directories_known() &&
+         registration_offset() != replaced_registration_;
 }
 
 void Lifecycle::register_as(IncarnationId incarnation) {
@@ -72,7 +78,10 @@ void Lifecycle::register_broker() {
       incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
   in_flight_ = true;
   broker_.context().controller.ask<wire::BrokerRegistrationResponse>(
-      request, registration_version, [this](const auto& response) { on_registered(response); });
+      request, registration_version, [this, replaced = registration_offset()](const auto& response) {
+        if (response && response->error_code == 0) replaced_registration_ = replaced;
+        on_registered(response);
+      });
 }
 
 void Lifecycle::on_registered(const Result<wire::BrokerRegistrationResponse>& response) {
@@ -87,7 +96,6 @@ void Lifecycle::on_registered(const Result<wire::BrokerRegistrationResponse>& re
     broker_.context().broker_epoch = response->broker_epoch;
     attempts_ = 0;
     last_refusal_.clear();
-    registered_again_ = state_ != State::registering;
     if (state_ == State::registering) state_ = State::catching_up;
     spdlog::info("broker {} registered with epoch {}", broker_.node_id(), broker_.context().broker_epoch);
     return heartbeat();

@@ -64,11 +64,14 @@ struct Context {
   int16_t kraft_version = 0;
   // Changes kraft.version, which lives in control records; the quorum does it. Not there: cannot be changed now.
   const std::function<Result<void>(int16_t level, bool validate_only)>* change_kraft_version = nullptr;
+  // Whether a node that is no voter may still fetch the metadata log; the quorum knows it. Not there: it may.
+  const std::function<bool(NodeId)>* is_fetching = nullptr;
 
   // What this request may still change of topics; none: without limit.
   MutationQuota* mutations = nullptr;
 
   Result<void> charge_mutations(size_t partitions) const { return mutations == nullptr ? Result<void>{} : mutations->charge(partitions); }
+  bool may_be_fetching(NodeId node) const { return is_fetching == nullptr || (*is_fetching)(node); }
   int32_t throttle_ms() const { return mutations == nullptr ? 0 : mutations->throttle_ms(); }
   bool allowed(AclOperation operation, AclResourceType type, std::string_view name) const {
     return access == nullptr || (*access)(operation, type, name);

@@ -115,9 +115,9 @@ TEST(UpdateFeatures, GoUpAndDown) {
   ASSERT_EQ(up.results.size(), 1u);
   EXPECT_EQ(cluster.image.features.metadata_version->level(), 32);
   EXPECT_TRUE(cluster.update("metadata.version", 33, 1, false, 2).results.empty());
-  const auto lossy = cluster.update("metadata.version", 32, 2);
+  const auto lossy = cluster.update("metadata.version", 31, 2);
   EXPECT_EQ(lossy.error_code, number(ErrorCode::INVALID_UPDATE_VERSION));
-  EXPECT_EQ(*lossy.error_message, "Unsupported metadata.version downgrade from 33 to 32. Refusing to perform the requested downgrade because it might delete metadata information.");
+  EXPECT_TRUE(lossy.error_message->starts_with("Unsupported metadata.version downgrade from 33 to 31. Refusing to perform the requested downgrade because it might delete metadata information."));
   EXPECT_EQ(cluster.update("group.version", 1).error_code, 0);
   EXPECT_EQ(cluster.update("group.version", 0).error_code, number(ErrorCode::INVALID_UPDATE_VERSION)) << "needs a downgrade type";
   EXPECT_EQ(cluster.update("group.version", 0, 2).error_code, 0);

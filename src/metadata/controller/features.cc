@@ -3,11 +3,15 @@
 
 #include "metadata/controller/features.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <charconv>
 #include <map>
 
 #include "common/config/alter.h"
+#include "metadata/controller/downgrade.h"
+#include "metadata/controller/feature_support.h"
 #include "protocol/wire/messages/update_features_request.h"
 #include "protocol/wire/messages/update_features_response.h"
 
@@ -16,54 +20,12 @@ namespace castellan::controller {
 namespace {
 
 using image::MetadataVersion;
-using image::SupportedFeatures;
-using image::SupportedRange;
 
 enum class UpgradeType : int8_t { UNKNOWN = 0, UPGRADE = 1, SAFE_DOWNGRADE = 2, UNSAFE_DOWNGRADE = 3 };
 
 template <class... Args>
 std::unexpected<Error> refused(std::string_view feature, int16_t level, fmt::format_string<Args...> why, Args&&... args) {
-  return fail(ErrorCode::INVALID_UPDATE_VERSION, "Invalid update version {} for feature {}. {}", level, feature, fmt::format(why, std::forward<Args>(args)...));
-}
-
-SupportedRange range_of(const SupportedFeatures& supported, std::string_view feature) {
-  const auto found = supported.find(feature);
-  return found == supported.end() ? SupportedRange{} : found->second;
-}
-
-Result<void> check_range(std::string_view who, std::string_view feature, int16_t level, SupportedRange range) {
-  if (level >= range.min && level <= range.max) return {};
-  if (range == SupportedRange{}) return refused(feature, level, "{} does not support this feature.", who);
-  return refused(feature, level, "{} only supports versions {}-{}", who, range.min, range.max);
-}
-
-// Every node that is registered, fenced ones too, and every voter.
-Result<void> check_supported(const Context& context, std::string_view feature, int16_t level) {
-  const bool unstable = context.settings.server->values.boolean("unstable.feature.versions.enable");
-  const NodeId self = context.settings.node_id;
-  TRY_VOID(check_range(fmt::format("Local controller {}", self), feature, level, range_of(image::supported_features(unstable), feature)));
-  for (const auto& [id, broker] : context.image.cluster.brokers) {
-    TRY_VOID(check_range(fmt::format("Broker {}", id), feature, level, range_of(broker.features, feature)));
-  }
-  if (!context.metadata_version().controller_registration_supported()) return {};
-  for (const auto& [id, controller] : context.image.cluster.controllers) {
-    if (id != self) TRY_VOID(check_range(fmt::format("Controller {}", id), feature, level, range_of(controller.features, feature)));
-  }
-  for (NodeId voter : context.voters) {
-    if (voter != self && context.image.cluster.controller(voter) == nullptr) {
-      return refused(feature, level, "controller {} has not registered, and may not support this feature", voter);
-    }
-  }
-  return {};
-}
-
-Result<void> check_metadata_downgrade(const Context& context, int16_t level, UpgradeType type) {
-  const MetadataVersion current = context.metadata_version();
-  TRY(const MetadataVersion wanted, MetadataVersion::from_level(level));
-  if (wanted >= current || !image::metadata_changed_between(current, wanted)) return {};
-  return fail(ErrorCode::INVALID_UPDATE_VERSION, "Unsupported metadata.version downgrade from {} to {}. {}", current.level(), level,
-              type == UpgradeType::UNSAFE_DOWNGRADE ? "Unsafe metadata downgrade is not supported in this version."
-                                                    : "Refusing to perform the requested downgrade because it might delete metadata information.");
+  return fail(ErrorCode::INVALID_UPDATE_VERSION, "Invalid update version {} for feature {:.250}. {}", level, feature, fmt::format(why, std::forward<Args>(args)...));
 }
 
 struct Update {
@@ -72,36 +34,65 @@ struct Update {
   UpgradeType type;
 };
 
-Result<void> update_feature(const Context& context, const Update& update, const image::FeatureLevels& proposed, bool validate_only, MetadataRecords& records) {
+// What a request comes to.
+struct FeatureChange {
+  MetadataRecords removals;          // of what the new levels cannot store
+  MetadataRecords levels;            // and what belongs into one batch with them
+  std::vector<std::string> report;   // lines for the operator: losses, controllers that have left
+};
+
+// The features that stay enabled must not depend on a higher metadata.version.
+Result<void> check_dependents(int16_t level, const image::FeatureLevels& proposed) {
+  for (const auto& [name, its_level] : proposed) {
+    const image::Feature* feature = image::find_feature(name);
+    const image::FeatureLevel* known = feature == nullptr ? nullptr : feature->find(its_level);
+    if (known == nullptr) continue;
+    for (const auto& [other, needed] : known->dependencies) {
+      if (other != image::metadata_version_feature || level >= needed) continue;
+      return refused(other, level, "{0}={1} depends on {2} level {3}. Disable it first, or in the same request with --feature {0}=0.", name, its_level, other, needed);
+    }
+  }
+  return {};
+}
+
+Result<void> update_feature(const Context& context, const Update& update, const image::FeatureLevels& proposed, bool validate_only, MetadataRecords& records,
+                            std::set<NodeId>& departed) {
   const auto& [feature, level, type] = update;
   if (type < UpgradeType::UPGRADE || type > UpgradeType::UNSAFE_DOWNGRADE) {
-    return refused(feature, level, "The controller does not support the given upgrade type.");
+    return refused(feature, level, "The controller does not support the given upgrade type. Use 1 (upgrade), 2 (safe downgrade) or 3 (unsafe downgrade).");
   }
   const bool is_kraft = feature == image::kraft_version_feature;
   const int16_t current = is_kraft ? context.kraft_version : context.image.features.level(feature);
-  if (level < 0) return refused(feature, level, "A feature version cannot be less than 0.");
-  TRY_VOID(check_supported(context, feature, level));
-  if (level < current && type == UpgradeType::UPGRADE) {
-    return refused(feature, level, "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.");
+  if (level < 0) return refused(feature, level, "A feature version cannot be less than 0. Level 0 disables a feature.");
+  if (const auto checked = check_level_supported(context, feature, level, departed); !checked) return refused(feature, level, "{}", checked.error().message);
+  if (level < current && is_kraft) {
+    return refused(feature, level, "Can't downgrade the version of this feature. A dynamic quorum never becomes static again: leave {} out of the request.", feature);
   }
-  if (level > current && type != UpgradeType::UPGRADE) return refused(feature, level, "Can't downgrade to a newer version.");
+  if (level < current && type == UpgradeType::UPGRADE) {
+    return refused(feature, level, "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade. "
+                                   "The level is {}: use kafka-features.sh downgrade.", current);
+  }
+  if (level > current && type != UpgradeType::UPGRADE) {
+    return refused(feature, level, "Can't downgrade to a newer version. The level is {}: leave {} out of the request, or use kafka-features.sh upgrade.", current, feature);
+  }
 
   if (is_kraft) {
-    if (level < current) return refused(feature, level, "Can't downgrade the version of this feature.");
     if (type != UpgradeType::UPGRADE) return {};
     if (level != current) {
-      if (context.change_kraft_version == nullptr) return refused(feature, level, "This quorum cannot change its kraft.version now.");
+      if (context.change_kraft_version == nullptr) return refused(feature, level, "This quorum cannot change its kraft.version now. Try again.");
       TRY_VOID((*context.change_kraft_version)(level, validate_only));
     }
     add(records, wire::NoOpRecord{});  // so that the answer waits for what the quorum writes
     return {};
   }
   if (feature == image::metadata_version_feature) {
-    TRY_VOID(check_metadata_downgrade(context, level, type));
+    if (level < current) TRY_VOID(check_dependents(level, proposed));
   } else if (const image::Feature* known = image::find_feature(feature)) {
-    if (const auto checked = image::validate_feature_dependencies(*known, level, proposed); !checked) return refused(feature, level, "{}", checked.error().message);
+    if (const auto checked = image::validate_feature_dependencies(*known, level, proposed); !checked) {
+      return refused(feature, level, "{}. Upgrade that feature first, or in the same request.", checked.error().message);
+    }
   } else {
-    return refused(feature, level, "Feature {} not found.", feature);
+    return refused(feature, level, "Feature {:.250} not found. kafka-features.sh describe lists the features.", feature);
   }
   wire::FeatureLevelRecord record;
   record.name = feature;
@@ -110,18 +101,80 @@ Result<void> update_feature(const Context& context, const Update& update, const 
   return {};
 }
 
-Result<MetadataRecords> update_all(const Context& context, const std::vector<Update>& updates, bool validate_only) {
+// Plans the downgrade, and refuses it where it is not allowed.
+Result<void> check_downgrade(Downgrade& downgrade, bool allows_loss) {
+  const MetadataVersion current = downgrade.context.metadata_version();
+  const bool lacks_consent = !allows_loss && may_lose_metadata(current, downgrade.target) && !planted(Fault::safe_downgrade_removes);
+  if (lacks_consent) downgrade.writes_records = false;
+  const auto planned = plan_downgrade(downgrade);
+  if (downgrade.target >= current) return planned ? planned : refused(image::elr_version_feature, 0, "{}", planned.error().message);
+  const auto unsupported = [&](const std::string& why) {
+    return fail(ErrorCode::INVALID_UPDATE_VERSION, "Unsupported metadata.version downgrade from {} to {}. {}", current.level(), downgrade.target.level(), why);
+  };
+  constexpr std::string_view might_delete = "Refusing to perform the requested downgrade because it might delete metadata information.";
+  if (!planned) return unsupported(lacks_consent ? fmt::format("{} Even --unsafe would be refused. {}", might_delete, planned.error().message) : planned.error().message);
+  if (lacks_consent) {
+    return unsupported(fmt::format("{} Add --unsafe to accept the loss. {}", might_delete,
+                                   downgrade.losses.empty() ? "At present nothing would be removed." : fmt::format("It would remove: {}", fmt::join(downgrade.losses, " "))));
+  }
+  if (!current.transactions_supported() && downgrade.record_count >= records_per_request_max) {
+    return unsupported(fmt::format("Removing {} records at once needs a metadata transaction. Upgrade to 3.6-IV1 and downgrade from there.", downgrade.record_count));
+  }
+  return {};
+}
+
+Result<FeatureChange> update_all(const Context& context, const std::vector<Update>& updates, bool validate_only) {
   image::FeatureLevels proposed = context.image.features.levels;
   proposed.insert_or_assign(std::string(image::metadata_version_feature), context.metadata_version().level());
-  bool enables_elr = false;
+  bool enables_elr = false, allows_loss = false;
   for (const Update& update : updates) {
     proposed.insert_or_assign(update.feature, update.level);
     enables_elr = enables_elr || (update.feature == image::elr_version_feature && update.level > 0);
+    allows_loss = allows_loss || (update.feature == image::metadata_version_feature && update.type == UpgradeType::UNSAFE_DOWNGRADE);
   }
-  MetadataRecords records;
-  if (enables_elr) append_elr_safety_records(context, records);
-  for (const Update& update : updates) TRY_VOID(update_feature(context, update, proposed, validate_only, records));
-  return records;
+  FeatureChange change;
+  std::set<NodeId> departed;
+  if (enables_elr) append_elr_safety_records(context, change.levels);
+  for (const Update& update : updates) TRY_VOID(update_feature(context, update, proposed, validate_only, change.levels, departed));
+
+  TRY(const MetadataVersion target, MetadataVersion::from_level(proposed.at(std::string(image::metadata_version_feature))));
+  Downgrade downgrade{.context = context, .target = target, .elr_stays = proposed[std::string(image::elr_version_feature)] > 0, .writes_records = !validate_only,
+                      .departed = std::move(departed)};
+  TRY_VOID(check_downgrade(downgrade, allows_loss));
+  change.removals = std::move(downgrade.records);
+  if (!downgrade.losses.empty()) {
+    change.report.push_back(fmt::format("metadata.version {} cannot store the following, which {} removed:", target.name(), validate_only ? "would be" : "was"));
+    for (const std::string& loss : downgrade.losses) change.report.push_back("  " + loss);
+  } else if (may_lose_metadata(context.metadata_version(), target)) {
+    change.report.push_back(fmt::format("metadata.version {} can store all metadata of this cluster. Nothing {} removed.", target.name(), validate_only ? "would be" : "was"));
+  }
+  NameList left;
+  for (const NodeId id : downgrade.departed) left.add("controller {}", id);
+  if (!left.empty()) {
+    change.report.push_back(fmt::format("Ignored, because they are no voters and do not fetch: {}. Their registrations do not support this change. "
+                                        "Upgrade them before they return, or run kafka-cluster.sh unregister-controller at metadata.version 4.4-IV2.", left.text()));
+  }
+  return change;
+}
+
+// Removals may fill many batches, so they stand in a metadata transaction (KIP-868). The levels follow its end in the same batch: a controller that dies
+// before that batch leaves the old levels with all metadata, and no transaction is ever open at a level that has none.
+void set_change_records(const Context& context, FeatureChange change, ControllerResult& result) {
+  const bool in_transaction = !change.removals.empty() && context.metadata_version().transactions_supported();
+  result.records = std::move(change.removals);
+  if (in_transaction) {
+    result.atomic = false;
+    result.final_batch_records = change.levels.size();
+    if (!planted(Fault::downgrade_not_atomic)) {
+      wire::BeginTransactionRecord begin;
+      begin.name = "Feature downgrade";
+      result.records.insert(result.records.begin(), {.version = 0, .message = std::move(begin)});
+      const bool ends_late = planted(Fault::level_inside_transaction);
+      add(ends_late ? change.levels : result.records, wire::EndTransactionRecord{});
+      result.final_batch_records = ends_late ? 1 : result.final_batch_records + 1;
+    }
+  }
+  std::ranges::move(change.levels, std::back_inserter(result.records));
 }
 
 }  // namespace
@@ -153,13 +206,18 @@ ControllerResult update_features(const Context& context, const wire::UpdateFeatu
   ControllerResult result{.atomic = true};
   wire::UpdateFeaturesResponse response;
   response.error_message.reset();
-  auto records = update_all(context, updates, request.validate_only);
-  if (!records) {
-    response.error_code = number(records.error().code);
-    response.error_message = records.error().message;
-    result.notes.push_back(fmt::format("Features are not updated: {}", records.error().message));
+  auto change = update_all(context, updates, request.validate_only);
+  if (!change) {
+    response.error_code = number(change.error().code);
+    response.error_message = change.error().message;
+    result.notes.push_back(fmt::format("Features are not updated: {}", change.error().message));
   } else {
-    if (!request.validate_only) result.records = std::move(*records);
+    // The protocol has no other field for it. Clients of Apache Kafka ignore the message of a success.
+    if (!change->report.empty()) response.error_message = fmt::format("{}", fmt::join(change->report, "\n"));
+    if (!request.validate_only) {
+      result.notes = std::move(change->report);
+      set_change_records(context, std::move(*change), result);
+    }
     if (version <= 1) {
       for (const auto& each : request.feature_updates) {
         auto& out = response.results.emplace_back();

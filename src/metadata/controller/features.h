@@ -2,7 +2,8 @@
 // Castellan authors
 
 // UpdateFeatures: raises and lowers the finalized level of features (KIP-584, KIP-778, KIP-1022). All of a request or
-// nothing.
+// nothing. A downgrade removes what the lower levels cannot store (metadata/controller/downgrade.h), and lists it in the
+// response's ErrorMessage.
 
 #pragma once
 

@@ -70,6 +70,10 @@ void append_leader_and_isr_changes(const Context& context, std::span<const Parti
     if (unclean_election_enabled(context, topic.name)) target.election = Election::UNCLEAN;
     if (going.unclean_shutdown != no_node) target.unclean_shutdown = {going.unclean_shutdown};
     std::erase_if(target.isr, [&](NodeId id) { return id == going.removed || id == going.unclean_shutdown; });
+    // Disabling ELR leaves several fenced brokers in an ISR. The first that returns leads, and must not wait for the others.
+    if (now.leader == no_node && image::contains(now.isr, going.added) && rules.acceptable_leader(going.added)) {
+      std::erase_if(target.isr, [&](NodeId id) { return !rules.acceptable_leader(id); });
+    }
     if (auto record = change_partition(key, now, std::move(target), rules)) records.push_back(std::move(*record));
   }
 }
@@ -125,7 +129,10 @@ void append_broker_restarted(const Context& context, NodeId broker, bool clean, 
     append_leader_and_isr_changes(context, partitions_with_isr_member(context, broker), {.unclean_shutdown = broker}, records);
     append_leader_and_isr_changes(context, partitions_with_elr_member(context, broker), {.unclean_shutdown = broker}, records);
   } else {
-    append_leader_and_isr_changes(context, partitions_with_isr_member(context, broker), {.removed = broker}, records);
+    std::vector<PartitionKey> partitions = partitions_with_isr_member(context, broker);
+    // A partition without a leader has taken no records since the clean shutdown, so the broker may lead it as before.
+    if (clean && !context.elr_enabled()) std::erase_if(partitions, [&](const PartitionKey& key) { return context.image.topics.partition(key)->leader() == no_node; });
+    append_leader_and_isr_changes(context, partitions, {.removed = broker}, records);
   }
 }
 

@@ -69,6 +69,8 @@ struct ControllerResult {
   // All records in one batch, or none: Controller::handle refuses the whole request when they do not fit. Otherwise they may be cut into
   // several batches.
   bool atomic = false;
+  // Of a metadata transaction: so many records at the end form one batch of their own.
+  size_t final_batch_records = 0;
   // The records are looked at like any others, and then nothing is written.
   bool validate_only = false;
   // Released when the last record is committed; without records, when what is appended so far is.

@@ -31,6 +31,7 @@ Context TestCluster::context() {
   made.kraft_version = kraft_version;
   made.forwarded = forwarded;
   made.from_this_process = from_this_process;
+  if (is_fetching) made.is_fetching = &is_fetching;
   if (access) made.access = &access;
   return made;
 }

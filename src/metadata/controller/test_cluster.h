@@ -36,6 +36,7 @@ struct TestCluster {
   ControllerResult last;
   std::vector<NodeId> voters{NodeId{100}};
   int16_t kraft_version = 1;
+  std::function<bool(NodeId)> is_fetching;  // none: every node may be
   Access access;                 // none: everything is allowed
   bool forwarded = true;
   bool from_this_process = false;

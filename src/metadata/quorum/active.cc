@@ -18,6 +18,8 @@ namespace {
 
 // From here on what is decided goes into another batch.
 constexpr size_t burst_bytes_max = 256 << 10;
+// Small enough that followers apply one batch while the next is on its way.
+constexpr size_t transaction_batch_bytes_max = 1 << 20;
 
 }  // namespace
 
@@ -35,11 +37,13 @@ void MetadataLoop::maybe_activate() {
 }
 
 bool MetadataLoop::write_first_records() {
+  if (tip().stable().empty() && !std::ranges::all_of(bootstrap_records_, [this](const auto& record) { return supports(record); })) return false;
   auto records = controller_->activate(controller_->context(tip().stable(), now(), tip_end()), tip().in_transaction(), bootstrap_records_);
   if (!records) {
     fail_node(records.error().message);
     return false;
   }
+  if (tip().in_transaction()) print_(2, fmt::format("the metadata transaction that began at offset {} was not finished, and is aborted", tip().transaction_start()));
   writing_first_records_ = true;
   append(std::move(*records), nullptr);
   writing_first_records_ = false;
@@ -111,7 +115,15 @@ void MetadataLoop::decide(WorkPtr work) {
     return {};
   };
   context.change_kraft_version = &change_kraft_version;
+  // The quorum also knows which controllers have left. A refusal for one of them is decided again when it has told.
+  bool needs_fetchers = false;
+  const std::function<bool(NodeId)> is_fetching = [&](NodeId node) {
+    needs_fetchers = !work->fetchers;
+    return needs_fetchers || !work->fetchers->is_complete || work->fetchers->ids.contains(node);
+  };
+  context.is_fetching = &is_fetching;
   auto result = controller_->handle(work->decoded, context);
+  if (needs_fetchers) return ask_quorum_for_fetchers(std::move(work));
   if (metrics_ && work->received != MonotonicTime{}) metrics_->decided(work->request.api_key, begun - work->received, now().monotonic - begun);
   if (wanted && (wanted->second || !result.records.empty())) return ask_quorum_to_upgrade(std::move(work), wanted->first, wanted->second);
   for (const std::string& note : result.notes) {
@@ -137,6 +149,16 @@ void MetadataLoop::ask_quorum_to_upgrade(WorkPtr work, int16_t level, bool valid
   });
 }
 
+void MetadataLoop::ask_quorum_for_fetchers(WorkPtr work) {
+  raft_.post_list_fetchers([this, work](Fetchers fetchers) {
+    surroundings_.metadata.post([this, work, fetchers = std::move(fetchers)] {
+      if (!active()) return refuse(work);
+      work->fetchers = fetchers;
+      decide(work);
+    });
+  });
+}
+
 void MetadataLoop::append(controller::ControllerResult result, WorkPtr work) {
   if (result.records.empty()) {
     if (!work) return;
@@ -148,13 +170,19 @@ void MetadataLoop::append(controller::ControllerResult result, WorkPtr work) {
   if (result.encoded.count() != result.records.size()) result.encoded = image::EncodedRecords(result.records);
   const size_t count = result.records.size();
   const auto size = [&](size_t index) { return result.encoded.value(index).size() + controller::record_framing_max; };
+  const size_t final_batch = count - result.final_batch_records;
   size_t begin = 0;
   while (begin < count) {
+    const bool in_transaction = begin < final_batch && final_batch < count;
+    const size_t limit = in_transaction ? final_batch : count;
+    const size_t bytes_max = in_transaction ? transaction_batch_bytes_max : controller::batch_bytes_max;
     size_t end = begin, bytes = 0;
-    while (end < count && (end == begin || bytes + size(end) <= controller::batch_bytes_max)) bytes += size(end++);
+    while (end < limit && (end == begin || bytes + size(end) <= bytes_max)) bytes += size(end++);
     CHECK(!result.atomic || (begin == 0 && end == count), "{} records that belong together do not fit into a batch", count);
     const bool last = end == count;
     propose(result, begin, end, last ? work : nullptr, begin == 0 && last);
+    // At once: one write of all batches could keep the raft loop from its followers for longer than they wait.
+    if (in_transaction) send_proposals();
     begin = end;
   }
   controller_->give_back(std::move(result.records));
@@ -169,6 +197,7 @@ void MetadataLoop::propose(const controller::ControllerResult& result, size_t be
   for (size_t i = begin; i < end; ++i) {
     // The controller has decided against this very image, so what does not fit it is a fault of this program.
     if (metrics_) metrics_->count_election(open_->replay->tip(), result.records[i]);
+    step.level_change = std::max(step.level_change, level_change_of(*open_->replay, result.records[i]));
     const auto applied = open_->replay->apply(result.records[i], step.end);
     CHECK(applied.has_value(), "{}: {}", image::record_name(result.records[i]), applied ? "" : applied.error().message);
     open_->builder.append(open_->timestamp, std::nullopt, result.encoded.value(i));
@@ -226,6 +255,7 @@ void MetadataLoop::commit_steps() {
     next_ = step.end;
     last_epoch_ = step.epoch;
     snapshot_pace_.read(step.bytes);
+    note_level_change(step.level_change);
     const Offset image_offset = step.replay->stable().last_offset;
     for (WorkPtr& work : step.works) parked_.push_back({image_offset, std::move(work)});
     committed = std::move(step.replay);
@@ -273,8 +303,8 @@ void MetadataLoop::on_control_records(Offset base, Offset end, uint64_t generati
   auto replay = std::make_shared<image::Replay>(tip());
   steps_.push_back({.end = end, .replay = std::move(replay), .epoch = leading_->epoch, .works = {}});
   if (dropped) controller_->rolled_back(tip().tip(), now().monotonic);
-  // A cluster whose very first records were dropped would be without a metadata.version for ever.
-  if (first_again && !write_first_records()) return;
+  // A cluster whose very first records were dropped would be without a metadata.version for ever. A transaction whose end was dropped is aborted.
+  if ((first_again || tip().in_transaction()) && !write_first_records()) return;
   std::ranges::reverse(again);
   for (WorkPtr& work : again) decide(std::move(work));
 }
@@ -343,14 +373,6 @@ void MetadataLoop::answer(const WorkPtr& work) {
 
 void MetadataLoop::refuse(const WorkPtr& work) {
   if (work && work->reply) std::exchange(work->reply, nullptr)(fail(ErrorCode::NOT_CONTROLLER, "this node is not the active controller"));
-}
-
-void MetadataLoop::post_stop(std::function<void()> done) {
-  surroundings_.metadata.post([this, done = std::move(done)] {
-    stopping_ = true;
-    renounce();
-    done();
-  });
 }
 
 }  // namespace castellan::quorum

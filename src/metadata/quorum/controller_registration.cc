@@ -66,11 +66,15 @@ void MetadataLoop::maybe_register() {
 }
 
 void MetadataLoop::maybe_register_with_leader() {
-  if (!controller_ || registering_ || stopping_ || failed_ || !surroundings_.channel || next_ < committed_ || now().monotonic < next_registration_) return;
+  if (!controller_ || registering_ || stopping_ || failed_ || !surroundings_.channel || next_ < committed_) return;
   const QuorumView quorum = view();
   // Before the first leader's records there is no metadata.version to go by.
   if (!quorum.leader_endpoint || quorum.is_leader || !committed_replay_->stable().features.metadata_version) return;
-  if (is_registered(committed_replay_->stable(), config_->node_id, incarnation_)) return;
+  if (is_registered(committed_replay_->stable(), config_->node_id, incarnation_)) {
+    next_registration_ = {};  // a downgrade may remove the registration, and the upgrade after it must not wait
+    return;
+  }
+  if (now().monotonic < next_registration_) return;
   auto body = wire::encode_to_bytes(registration(*config_, controller_listeners_, incarnation_), registration_version);
   CHECK(body.has_value(), "{}", body.error().message);
   registering_ = true;

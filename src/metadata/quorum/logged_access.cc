@@ -10,19 +10,23 @@
 namespace castellan::quorum {
 namespace {
 
-void note_record(image::Image& access, const image::MetadataRecord& record) {
+void note_record(image::Replay& access, const image::MetadataRecord& record) {
   constexpr int8_t of_a_node = 4;
   const auto* setting = std::get_if<wire::ConfigRecord>(&record.message);
   if ((!setting || setting->resource_type != of_a_node) &&
+      // What an unfinished downgrade has removed is still in force.
+      !std::holds_alternative<wire::BeginTransactionRecord>(record.message) &&
+      !std::holds_alternative<wire::EndTransactionRecord>(record.message) &&
+      !std::holds_alternative<wire::AbortTransactionRecord>(record.message) &&
       !std::holds_alternative<wire::AccessControlEntryRecord>(record.message) &&
       !std::holds_alternative<wire::RemoveAccessControlEntryRecord>(record.message) &&
       !std::holds_alternative<wire::UserScramCredentialRecord>(record.message) &&
       !std::holds_alternative<wire::RemoveUserScramCredentialRecord>(record.message))
     return;
-  std::ignore = image::apply(access, record, Offset{-1});  // who reads the log in earnest will complain
+  std::ignore = access.apply(record, Offset{-1});  // who reads the log in earnest will complain
 }
 
-Result<void> note_batch(image::Image& access, const record::BatchView& batch) {
+Result<void> note_batch(image::Replay& access, const record::BatchView& batch) {
   if (batch.is_control()) return {};
   record::RecordReader reader(batch);
   for (record::Record record;;) {
@@ -36,7 +40,7 @@ Result<void> note_batch(image::Image& access, const record::BatchView& batch) {
 }  // namespace
 
 Result<image::Image> logged_access(io::FileSystem& files, const MetadataDirectory& directory) {
-  image::Image access;
+  image::Replay access;
   int64_t next = directory.log->log_start_offset();
   if (directory.snapshot && *directory.snapshot != raft::bootstrap_snapshot) {
     next = directory.snapshot->offset.value;
@@ -58,8 +62,9 @@ Result<image::Image> logged_access(io::FileSystem& files, const MetadataDirector
       next = batch->next_offset();
     }
   }
-  access.last_offset = Offset{next - 1};
-  return access;
+  image::Image image = access.stable();
+  image.last_offset = Offset{next - 1};
+  return image;
 }
 
 }  // namespace castellan::quorum

@@ -45,6 +45,7 @@ void MetadataLoop::post_start() {
     });
     if (first_snapshot_ && *first_snapshot_ != raft::bootstrap_snapshot) {
       if (auto loaded = load_snapshot(*first_snapshot_); !loaded) return fail_node(loaded.error().message);
+      if (!failed_) resume_downgrade();
     }
   });
 }
@@ -98,8 +99,10 @@ void MetadataLoop::apply_batches(BytesView bytes) {
       TRY(const auto batch, scanner.next());
       if (!batch) return {};
       if (batch->base_offset() < next_.value) continue;
+      LevelChange level_change = LevelChange::none;
       if (batch->is_control()) {
         TRY_VOID(apply_control_batch(*batch));
+        if (failed_) return {};
       } else {
         committed_replay_->set_provenance(Epoch{batch->leader_epoch()}, WallTime{batch->max_timestamp()});
         record::RecordReader reader(*batch);
@@ -109,6 +112,8 @@ void MetadataLoop::apply_batches(BytesView bytes) {
           TRY(const bool more, reader.next(record));
           if (!more) break;
           TRY_VOID(image::decode_metadata_record(record.value.value_or(BytesView{}), decoded));
+          if (!supports(decoded)) return {};
+          level_change = std::max(level_change, level_change_of(*committed_replay_, decoded));
           if (metrics_) metrics_->count_election(committed_replay_->tip(), decoded);
           TRY_VOID(committed_replay_->apply(decoded, Offset{record.offset}));
         }
@@ -116,6 +121,7 @@ void MetadataLoop::apply_batches(BytesView bytes) {
       next_ = Offset{batch->next_offset()};
       last_epoch_ = Epoch{batch->leader_epoch()};
       snapshot_pace_.read(batch->size());
+      note_level_change(level_change);
     }
   }();
   if (!applied) fail_node(fmt::format("metadata log, after offset {}: {}", next_, applied.error().message));
@@ -124,7 +130,7 @@ void MetadataLoop::apply_batches(BytesView bytes) {
 // The quorum tells of its own records only while this node leads. kraft.version is a feature like others, and everybody is to name it.
 Result<void> MetadataLoop::apply_control_batch(const record::BatchView& batch) {
   TRY(const auto records, raft::decode_control_batch(batch));
-  if (records.kraft_version) change_view([&](QuorumView& view) { view.kraft_version = *records.kraft_version; });
+  if (records.kraft_version && supports(image::kraft_version_feature, *records.kraft_version)) change_view([&](QuorumView& view) { view.kraft_version = *records.kraft_version; });
   return {};
 }
 
@@ -141,6 +147,7 @@ Result<void> MetadataLoop::load_snapshot(raft::SnapshotId id) {
     timestamp = WallTime{batch->max_timestamp()};
     if (batch->is_control()) {
       TRY_VOID(apply_control_batch(*batch));
+      if (failed_) return {};
       continue;
     }
     record::RecordReader in_batch(*batch);
@@ -150,6 +157,7 @@ Result<void> MetadataLoop::load_snapshot(raft::SnapshotId id) {
       TRY(const bool more, in_batch.next(record));
       if (!more) break;
       TRY_VOID(image::decode_metadata_record(record.value.value_or(BytesView{}), decoded));
+      if (!supports(decoded)) return {};
       TRY_VOID(image::apply(loaded, decoded, id.offset - 1, &new_members));
       ++records;
     }
@@ -186,12 +194,13 @@ void MetadataLoop::publish(std::shared_ptr<const image::Replay> replay) {
 }
 
 MonotonicTime MetadataLoop::next_deadline() const {
-  if (failed_ || stopping_ || !controller_) return MonotonicTime::never();
-  const MonotonicTime watch = surroundings_.connector ? broker_watch_.next_deadline() : MonotonicTime::never();
+  if (failed_ || stopping_ || !controller_) return stop_by_;
+  const MonotonicTime watch = std::min(stop_by_, surroundings_.connector ? broker_watch_.next_deadline() : MonotonicTime::never());
   return active() && !hearing_out_ ? std::min(watch, controller_->next_deadline()) : watch;
 }
 
 void MetadataLoop::wake() {
+  if (now().monotonic >= stop_by_) finish_stop();
   if (failed_ || stopping_) return;
   watch_brokers();
   if (!active() || hearing_out_) return;
@@ -241,6 +250,7 @@ void MetadataLoop::fail_node(const std::string& reason) {
   print_(3, reason);
   renounce();
   fatal_(reason);
+  finish_stop();
 }
 
 }  // namespace castellan::quorum

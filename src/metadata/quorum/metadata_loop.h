@@ -26,6 +26,7 @@
 #include "metadata/image/apply.h"
 #include "metadata/quorum/authorization.h"
 #include "metadata/quorum/controller_metrics.h"
+#include "metadata/quorum/feature_levels.h"
 #include "metadata/quorum/image_publisher.h"
 #include "metadata/quorum/raft_loop.h"
 #include "metadata/quorum/snapshot_pace.h"
@@ -42,7 +43,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void post_start();
   void post_request(MetadataRequest request, MetadataNode::Reply reply);
   void post_heartbeats_ended(NodeId broker, BrokerEpoch epoch);
-  // Renounces, then `done`.
+  // Waits a few seconds at most for the files of a downgrade, renounces, then `done`.
   void post_stop(std::function<void()> done);
 
   MonotonicTime next_deadline() const override;
@@ -63,6 +64,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) override;
   void on_snapshot_refused(raft::SnapshotId id, const std::string& reason) override;
   void on_snapshot_requested(Offset end) override;
+  void on_old_segments_deleted(Offset downgraded_at, Offset log_start) override;
 
  private:
   // One request on its way through the controller. Kept until its records are committed, since it may have to be decided anew.
@@ -73,6 +75,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
     MonotonicTime received;
     Result<Bytes> answer = Bytes{};  // released when the time has come
     std::optional<Result<void>> kraft_upgrade;  // what the quorum said to a change of kraft.version that this asks for
+    std::optional<Fetchers> fetchers;           // what the quorum said, where the decision needs it
   };
   using WorkPtr = std::shared_ptr<Work>;
   // One batch that was proposed, and the image with it. The last one may still be open.
@@ -84,6 +87,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
     bool has_first_records = false;
     bool whole = true;           // holds all records of its work; a part cannot be decided anew by itself
     uint64_t bytes = 0;
+    LevelChange level_change = LevelChange::none;
   };
   struct Leading {
     Epoch epoch;
@@ -111,6 +115,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void renounce();
   void decide(WorkPtr work);
   void ask_quorum_to_upgrade(WorkPtr work, int16_t level, bool validate_only);
+  void ask_quorum_for_fetchers(WorkPtr work);
   void append(controller::ControllerResult result, WorkPtr work);
   void propose(const controller::ControllerResult& result, size_t begin, size_t end, WorkPtr work, bool whole);
   void open_step(bool whole);
@@ -136,8 +141,18 @@ class MetadataLoop final : public Loop, public QuorumListener {
   void register_controller();
   void maybe_register_with_leader();
 
+  // level_changes.cc
+  // The batch that ends at next_ has the change.
+  void note_level_change(LevelChange change);
+  void resume_downgrade();
+  // When false, the node has begun to stop.
+  bool supports(std::string_view feature, int16_t level);
+  bool supports(const image::MetadataRecord& record);
+  void finish_stop();
+
   // snapshots.cc
   void maybe_snapshot();
+  void maybe_take_requested_snapshot();
   void write_snapshot(raft::SnapshotId id, const raft::ControlRecords& control);
 
   void note_progress();
@@ -198,6 +213,9 @@ class MetadataLoop final : public Loop, public QuorumListener {
   std::optional<Offset> snapshot_requested_at_;  // one is due there, whatever the pace
   bool snapshotting_ = false;
   ImagePtr snapshot_image_;
+  std::optional<Offset> downgraded_at_;          // files with earlier records are still to be deleted
+  std::function<void()> stopped_;                // waits for that, until stop_by_
+  MonotonicTime stop_by_ = MonotonicTime::never();
 
   struct Contact {
     NodeId broker;

@@ -47,6 +47,7 @@ void RaftLoop::post_start(QuorumListener* listener) {
     core_ = std::make_unique<raft::Core>(core_config_, std::move(recovered_), now());
     perform_actions();
     repair_damage();
+    if (stopped_) step(raft::ShutDown{});
   });
 }
 
@@ -55,6 +56,7 @@ void RaftLoop::post_request(MetadataRequest request, MetadataNode::Reply reply) 
     if (!core_ || shut_down_ || failed_) return reply(fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the quorum's replica is not running"));
     auto body = raft::decode_request(request.api_key, request.api_version, request.body);
     if (!body) return reply(unexpected(body.error()));
+    note_fetch(*body);
     const uint64_t token = ++last_token_;
     callers_.emplace(token, Caller{request.api_key, request.api_version, std::move(reply)});
     step(raft::Request{token, std::move(request.listener), std::move(*body)});
@@ -109,7 +111,15 @@ void RaftLoop::post_snapshot_written(raft::SnapshotId id) {
 
 void RaftLoop::post_stop(std::function<void()> done) {
   surroundings_.raft.post([this, done = std::move(done)]() mutable {
-    if (failed_) return done();
+    if (failed_ || shut_down_) return done();
+    // An unsupported level and the operator may both stop the node.
+    if (stopped_) {
+      stopped_ = [first = std::move(stopped_), second = std::move(done)] {
+        first();
+        second();
+      };
+      return;
+    }
     stopped_ = std::move(done);
     stop_by_ = now().monotonic + successor_patience;
     if (core_) step(raft::ShutDown{});
@@ -135,7 +145,12 @@ MonotonicTime RaftLoop::next_deadline() const {
 void RaftLoop::wake() {
   if (!core_ || failed_) return;
   const MonotonicTime time = now().monotonic;
-  if (time >= next_clean_) clean();
+  if (time >= next_clean_) {
+    // What failed for lack of space, the snapshot too, is tried again.
+    if (downgrade_) downgrade_ = PendingDowngrade{.end = downgrade_->end};
+    continue_downgrade();
+    clean();
+  }
   if (time >= next_scrub_) scrub();
   if (time >= next_committed_news_) tell_committed();
   if (time >= next_acknowledged_) remember_acknowledged();
@@ -160,6 +175,7 @@ void RaftLoop::perform_actions() {
   tell_leader_endpoint();
   tell_standing();
   note_election();
+  continue_downgrade();
   maybe_finish_stop();
 }
 
@@ -284,7 +300,8 @@ void RaftLoop::tell_committed() {
 }
 
 void RaftLoop::leader_changed(const raft::LeaderChanged& action) {
-  if (!action.is_self) uncommitted_.clear();
+  if (action.is_self) leads_since_ = now().monotonic;
+  else uncommitted_.clear();
   tell_committed();
   QuorumListener::LeaderNews news{.epoch = action.epoch,
                                   .leader = action.leader,

@@ -54,8 +54,16 @@ class QuorumListener {
   // Whether a snapshot may be written, and what it says in its control records.
   virtual void on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) = 0;
   virtual void on_snapshot_refused(raft::SnapshotId id, const std::string& reason) = 0;
-  // A snapshot that ends at `end` or later is to replace damaged files.
+  // A snapshot that ends at `end` or later is to replace damaged files, or those from before a downgrade.
   virtual void on_snapshot_requested(Offset end) = 0;
+  // What post_downgraded asked for is done. The snapshots before `log_start` are left to the listener.
+  virtual void on_old_segments_deleted(Offset downgraded_at, Offset log_start) = 0;
+};
+
+// The replicas that have lately fetched from this one.
+struct Fetchers {
+  bool is_complete = false;  // it has led for so long that every running replica has found it
+  std::set<NodeId> ids;
 };
 
 class RaftLoop final : public Loop {
@@ -73,6 +81,10 @@ class RaftLoop final : public Loop {
   void post_upgrade_kraft_version(Epoch epoch, int16_t level, bool validate_only, std::function<void(Result<void>)> done);
   void post_snapshot_wanted(raft::SnapshotId id);
   void post_snapshot_written(raft::SnapshotId id);
+  // A feature level was lowered before `end`: the segments with earlier records are to be deleted.
+  void post_downgraded(Offset end, bool at_next_cleaning = false);
+  // `done` is called on the raft executor.
+  void post_list_fetchers(std::function<void(Fetchers)> done);
   void post_stop(std::function<void()> done);
   // `done` is called on the raft executor.
   void post_report(std::function<void(QuorumReport)> done);
@@ -139,6 +151,12 @@ class RaftLoop final : public Loop {
   // False when the node has failed.
   bool delete_log_before(Offset start);
   void delete_snapshots_before(Offset start);
+  // --- raft_downgrade.cc
+  Duration fetcher_timeout() const;
+  void note_fetch(const raft::RequestBody& request);
+  void continue_downgrade();
+  void roll_after_downgrade();
+  void delete_segments_before_downgrade();
   // --- raft_scrub.cc
   void scrub();
   void scrub_snapshot();
@@ -208,6 +226,15 @@ class RaftLoop final : public Loop {
   Scrub scrub_;
   std::optional<int64_t> damaged_offset_;  // in a segment that has to be rolled before it can be deleted
   std::optional<Offset> damaged_end_;      // the files before it are deleted when a snapshot covers them
+  struct PendingDowngrade {
+    Offset end;
+    bool waits_for_cleaning = false;  // for lack of space or descriptors
+    bool is_posted = false;
+    Offset snapshot_requested_at{-1};
+  };
+  std::optional<PendingDowngrade> downgrade_;
+  std::map<NodeId, MonotonicTime> last_fetches_;
+  MonotonicTime leads_since_;
   VoterStanding standing_ = VoterStanding::unknown;  // as last told
   struct Written {
     Offset end;

@@ -82,6 +82,8 @@ void RaftLoop::save_election(const raft::SaveElection& action) {
 }
 
 void RaftLoop::append(raft::Append& action) {
+  roll_after_downgrade();
+  if (failed_) return;
   const auto appended = log_->append_as_follower(action.batches, now().wall);
   if (!appended) return fail_node(fmt::format("metadata log: {}", appended.error().message));
   CHECK(appended->first_offset == action.base.value && appended->last_offset + 1 == action.end.value, "appended [{}, {}] instead of [{}, {})",
@@ -339,7 +341,7 @@ void RaftLoop::delete_snapshots_before(Offset start) {
       if (!ids) return print(2, ids.error().message);
       for (const log::SnapshotId id : *ids) {
         if (id.end_offset >= start.value) break;
-        if (auto deleted = log::delete_snapshot(surroundings_.files, folder_, id); !deleted) print(2, deleted.error().message);
+        if (auto deleted = log::delete_snapshot(surroundings_.files, folder_, id); !deleted && !io::is_not_found(deleted.error())) print(2, deleted.error().message);
       }
     });
   });

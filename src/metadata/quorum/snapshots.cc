@@ -6,6 +6,7 @@
 
 #include "common/base/planted_fault.h"
 #include "metadata/image/snapshot.h"
+#include "metadata/quorum/downgrade_marker.h"
 #include "metadata/quorum/metadata_loop.h"
 #include "metadata/raft/control_records.h"
 #include "protocol/record/builder.h"
@@ -76,22 +77,32 @@ void MetadataLoop::maybe_snapshot() {
 
 void MetadataLoop::on_snapshot_requested(Offset end) {
   snapshot_requested_at_ = end;
-  if (published_ == next_ - 1) maybe_snapshot();
+  maybe_take_requested_snapshot();
+}
+
+// An idle cluster publishes no further image that would start it.
+void MetadataLoop::maybe_take_requested_snapshot() {
+  if (snapshot_requested_at_ && published_ == next_ - 1) maybe_snapshot();
 }
 
 void MetadataLoop::on_snapshot_refused(raft::SnapshotId id, const std::string& reason) {
   snapshotting_ = false;
   snapshot_image_.reset();
   print_(0, fmt::format("no metadata snapshot {}: {}", id, reason));
+  maybe_take_requested_snapshot();
 }
 
 void MetadataLoop::on_snapshot_allowed(raft::SnapshotId id, const raft::ControlRecords& control) { write_snapshot(id, control); }
 
 void MetadataLoop::write_snapshot(raft::SnapshotId id, const raft::ControlRecords& control) {
   const MonotonicTime begun = now().monotonic;
-  surroundings_.snapshots.post([this, id, control, begun, image = std::exchange(snapshot_image_, nullptr)]() mutable {
+  surroundings_.snapshots.post([this, id, control, begun, after_downgrade = downgraded_at_.has_value(), image = std::exchange(snapshot_image_, nullptr)]() mutable {
     std::vector<std::string> losses;
-    auto written = write_image(surroundings_.files, raft_.folder(), {id.offset.value, id.epoch.value}, *image, control, losses);
+    const auto write = [&]() -> Result<uint64_t> {
+      if (after_downgrade) TRY_VOID(write_downgrade_marker(surroundings_.files, raft_.folder()));
+      return write_image(surroundings_.files, raft_.folder(), {id.offset.value, id.epoch.value}, *image, control, losses);
+    };
+    auto written = write();
     // The image goes back to be freed where freeing it holds up nobody else.
     surroundings_.metadata.post([this, id, begun, image = std::move(image), losses = std::move(losses), written = std::move(written)] {
       snapshotting_ = false;
@@ -105,6 +116,7 @@ void MetadataLoop::write_snapshot(raft::SnapshotId id, const raft::ControlRecord
       for (const std::string& loss : losses) print_(2, fmt::format("metadata snapshot {}: {}", id, loss));
       print_(1, fmt::format("metadata snapshot {} written in {} ms", id, (now().monotonic - begun).count() / 1'000'000));
       raft_.post_snapshot_written(id);
+      maybe_take_requested_snapshot();
     });
   });
 }

@@ -109,7 +109,10 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   if (!created.empty()) work_.push_back([this, created = std::move(created)] { purge_before_creating(created); });
   std::ranges::move(updates, std::back_inserter(work_));
   if (!before->cluster.brokers.same_version(after->cluster.brokers)) work_.push_back([this] { on_brokers_changed(); });
-  if (!before->features.version_or_minimum().directory_assignment_supported() &&
+  // Images can be skipped, and with them a downgrade. It shows in the registration, which has lost its directories.
+  const auto *was = before->cluster.broker(self), *is = after->cluster.broker(self);
+  const bool was_downgraded = was && is && !was->log_dirs.empty() && is->log_dirs.empty();
+  if ((was_downgraded || !before->features.version_or_minimum().directory_assignment_supported()) &&
       after->features.version_or_minimum().directory_assignment_supported()) {
     work_.push_back([this] {
       for (const auto& [id, partition] : partitions_) {
