@@ -43,7 +43,7 @@ Found find_long(const Command& command, std::string_view argument) {
       found.option = &option;
       return found;
     }
-    if (option.name.starts_with(name) && name.size() > 2) {
+    if (!option.is_alias && option.name.starts_with(name) && name.size() > 2) {
       candidates.push_back(option.name);
       found.option = &option;
     }
@@ -162,6 +162,7 @@ std::string CommandLine::usage(const Command* command) const {
   std::string text = fmt::format("usage: {}{}{} [-h]", program_, command->name.empty() ? "" : " ", command->name);
   for (size_t i = 0; i < command->options.size(); ++i) {
     const Option& option = command->options[i];
+    if (option.is_alias) continue;
     bool joined = option.exclusive_group && i > 0 && command->options[i - 1].exclusive_group == option.exclusive_group;
     bool joins = option.exclusive_group && i + 1 < command->options.size() && command->options[i + 1].exclusive_group == option.exclusive_group;
     text += joined ? " | " : !option.required ? " [" : joins ? " (" : " ";

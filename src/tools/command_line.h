@@ -39,7 +39,13 @@ struct Option {
   std::string_view help;
   Type type = Type::text;
   std::string_view choices = {};  // all that its value may be: "0|1|-1"
+  // A spelling that Apache Kafka lacks. It must be written in full, so that it makes no abbreviation of another option ambiguous.
+  bool is_alias = false;
 };
+
+inline constexpr Option alias_option(std::string_view name, Option::Kind kind, std::string_view help) {
+  return {.name = name, .short_name = "", .kind = kind, .help = help, .is_alias = true};
+}
 
 inline constexpr Option json_option{"--json", "", Option::Kind::flag, false, 0, "Prints what it finds as JSON."};
 

@@ -7,9 +7,10 @@
 #include <ostream>
 
 #include "common/base/parse_number.h"
+#include "tools/cluster/downgrade_warnings.h"
+#include "tools/cluster/feature_arguments.h"
 #include "tools/cluster/nodes.h"
 #include "tools/feature_lookup.h"
-#include "tools/storage/features.h"
 #include "tools/terminal.h"
 #include "tools/tools.h"
 #include "tools/version.h"
@@ -22,30 +23,10 @@
 namespace castellan::cli {
 namespace {
 
-using Kind = Option::Kind;
 using image::MetadataVersion;
 
 // The numbers are on the wire.
 enum class Change : int8_t { upgrade = 1, safe_downgrade = 2, unsafe_downgrade = 3 };
-
-CommandLine features_command_line() {
-  const Option metadata{"--metadata", "", Kind::value, false, 0, "The old way to give a level of metadata.version, by its name."};
-  const Option release{"--release-version", "", Kind::value, false, 0, "The release whose levels all features get; version-mapping shows them."};
-  const Option feature{"--feature", "", Kind::repeated, false, 0, "A feature and its level, feature=level."};
-  const Option dry_run{"--dry-run", "", Kind::flag, false, 0, "Validate the change, but do not make it."};
-  const Option unsafe{"--unsafe", "", Kind::flag, false, 0, "Make the change even if it loses metadata."};
-  return {"kafka-features",
-          "This tool manages feature flags in Kafka.",
-          {{"describe", "Describes the current active feature flags.",
-            with_connection({{"--node-id", "", Kind::value, false, 0, "The node to ask; any without it."}, json_option})},
-           {"upgrade", "Upgrade one or more feature flags.", with_connection({metadata, release, feature, dry_run})},
-           {"downgrade", "Downgrade one or more feature flags.", with_connection({metadata, release, feature, unsafe, dry_run})},
-           {"disable", "Disable one or more feature flags. This is the same as downgrading the version to zero.",
-            with_connection({{"--feature", "", Kind::repeated, false, 0, "A feature to disable."}, unsafe, dry_run})},
-           {"version-mapping", "Look up the features of a release.", with_connection({release})},
-           {"feature-dependencies", "Look up what a feature's level needs of other features.",
-            with_connection({{"--feature", "", Kind::repeated, true, 0, "A feature and its level, feature=level."}})}}};
-}
 
 std::string level_text(std::string_view feature, int16_t level) {
   if (feature != image::metadata_version_feature) return std::to_string(level);
@@ -65,11 +46,6 @@ Result<wire::ApiVersionsResponse> ask_node(const AdminConnection& connection, co
   return ask_api_versions(connection, endpoint_of(*node));
 }
 
-int16_t finalized_level(const wire::ApiVersionsResponse& versions, std::string_view feature) {
-  const auto found = std::ranges::find(versions.finalized_features, feature, [](const auto& one) { return std::string_view(one.name); });
-  return found == versions.finalized_features.end() ? int16_t{0} : found->max_version_level;
-}
-
 Result<std::string> describe(const AdminConnection& connection, const Parsed& parsed) {
   TRY(auto versions, ask_node(connection, parsed.value("--node-id")));
   std::ranges::sort(versions.supported_features, {}, [](const auto& feature) { return std::string_view(feature.name); });
@@ -86,43 +62,20 @@ Result<std::string> describe(const AdminConnection& connection, const Parsed& pa
   return parsed.has("--json") ? features.text() + "\n" : text;
 }
 
-Result<void> add_level(image::FeatureLevels& levels, std::string name, int16_t level) {
-  if (levels.emplace(name, level).second) return {};
-  return fail(ErrorCode::INVALID_REQUEST, "Feature {} was specified more than once.", name);
-}
+wire::ApiVersionsRequest api_versions_request() { return {.client_software_name = "castellan", .client_software_version = std::string(program_version)}; }
 
-// The levels that the command line asks for.
-Result<image::FeatureLevels> levels_of(const Parsed& parsed, Change change, std::ostream& out) {
-  image::FeatureLevels levels;
-  if (parsed.command == "disable") {
-    for (const std::string& name : parsed.values("--feature")) TRY_VOID(add_level(levels, name, 0));
-    return levels;
-  }
-  if (const auto release = parsed.value("--release-version")) {
-    if (parsed.has("--metadata") || parsed.has("--feature")) return fail(ErrorCode::INVALID_REQUEST, "Can not specify `release-version` with other feature flags.");
-    TRY(const auto version, MetadataVersion::parse(*release, true));
-    levels.emplace(image::metadata_version_feature, version.level());
-    for (const image::Feature& feature : image::features()) {
-      // Nothing is upgraded to 0.
-      if (const int16_t level = feature.default_level(version); level > 0 || change != Change::upgrade) levels.emplace(feature.name, level);
-    }
-    return levels;
-  }
-  if (const auto metadata = parsed.value("--metadata")) {
-    out << " `metadata` flag is deprecated and may be removed in a future release.\n";
-    TRY(const auto version, MetadataVersion::parse(*metadata, true));
-    levels.emplace(image::metadata_version_feature, version.level());
-  }
-  for (const std::string& text : parsed.values("--feature")) {
-    TRY(auto feature, parse_feature_level(text));
-    TRY_VOID(add_level(levels, std::move(feature.first), feature.second));
-  }
-  return levels;
+// For a warning only, so a broker that is silent is not waited for long.
+Result<std::vector<client::admin::GroupListing>> list_cluster_groups(const AdminConnection& connection) {
+  if (connection.options.controllers) return fail(ErrorCode::UNSUPPORTED_ENDPOINT_TYPE, "only brokers know them; use --bootstrap-server");
+  client::ClusterOptions options = connection.options;
+  options.timeout = std::min<Duration>(options.timeout, std::chrono::seconds(5));
+  client::admin::Admin admin(options);
+  return client::admin::list_groups(admin);
 }
 
 void until_levels_known(const AdminConnection& connection, const image::FeatureLevels& levels) {
   client::admin::Admin admin(connection.options);
-  const wire::ApiVersionsRequest request{.client_software_name = "castellan", .client_software_version = std::string(program_version)};
+  const wire::ApiVersionsRequest request = api_versions_request();
   admin.until_known([&](const client::admin::Route& broker) -> Result<bool> {
     TRY(const auto versions, admin.ask<wire::ApiVersionsResponse>("describeFeatures", broker, request));
     return std::ranges::all_of(levels, [&](const auto& one) { return finalized_level(versions, one.first) == one.second; });
@@ -130,10 +83,19 @@ void until_levels_known(const AdminConnection& connection, const image::FeatureL
 }
 
 // Prints a line for each feature; an error when one of them could not be changed.
-Result<void> update(const AdminConnection& connection, const Parsed& parsed, std::ostream& out) {
-  const Change change = parsed.command == "upgrade" ? Change::upgrade : parsed.has("--unsafe") ? Change::unsafe_downgrade : Change::safe_downgrade;
-  TRY(const auto levels, levels_of(parsed, change, out));
-  if (levels.empty()) return fail(ErrorCode::INVALID_REQUEST, "You must specify at least one feature to {}", parsed.command);
+Result<void> update(const AdminConnection& connection, const Parsed& parsed, Environment& environment) {
+  std::ostream& out = environment.out;
+  const bool unsafe = parsed.has("--unsafe") || parsed.has("--force");
+  const Change change = parsed.command == "upgrade" ? Change::upgrade : unsafe ? Change::unsafe_downgrade : Change::safe_downgrade;
+  TRY(auto levels, requested_levels(parsed, out));
+  client::Cluster cluster(connection.options);
+  TRY(const auto before, cluster.ask<wire::ApiVersionsResponse>(api_versions_request(), 0, top_error<wire::ApiVersionsResponse>));
+  fit_levels_to_cluster(parsed, before, levels);
+  if (levels.empty()) {
+    clear_progress();
+    out << fmt::format("There is nothing to {}.\n", parsed.command);
+    return {};
+  }
   const bool dry_run = parsed.has("--dry-run");
   wire::UpdateFeaturesRequest request;
   request.validate_only = dry_run;
@@ -143,7 +105,6 @@ Result<void> update(const AdminConnection& connection, const Parsed& parsed, std
     update.max_version_level = level;
     update.upgrade_type = static_cast<int8_t>(change);
   }
-  client::Cluster cluster(connection.options);
   TRY(const auto response, cluster.ask<wire::UpdateFeaturesResponse>(request, 1, top_error<wire::UpdateFeaturesResponse>));
 
   clear_progress();
@@ -163,7 +124,12 @@ Result<void> update(const AdminConnection& connection, const Parsed& parsed, std
     }
   }
   if (failed > 0) return fail(ErrorCode::INVALID_UPDATE_VERSION, "{} out of {} operation(s) failed.", failed, levels.size());
+  // What is lost, and the controllers that have left.
+  if (response.error_message && !response.error_message->empty()) out << *response.error_message << "\n";
   if (!dry_run) until_levels_known(connection, levels);
+  const auto warnings = downgrade_warnings(before, levels, [&] { return list_cluster_groups(connection); });
+  clear_progress();
+  for (const std::string& warning : warnings) environment.err << "WARN " << warning << "\n";
   return {};
 }
 
@@ -173,7 +139,7 @@ Result<void> run_features_command(const Parsed& parsed, Environment& environment
   if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))
     return fail(ErrorCode::INVALID_REQUEST, "Command line error: You must specify either --bootstrap-controller or --bootstrap-server. Type --help for help.");
   TRY(const AdminConnection connection, read_connection(parsed, "kafka-features", environment.files));
-  if (parsed.command != "describe") return update(connection, parsed, environment.out);
+  if (parsed.command != "describe") return update(connection, parsed, environment);
   TRY(const std::string text, describe(connection, parsed));
   clear_progress();
   environment.out << text;
@@ -186,7 +152,7 @@ Manual features_manual() { return features_command_line().manual(); }
 
 int run_features(std::span<const std::string> arguments, Environment& environment) {
   on_interrupt_say("A change that was sent is not undone; describe shows the levels.");
-  const Parsed parsed = features_command_line().parse(command_first(arguments, connection_options()), environment.files);
+  const Parsed parsed = parse_features_arguments(arguments, environment.files);
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   return end_with(run_features_command(parsed, environment), environment);
 }

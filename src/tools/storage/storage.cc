@@ -10,6 +10,7 @@
 #include "tools/directory_spelling.h"
 #include "tools/feature_lookup.h"
 #include "tools/input_file.h"
+#include "tools/storage/aliases.h"
 #include "tools/storage/format.h"
 #include "tools/storage/info.h"
 #include "tools/terminal.h"
@@ -37,7 +38,10 @@ CommandLine storage_command_line() {
          {"--feature", "-f", Kind::repeated, false, 0, "The level of one feature, feature=level."},
          {"--standalone", "-s", Kind::flag, false, voters, "Make this controller the only voter of a dynamic quorum."},
          {"--no-initial-controllers", "-N", Kind::flag, false, voters, "Format for a dynamic quorum without saying who votes."},
-         {"--initial-controllers", "-I", Kind::value, false, voters, "The voters of a dynamic quorum, id@hostname:port:directory each, the same on every node."}}},
+         {"--initial-controllers", "-I", Kind::value, false, voters, "The voters of a dynamic quorum, id@hostname:port:directory each, the same on every node."},
+         alias_option("--metadata-version", Kind::value, "The same as --release-version; it also takes the number of a level."),
+         alias_option("--release-software", Kind::value, "The same as --release-version."),
+         alias_option("--controller-quorum-voters", Kind::value, "The same as --initial-controllers, with the directory ids optional.")}},
        {"version-mapping",
         "Look up the features of a release.",
         {{"--release-version", "-r", Kind::value, false, 0, "The release to look up. The minimum is 3.3-IV3; the default is 4.4-IV2."}}},
@@ -67,17 +71,19 @@ Result<void> format(const Parsed& parsed, Environment& environment) {
   TRY(auto server, read_server_config(*parsed.value("--config"), environment));
   const bool static_quorum = !server.static_voters.empty();
   FormatRequest request;
-  TRY(request.features, choose_features({.release_version = parsed.value("--release-version"),
+  const bool unstable = server.values.boolean("unstable.feature.versions.enable");
+  TRY(const auto release_version, release_version_of(parsed, unstable));
+  TRY(request.features, choose_features({.release_version = release_version,
                                          .features = parsed.values("--feature"),
                                          .dynamic_quorum = !static_quorum,
-                                         .unstable_versions_enabled = server.values.boolean("unstable.feature.versions.enable")}));
-  auto initial_controllers = parsed.value("--initial-controllers");
+                                         .unstable_versions_enabled = unstable}));
+  const bool initial_controllers = parsed.has("--initial-controllers") || parsed.has("--controller-quorum-voters");
   if (static_quorum && (initial_controllers || parsed.has("--standalone"))) {
     return fail(ErrorCode::INVALID_CONFIG, "You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. If you want to use "
                 "dynamic quorum, please remove controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.");
   }
   if (initial_controllers) {
-    TRY(request.initial_voters, parse_initial_voters(*initial_controllers));
+    TRY(request.initial_voters, initial_voters_of(parsed));
   } else if (parsed.has("--standalone")) {
     TRY(request.initial_voters, standalone_voters(server, environment.entropy));
   } else if (!static_quorum && server.is_controller && !parsed.has("--no-initial-controllers")) {

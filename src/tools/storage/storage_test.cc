@@ -220,6 +220,43 @@ TEST_F(Storage, a_voters_directory_has_the_id_that_the_list_says) {
   EXPECT_EQ(meta("/d/a").directory_id, Uuid::parse(id_1).value());
 }
 
+TEST_F(Storage, the_kips_spellings_name_the_release) {
+  for (const std::vector<std::string>& spelling : std::vector<std::vector<std::string>>{{"--metadata-version", "21"}, {"--metadata-version", "3.9-IV0"},
+           {"--release-software", "3.9"}, {"--release", "3.9"}, {"--metadata-version", "21", "-r", "3.9"}}) {
+    ASSERT_TRUE(files.remove_all("/d/a") && files.remove_all("/d/b"));
+    std::vector<std::string> arguments = spelling;
+    arguments.emplace_back("-s");
+    ASSERT_EQ(format(arguments), 0) << err.str();
+    EXPECT_EQ(std::get<wire::FeatureLevelRecord>(bootstrap("/d/a").at(0)).feature_level, 21) << spelling[0];
+  }
+}
+
+TEST_F(Storage, spellings_that_disagree_format_nothing) {
+  const std::string voter = fmt::format("1@h:9093:{}", id_1);
+  for (const auto& [arguments, words] : std::vector<std::pair<std::vector<std::string>, std::string>>{
+           {{"-s", "--metadata-version", "3.9-IV0", "-r", "4.0"}, "--release-version 4.0 means 4.0-IV3, but --metadata-version 3.9-IV0 means 3.9-IV0"},
+           {{"-s", "--metadata-version", "99"}, "feature level 99"},
+           {{"-s", "--metadata-version", "34"}, "4.5-IV0"},
+           {{"-s", "--force"}, "unrecognized arguments"},
+           {{"-s", "--controller-quorum-voters", voter}, "not allowed with --standalone"},
+           {{"-I", voter, "--controller-quorum-voters", "1@h:9093"}, "name different voters"},
+           {{"--controller-quorum-voters", "h:9093"}, "No @ found"}}) {
+    EXPECT_EQ(format(arguments), 1);
+    EXPECT_SAYS(err, words);
+    EXPECT_EQ(tree(), std::set<std::string>());
+  }
+}
+
+TEST_F(Storage, the_kips_voters_may_have_their_directory_ids_at_either_place) {
+  ASSERT_EQ(format({"--controller-quorum-voters", fmt::format("1-{}@h:9093,2@[::1]:9094:{}", id_1, id_2), "-I", fmt::format("1@h:9093:{},2@[::1]:9094:{}", id_1, id_2)}), 0) << err.str();
+  EXPECT_EQ(meta("/d/a").directory_id->text(), id_1);
+}
+
+TEST_F(Storage, voters_without_directory_ids_get_the_same_ones_on_every_node) {
+  ASSERT_EQ(format({"--controller-quorum-voters", "1@h:9093, 2@[::1]:9094"}), 0) << err.str();
+  EXPECT_EQ(meta("/d/a").directory_id->text(), "dtpR02JgR861q3_99HfKag") << "nodes of different releases must agree";
+}
+
 TEST_F(Storage, a_static_quorum_has_no_voters_in_its_snapshot) {
   std::string text = combined();
   text.replace(text.find("controller.quorum.bootstrap.servers=127.0.0.1:9093"), 50, "controller.quorum.voters=1@127.0.0.1:9093");

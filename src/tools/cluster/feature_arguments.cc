@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/cluster/feature_arguments.h"
+
+#include <algorithm>
+#include <array>
+#include <ostream>
+
+#include "tools/admin_connection.h"
+#include "tools/storage/features.h"
+#include "tools/version.h"
+
+namespace castellan::cli {
+namespace {
+
+struct CommandSpelling {
+  std::string_view word;
+  std::string_view command;
+};
+
+constexpr std::array command_spellings = std::to_array<CommandSpelling>({
+    {"describe", "describe"},
+    {"upgrade", "upgrade"},
+    {"downgrade", "downgrade"},
+    {"disable", "disable"},
+    {"version-mapping", "version-mapping"},
+    {"feature-dependencies", "feature-dependencies"},
+    {"--describe", "describe"},
+    {"--upgrade", "upgrade"},
+    {"--upgrade-all", "upgrade"},
+    {"--downgrade", "downgrade"},
+    {"--downgrade-all", "downgrade"},
+});
+
+// Whether the next argument is this one's value, and so no command.
+bool is_followed_by_value(std::string_view argument) {
+  constexpr std::array options =
+      std::to_array<std::string_view>({"--bootstrap-server", "--bootstrap-controller", "--command-config", "--feature",
+                                       "--metadata", "--release-version", "--node-id"});
+  return argument.size() > 2 &&
+         std::ranges::any_of(options, [&](std::string_view option) { return option.starts_with(argument); });
+}
+
+Parsed ends_with_message(int exit_code, std::string message) {
+  Parsed parsed;
+  parsed.exit_code = exit_code;
+  parsed.message = std::move(message);
+  return parsed;
+}
+
+Result<void> add_requested_level(image::FeatureLevels& levels, const std::string& name, int16_t level) {
+  if (levels.emplace(name, level).second) return {};
+  return fail(ErrorCode::INVALID_REQUEST, "Feature {} was specified more than once.", name);
+}
+
+// --feature NAME=LEVEL, or --feature NAME --version LEVEL.
+Result<void> add_named_features(const Parsed& parsed, image::FeatureLevels& levels) {
+  const auto version = parsed.value("--version");
+  if (version && parsed.values("--feature").size() != 1)
+    return fail(ErrorCode::INVALID_REQUEST, "--version {} needs exactly one --feature.", *version);
+  for (const std::string& text : parsed.values("--feature")) {
+    TRY(const auto feature, parse_feature_level(version && !text.contains('=') ? text + "=" + *version : text));
+    if (version) {
+      TRY(const auto other, parse_feature_level(feature.first + "=" + *version));
+      if (other != feature)
+        return fail(ErrorCode::INVALID_REQUEST, "--feature {} and --version {} disagree. Give one of them.", text,
+                    *version);
+    }
+    TRY_VOID(add_requested_level(levels, feature.first, feature.second));
+  }
+  return {};
+}
+
+// Every feature that can rise, to the highest stable level that this tool and the cluster's node know.
+image::FeatureLevels highest_levels(const wire::ApiVersionsResponse& cluster) {
+  const image::SupportedFeatures known = image::supported_features(false);
+  image::FeatureLevels levels;
+  for (const auto& feature : cluster.supported_features) {
+    const auto found = known.find(feature.name);
+    if (found == known.end()) continue;
+    const int16_t level = std::min(found->second.max, feature.max_version);
+    if (level > finalized_level(cluster, feature.name)) levels.emplace(feature.name, level);
+  }
+  return levels;
+}
+
+// Every feature above the highest stable level that this tool knows, to that level; an unknown one to 0.
+image::FeatureLevels known_levels(const wire::ApiVersionsResponse& cluster) {
+  const image::SupportedFeatures known = image::supported_features(false);
+  image::FeatureLevels levels;
+  for (const auto& feature : cluster.finalized_features) {
+    const auto found = known.find(feature.name);
+    const int16_t level = found == known.end() ? int16_t{0} : found->second.max;
+    if (level < feature.max_version_level) levels.emplace(feature.name, level);
+  }
+  return levels;
+}
+
+}  // namespace
+
+CommandLine features_command_line() {
+  using enum Option::Kind;
+  const Option metadata{"--metadata", "", value,
+                        false,        0,  "The old way to give a level of metadata.version, by its name."};
+  const Option release{"--release-version",
+                       "",
+                       value,
+                       false,
+                       0,
+                       "The release whose levels all features get; version-mapping shows them."};
+  const Option feature{"--feature", "", repeated, false, 0, "A feature and its level, feature=level."};
+  const Option dry_run{"--dry-run", "", flag, false, 0, "Validate the change, but do not make it."};
+  const Option unsafe{"--unsafe", "", flag, false, 0, "Make the change even if it loses metadata."};
+  const Option force = alias_option("--force", flag, "The same as --unsafe.");
+  const Option version =
+      alias_option("--version", value, "The level of the one feature that --feature names without a level.");
+  const auto stands_for_command = [](std::string_view name) {
+    return alias_option(name, flag, "May stand in the place of the command.");
+  };
+  const Option upgrade_all = alias_option(
+      "--upgrade-all", flag, "Raise every feature but kraft.version to its highest stable level. Needs no command.");
+  const Option downgrade_all =
+      alias_option("--downgrade-all", flag,
+                   "Lower every feature to the highest stable level that this tool knows. Needs no command.");
+  return {
+      "kafka-features",
+      "This tool manages feature flags in Kafka.",
+      {{"describe", "Describes the current active feature flags.",
+        with_connection({{"--node-id", "", value, false, 0, "The node to ask; any without it."},
+                         json_option,
+                         stands_for_command("--describe")})},
+       {"upgrade", "Upgrade one or more feature flags.",
+        with_connection({metadata, release, feature, dry_run, version, upgrade_all, stands_for_command("--upgrade")})},
+       {"downgrade", "Downgrade one or more feature flags.",
+        with_connection({metadata, release, feature, unsafe, dry_run, force, version, downgrade_all,
+                         stands_for_command("--downgrade")})},
+       {"disable", "Disable one or more feature flags. This is the same as downgrading the version to zero.",
+        with_connection({{"--feature", "", repeated, false, 0, "A feature to disable."}, unsafe, dry_run, force})},
+       {"version-mapping", "Look up the features of a release.", with_connection({release})},
+       {"feature-dependencies", "Look up what a feature's level needs of other features.",
+        with_connection({{"--feature", "", repeated, true, 0, "A feature and its level, feature=level."}})}}};
+}
+
+Parsed parse_features_arguments(std::span<const std::string> arguments, const io::FileSystem& files) {
+  const CommandLine line = features_command_line();
+  const auto version = std::ranges::find(arguments, "--version");
+  const bool lacks_level =
+      version != arguments.end() && (version + 1 == arguments.end() || version[1].starts_with("--"));
+  if (lacks_level && std::ranges::count(arguments, "--feature") == 0)
+    return ends_with_message(0, fmt::format("{}\n", kafka_version));
+  std::vector<std::string> rest;
+  const CommandSpelling* first = nullptr;
+  bool has_command_flag = false;
+  for (size_t at = 0; at < arguments.size(); ++at) {
+    const auto* spelling = std::ranges::find(command_spellings, arguments[at], &CommandSpelling::word);
+    const bool is_command =
+        spelling != command_spellings.end() && (at == 0 || !is_followed_by_value(arguments[at - 1]));
+    const bool is_flag = is_command && spelling->word != spelling->command;
+    if (!is_command || is_flag) rest.push_back(arguments[at]);
+    if (!is_command) continue;
+    has_command_flag |= is_flag;
+    if (first == nullptr) first = spelling;
+    if (has_command_flag && first->command != spelling->command)
+      return ends_with_message(
+          1, line.error_text(fmt::format("{} and {} disagree: give one of them", first->word, spelling->word)));
+  }
+  if (!has_command_flag) return line.parse(command_first(arguments, connection_options()), files);
+  rest.emplace(rest.begin(), first->command);
+  return line.parse(rest, files);
+}
+
+Result<image::FeatureLevels> requested_levels(const Parsed& parsed, std::ostream& out) {
+  image::FeatureLevels levels;
+  const bool names_features = parsed.has("--metadata") || parsed.has("--feature") || parsed.has("--version");
+  const auto release = parsed.value("--release-version");
+  if (const std::string all = fmt::format("--{}-all", parsed.command); parsed.has(all)) {
+    if (!names_features && !release) return levels;
+    return fail(ErrorCode::INVALID_REQUEST, "Can not specify {} with other feature flags.", all);
+  }
+  if (release) {
+    if (names_features)
+      return fail(ErrorCode::INVALID_REQUEST, "Can not specify `release-version` with other feature flags.");
+    TRY(const auto version, image::MetadataVersion::parse(*release, true));
+    levels = image::default_feature_levels(version);
+    // Nothing is upgraded to 0.
+    if (parsed.command == "upgrade") std::erase_if(levels, [](const auto& entry) { return entry.second == 0; });
+    return levels;
+  }
+  if (const auto metadata = parsed.value("--metadata")) {
+    out << " `metadata` flag is deprecated and may be removed in a future release.\n";
+    TRY(const auto version, image::MetadataVersion::parse(*metadata, true));
+    levels.emplace(image::metadata_version_feature, version.level());
+  }
+  if (parsed.command == "disable") {
+    for (const std::string& name : parsed.values("--feature")) TRY_VOID(add_requested_level(levels, name, 0));
+  } else {
+    TRY_VOID(add_named_features(parsed, levels));
+  }
+  if (levels.empty())
+    return fail(ErrorCode::INVALID_REQUEST, "You must specify at least one feature to {}", parsed.command);
+  return levels;
+}
+
+void fit_levels_to_cluster(const Parsed& parsed, const wire::ApiVersionsResponse& cluster,
+                           image::FeatureLevels& levels) {
+  if (parsed.has("--upgrade-all")) levels = highest_levels(cluster);
+  else if (parsed.has("--downgrade-all")) levels = known_levels(cluster);
+  else if (!parsed.has("--release-version")) return;
+  std::erase_if(levels, [&](const auto& entry) {
+    const auto& [name, level] = entry;
+    const int16_t current = finalized_level(cluster, name);
+    // A release in the wrong direction is a mistake, and the controller says so.
+    if (name == image::metadata_version_feature || level == current) return false;
+    return name == image::kraft_version_feature || (parsed.command == "upgrade") != (level > current);
+  });
+}
+
+int16_t finalized_level(const wire::ApiVersionsResponse& versions, std::string_view feature) {
+  const auto found = std::ranges::find(versions.finalized_features, feature,
+                                       [](const auto& one) { return std::string_view(one.name); });
+  return found == versions.finalized_features.end() ? int16_t{0} : found->max_version_level;
+}
+
+}  // namespace castellan::cli
