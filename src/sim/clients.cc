@@ -140,7 +140,7 @@ void Clients::register_broker(Client& client) {
   request.cluster_id = Node::cluster_id;
   request.incarnation_id = client.incarnation;
   request.listeners.push_back({.name = "PLAINTEXT", .host = "broker", .port = static_cast<uint16_t>(9000 + client.broker)});
-  for (const auto& [name, range] : image::supported_features(false)) {
+  for (const auto& [name, range] : image::supported_features(world_.plan.has(Trouble::levels))) {
     request.features.push_back({.name = name, .min_supported_version = range.min, .max_supported_version = range.max});
   }
   request.log_dirs = {Uuid{0x7777'4000, 0x8000'0000'0000'0000 + static_cast<uint64_t>(client.broker)}};

@@ -33,6 +33,7 @@ std::string properties(const Node::Setup& setup, const std::string& host) {
     const std::string at = setup.static_voters ? fmt::format("{}@{}", id, Network::name_of(id)) : setup.aliases ? Network::alias_of(id) : Network::name_of(id);
     addresses += fmt::format("{}{}:{}", addresses.empty() ? "" : ",", at, port);
   }
+  if (setup.unstable_versions) text += "unstable.feature.versions.enable=true\n";
   return text + fmt::format("controller.quorum.{}={}\n", setup.static_voters ? "voters" : "bootstrap.servers", addresses) + setup.properties;
 }
 
@@ -85,6 +86,16 @@ void Node::move() {
 void Node::drop_static_voters() {
   setup_.static_voters = false;
   config_ = parsed(properties(setup_, network_.address_of(setup_.id)));
+}
+
+void Node::set_unstable_versions(bool enabled) {
+  if (trace_) trace_("node {} gets {} software", setup_.id, enabled ? "newer" : "older");
+  setup_.unstable_versions = enabled;
+  config_ = parsed(properties(setup_, network_.address_of(setup_.id)));
+}
+
+int16_t Node::highest_metadata_version() const {
+  return setup_.unstable_versions ? image::MetadataVersion::level_latest_testing : image::MetadataVersion::level_latest_production;
 }
 
 void Node::format() {

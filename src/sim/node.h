@@ -28,6 +28,7 @@ class Node final : public Host {
     bool aliases = false;               // name the bootstrap servers, since controllers move
     std::string properties;             // more lines of server.properties
     int64_t clock_ppm = 0;
+    bool unstable_versions = false;     // stands for newer software: it supports one more metadata.version
   };
   Node(Schedule& schedule, Network& network, Prng& random, const Trace& trace, Setup setup);
   ~Node() override;
@@ -54,6 +55,9 @@ class Node final : public Host {
   void move();
   // controller.quorum.bootstrap.servers takes the place of controller.quorum.voters. The node is down.
   void drop_static_voters();
+  // Other software from the next start on. The node is down.
+  void set_unstable_versions(bool enabled);
+  int16_t highest_metadata_version() const;
   // The metadata log's folder is formatted anew under the same directory id. The node is down.
   void wipe_log();
 

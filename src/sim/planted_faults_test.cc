@@ -63,15 +63,18 @@ class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
   const Profile profile = GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
+  // The other faults need no changes of levels, and keep the seeds on their page without them.
+  const bool of_levels = GetParam().fault >= Fault::downgrade_keeps_credentials && GetParam().fault <= Fault::downgrade_keeps_segments;
+  const Troubles without = Troubles().set(static_cast<size_t>(Trouble::levels), !of_levels);
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());
     if (turn > 0 && !may_find(GetParam().fault, seed)) continue;
     const auto violation = [&] {
       const ScopedFault fault(GetParam().fault);
-      return run_seed({.seed = seed, .profile = profile}).violation;
+      return run_seed({.seed = seed, .profile = profile, .without = without}).violation;
     }();
-    if (!violation || run_seed({.seed = seed, .profile = profile}).violation) continue;
+    if (!violation || run_seed({.seed = seed, .profile = profile, .without = without}).violation) continue;
     fmt::print("{}: seed {}: {}: {}\n", GetParam().name, seed, violation->checker, violation->what);
     return;
   }

@@ -9,6 +9,7 @@
 #include "sim/clients.h"
 #include "sim/cluster/cluster_run.h"
 #include "sim/guarded.h"
+#include "sim/level_operator.h"
 #include "sim/lost_majority.h"
 #include "sim/replicas/replica_run.h"
 #include "sim/storm.h"
@@ -20,7 +21,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 struct Run {
-  explicit Run(const Options& options, const Plan& plan) : world(options.seed, plan, options.trace), storm(world, options.seed), clients(world, options.seed) {
+  explicit Run(const Options& options, const Plan& plan) : world(options.seed, plan, options.trace), storm(world, options.seed), clients(world, options.seed),
+                                                         level_operator(world, storm, options.seed) {
     world.model_trace = options.model_trace;
   }
 
@@ -30,6 +32,7 @@ struct Run {
     const auto storm_time = milliseconds(plan.steps * plan.step_ms);
     clients.begin(plan.requests, storm_time);
     storm.begin();
+    level_operator.begin();
     if (!world.run_until([&] { return storm.over(); }, 20 * storm_time + seconds(10)) && !world.report.clean()) return;
     storm.heal();
     calm();
@@ -54,6 +57,7 @@ struct Run {
     all_catch_up();
     compare_images();
     look_for_leftovers();
+    look_for_files_of_other_levels();
     if (world.report.clean()) stay_calm();
     // The model in spec/ knows no operator who gives records up.
     if (world.report.clean() && world.plan.loses_majority && !world.model_trace) lose_the_majority();
@@ -190,6 +194,13 @@ struct Run {
     demand("old snapshots are not deleted", clean);
   }
 
+  // What failed for lack of space is tried again after a minute.
+  void look_for_files_of_other_levels() {
+    for (int waited = 0; waited < 90 && world.report.clean() && !level_operator.unfinished_files().empty(); ++waited) world.run_for(seconds(1));
+    if (!world.report.clean()) return;
+    if (const std::string what = level_operator.unfinished_files(); !what.empty()) world.report.violate(Levels::name, "{}", what);
+  }
+
   void compare_images() {
     if (!world.report.clean()) return;
     // Idle records come at any time; everybody is at the same end at some moment.
@@ -214,6 +225,7 @@ struct Run {
   World world;
   Storm storm;
   Clients clients;
+  LevelOperator level_operator;
   std::optional<int64_t> given_up;  // by a recovery
 };
 
@@ -237,7 +249,8 @@ Outcome run_seed(const Options& options) {
   Outcome outcome{.violation = world.report.violation(), .events = world.schedule.events(), .messages = world.network.messages(),
                   .simulated_ms = world.schedule.now().nanoseconds / 1'000'000, .steps = plan.steps, .epochs = world.one_leader.epochs(),
                   .acknowledged = world.replies.acknowledged(), .committed = world.committed.end(), .voter_changes = world.voter_history.changes(),
-                  .snapshots = world.snapshots.count(), .recovered = run->given_up.has_value(), .given_up = run->given_up.value_or(0)};
+                  .snapshots = world.snapshots.count(), .recovered = run->given_up.has_value(), .given_up = run->given_up.value_or(0),
+                  .levels = world.levels.counts};
   for (const auto& node : world.nodes) outcome.lives += node->life();
   if (world.trace && outcome.violation) world.trace("violation: {}: {}", outcome.violation->checker, outcome.violation->what);
   if (broken) abandoned().push_back(std::move(run));

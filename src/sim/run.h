@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/checkers/levels.h"
 #include "sim/checkers/report.h"
 #include "sim/cluster/coverage.h"
 #include "sim/trouble.h"
@@ -46,6 +47,7 @@ struct Outcome {
   size_t snapshots = 0;
   bool recovered = false;   // from the loss of a majority
   int64_t given_up = 0;     // committed records that no survivor of it had
+  LevelCounts levels = {};
   int lives = 0;            // of all nodes
   cluster::Coverage coverage;  // of the cluster profile
 };

@@ -18,8 +18,12 @@ std::vector<std::string> trace_of(uint64_t seed) {
   return lines;
 }
 
+// Seeds that failed are replayed without changes of levels, as they ran when they failed.
+const Troubles levels = Troubles().set(static_cast<size_t>(Trouble::levels));
+
 TEST(Run, some_hundred_worlds_hold_what_they_promise) {
   size_t acknowledged = 0, epochs = 0, recoveries = 0, with_losses = 0;
+  LevelCounts counts;
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     const Outcome outcome = run_seed({.seed = seed});
     ASSERT_EQ(text(outcome), "") << replay_command({.seed = seed});
@@ -27,12 +31,18 @@ TEST(Run, some_hundred_worlds_hold_what_they_promise) {
     epochs += outcome.epochs;
     recoveries += outcome.recovered;
     with_losses += outcome.given_up > 0;
+    counts.lossy_downgrades += outcome.levels.lossy_downgrades;
+    counts.aborted_downgrades += outcome.levels.aborted_downgrades;
+    counts.unsupported_stops += outcome.levels.unsupported_stops;
   }
   // A run in which nothing happens would pass too.
   EXPECT_GT(acknowledged, 2000u);
   EXPECT_GT(epochs, 300u);
   EXPECT_GT(with_losses, 0u);
   EXPECT_GT(recoveries, with_losses + 10);
+  EXPECT_GT(counts.lossy_downgrades, 20);
+  EXPECT_GT(counts.aborted_downgrades, 0);
+  EXPECT_GT(counts.unsupported_stops, 0);
 }
 
 TEST(Run, long_seeds_that_failed_stay_clean) {
@@ -45,7 +55,7 @@ TEST(Run, long_seeds_that_failed_stay_clean) {
   // The record of what was acknowledged went with a power cut, after the log and before the next start (73000000057).
   // Records that a truncation had replaced were back after a power cut, and the epochs of the new ones were believed of them (73000102542).
   for (const uint64_t seed : {uint64_t{613}, uint64_t{2573}, uint64_t{72000006690}, uint64_t{72000105792}, uint64_t{72000011612}, uint64_t{72000013058}, uint64_t{73000000057}, uint64_t{73000102542}}) {
-    EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::extended})), "") << replay_command({.seed = seed, .profile = Profile::extended});
+    EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::extended, .without = levels})), "") << replay_command({.seed = seed, .profile = Profile::extended, .without = levels});
   }
 }
 
@@ -111,7 +121,7 @@ TEST(Run, seeds_that_failed_stay_clean) {
            9812,              // a torn leader-epoch-checkpoint was believed: "2 1" of "2 17"
            13782,             // a voter stayed blank although it had the beginning of its leader's epoch
        }) {
-    EXPECT_EQ(text(run_seed({.seed = seed})), "") << replay_command({.seed = seed});
+    EXPECT_EQ(text(run_seed({.seed = seed, .without = levels})), "") << replay_command({.seed = seed, .without = levels});
   }
 }
 

@@ -29,9 +29,9 @@ void Storm::step() {
   const auto gap = milliseconds(random_.chance(0.3) ? random_.between(0, 30) : random_.between(0, 2 * world_.plan.step_ms));
   Prng own(seed_ * 1000 + static_cast<uint64_t>(++steps_done_));
   double sum = 0;
-  for (const double weight : world_.plan.weight) sum += weight;
+  for (size_t i = 0; i < storm_trouble_count; ++i) sum += world_.plan.weight[i];
   double at = choice * sum;
-  for (size_t i = 0; i < trouble_count; ++i) {
+  for (size_t i = 0; i < storm_trouble_count; ++i) {
     const double weight = world_.plan.weight[i];
     if (weight <= 0) continue;
     if (at < weight) {
@@ -78,6 +78,7 @@ void Storm::perform(Trouble trouble, Prng& random) {
     case Trouble::ambush: return set_ambush(random);
     case Trouble::clock_rate:
     case Trouble::timeouts:
+    case Trouble::levels:
     case Trouble::snapshots: return;  // from the beginning
     case Trouble::clock_jump: {
       Node& node = victim(random);
@@ -133,6 +134,15 @@ void Storm::end_process(Node& node, Trouble how, Prng& random) {
     default: node.kill(); break;
   }
   start_later(node, random);
+}
+
+void Storm::end_soon(Node& node, uint64_t seed) {
+  Prng random(seed);
+  const auto delay = std::chrono::microseconds(random.between(0, random.chance(0.7) ? 4000 : 40'000));
+  world_.schedule.after(delay, [this, &node, random]() mutable {
+    constexpr std::array ways = {Trouble::kill, Trouble::power, Trouble::stop};
+    if (!healed_ && node.running()) end_process(node, ways[random.below(ways.size())], random);
+  });
 }
 
 void Storm::start_later(Node& node, Prng& random) {

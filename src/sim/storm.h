@@ -25,6 +25,10 @@ class Storm {
   // Both ask the leader, and do not wait for its answer.
   void add_voter(const Node& joins, const std::string& host, bool ack_when_committed);
   void remove_voter(raft::ReplicaKey key);
+  void change_voters(Prng& random);
+  void ask_leader(int16_t key, int16_t version, Bytes body);
+  // Within the time of a few commits. It comes back later.
+  void end_soon(Node& node, uint64_t seed);
 
   int count(Trouble trouble) const { return counts_[static_cast<size_t>(trouble)]; }
 
@@ -37,7 +41,6 @@ class Storm {
   void set_ambush(Prng& random);
   void spring(Node& node, World::Moment moment);
   void fail_disk(Node& node, bool full, Prng& random);
-  void change_voters(Prng& random);
   void upgrade();
   void replace(Node& node, Prng& random);
   // Others have all that its log has, and it knows that it had it.
@@ -48,7 +51,6 @@ class Storm {
   void fill_disk(Node& node, Prng& random);
   Node& victim(Prng& random);
   bool majority_has_everything_without(const Node& node);
-  void ask_leader(int16_t key, int16_t version, Bytes body);
 
   World& world_;
   uint64_t seed_;

@@ -16,7 +16,7 @@ constexpr size_t first_troubles = 21;
 constexpr std::array<std::string_view, trouble_count> names = {
     "loss", "slowness", "doubling", "reset", "partition", "one-way", "kill", "power", "stop", "pause", "ambush", "clock-rate", "clock-jump", "slow-disk",
     "disk-error", "full-disk", "voters", "replace", "wipe", "snapshots", "upgrade",
-    "damage", "scarce-disk", "moves", "timeouts",
+    "damage", "scarce-disk", "moves", "timeouts", "levels",
 };
 
 }  // namespace
@@ -41,13 +41,14 @@ Plan make_plan(uint64_t seed, Profile profile, Troubles without) {
   // Most seeds have a few kinds of trouble, and those much; some have everything.
   const double share = random.chance(0.15) ? 1.0 : 0.45;
   Prng later(seed * 2 + 0x5be0cd19);
-  for (size_t i = 0; i < trouble_count; ++i) {
+  for (size_t i = 0; i < storm_trouble_count; ++i) {
     Prng& own = i < first_troubles ? random : later;
     const double drawn = 0.2 + static_cast<double>(own.below(1000)) / 1000;
     plan.weight[i] = own.chance(share) ? drawn : 0;
   }
   plan.two_listeners = later.chance(0.2) && !plan.static_voters;
   plan.loses_majority = later.chance(0.2);
+  plan.weight[static_cast<size_t>(Trouble::levels)] = later.chance(0.4) ? 1 : 0;
   plan.steps = static_cast<int>(profile == Profile::brief ? random.between(4, 14) : random.between(15, 60));
   plan.step_ms = random.between(20, 700);
   plan.requests = static_cast<int>(profile == Profile::brief ? random.between(20, 80) : random.between(100, 500));

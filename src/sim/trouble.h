@@ -42,8 +42,11 @@ enum class Trouble : uint8_t {
   scarce_disk, // no room for anything large: the node must go on
   moves,       // a controller that comes back at another address
   timeouts,    // that differ by node
+  levels,      // feature levels raised and lowered, beside the storm (level_operator.h)
 };
-inline constexpr size_t trouble_count = 25;
+inline constexpr size_t trouble_count = 26;
+// Those that the storm chooses its steps from.
+inline constexpr size_t storm_trouble_count = 25;
 using Troubles = std::bitset<trouble_count>;
 
 std::string_view name_of(Trouble trouble);

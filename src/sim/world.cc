@@ -38,7 +38,9 @@ World::World(uint64_t seed, const Plan& the_plan, Sink sink)
           [this](const image::MetadataRecord& record, int64_t offset) { replies.committed(record, offset); }),
       voter_history(report, committed),
       snapshots(report, committed),
-      check_quorum(report, network) {
+      check_quorum(report, network),
+      levels(report) {
+  if (plan.has(Trouble::levels)) committed.on_applied(std::bind_front(&Levels::committed, &levels));
   Prng clocks(seed ^ 0xbb67ae8584caa73bull);
   Node::Setup setup{.static_voters = plan.static_voters, .two_listeners = plan.two_listeners, .aliases = plan.has(Trouble::moves)};
   for (int id = 1; id <= plan.voters; ++id) setup.voters.push_back(id);
@@ -48,6 +50,7 @@ World::World(uint64_t seed, const Plan& the_plan, Sink sink)
     setup.controller = id <= plan.voters + plan.spares;
     const int64_t ppm = clocks.between(-50'000, 50'000);
     setup.clock_ppm = plan.has(Trouble::clock_rate) ? ppm : 0;
+    setup.unstable_versions = plan.has(Trouble::levels) && Prng(seed * 16 + static_cast<uint64_t>(id)).chance(0.7);
     Node::Setup own = setup;
     own.properties = plan.properties_of(id);
     // A broker cannot join the voters.
@@ -108,12 +111,21 @@ void World::look() {
   }
 }
 
-void World::look_at(Node& node) {
-  if (!node.fatal().empty()) {
-    if (!failure_expected_[node.id()]) report.violate("start", "node {} stopped by itself: {}", node.id(), node.fatal());
-    node.kill();
-    return;
+void World::on_fatal(Node& node) {
+  const bool needs_newer_software = levels.was_ever_above(node.highest_metadata_version()) && node.fatal().contains("install a newer release");
+  if (!needs_newer_software && !failure_expected_[node.id()]) report.violate("start", "node {} stopped by itself: {}", node.id(), node.fatal());
+  if (needs_newer_software && node.core() && node.core()->is_leader() && node.core()->voters().size() > 1) {
+    report.violate(Levels::name, "node {} stops at a level that it does not support, and has not resigned", node.id());
   }
+  node.kill();
+  if (!needs_newer_software) return;
+  ++levels.counts.unsupported_stops;
+  node.set_unstable_versions(true);
+  start_node(node);
+}
+
+void World::look_at(Node& node) {
+  if (!node.fatal().empty()) return on_fatal(node);
   if (!node.core()) return;
   Seen seen = node.seen();
   State& state = states_[static_cast<size_t>(node.id() - 1)];
@@ -129,6 +141,7 @@ void World::look_at(Node& node) {
   if (schedule.last_lane() == node.metadata_lane()) {
     const int64_t applied = node.metadata().view().applied.value;
     if (applied >= committed.end()) report.violate(Committed::name, "node {} shows the metadata at {}, and {} is the end of what is committed", node.id(), applied, committed.end());
+    if (plan.has(Trouble::levels)) levels.node_shows(node.id(), node.metadata().image(), node.highest_metadata_version());
     return;
   }
   state.invariants.check(seen.core);

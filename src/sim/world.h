@@ -18,6 +18,7 @@
 #include "metadata/raft/invariants.h"
 #include "sim/checkers/check_quorum.h"
 #include "sim/checkers/committed.h"
+#include "sim/checkers/levels.h"
 #include "sim/checkers/log_matching.h"
 #include "sim/checkers/monotone.h"
 #include "sim/checkers/one_leader.h"
@@ -87,6 +88,7 @@ class World {
   Snapshots snapshots;
   ModelTrace* model_trace = nullptr;  // told of all that replicas show
   CheckQuorum check_quorum;
+  Levels levels;
 
  private:
   struct State {
@@ -100,6 +102,7 @@ class World {
   };
   void look();
   void look_at(Node& node);
+  void on_fatal(Node& node);
   bool has_durably(const raft::Voter& voter, const LogEntry& entry);
 
   std::vector<State> states_;

@@ -112,6 +112,7 @@ void Committed::apply(const LogEntry& entry) {
     const auto applied = decoded ? replay_.apply(*decoded, Offset{record.offset}) : Result<void>(castellan::unexpected(decoded.error()));
     if (!applied) return report_.violate(name, "the committed record at {} makes no sense: {}", record.offset, applied.error().message);
     on_record_(*decoded, record.offset);
+    if (on_applied_) on_applied_(replay_, *decoded, record.offset, record.offset + 1 == entry.end);
   }
 }
 

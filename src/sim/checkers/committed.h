@@ -27,6 +27,10 @@ class Committed {
   Committed(Report& report, VotersAt voters_at, HasDurably has_durably, RecordSeen on_record)
       : report_(report), voters_at_(std::move(voters_at)), has_durably_(std::move(has_durably)), on_record_(std::move(on_record)) {}
 
+  // Told of each committed record once it is applied.
+  using Applied = std::function<void(const image::Replay& replay, const image::MetadataRecord& record, int64_t offset, bool ends_batch)>;
+  void on_applied(Applied told) { on_applied_ = std::move(told); }
+
   void look(const Seen& seen);
   // A replica is about to cut its log to `end`. What it shares with what is committed it keeps.
   void cut(const Seen& seen, int64_t end);
@@ -50,6 +54,7 @@ class Committed {
   VotersAt voters_at_;
   HasDurably has_durably_;
   RecordSeen on_record_;
+  Applied on_applied_;
   std::vector<LogEntry> entries_;
   image::Replay replay_;
   struct Life {
