@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Writes a metadata snapshot of many partitions into the folder of a metadata log, for million.py: a formatted directory then looks
+// Writes a metadata snapshot of many partitions into the folder of a metadata log, for million.py and downgrade.py: a formatted directory then looks
 // as if its cluster had grown to that size.
 //
-//   bench_checkpoint FOLDER [PARTITIONS] [PARTITIONS PER TOPIC] [BROKERS]
+//   bench_checkpoint FOLDER [PARTITIONS] [PARTITIONS PER TOPIC] [BROKERS] [PORT]
+//
+// Controllers connect to the brokers' PORT on localhost. With 0 the brokers have no address.
 
 #include <algorithm>
 #include <cstdio>
@@ -25,7 +27,7 @@ namespace {
 constexpr int64_t time_ms = 1'780'000'000'000;
 
 template <class Sink>
-void make_records(int32_t partitions, int32_t per_topic, int32_t brokers, Sink&& sink) {
+void make_records(int32_t partitions, int32_t per_topic, int32_t brokers, uint16_t port, Sink&& sink) {
   Prng random(1);
   wire::FeatureLevelRecord feature;
   feature.name = "metadata.version";
@@ -35,7 +37,8 @@ void make_records(int32_t partitions, int32_t per_topic, int32_t brokers, Sink&&
     BrokerRegistration broker;
     broker.id = NodeId{1000 + id};
     broker.incarnation_id = IncarnationId{random.uuid()};
-    broker.endpoints.push_back({.name = "PLAINTEXT", .host = "localhost", .port = 9092, .security_protocol = 0});
+    if (port != 0) broker.endpoints.push_back({.name = "PLAINTEXT", .host = "localhost", .port = port, .security_protocol = 0});
+    broker.features = supported_features(false);
     broker.log_dirs.emplace_back(Uuid{1000, static_cast<uint64_t>(id) + 1000});
     sink(broker_record(broker, MetadataVersion::latest_production()));
   }
@@ -65,10 +68,10 @@ void make_records(int32_t partitions, int32_t per_topic, int32_t brokers, Sink&&
   }
 }
 
-Result<void> write(const std::string& folder, int32_t partitions, int32_t per_topic, int32_t brokers) {
+Result<void> write(const std::string& folder, int32_t partitions, int32_t per_topic, int32_t brokers, uint16_t port) {
   const auto files = io::make_posix_file_system();
   int64_t count = 0;
-  make_records(partitions, per_topic, brokers, [&](const MetadataRecord&) { ++count; });
+  make_records(partitions, per_topic, brokers, port, [&](const MetadataRecord&) { ++count; });
   const log::SnapshotId id{count, 1};
   TRY(const auto writer, log::SnapshotWriter::create(*files, folder, id));
   TRY_VOID(writer->append(log::snapshot_header_batch(id, time_ms, nullptr, nullptr, time_ms)));
@@ -81,7 +84,7 @@ Result<void> write(const std::string& folder, int32_t partitions, int32_t per_to
     written = writer->append(builder->finish());
     builder = std::make_unique<record::BatchBuilder>(record::BatchOptions{.base_offset = offset, .leader_epoch = 1});
   };
-  make_records(partitions, per_topic, brokers, [&](const MetadataRecord& record) {
+  make_records(partitions, per_topic, brokers, port, [&](const MetadataRecord& record) {
     builder->append(time_ms, std::nullopt, encode_metadata_record(record));
     if (builder->records_count() >= 1024) flush();
   });
@@ -97,11 +100,11 @@ Result<void> write(const std::string& folder, int32_t partitions, int32_t per_to
 
 int main(int count, char** arguments) {
   if (count < 2) {
-    std::fputs("usage: bench_checkpoint FOLDER [PARTITIONS] [PARTITIONS PER TOPIC] [BROKERS]\n", stderr);
+    std::fputs("usage: bench_checkpoint FOLDER [PARTITIONS] [PARTITIONS PER TOPIC] [BROKERS] [PORT]\n", stderr);
     return 2;
   }
   const auto number = [&](int at, int32_t otherwise) { return count > at ? std::atoi(arguments[at]) : otherwise; };
-  if (auto written = write(arguments[1], number(2, 1'000'000), number(3, 100), number(4, 100)); !written) {
+  if (auto written = write(arguments[1], number(2, 1'000'000), number(3, 100), number(4, 100), static_cast<uint16_t>(number(5, 9092))); !written) {
     std::fprintf(stderr, "%s\n", written.error().message.c_str());
     return 1;
   }
