@@ -103,6 +103,21 @@ TEST_F(DamageTest, a_torn_tail_is_cut_with_a_line) {
   }
 }
 
+TEST(Damage, a_truncation_at_a_damaged_header_keeps_the_offsets_before_it) {
+  for (size_t damaged = 1; damaged < 6; ++damaged) {
+    World world;
+    uint64_t position = 0;
+    for (size_t i = 0; i < damaged; ++i) position += world.before_[i].size();
+    world.flip(world.file(0), position + 16);  // the magic byte
+    auto log = world.bench_.open();
+    const auto offset = static_cast<int64_t>(2 * damaged);
+    // The search for the next offset then starts at the damage.
+    ASSERT_TRUE(log->read(offset - 1, 1, log->log_end_offset(), true).has_value());
+    ASSERT_TRUE(log->truncate_to(offset).has_value());
+    EXPECT_EQ(log->log_end_offset(), offset);
+  }
+}
+
 TEST_F(DamageTest, zeros_at_the_tail_are_cut_even_after_a_clean_stop) {
   grow(file(segments_.size() - 1), Bytes(5000));
   auto log = bench_.open();

@@ -37,6 +37,7 @@ Result<bool> Log::truncate_to(int64_t offset) {
     // A batch goes whole, and the log ends where it began: what its first records held is to be written anew.
     if (place) end = std::min(end, std::max(place->base_offset, log_start_offset_));
     // Inside damage: all of it goes.
+    const int64_t end_outside_damage = end;
     for (const BadBytes& range : bad) {
       if (range.next_offset > offset || (range.good_follows && range.resumed_offset <= offset)) continue;
       position = std::min(position, range.position);
@@ -44,6 +45,11 @@ Result<bool> Log::truncate_to(int64_t offset) {
     }
     recovery_point_ = std::min(recovery_point_, end);
     if (position < holding->second->size()) TRY_VOID(holding->second->truncate(position, end));
+    // A scan that starts at the damage knows only the segment's base offset. The log must not end before the batches that it keeps.
+    if (end < end_outside_damage) {
+      TRY(const int64_t kept_end, holding->second->read_next_offset());
+      if (kept_end <= end_outside_damage) end = std::max(end, kept_end);
+    }
     // The base offset of the batch that went may have been wrong. Without compaction the batch before it tells where the log ends.
     if (place && !config_.cleanup_compact && config_.removes_files_later) {
       TRY(const int64_t kept_end, holding->second->read_next_offset());
