@@ -45,6 +45,14 @@ TEST(Run, some_hundred_worlds_hold_what_they_promise) {
   EXPECT_GT(counts.unsupported_stops, 0);
 }
 
+TEST(Run, seeds_with_changes_of_levels_that_failed_stay_clean) {
+  // A power cut tore a broker's segment that a downgrade had rolled, and the log was truncated to before its snapshot (191).
+  // That truncation ended the log before batches that it kept (1569).
+  for (const uint64_t seed : {uint64_t{191}, uint64_t{1569}}) {
+    EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::extended})), "") << replay_command({.seed = seed, .profile = Profile::extended});
+  }
+}
+
 TEST(Run, long_seeds_that_failed_stay_clean) {
   // A log that was cleaned within a segment began after a restart with records without an epoch, and a follower that diverged there was not told.
   // The record of what was acknowledged was not on disk when it was all that was left (2573).

@@ -322,6 +322,8 @@ class Opening {
       keep_aside(range);
       TRY(const bool cut, result_.log->truncate_to(std::max(range.first_offset, result_.recovered.log.start.value)));
       notice(Notice::Level::warning, range.text() + fmt::format("; {} there, to be fetched again from the leader before this node votes", cut ? "cut" : "already cut"));
+      // The damage began before the end of the snapshot. A log must not end before its snapshot.
+      if (result_.log->log_end_offset() < covered.value) TRY_VOID(result_.log->truncate_fully_and_start_at(covered.value));
       take_summary();
       result_.recovered.voters.truncate_to(result_.recovered.log.end);
       result_.recovered.kraft_version.truncate_to(result_.recovered.log.end);

@@ -356,6 +356,24 @@ TEST_F(WithSnapshots, damage_in_the_log_behind_the_newest_snapshot_is_refused) {
 }
 
 // Cleaning leaves a whole segment and the epochs of what it stands for.
+TEST(MetadataDirectory, damage_across_the_end_of_the_snapshot_restarts_the_log_there) {
+  io::MemoryFileSystem files;
+  World world{3};
+  TestNode alone{world, files, {.extra_properties = "metadata.log.max.record.bytes.between.snapshots=1500\n", .static_voters = true}};
+  alone.format();
+  ASSERT_TRUE(alone.start());
+  world.run_for(std::chrono::seconds(15));
+  ASSERT_TRUE(alone.stop());
+  // Everything but the first and the last few batches.
+  const auto file = *files.open(alone.folder + "/00000000000000000000.log", io::OpenMode::read_write);
+  ASSERT_TRUE(file->write_at(300, Bytes(*file->size() - 500, 0xff)));
+  const auto opened = open_metadata_directory(files, {.directory = alone.directory, .cluster_id = alone.cluster_id, .self = {NodeId{1}, alone.directory_id}});
+  ASSERT_TRUE(opened) << opened.error().message;
+  ASSERT_GT(opened->snapshot->offset, Offset{0});
+  EXPECT_EQ(opened->recovered.log.start, opened->snapshot->offset);
+  EXPECT_EQ(opened->recovered.log.end, opened->snapshot->offset);
+}
+
 TEST_F(WithSnapshots, a_log_that_was_cleaned_within_a_segment_begins_where_its_epochs_do) {
   const auto open_from = [&](log::SnapshotId id) {
     EXPECT_TRUE(files.replace_file(many.folder + "/leader-epoch-checkpoint", as_bytes(fmt::format("0\n1\n{} {}\n", id.epoch, id.end_offset))));
