@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "auth/tls/openssl.h"
+#include "common/base/bytes.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
