@@ -3,10 +3,43 @@
 
 #include "sim/cluster/connections.h"
 
-#include "common/base/planted_fault.h"
 #include "protocol/wire/api.h"
 
 namespace castellan::sim::cluster {
+
+class Connections::Connection final : public std::enable_shared_from_this<Connection>, private io::RequestOrder {
+ public:
+  Connection(Connections& owner, uint64_t number) : number(number), owner_(owner) {}
+
+  void receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
+    if (working_) owner_.environment_.coverage.count(Feature::pipelined_requests);
+    received_.emplace_back(std::move(request), std::move(reply));
+    serve();
+  }
+  void on_response() {
+    working_ = false;
+    on_completed();
+  }
+
+  const uint64_t number;
+
+ private:
+  bool has_request() override { return !owner_.closed_ && !working_ && has_input(); }
+  bool has_input() const override { return !received_.empty(); }
+  void hand_over() override;
+  void wait_for_input() override {}
+  bool should_yield() override { return owner_.environment_.random.chance(0.1); }
+  void serve_deferred() override {
+    owner_.loop_.defer([self = shared_from_this()] { self->serve(); });
+  }
+  void serve_posted() override {
+    owner_.loop_.post([self = shared_from_this()] { self->serve(); });
+  }
+
+  Connections& owner_;
+  std::deque<std::pair<quorum::MetadataRequest, quorum::MetadataNode::Reply>> received_;
+  bool working_ = false;
+};
 
 class Connections::Request final : public broker::Request {
  public:
@@ -45,7 +78,7 @@ class Connections::Request final : public broker::Request {
     if (produce_) owner_.produces_.erase(*produce_);
     if (owner_.closed_) return;
     reply(std::move(response));
-    owner_.on_response(connection_);
+    connection_->on_response();
   }
 
   Connections& owner_;
@@ -62,28 +95,15 @@ class Connections::Request final : public broker::Request {
 void Connections::receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
   ConnectionPtr own;
   ConnectionPtr& connection = request.client_id.empty() ? own : by_client_id_[request.client_id];
-  if (!connection) connection = std::make_shared<Connection>(Connection{.number = ++last_number_});
-  if (connection->working) environment_.coverage.count(Feature::pipelined_requests);
-  connection->received.emplace_back(std::move(request), std::move(reply));
-  serve(connection);
+  if (!connection) connection = std::make_shared<Connection>(*this, ++last_number_);
+  connection->receive(std::move(request), std::move(reply));
 }
 
-void Connections::serve(const ConnectionPtr& connection) {
-  if (std::exchange(connection->serving, true)) return;
-  while (!closed_ && !connection->working && !connection->received.empty()) {
-    auto [request, reply] = std::move(connection->received.front());
-    connection->received.pop_front();
-    connection->working = true;
-    handle_(std::make_shared<Request>(*this, connection, std::move(request), std::move(reply)));
-  }
-  connection->serving = false;
-}
-
-void Connections::on_response(const ConnectionPtr& connection) {
-  connection->working = false;
-  if (connection->received.empty() || connection->serving) return;
-  if (planted(Fault::completion_reenters)) return serve(connection);
-  loop_.defer([this, connection] { serve(connection); });
+void Connections::Connection::hand_over() {
+  auto [request, reply] = std::move(received_.front());
+  received_.pop_front();
+  working_ = true;
+  owner_.handle_(std::make_shared<Request>(owner_, shared_from_this(), std::move(request), std::move(reply)));
 }
 
 std::optional<MonotonicTime> Connections::oldest_produce() const {

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The client connections of a simulated broker. Requests with the same client id share a connection and are handled
-// one after another, as net::Connection does it. A request without a client id has a connection of its own.
+// in the order of io::RequestOrder, as in the server. A request without a client id has a connection of its own.
 //
 // Owner: BrokerProcess. One thread.
 
@@ -13,6 +13,7 @@
 #include "broker/request.h"
 #include "sim/cluster/environment.h"
 #include "system/io/loop.h"
+#include "system/io/request_order.h"
 
 namespace castellan::sim::cluster {
 
@@ -31,16 +32,8 @@ class Connections {
 
  private:
   class Request;
-  struct Connection {
-    uint64_t number = 0;
-    std::deque<std::pair<quorum::MetadataRequest, quorum::MetadataNode::Reply>> received;
-    bool working = false;
-    bool serving = false;  // serve() is on the stack
-  };
+  class Connection;
   using ConnectionPtr = std::shared_ptr<Connection>;
-
-  void serve(const ConnectionPtr& connection);
-  void on_response(const ConnectionPtr& connection);
 
   Environment& environment_;
   io::Loop& loop_;

@@ -8,7 +8,6 @@
 
 #include "common/base/bytes.h"
 #include "common/base/check.h"
-#include "common/base/planted_fault.h"
 #include "system/net/greeters.h"
 #include "system/net/greeting.h"
 #include "system/net/reactor_core.h"
@@ -19,8 +18,6 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 
 namespace {
-// So many requests of one connection in a row, then the others' turn.
-constexpr int requests_in_a_row = 16;
 constexpr size_t taken_in_a_row = 1 << 20;
 }  // namespace
 
@@ -161,21 +158,18 @@ void Connection::hand_over() {
       [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
 }
 
-void Connection::serve() {
-  if (serving_) return;
-  serving_ = true;
-  auto self = shared_from_this();
-  int turn = 0;
-  while (state_ == State::reading && (frame_complete() || rest_is_there())) {
-    if (turn++ == requests_in_a_row || (turn > 1 && listener_->reactor.turns().should_yield())) {
-      serving_ = false;
-      listener_->reactor.post([self] { self->serve(); });
-      return;
-    }
-    hand_over();
-  }
-  serving_ = false;
+void Connection::wait_for_input() {
   if (state_ == State::reading) read();
+}
+
+bool Connection::should_yield() { return listener_->reactor.turns().should_yield(); }
+
+void Connection::serve_deferred() {
+  listener_->reactor.defer([self = shared_from_this()] { self->serve(); });
+}
+
+void Connection::serve_posted() {
+  listener_->reactor.post([self = shared_from_this()] { self->serve(); });
 }
 
 void Connection::respond(wire::OutputChain response) {
@@ -194,7 +188,7 @@ void Connection::respond_nothing() {
 }
 
 void Connection::write() {
-  const bool counts = listener_->sink.wants_network_time && !serving_;  // within on_request the sink's own clock runs
+  const bool counts = listener_->sink.wants_network_time && !serving();  // within on_request the sink's own clock runs
   switch (const auto outcome = timed(counts, [this] { return out_.flush(*transport_); })) {
     case io::Transport::Outcome::moved:
       return written();
@@ -227,11 +221,7 @@ void Connection::written() {
   state_ = State::reading;
   if (linger_when_written_) return linger();
   if (muted_until_ > listener_->now()) return wait_muted();
-  if (serving_) return;  // serve() continues when the handler has returned
-  if (in_.size() == 0) return read();
-  if (planted(Fault::completion_reenters)) return serve();
-  // The caller may be halfway through a change, which the next request must not see.
-  listener_->reactor.defer([self = shared_from_this()] { self->serve(); });
+  on_completed();
 }
 
 void Connection::wait_muted() {

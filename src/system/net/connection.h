@@ -20,13 +20,14 @@
 #include <boost/asio/steady_timer.hpp>
 #include <list>
 
+#include "system/io/request_order.h"
 #include "system/net/frame_buffer.h"
 #include "system/net/listener_core.h"
 #include "system/net/send_queue.h"
 
 namespace castellan::net {
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public std::enable_shared_from_this<Connection>, private io::RequestOrder {
  public:
   Connection(std::shared_ptr<Listener::Core> listener, boost::asio::ip::tcp::socket socket, std::unique_ptr<io::Transport> transport, ConnectionInfo info);
 
@@ -71,8 +72,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void on_readable();
   // Into in_ what the transport has, as much as there is room for.
   io::Transport::Outcome receive();
-  // Hands over the frames that are there; then reads on.
-  void serve();
+  bool has_request() override { return state_ == State::reading && (frame_complete() || rest_is_there()); }
+  bool has_input() const override { return in_.size() > 0; }
+  void wait_for_input() override;
+  bool should_yield() override;
+  void serve_deferred() override;
+  void serve_posted() override;
   // True when a whole frame is there; closes when there never will be one.
   bool frame_complete();
   // Takes what is there of a frame that has begun: each wait in the loop costs more than it. True when the frame is whole.
@@ -80,7 +85,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // For the frame that has begun. False: queued.
   bool reserve_memory();
   void release_memory();
-  void hand_over();
+  void hand_over() override;
   void write();
   void write_on();
   void written();
@@ -105,7 +110,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t greeting_bytes_ = 0;
   ConnectionInfo info_;
   State state_ = State::greeting;
-  bool serving_ = false;     // serve() is on the stack: it goes on itself
   bool read_pending_ = false;
   io::Transport::Outcome read_wants_ = io::Transport::Outcome::wants_read;
   bool linger_when_written_ = false;
