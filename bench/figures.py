@@ -4,7 +4,8 @@
 
 Both kinds run on the same machine in the same minutes, and a round measures first one and then the other, so that what
 disturbs the machine disturbs both. Apache Kafka runs as its own script runs it (1 GiB heap, G1) and is warmed first.
-BENCH_KINDS=kafka measures one kind alone; BENCH_ROUNDS sets the rounds.
+BENCH_KINDS=kafka measures one kind alone; BENCH_ROUNDS sets the rounds. BENCH_BASELINE=PROGRAM compares with another
+build of Castellan instead of Apache Kafka; the aim is then to lose no more than 10 %.
 """
 import atexit
 import json
@@ -19,7 +20,8 @@ sys.path.insert(0, str(ROOT / "test"))
 from lib.cluster import Cluster  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402, F401
 
-KINDS = tuple(os.environ.get("BENCH_KINDS", "kafka,castellan").split(","))
+OTHER = "baseline" if "BENCH_BASELINE" in os.environ else "kafka"
+KINDS = tuple(os.environ.get("BENCH_KINDS", f"{OTHER},castellan").split(","))
 PRESET = os.environ.get("BENCH_PRESET", "release")
 os.environ.setdefault("CASTELLAN_BIN", str(ROOT / "build" / PRESET / "castellan"))
 
@@ -92,13 +94,15 @@ class Figures:
 
         better: question -> "more" or "less". aims: question -> the ratio that we want at least (how many times better)."""
         aims, result, missed = aims or {}, [], 0
+        if OTHER == "baseline":
+            aims = dict.fromkeys(aims, 0.9)
         print(f"\n{self.title}")
         for question in self.order:
             medians = {kind: self.median(question, kind) for kind in KINDS}
             line = f"  {question:44}" + "".join(f" {kind} {medians[kind]:10.3f}" for kind in KINDS) + f" {units[question]:9}"
             entry = {"question": question, "unit": units[question], **{kind: self.values[question, kind] for kind in KINDS}}
             if len(KINDS) == 2:
-                ours, theirs = medians["castellan"], medians["kafka"]
+                ours, theirs = medians["castellan"], medians[OTHER]
                 ratio = (ours / theirs if better[question] == "more" else theirs / ours) if ours and theirs else float("inf")
                 entry["times_better"] = ratio
                 line += f" {ratio:8.2f} times better"

@@ -130,12 +130,14 @@ class Node:
 
     def format_command(self):
         arguments = ["format", "-t", CLUSTER_ID, "-c", str(self.write_properties()), "--standalone"]
-        if self.kind != "castellan":
+        if self.kind.startswith("kafka"):
             return maven.java("kafka.tools.StorageTool", *arguments, version=self.kafka_version())
         return [str(self.program or castellan_binary()), "storage", *arguments]
 
     def server_command(self):
         path = str(self.write_properties())
+        if self.kind == "baseline":  # another build of Castellan, for benchmarks
+            return [os.environ["BENCH_BASELINE"], "server", path]
         if self.kind != "castellan":
             return maven.java("kafka.Kafka", path, heap="1g" if self.full_speed else "512m", quick=not self.full_speed, version=self.kafka_version())
         return [str(self.program or castellan_binary()), "server", path]
