@@ -7,6 +7,8 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
+#include "log/partition_folder.h"
+#include "log/partition_metadata.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_request.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_response.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
@@ -200,6 +202,75 @@ TEST_F(DirectoryMoves, of_a_replica_that_is_not_here_yet_say_where_it_is_made) {
     assign(1);
     EXPECT_EQ(partition().directory(), wanted);
   }
+}
+
+TEST_F(DirectoryMoves, sync_nothing_on_the_loop) {
+  begin({{"flush.messages", "1"}});
+  ASSERT_TRUE(partition().log()->advance_log_start(1).has_value());
+  disk_->fail_when([this](auto operation, const std::string& path) {
+    using enum io::MemoryFileSystem::Operation;
+    EXPECT_TRUE((operation != sync && operation != sync_directory) || test_->workers.working) << path;
+    return std::nullopt;
+  });
+  EXPECT_EQ(move("t", to_), ErrorCode::NONE);
+  wait_until_moved();
+  put("c");
+  disk_->fail_when(nullptr);
+  EXPECT_FALSE(disk_->exists(io::join(to_ + "/t-0", log::incomplete_copy_mark)));
+}
+
+// Before each step on a worker the original takes a record, and flushes it unless the move holds its flushes.
+TEST_F(DirectoryMoves, end_although_the_original_is_written_and_flushed_all_the_time) {
+  begin({{"flush.messages", "1"}});
+  int appends_left = 1000;
+  std::function<void()> append = [&] {
+    if (partition().directory() == to_ || --appends_left <= 0) return;
+    Bytes batch = batch_of({"x"});
+    ASSERT_TRUE(test_->broker->partitions().append_own(partition(), batch));
+    test_->broker->partitions().after_append(partition());
+  };
+  std::function<void()> on_task = [&] {
+    test_->loop.post(append);
+    test_->workers.before = on_task;
+  };
+  test_->workers.before = on_task;
+  EXPECT_EQ(move("t", to_), ErrorCode::NONE);
+  ASSERT_EQ(partition().directory(), to_);
+  test_->workers.before = nullptr;
+  EXPECT_GT(appends_left, 0);
+  const Values all = values();
+  EXPECT_EQ(partition().high_watermark(), partition().log()->log_end_offset());
+  disk_->crash();
+  restart_after_kill();
+  EXPECT_EQ(values(), all);
+}
+
+TEST_F(DirectoryMoves, that_a_crash_left_with_two_folders_use_the_original_whatever_the_metadata_says) {
+  begin();
+  wire::PartitionChangeRecord assigned{.partition_id = 0, .topic_id = partition().id().topic.value};
+  assigned.directories.emplace({test_->broker->partitions().directories().by_path(to_)->id.value});
+  test_->apply(assigned, 1);
+  ASSERT_TRUE(log::prepare_partition_folder(*disk_, to_ + "/t-0", partition().id().topic));
+  ASSERT_TRUE(disk_->open(io::join(to_ + "/t-0", log::incomplete_copy_mark), io::OpenMode::create));
+  restart_after_kill();
+  EXPECT_EQ(values(), (Values{"a", "b"}));
+  wait_until_moved();
+  EXPECT_EQ(values(), (Values{"a", "b"}));
+}
+
+TEST_F(DirectoryMoves, leave_a_marked_copy_unused_while_the_original_may_be_in_an_offline_directory) {
+  begin();
+  const std::string mark = io::join(to_ + "/t-0", log::incomplete_copy_mark);
+  ASSERT_TRUE(disk_->rename(from_ + "/t-0", to_ + "/t-0") && disk_->open(mark, io::OpenMode::create));
+  disk_->fail_when([this](auto operation, const std::string& path) {
+    return operation == io::MemoryFileSystem::Operation::list && path == from_ ? std::optional(EIO) : std::nullopt;
+  });
+  restart_after_kill();
+  EXPECT_TRUE(partition().offline_reason().contains("incomplete copy")) << partition().offline_reason();
+  disk_->fail_when(nullptr);
+  restart_after_kill();
+  EXPECT_EQ(values(), (Values{"a", "b"}));
+  EXPECT_FALSE(disk_->exists(mark));
 }
 
 TEST_F(DirectoryMoves, are_refused_by_what_is_wrong) {

@@ -134,6 +134,24 @@ TestCluster::~TestCluster() {
   for (const auto& [id, why] : ended) CHECK(may_end, "broker {}: {}", id, why);
 }
 
+void TestCluster::restart(int32_t broker, const std::function<void()>& while_down) {
+  settle();
+  Node& node = *nodes_.at(broker);
+  Options options = node.broker->options();
+  node.broker.reset();
+  while_down();
+  const Surroundings same{.files = node.disk,
+                          .clock = clock_,
+                          .loop = loop_,
+                          .workers = workers_,
+                          .controller = node.controller,
+                          .brokers = node.brokers};
+  node.broker = std::make_unique<Broker>(same, std::move(options));
+  TestBroker::must(node.broker->open_directories());
+  node.broker->start([] {}, [this, broker](const std::string& why) { ended.emplace(broker, why); });
+  publish();
+}
+
 Broker& TestCluster::at(int32_t broker) { return *nodes_.at(broker)->broker; }
 io::MemoryFileSystem& TestCluster::disk(int32_t broker) { return nodes_.at(broker)->disk; }
 TestController& TestCluster::controller(int32_t broker) { return nodes_.at(broker)->controller; }

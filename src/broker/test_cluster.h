@@ -45,6 +45,8 @@ class TestCluster {
   void withhold_metadata(int32_t broker) { without_metadata_.insert(broker); }
   void release_metadata(int32_t broker);
   TestController& controller(int32_t broker);
+  // kill -9 of a follower, and a start on the same disk.
+  void restart(int32_t broker, const std::function<void()>& while_down);
 
   // Until it is answered, or a second has passed.
   ErrorCode produce(int32_t broker, const std::string& topic, std::string_view value, int16_t acks = -1);

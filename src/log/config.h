@@ -29,13 +29,12 @@ struct LogConfig {
   double min_cleanable_dirty_ratio = 0.5;
   int32_t max_message_bytes = 1048588;             // a compacted segment's read buffer grows to this
   int64_t producer_id_expiration_ms = 86'400'000;  // the broker's producer.id.expiration.ms
-  // A new epoch is written to its file with the next flush, not at once: replacing a file waits for the disk, and a start of a broker gives
-  // each of its partitions a new one.
-  bool epochs_wait_for_flush = false;
-  // A truncation renames files, as retention does, and the owner removes them on another thread (Log::take_removals).
-  bool removes_files_later = false;
-  // A failed sync leaves a mark in the folder, so that the next open writes the unsynced bytes again, also in another process.
-  bool marks_failed_syncs = false;
+  // The log is a broker's replica of a partition, not the metadata log. Its thread must not wait for the disk, and its owner repairs it:
+  //  - A new epoch is written to its file with the next flush. A start of a broker gives each of its partitions a new one.
+  //  - A truncation renames files, as retention does, and the owner removes them on another thread (Log::take_removals).
+  //  - A failed sync leaves a mark in the folder, so that the next open writes the unsynced bytes again, also in another process.
+  //  - Missing segments and offsets are reported.
+  bool is_partition = false;
 
   // A segment that is older is rolled: what is to be compacted by a certain time must be in a closed one by then (KIP-354).
   int64_t roll_after_ms() const { return cleanup_compact && max_compaction_lag_ms > 0 ? std::min(segment_ms, max_compaction_lag_ms) : segment_ms; }

@@ -85,6 +85,7 @@ OpenOptions LogDirectory::open_options(const TopicPartition& partition, WallTime
           .recovery_point = of(recovery_points, 0),
           .log_start_offset = of(log_starts, 0),
           .high_watermark = of(high_watermarks, -1),
+          .compacted_end = of(cleaned, 0),
           .now = now};
 }
 
@@ -123,28 +124,10 @@ void LogDirectory::finish_purge(const Purge& purge) {
   });
 }
 
-Result<void> LogDirectory::purge_for(const TopicPartition& partition) {
-  if (!forgotten_.contains(partition)) return {};
-  const auto purge = begin_purge();
-  TRY_VOID(purge->run());
-  finish_purge(*purge);
-  return {};
-}
-
 void LogDirectory::note_made(const std::vector<std::pair<TopicId, int32_t>>& partitions) {
   for (const auto& [topic_id, partition] : partitions) {
     if (made_.emplace(topic_id, partition).second) journal_->add(made_line('+', topic_id, partition));
   }
-}
-
-Result<void> LogDirectory::make_partition(const TopicPartition& partition, TopicId topic_id) {
-  TRY_VOID(purge_for(partition));
-  const std::string folder = folder_path(partition);
-  TRY_VOID(files_.make_directories(folder));
-  TRY_VOID(write_partition_metadata(files_, folder, topic_id));  // syncs the folder
-  TRY_VOID(files_.sync_directory(path_));
-  note_made({{topic_id, partition.partition}});
-  return sync_made();
 }
 
 void LogDirectory::forget_made(TopicId topic_id, int32_t partition) {

@@ -63,7 +63,7 @@ class LogDirectory {
   std::function<Result<void>()> writer(std::string_view name, OffsetsByPartition offsets);
 
   // The partition went: its entries go from the offsets above, and from the files with the next purge. A partition that is made under its name
-  // must not find them there after a crash: purge_for does it, where that has not been done.
+  // must not find them there after a crash, so it takes no record while needs_purge says so.
   void forget(const TopicPartition& partition);
   struct Purge {
     std::vector<std::function<Result<void>()>> writes;  // for any thread
@@ -74,13 +74,9 @@ class LogDirectory {
   std::optional<Purge> begin_purge();
   void finish_purge(const Purge& purge);
 
-  // Before a partition that has a folder gets its first record: nothing in the checkpoints is of an earlier one of its name, also after a crash.
-  Result<void> purge_for(const TopicPartition& partition);
   bool needs_purge(const TopicPartition& partition) const { return forgotten_.contains(partition); }
   // These folders were made by this node, and are on disk. The note of it is on disk with the next sync_made.
   void note_made(const std::vector<std::pair<TopicId, int32_t>>& partitions);
-  // Makes a partition's folder with its partition.metadata, and remembers that it did so: all synced when this returns.
-  Result<void> make_partition(const TopicPartition& partition, TopicId topic_id);
   // Folders that this node made and has not deleted. One that is listed but not there was lost; one that is not listed is new.
   bool made(TopicId topic_id, int32_t partition) const { return made_.contains({topic_id, partition}); }
   const std::set<std::pair<TopicId, int32_t>>& made_partitions() const { return made_; }

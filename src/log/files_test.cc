@@ -216,7 +216,7 @@ TEST_F(FilesTest, a_new_partition_finds_nothing_in_the_checkpoints_of_an_earlier
   ASSERT_TRUE(directory->write_log_starts() && directory->write_recovery_points());
   const auto slow_write = directory->writer(recovery_point_name, directory->recovery_points);
   directory->forget({"t", 0});
-  ASSERT_TRUE(directory->make_partition({"t", 0}, topic).has_value());
+  ASSERT_TRUE(directory->begin_purge()->run().has_value());
   ASSERT_TRUE(slow_write().has_value()) << "begun before, and done after";
   files_.crash();
   const auto options = (*LogDirectory::open(files_, "/d"))->open_options({"t", 0}, now);
@@ -240,14 +240,11 @@ TEST_F(FilesTest, a_purge_on_another_thread_does_not_count_for_what_was_forgotte
 
 TEST_F(FilesTest, a_node_remembers_the_partitions_whose_folder_it_made) {
   auto directory = *LogDirectory::open(files_, "/d");
-  ASSERT_TRUE(directory->make_partition({"t", 0}, topic).has_value());
-  ASSERT_TRUE(directory->make_partition({"t", 1}, topic).has_value());
-  ASSERT_TRUE(directory->make_partition({"t", 1}, topic).has_value());
+  directory->note_made({{topic, 0}, {topic, 1}, {topic, 1}});
   directory->forget_made(topic, 0);
   directory->forget_made(topic, 5);
   ASSERT_TRUE(directory->sync_made().has_value());
   files_.crash();
-  EXPECT_EQ(*read_partition_metadata(files_, "/d/t-1"), topic);
   auto again = *LogDirectory::open(files_, "/d");
   EXPECT_TRUE(again->made(topic, 1));
   EXPECT_FALSE(again->made(topic, 0));
@@ -255,7 +252,8 @@ TEST_F(FilesTest, a_node_remembers_the_partitions_whose_folder_it_made) {
   auto file = *files_.open("/d/.castellan_partitions", io::OpenMode::read_write);
   ASSERT_TRUE(file->write_at(*file->size(), as_bytes("+ AAAA")).has_value());
   again = *LogDirectory::open(files_, "/d");
-  ASSERT_TRUE(again->make_partition({"t", 2}, topic).has_value());
+  again->note_made({{topic, 2}});
+  ASSERT_TRUE(again->sync_made().has_value());
   again = *LogDirectory::open(files_, "/d");
   EXPECT_TRUE(again->made(topic, 1) && again->made(topic, 2));
   EXPECT_TRUE(again->take_notices().empty());

@@ -14,7 +14,7 @@
 
 namespace castellan::log {
 
-// An empty file in a partition's folder (LogConfig::marks_failed_syncs).
+// An empty file in a partition's folder (LogConfig::is_partition).
 inline constexpr std::string_view failed_sync_mark = "castellan.sync-failed";
 
 // Syncs what was written before it was made. run() may be called on any thread, once.

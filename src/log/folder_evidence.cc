@@ -34,6 +34,7 @@ Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::st
   std::optional<int64_t> last_segment;
   bool in_change = false;
   for (const auto& entry : entries) {
+    evidence.has_stale_epochs |= entry.name == stale_epochs_mark;
     const auto offset = parse_segment_file_name(entry.name);
     if (!offset || entry.is_directory) continue;
     const std::string_view suffix = std::string_view(entry.name).substr(entry.name.find('.'));

@@ -13,11 +13,16 @@
 
 namespace castellan::log {
 
+// An empty file, which needs no space: the leader epoch checkpoint could not be written, and may begin with segments
+// that retention has deleted.
+inline constexpr std::string_view stale_epochs_mark = "castellan.stale-epochs";
+
 struct FolderEvidence {
   // The log has reached this offset, by the names of producer snapshots and by indexes without a segment.
   int64_t end_offset = 0;
   // Retention or a truncation was at work shortly before the node stopped.
   bool has_deleted_files = false;
+  bool has_stale_epochs = false;
   // Base offsets of indexes without a segment. Empty where a deletion or a compaction may explain them.
   std::vector<int64_t> orphans;
 };

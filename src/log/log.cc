@@ -8,6 +8,7 @@
 
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
+#include "log/folder_evidence.h"
 #include "log/segment.h"
 #include "protocol/record/control.h"
 #include "protocol/record/old_format.h"
@@ -190,7 +191,7 @@ Result<void> Log::write_epochs() {
 
 // After a truncation at either end.
 Result<void> Log::epochs_changed() {
-  if (!config_.epochs_wait_for_flush) return write_epochs();
+  if (!config_.is_partition) return write_epochs();
   epochs_unwritten_ = true;
   unchanged_since_clean_stop_ = false;
   return {};
@@ -198,8 +199,9 @@ Result<void> Log::epochs_changed() {
 
 Result<void> Log::write_epochs_if_possible() {
   auto written = epochs_unwritten_ ? write_epochs_until_flush(leader_epochs_) : Result<void>{};
-  if (!written && io::is_shortage(written.error())) return {};
-  return written;
+  if (written || !io::is_shortage(written.error())) return written;
+  if (config_.is_partition) epochs_marked_stale_ |= files_.open(path(stale_epochs_mark), io::OpenMode::create).has_value();
+  return {};
 }
 
 // The batches say what the file says, so it need not be on disk before they are: the flush that moves the recovery point
@@ -208,6 +210,7 @@ Result<void> Log::write_epochs_until_flush(const LeaderEpochCache& epochs) {
   TRY_VOID(epochs.write(files_, path(leader_epochs_name), false));
   epochs_dirty_ = true;
   epochs_unwritten_ = false;
+  if (epochs_marked_stale_) epochs_marked_stale_ = !files_.remove(path(stale_epochs_mark));
   return {};
 }
 
@@ -216,7 +219,7 @@ Result<void> Log::assign_epoch(int32_t epoch, int64_t start_offset) {
   if (latest && latest->epoch == epoch && latest->start_offset <= start_offset) return {};
   LeaderEpochCache changed = leader_epochs_;
   if (!changed.assign(epoch, start_offset)) return {};
-  if (config_.epochs_wait_for_flush) epochs_unwritten_ = true;
+  if (config_.is_partition) epochs_unwritten_ = true;
   else TRY_VOID(write_epochs_until_flush(changed));
   leader_epochs_ = std::move(changed);
   return {};
@@ -231,7 +234,7 @@ Result<void> Log::forget_epochs_from(int64_t offset) {
   TRY_VOID(usable());
   LeaderEpochCache changed = leader_epochs_;
   if (!changed.truncate_from_end(offset)) return {};
-  if (config_.epochs_wait_for_flush) epochs_unwritten_ = true;
+  if (config_.is_partition) epochs_unwritten_ = true;
   else TRY_VOID(write_epochs_until_flush(changed));
   leader_epochs_ = std::move(changed);
   return {};

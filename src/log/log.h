@@ -155,6 +155,8 @@ class Log {
 
   // --- epochs, producers
   const LeaderEpochCache& leader_epochs() const { return leader_epochs_; }
+  // The next flush writes them.
+  bool has_unwritten_epochs() const { return epochs_unwritten_; }
   // A new leader's epoch starts at the log's end. On disk with the next flush.
   Result<void> start_leader_epoch(int32_t epoch);
   const ProducerStates& producers() const { return producers_; }
@@ -206,8 +208,7 @@ class Log {
   Result<int> count_old_segments(WallTime now, bool disk_full = false);
   // Removes files whose delay has passed.
   void remove_deleted_files(WallTime now);
-  std::optional<WallTime> next_file_removal() const;
-  // Instead of those two: the caller removes the files.
+  // Instead of that: the caller removes the files.
   std::deque<PendingRemoval> take_removals();
   // Renames the folder to NAME.<32 hex>-delete, which is the end of this log but for its files. Answers the new path. The caller
   // syncs the log directory.
@@ -222,6 +223,8 @@ class Log {
   // The same in steps, for an owner that syncs on another thread: begin_swap, a sync of directory(), finish_swap with the sync's result.
   Result<void> begin_swap(CleanTask& task);
   Result<void> finish_swap(const Result<void>& synced, WallTime now);
+  // Between those steps a truncation, a repair or a close would have to sync.
+  bool is_swapping() const { return swap_.has_value(); }
 
   void set_config(const LogConfig& config);
   const LogConfig& config() const { return config_; }
@@ -232,9 +235,10 @@ class Log {
 
   // --- damage
   const std::vector<DamagedRange>& damaged_ranges() const { return damaged_; }
-  // After a power cut, segments that were not synced may not fit together: one lacks its end, or has records back that were cut off,
-  // while the next is there. Compaction and a change of leader look the same, so nothing is dropped: a follower copies anew from here.
-  std::optional<int64_t> take_doubtful_offset() { return std::exchange(doubtful_from_, std::nullopt); }
+  // Where the recovery has found segments that may not fit together, in order. Nothing is dropped: only another replica can tell.
+  std::vector<SegmentBoundary> take_unconfirmed_boundaries() { return std::exchange(unconfirmed_, {}); }
+  // The offsets that are missing there count as damage, also in a compacted log.
+  void report_gap(const SegmentBoundary& boundary);
   // The next piece, about max_bytes, that this process has neither written nor checked; nothing when all is checked (log/verify.h).
   std::optional<VerifyTask> begin_verify(uint64_t max_bytes);
   // The next piece of a pass over all segments, checked before or not. Nothing at the end of the pass; the next call starts another.
@@ -318,7 +322,7 @@ class Log {
   int64_t recovery_point_ = 0;
   int64_t last_flush_ms_ = 0;
   std::vector<DamagedRange> damaged_;
-  std::optional<int64_t> doubtful_from_;
+  std::vector<SegmentBoundary> unconfirmed_;
   std::vector<Notice> notices_;
   std::deque<PendingRemoval> removals_;
   std::vector<BatchPlace> batches_;                         // of the append at hand
@@ -340,6 +344,7 @@ class Log {
   bool unchanged_since_clean_stop_ = false;  // no batch came or went: all that a close writes is on disk already
   bool epochs_dirty_ = false;     // the epochs' file was written since the last flush began
   bool epochs_unwritten_ = false;  // it says less than leader_epochs_
+  bool epochs_marked_stale_ = false;
   uint64_t truncations_ = 0;                                // a flush that began before one proves nothing
 };
 

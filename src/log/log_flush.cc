@@ -16,7 +16,7 @@ FlushTask Log::begin_flush() {
   task.file_system_ = &files_;
   task.directory_ = directory_;
   task.sync_failed_ = sync_failed_;
-  task.marks_failure_ = config_.marks_failed_syncs;
+  task.marks_failure_ = config_.is_partition;
   task.failed_ = failed_;
   if (failed_) return task;
   if (auto written = write_producer_snapshot(); !written) task.failed_ = written.error();

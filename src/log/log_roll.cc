@@ -110,7 +110,7 @@ Result<void> Log::remove_producer_snapshots(const std::function<bool(int64_t)>& 
   for (const auto& entry : entries) {
     const auto offset = parse_segment_file_name(entry.name);
     if (offset && entry.name == segment_file_name(*offset, snapshot_suffix) && which(*offset))
-      TRY_VOID(retire(path(entry.name), config_.removes_files_later ? &removal : nullptr));
+      TRY_VOID(retire(path(entry.name), config_.is_partition ? &removal : nullptr));
   }
   if (!removal.paths.empty()) removals_.push_back(std::move(removal));
   return {};

@@ -28,7 +28,7 @@ TEST_F(LogTest, followers_take_batches_as_they_are_up_to_their_epoch) {
 }
 
 TEST_F(LogTest, an_epoch_that_may_wait_is_in_its_file_with_the_flush_and_before_that_in_the_batches) {
-  bench_.config.epochs_wait_for_flush = true;
+  bench_.config.is_partition = true;
   const auto append = [&](Log& to, int32_t epoch) {
     Bytes bytes = bench_.batch(2);
     ASSERT_TRUE(to.append_as_leader(bytes, epoch, WallTime{1000}).has_value());

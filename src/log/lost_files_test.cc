@@ -20,7 +20,7 @@ class LostFiles : public LogTest {
  protected:
   LostFiles() {
     bench_.config.segment_bytes = 200;  // two batches
-    bench_.config.epochs_wait_for_flush = bench_.config.removes_files_later = true;
+    bench_.config.is_partition = true;
   }
   // Offsets 0 to 5 in three segments, flushed and not closed.
   void fill() {
@@ -67,6 +67,45 @@ TEST_F(LostFiles, a_lost_first_segment_is_named_and_one_that_retention_took_is_n
   EXPECT_EQ(errors_of(*bench_.open()), "");
   remove(2, {log_suffix, index_suffix, time_index_suffix, snapshot_suffix});
   EXPECT_TRUE(errors_of(*bench_.open()).contains("offsets 2 to 3 are missing"));
+}
+
+TEST_F(LostFiles, what_retention_took_on_a_full_disk_is_not_missing_after_a_crash) {
+  fill();
+  bench_.files.fail_when([](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::write ? std::optional(ENOSPC) : std::nullopt;
+  });
+  {
+    const auto log = bench_.open();
+    log->set_high_watermark(6);
+    ASSERT_TRUE(log->advance_log_start(2));
+    ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
+    log->remove_deleted_files(WallTime{1'000'000});
+  }
+  EXPECT_EQ(errors_of(*bench_.open()), "");
+  bench_.files.fail_when(nullptr);
+  EXPECT_EQ(bench_.open()->log_start_offset(), 2);
+  remove(2, {log_suffix, index_suffix, time_index_suffix, snapshot_suffix});
+  EXPECT_TRUE(errors_of(*bench_.open()).contains("offsets 2 to 3 are missing"));
+}
+
+TEST_F(LostFiles, a_repair_that_brings_a_producers_last_batch_back_brings_its_sequence_back) {
+  {
+    const auto log = bench_.open();
+    bench_.append(*log, 1);
+    bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
+    for (int i = 0; i < 4; ++i) bench_.append(*log, 1);
+  }
+  const Bytes intact = *bench_.files.read_file(bench_.path(segment_file_name(0, log_suffix)));
+  flip_last_byte_of(0);
+  auto log = bench_.open();
+  ASSERT_EQ(log->producers().find(7), nullptr);
+  ASSERT_TRUE(log->close());
+  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  ASSERT_TRUE(task->scan() && task->add(BytesView(intact).subspan(intact.size() / 2), true) && task->finish());
+  log.reset();
+  ASSERT_TRUE(task->install());
+  bench_.options = {.clean_shutdown = true, .recovery_point = 6, .high_watermark = 6, .now = WallTime{1000}};
+  EXPECT_NE(bench_.open()->producers().find(7), nullptr);
 }
 
 TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) {

@@ -27,6 +27,13 @@ struct DamagedRange {
   std::string text() const;
 };
 
+// Where two segments meet that were not synced when the last process ended. After a power cut the first one may lack
+// its end, or have records again that were truncated. Compaction and a change of leader look the same.
+struct SegmentBoundary {
+  int64_t end_offset = 0;  // of the first segment's batches
+  int64_t next_base = 0;
+};
+
 struct OpenOptions {
   // The clean marker was there: nothing is scanned but the end of the last segment.
   bool clean_shutdown = false;
@@ -39,6 +46,8 @@ struct OpenOptions {
   // Offsets below were given out, and no other replica has them: if the files end before, the log goes on here. 0:
   // nothing is known.
   int64_t known_end = 0;
+  // Of cleaner-offset-checkpoint; 0 when unknown. The cleaner has synced the segments below.
+  int64_t compacted_end = 0;
   WallTime now;
   // No other replica has the records: known_end is raised to the end that any file in the folder still tells.
   bool only_replica = false;

@@ -12,6 +12,10 @@
 
 namespace castellan::log {
 
+// An empty file in the copy of a move between log directories, from before the copy has the partition's name until it
+// has taken over. Such a copy lacks the last records.
+inline constexpr std::string_view incomplete_copy_mark = "castellan.incomplete-copy";
+
 // It has a partition.metadata, a leader-epoch-checkpoint or a file of a segment. One that cannot be read counts as a
 // partition's, so that it is named and not passed over.
 bool is_partition_folder(const io::FileSystem& files, const std::string& folder);

@@ -13,6 +13,7 @@ namespace castellan::log {
 Result<void> Recovery::run() {
   TRY_VOID(log_.files_.make_directories(log_.directory_));
   TRY(evidence_, read_folder_evidence(log_.files_, log_.directory_));
+  log_.epochs_marked_stale_ = evidence_.has_stale_epochs;
   TRY_VOID(remove_leftovers(log_.files_, log_.directory_, log_.notices_));
   TRY_VOID(open_segments());
   TRY_VOID(load_epochs());
@@ -70,10 +71,10 @@ Result<void> Recovery::check_for_lost_files() {
   if (options_.only_replica) options_.known_end = std::max({options_.known_end, evidence_.end_offset, epochs.empty() ? 0 : epochs.back().start_offset});
   const int64_t first_base = log_.segments_.begin()->first;
   const int64_t known_start = std::max(options_.log_start_offset, epochs.empty() ? first_base : epochs.front().start_offset);
-  const bool lost_start = known_start < first_base && !evidence_.has_deleted_files && log_.config_.removes_files_later;
+  const bool lost_start = known_start < first_base && !evidence_.has_deleted_files && !evidence_.has_stale_epochs && log_.config_.is_partition;
   if (lost_start)
     log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing", log_.directory_, known_start, first_base - 1));
-  return options_.only_replica || !log_.config_.removes_files_later ? Result<void>{} : add_lost_segments(lost_start ? known_start : first_base);
+  return options_.only_replica || !log_.config_.is_partition ? Result<void>{} : add_lost_segments(lost_start ? known_start : first_base);
 }
 
 // An empty segment is what a repair fills. At the front it also keeps the log start, or this replica's followers would delete those records too.
@@ -100,7 +101,7 @@ Result<void> Recovery::add_lost_segments(int64_t known_start) {
   return {};
 }
 
-// Only a scan can make it anew.
+// Only a scan can rebuild it.
 Result<void> Recovery::check_transaction_index(int64_t base) {
   const auto read = TransactionIndex::read(log_.files_, log_.path(segment_file_name(base, transaction_index_suffix)));
   if (read) return {};
@@ -175,13 +176,12 @@ Result<void> Recovery::place_positions() {
                                                     log_.log_start_offset_));
     TRY_VOID(log_.truncate_fully_and_start_at(log_.log_start_offset_));
     bad_.clear();
-    producers_at_ = log_.log_end_offset_;
     epochs_changed_ = false;
   }
   if (log_.log_end_offset_ < options_.known_end) TRY_VOID(go_on_at_known_end());
   epochs_changed_ |= log_.leader_epochs_.truncate_from_end(log_.log_end_offset_);
   epochs_changed_ |= log_.leader_epochs_.truncate_from_start(log_.log_start_offset_);
-  if (epochs_changed_) {
+  if (epochs_changed_ || evidence_.has_stale_epochs) {
     log_.epochs_unwritten_ = true;
     TRY_VOID(log_.write_epochs_if_possible());
   }
@@ -224,7 +224,6 @@ Result<void> Recovery::go_on_at_known_end() {
       TRY_VOID(add_segment(options_.known_end));
     }
   }
-  producers_at_ = options_.known_end;
   cut_ = true;
   return {};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Opening a log: leftovers of a crash are put right, then what the files say is taken, checked or made anew;
+// Opening a log: leftovers of a crash are put right, then what the files say is taken, checked or rebuilt;
 // doc/internals/formats/log-directory.md has what each kind of damage ends in.
 //
 //   leftovers -> segments -> epochs -> the end of the log, or all behind the recovery point -> producers -> start and
@@ -50,7 +50,7 @@ class Recovery {
                              const std::vector<BadBytes>& bad) const;
   Result<void> scan(Log::SegmentMap::iterator at);
   bool file_confirms_epoch_start(const record::BatchView& batch) const;
-  void doubt_seam(int64_t end, int64_t next_base);
+  void note_unconfirmed(SegmentBoundary boundary);
   Result<void> settle(Log::SegmentMap::iterator last, const std::vector<BadBytes>& bad, int64_t next_offset);
 
   // --- recovery_producers.cc
@@ -71,8 +71,7 @@ class Recovery {
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;
-  int32_t scanned_epoch_ = -1;  // of the last batch
-  int64_t producers_at_ = 0;
+  int32_t scanned_epoch_ = -1;   // of the last batch
   std::vector<int64_t> damage_;  // the segment of each of bad_
   std::vector<BadBytes> bad_;
   std::map<int64_t, int64_t> scanned_ends_;  // of sealed segments that end with a good batch

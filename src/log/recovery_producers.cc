@@ -14,7 +14,6 @@ Result<void> Recovery::replay_up_to(Log::SegmentMap::iterator first) {
   TRY(int64_t at, load_snapshot(first->first));
   for (auto segment = log_.segment_holding(at); segment != first && segment != log_.segments_.end(); ++segment)
     TRY_VOID(replay_segment(segment, at));
-  producers_at_ = first->first;
   return {};
 }
 

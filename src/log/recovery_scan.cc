@@ -77,7 +77,7 @@ Result<void> Recovery::scan_unsynced() {
   if (!rescan_marks_.empty()) TRY_VOID(log_.remove_producer_snapshots([this](int64_t at) { return at > scan_from_; }));
   // The process that ended may have left names and epochs in the page cache only.
   log_.directory_dirty_ = true;
-  log_.epochs_unwritten_ = log_.config_.epochs_wait_for_flush && !log_.leader_epochs_.entries().empty();
+  log_.epochs_unwritten_ = log_.config_.is_partition && !log_.leader_epochs_.entries().empty();
   TRY_VOID(replay_up_to(first));
   for (auto segment = first; segment != log_.segments_.end(); ++segment) {
     TRY_VOID(scan(segment));
@@ -130,7 +130,7 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
     if (scanner.position() == 0 && epoch_before >= 0 && epoch_before != scanned_epoch_ &&
         !file_confirms_epoch_start(*batch))
-      doubt_seam(at->first, at->first);
+      note_unconfirmed({at->first, at->first});
     segment.verified().add(scanner.position(), scanner.end_position());
     note_epoch(*batch);
     replay(*batch, &aborted);
@@ -138,7 +138,6 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     next_offset = batch->next_offset();
   }
   TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad()));
-  producers_at_ = next_offset;
   if (!is_last) TRY_VOID(segment.seal());
   if (!is_last && !rescan_marks_.empty()) {
     TRY_VOID(log_.take_producer_snapshot(std::next(at)->first));
@@ -152,7 +151,7 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     // Bad bytes are repaired where they are (log/repair.h).
     const bool ends_in_damage = !scanner.bad().empty() && !scanner.bad().back().good_follows;
     if (!ends_in_damage) scanned_ends_[at->first] = next_offset;
-    if (next_offset != next_base && !ends_in_damage) doubt_seam(next_offset, next_base);
+    if (next_offset != next_base && !ends_in_damage) note_unconfirmed({next_offset, next_base});
     if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact &&
         next_base > options_.recovery_point)
       log_.notice(
@@ -173,10 +172,9 @@ bool Recovery::file_confirms_epoch_start(const record::BatchView& batch) const {
   return !epochs_changed_ && entry != entries.end() && entry->start_offset == batch.base_offset();
 }
 
-// From the last batch before it: a cut there takes all behind it, and the leader checks what is left by its epoch.
-void Recovery::doubt_seam(int64_t end, int64_t next_base) {
-  if (log_.doubtful_from_ || next_base <= options_.recovery_point) return;
-  log_.doubtful_from_ = std::max({end - 1, options_.log_start_offset, log_.segments_.begin()->first});
+void Recovery::note_unconfirmed(SegmentBoundary boundary) {
+  const int64_t synced_end = std::max({options_.recovery_point, options_.compacted_end, options_.log_start_offset});
+  if (boundary.next_base > synced_end) log_.unconfirmed_.push_back(boundary);
 }
 
 // The end of the last segment is known: bad bytes there are a tear or damage.

@@ -64,6 +64,9 @@ Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range,
   for (const AbortedTransaction& entry : *aborted) {
     if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
   }
+  for (const auto& [id, state] : producers_.all())
+    task->last_offsets_[id] = state.batches.empty() ? -1 : state.last_offset();
+  task->producers_expire_before_ = now.milliseconds - config_.producer_id_expiration_ms;
   task->ends_in_gap_ =
       std::ranges::any_of(damaged_, [&](const auto& one) { return one.file == segment.path() && one.is_gap(); });
   return task;
@@ -166,6 +169,10 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
   TRY_VOID(write(batch.bytes()));
   next_offset_ = batch.next_offset();
   has_transactions_ |= batch.is_transactional();
+  if (batch.has_producer_id() && !batch.is_transactional() && batch.max_timestamp() > producers_expire_before_) {
+    const auto known = last_offsets_.find(batch.producer_id());
+    has_unknown_sequences_ |= known == last_offsets_.end() || known->second < batch.last_offset();
+  }
   took_any_ = true;
   return {};
 }
@@ -242,7 +249,8 @@ Result<void> RepairTask::install() {
     return io::join(directory_, segment_file_name(base_offset_, suffix));
   };
   // But a scan that misses a commit marker would reopen a transaction that the log knows to have ended.
-  if (has_transactions_ && (!lacks_offsets_ || has_open_transaction_))
+  if ((has_transactions_ && has_open_transaction_) ||
+      ((has_transactions_ || has_unknown_sequences_) && !lacks_offsets_))
     TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
   // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.
   for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files_->remove(path_of(suffix)));

@@ -86,6 +86,8 @@ class RepairTask {
   std::vector<AbortedTransaction> aborted_;
   std::map<int64_t, ProducerState> producers_;  // of those transactions
   std::vector<DamagedRange> ranges_;            // by position
+  std::map<int64_t, int64_t> last_offsets_;     // of each producer that the log knows
+  int64_t producers_expire_before_ = 0;
 
   std::shared_ptr<Segment> copy_;
   uint64_t copied_ = 0;  // of the source
@@ -95,9 +97,10 @@ class RepairTask {
   bool took_any_ = false;    // of that range
   bool improved_ = false;
   bool has_transactions_ = false;
-  bool lacks_offsets_ = false;         // compaction has removed them, or they were given up
-  bool has_open_transaction_ = false;  // by the log, since before this segment's end
-  bool may_have_gaps_ = false;         // the log is compacted, or was
+  bool has_unknown_sequences_ = false;  // a producer's last batch is among those that were taken
+  bool lacks_offsets_ = false;          // compaction has removed them, or they were given up
+  bool has_open_transaction_ = false;   // by the log, since before this segment's end
+  bool may_have_gaps_ = false;          // the log is compacted, or was
   bool ends_in_gap_ = false;
   bool gap_confirmed_ = false;
   std::vector<DamagedRange> remaining_;

@@ -87,7 +87,7 @@ Result<void> Log::retire(const std::string& file, PendingRemoval* removal) {
 
 Result<void> Log::remove_segments(SegmentMap::iterator first, SegmentMap::iterator last, WallTime now, bool at_once) {
   PendingRemoval removal{at_once ? WallTime{} : now + std::chrono::milliseconds(config_.file_delete_delay_ms), {}};
-  PendingRemoval* later = !at_once || config_.removes_files_later ? &removal : nullptr;
+  PendingRemoval* later = !at_once || config_.is_partition ? &removal : nullptr;
   std::vector<std::shared_ptr<Segment>> victims;
   for (auto at = first; at != last; ++at) victims.push_back(at->second);
   segments_.erase(first, last);
@@ -111,7 +111,5 @@ void Log::remove_deleted_files(WallTime now) {
     removals_.pop_front();
   }
 }
-
-std::optional<WallTime> Log::next_file_removal() const { return removals_.empty() ? std::nullopt : std::optional(removals_.front().due); }
 
 }  // namespace castellan::log

@@ -23,11 +23,9 @@ TEST_F(LogTest, retention_deletes_whole_segments_below_the_high_watermark_only) 
   EXPECT_EQ(log->segments().size(), count - static_cast<size_t>(deleted));
   EXPECT_EQ(log->read(0, 10, 40, true).error().code, ErrorCode::OFFSET_OUT_OF_RANGE);
   // Files wait for the delay.
-  const auto due = log->next_file_removal();
-  ASSERT_TRUE(due.has_value());
-  EXPECT_EQ(due->milliseconds, 1'000'000 + 60'000);
+  log->remove_deleted_files(WallTime{1'000'000 + 59'999});
   EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(0, ".log.deleted"))));
-  log->remove_deleted_files(*due);
+  log->remove_deleted_files(WallTime{1'000'000 + 60'000});
   EXPECT_FALSE(bench_.files.exists(bench_.path(segment_file_name(0, ".log.deleted"))));
   // All of it: the active segment is rolled first.
   log->set_high_watermark(40);

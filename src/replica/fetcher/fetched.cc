@@ -8,9 +8,6 @@
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
 #include "protocol/record/batch.h"
-#include "protocol/wire/codec.h"
-#include "protocol/wire/messages/list_offsets_request.h"
-#include "protocol/wire/messages/list_offsets_response.h"
 #include "replica/fetcher/fetcher.h"
 #include "replica/fetcher/metrics.h"
 #include "replica/fetcher/throttle.h"
@@ -22,10 +19,6 @@ namespace castellan::replication {
 
 namespace {
 
-constexpr int16_t list_offsets_version = 7;
-// Timestamps that are no times (numbers of the protocol).
-constexpr int64_t latest = -1;
-constexpr int64_t earliest = -2;
 constexpr std::chrono::milliseconds partition_pause_first{10};
 constexpr std::chrono::milliseconds throttle_pause{200};
 // Closing other files has not helped so many times: the replica resigns, as with a full disk.
@@ -202,7 +195,7 @@ void Fetcher::find_place(const PartitionId& id) {
   session_.remove({id.topic.value, id.index});
   fresh_.erase(id);
   apart_.erase(id);
-  ask_offset(*partition, latest, [this, id](Partition& there, int64_t leader_end) {
+  ask_offset(*partition, LeaderClient::Position::latest, [this, id](Partition& there, int64_t leader_end) {
     log::Log& log = *there.log();
     if (leader_end >= log.log_end_offset()) return begin_at_leaders_start(id);
     spdlog::warn("{}: the log of leader {} ends at {}, before ours at {}: cut there", there.name(), leader_, leader_end,
@@ -213,65 +206,45 @@ void Fetcher::find_place(const PartitionId& id) {
 }
 
 void Fetcher::begin_at_leaders_start(const PartitionId& id) {
-  ask_offset(*partitions_.hosted(id), earliest, [this, id](Partition& there, int64_t leader_start) {
-    log::Log& log = *there.log();
-    // No leader has had that epoch yet: a batch's epoch lies outside its checksum, and was damaged.
-    const auto last = log.leader_epochs().latest();
-    const bool counted_on = image::contains(there.metadata().isr(), context_.node_id) ||
-                            image::contains(there.metadata().elr(), context_.node_id);
-    if (last && last->epoch > there.leader_epoch() && !counted_on) {
-      spdlog::warn("{}: offset {} has the impossible leader epoch {}; it is fetched again from there", there.name(),
-                   last->start_offset, last->epoch);
-      if (auto done = partitions_.truncate(there, last->start_offset); !done)
-        partitions_.on_storage_error(there, done.error());
-      return fetch_again(there);
-    }
-    // The same fetch may get the same answer.
-    if (leader_start <= log.log_end_offset())
-      return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});
-    spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
-                 there.name(), leader_, leader_start, log.log_end_offset());
-    if (auto done = log.truncate_fully_and_start_at(leader_start); !done)
-      partitions_.on_storage_error(there, done.error());
-    else partitions_.after_truncation(there);
-    fetch_again(there);
-  });
+  ask_offset(
+      *partitions_.hosted(id), LeaderClient::Position::earliest, [this, id](Partition& there, int64_t leader_start) {
+        log::Log& log = *there.log();
+        // No leader has had that epoch yet: a batch's epoch lies outside its checksum, and was damaged.
+        const auto last = log.leader_epochs().latest();
+        const bool counted_on = image::contains(there.metadata().isr(), context_.node_id) ||
+                                image::contains(there.metadata().elr(), context_.node_id);
+        if (last && last->epoch > there.leader_epoch() && !counted_on) {
+          spdlog::warn("{}: offset {} has the impossible leader epoch {}; it is fetched again from there", there.name(),
+                       last->start_offset, last->epoch);
+          if (auto done = partitions_.truncate(there, last->start_offset); !done)
+            partitions_.on_storage_error(there, done.error());
+          return fetch_again(there);
+        }
+        // The same fetch may get the same answer.
+        if (leader_start <= log.log_end_offset())
+          return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});
+        if (log.is_swapping()) return pause_for(id, *followed(id), partition_pause_first);
+        spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
+                     there.name(), leader_, leader_start, log.log_end_offset());
+        if (auto done = log.truncate_fully_and_start_at(leader_start); !done)
+          partitions_.on_storage_error(there, done.error());
+        else partitions_.after_truncation(there);
+        fetch_again(there);
+      });
 }
 
-void Fetcher::ask_offset(Partition& partition, int64_t timestamp, std::function<void(Partition&, int64_t)> done) {
-  const PartitionId id = partition.id();
-  const int32_t leader_epoch = partition.leader_epoch();
-  const auto to = endpoint();
-  if (!to) return pause(id, *followed(id), {ErrorCode::BROKER_NOT_AVAILABLE, "the metadata has no address of it"});
-  wire::ListOffsetsRequest request;
-  request.replica_id = context_.node_id.value;
-  auto& topic = request.topics.emplace_back();
-  topic.name = partition.topic();
-  topic.partitions.push_back(
-      {.partition_index = id.index, .current_leader_epoch = leader_epoch, .timestamp = timestamp});
-  auto body = wire::encode_to_bytes(request, list_offsets_version);
-  CHECK(body.has_value(), "{}", body.error().message);
-  channel_.send(*to, wire::ListOffsetsRequest::info().key, list_offsets_version, std::move(*body),
-                context_.server().milliseconds("replica.socket.timeout.ms"),
-                [weak = weak_from_this(), id, leader_epoch, asked = position_of(partition),
-                 done = std::move(done)](const Result<Bytes>& answer) {
-                  const auto self = weak.lock();
-                  auto* there = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
-                  if (!there) return;
-                  if (!self->ends_as_in(*there, asked)) return self->fetch_again(*there);
-                  auto response = answer ? wire::decode_exactly<wire::ListOffsetsResponse>(
-                                               list_offsets_version, *answer, wire::DecodeMode::LENIENT)
-                                         : unexpected(answer.error());
-                  Error error = response ? Error{ErrorCode::UNKNOWN_SERVER_ERROR, "the answer names no offset"}
-                                         : response.error();
-                  if (response && response->topics.size() == 1 && response->topics[0].partitions.size() == 1) {
-                    const auto& found = response->topics[0].partitions[0];
-                    if (found.error_code == 0 && found.offset >= 0) return done(*there, found.offset);
-                    error = {static_cast<ErrorCode>(found.error_code),
-                             std::string(error_name(static_cast<ErrorCode>(found.error_code)))};
-                  }
-                  self->pause(id, *self->followed(id), error);
-                });
+void Fetcher::ask_offset(Partition& partition, LeaderClient::Position position,
+                         std::function<void(Partition&, int64_t)> done) {
+  const auto on_offset = [weak = weak_from_this(), id = partition.id(), leader_epoch = partition.leader_epoch(),
+                          asked = position_of(partition), done = std::move(done)](const Result<int64_t>& offset) {
+    const auto self = weak.lock();
+    auto* follower = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
+    if (!follower) return;
+    if (!self->ends_as_in(*follower, asked)) return self->fetch_again(*follower);
+    if (offset) done(*follower, *offset);
+    else self->pause(id, *self->followed(id), offset.error());
+  };
+  leaders_.list_offset(partition, position, on_offset);
 }
 
 }  // namespace castellan::replication

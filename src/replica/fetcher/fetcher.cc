@@ -11,8 +11,6 @@
 
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
-#include "protocol/wire/codec.h"
-#include "protocol/wire/messages/fetch_request.h"
 #include "replica/fetcher/metrics.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
@@ -21,8 +19,6 @@ namespace castellan::replication {
 
 namespace {
 
-// All brokers since 4.0 serve it. Later ones only say more to the quorum.
-constexpr int16_t fetch_version = 17;
 constexpr int apart_most = 4;
 constexpr std::chrono::milliseconds retry_first{10};
 constexpr std::chrono::milliseconds disk_poll_interval{20};
@@ -74,12 +70,6 @@ void Fetcher::remove(const PartitionId& id) {
 void Fetcher::on_image() {
   if (!std::exchange(waits_, false)) return;
   send_soon();
-}
-
-std::optional<io::Endpoint> Fetcher::endpoint() const {
-  const auto* broker = context_.image().cluster.broker(leader_);
-  const auto* endpoint = broker ? broker->endpoint(context_.static_server().inter_broker_listener_name) : nullptr;
-  return endpoint ? std::optional(io::Endpoint{endpoint->host, endpoint->port}) : std::nullopt;
 }
 
 partition::FetchPosition Fetcher::position_of(Partition& partition) const {
@@ -164,29 +154,11 @@ int32_t Fetcher::next_wait_ms() {
 }
 
 void Fetcher::ask(wire::FetchRequest request, std::function<void(Result<Answer>)> done) {
-  const auto to = endpoint();
-  const auto& values = context_.server().values;
-  request.replica_state.replica_id = context_.node_id.value;
-  request.replica_state.replica_epoch = context_.broker_epoch;
   request.max_wait_ms = next_wait_ms();
-  request.min_bytes = static_cast<int32_t>(values.integer("replica.fetch.min.bytes"));
-  request.max_bytes = static_cast<int32_t>(values.integer("replica.fetch.response.max.bytes"));
-  const auto answered = [weak = weak_from_this(), done = std::move(done)](const Result<Bytes>& body) {
-    const auto self = weak.lock();
-    if (!self || self->stopped_) return;
-    done(body ? wire::decode_exactly<Answer>(fetch_version, *body, wire::DecodeMode::LENIENT)
-              : unexpected(body.error()));
-  };
-  if (!to) {
-    context_.loop.post(
-        [answered] { answered(fail(ErrorCode::BROKER_NOT_AVAILABLE, "the metadata has no address of it")); });
-    return;
-  }
-  auto body = wire::encode_to_bytes(request, fetch_version);
-  CHECK(body.has_value(), "{}", body.error().message);
-  const auto timeout =
-      std::chrono::milliseconds(request.max_wait_ms) + context_.server().milliseconds("replica.socket.timeout.ms");
-  channel_.send(*to, wire::FetchRequest::info().key, fetch_version, std::move(*body), timeout, answered);
+  request.min_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.min.bytes"));
+  leaders_.fetch(leader_, std::move(request), [weak = weak_from_this(), done = std::move(done)](Result<Answer> answer) {
+    if (const auto self = weak.lock(); self && !self->stopped_) done(std::move(answer));
+  });
 }
 
 void Fetcher::on_no_answer(const Error& error) {

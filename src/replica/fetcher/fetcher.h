@@ -8,7 +8,7 @@
 //   a partition that is new, or whose pause is over, does not wait for its answer: it is asked for apart, once, and
 //   joins the next one.
 //
-// The leader's addresses are looked up in the metadata each time. Owner: Replication. One loop.
+// Owner: Replication. One loop.
 
 #pragma once
 
@@ -19,10 +19,9 @@
 
 #include "common/base/result.h"
 #include "log/leader_epochs.h"
-#include "protocol/wire/messages/fetch_response.h"
+#include "replica/fetcher/leader_client.h"
 #include "replica/manager/partition.h"
 #include "replica/state/leader_session.h"
-#include "system/io/channel.h"
 
 namespace castellan::store {
 struct Context;
@@ -38,11 +37,11 @@ using store::PartitionId;
 
 class Fetcher : public std::enable_shared_from_this<Fetcher> {
  public:
-  Fetcher(store::Context& context, store::Partitions& partitions, io::Channel& channel, Metrics& metrics,
+  Fetcher(store::Context& context, store::Partitions& partitions, LeaderClient& leaders, Metrics& metrics,
           Throttle& throttle, NodeId leader)
       : context_(context),
         partitions_(partitions),
-        channel_(channel),
+        leaders_(leaders),
         metrics_(metrics),
         throttle_(throttle),
         leader_(leader) {}
@@ -89,7 +88,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void fetch_again(Partition& partition);
   void find_place(const PartitionId& id);
   void begin_at_leaders_start(const PartitionId& id);
-  void ask_offset(Partition& partition, int64_t timestamp, std::function<void(Partition&, int64_t offset)> done);
+  void ask_offset(Partition& partition, LeaderClient::Position position,
+                  std::function<void(Partition&, int64_t offset)> done);
   void pause(const PartitionId& id, Followed& followed, const Error& error);
   void pause_for(const PartitionId& id, Followed& followed, Duration time);
   void resume(const PartitionId& id);
@@ -97,12 +97,11 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   Partition* still_followed(const PartitionId& id, int32_t leader_epoch);
   partition::FetchPosition position_of(Partition& partition) const;
   bool ends_as_in(Partition& partition, const partition::FetchPosition& asked) const;
-  std::optional<io::Endpoint> endpoint() const;
   Followed* followed(const PartitionId& id);
 
   store::Context& context_;
   store::Partitions& partitions_;
-  io::Channel& channel_;
+  LeaderClient& leaders_;
   Metrics& metrics_;
   Throttle& throttle_;
   NodeId leader_;

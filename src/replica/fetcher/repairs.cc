@@ -7,35 +7,21 @@
 
 #include "log/repair.h"
 #include "metadata/image/image.h"
-#include "protocol/wire/codec.h"
-#include "protocol/wire/messages/fetch_request.h"
-#include "protocol/wire/messages/fetch_response.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
-#include "replica/state/leader_session.h"
 
 namespace castellan::replication {
 
 namespace {
 
-constexpr int16_t repair_fetch_version = 17;
 constexpr std::chrono::milliseconds repair_request_backoff{200};
 constexpr int max_failed_repair_requests = 25;
 constexpr int max_postponement_doublings = 6;
 
-// The records of the only partition in a Fetch response. They point into `body`.
-Result<BytesView> records_in(const Bytes& body) {
-  TRY(const auto response,
-      wire::decode_exactly<wire::FetchResponse>(repair_fetch_version, body, wire::DecodeMode::LENIENT));
-  if (response.responses.size() != 1 || response.responses[0].partitions.size() != 1)
-    return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the leader's response names no partition");
-  const auto& data = response.responses[0].partitions[0];
-  if (const auto error = static_cast<ErrorCode>(data.error_code); error != ErrorCode::NONE)
-    return fail(error, "the leader responds with {}", error_name(error));
-  if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
-    return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "the log diverges from the leader's before the damage");
-  if (data.records.view.empty()) return fail(ErrorCode::REQUEST_TIMED_OUT, "the leader sends no records");
-  return data.records.view;
+Result<BytesView> records_in(const Result<LeaderClient::PartitionData>& data) {
+  if (!data) return unexpected(data.error());
+  if (data->records.view.empty()) return fail(ErrorCode::REQUEST_TIMED_OUT, "the leader sends no records");
+  return data->records.view;
 }
 
 }  // namespace
@@ -45,7 +31,8 @@ bool Repairs::start(store::Partition& partition) {
   const auto* range = partition.health.repairable_from(partition.leader(), partition.damage());
   if (stopped_ || !range || context_.now().monotonic < partition.health.next_repair_at) return false;
   const std::string text = range->text();
-  auto task = partition.log()->begin_repair(*range, context_.now().wall);
+  auto task = partition.log()->is_swapping() ? fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "it is being compacted")
+                                             : partition.log()->begin_repair(*range, context_.now().wall);
   if (!task) {
     postpone(partition, task.error());
     return false;
@@ -108,38 +95,18 @@ void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
 
 void Repairs::fetch(const RepairPtr& repair, store::Partition& partition) {
   const int64_t offset = *repair->task->wanted();
-  const auto& values = context_.server().values;
   // The leader takes the offset for this replica's log end, so it must be able to compare the logs up to there.
   const auto epoch_before = partition.log()->leader_epochs().epoch_for_offset(offset - 1);
-  partition::LeaderSession once;
-  once.set({partition.id().topic.value, partition.index()},
-           {.offset = offset,
-            .leader_epoch = partition.leader_epoch(),
-            .last_fetched_epoch = epoch_before.value_or(-1),
-            .log_start_offset = partition.stored_log_start(),
-            .max_bytes = static_cast<int32_t>(values.integer("replica.fetch.max.bytes"))});
-  wire::FetchRequest request;
-  once.fill(request);
-  request.session_epoch = -1;
-  request.replica_state.replica_id = context_.node_id.value;
-  request.replica_state.replica_epoch = context_.broker_epoch;
-  request.max_bytes = static_cast<int32_t>(values.integer("replica.fetch.response.max.bytes"));
-  auto body = wire::encode_to_bytes(request, repair_fetch_version);
-  CHECK(body.has_value(), "{}", body.error().message);
-  const auto* broker = context_.image().cluster.broker(repair->leader);
-  const auto* endpoint = broker ? broker->endpoint(context_.static_server().inter_broker_listener_name) : nullptr;
-  if (!endpoint)
-    return on_response(repair, partition, fail(ErrorCode::BROKER_NOT_AVAILABLE, "the leader has no address"));
-  channel_.send({endpoint->host, endpoint->port}, wire::FetchRequest::info().key, repair_fetch_version,
-                std::move(*body), context_.server().milliseconds("replica.socket.timeout.ms"),
-                [this, weak = std::weak_ptr(repair)](Result<Bytes> response) {
-                  const auto same = weak.lock();
-                  if (auto* damaged = same ? running(same) : nullptr) on_response(same, *damaged, std::move(response));
-                });
+  leaders_.fetch_at(partition, offset, epoch_before.value_or(-1),
+                    [this, weak = std::weak_ptr(repair)](const Result<LeaderClient::PartitionData>& data) {
+                      const auto same = weak.lock();
+                      if (auto* damaged = same ? running(same) : nullptr) on_response(same, *damaged, data);
+                    });
 }
 
-void Repairs::on_response(const RepairPtr& repair, store::Partition& partition, Result<Bytes> body) {
-  const auto records = body ? records_in(*body) : unexpected(body.error());
+void Repairs::on_response(const RepairPtr& repair, store::Partition& partition,
+                          const Result<LeaderClient::PartitionData>& data) {
+  const auto records = records_in(data);
   if (records) {
     repair->failed_requests = 0;
     // Once the leader has compared the logs, their batches are the same. The epochs of damaged ones may be unknown.
@@ -151,7 +118,7 @@ void Repairs::on_response(const RepairPtr& repair, store::Partition& partition, 
     return on_worker(repair, add, &Repairs::go_on);
   }
   const ErrorCode error = records.error().code;
-  if (error == ErrorCode::CORRUPT_MESSAGE && body)
+  if (error == ErrorCode::CORRUPT_MESSAGE)
     return on_worker(repair, [](auto& task) { return task.keep(); }, &Repairs::go_on);
   // The ordinary fetch truncates this log, or moves its start.
   if (error == ErrorCode::OFFSET_OUT_OF_RANGE || ++repair->failed_requests >= max_failed_repair_requests) {

@@ -16,8 +16,7 @@
 #include <map>
 #include <memory>
 
-#include "replica/manager/partition.h"
-#include "system/io/channel.h"
+#include "replica/fetcher/leader_client.h"
 
 namespace castellan::store {
 struct Context;
@@ -28,8 +27,8 @@ namespace castellan::replication {
 
 class Repairs {
  public:
-  Repairs(store::Context& context, store::Partitions& partitions, io::Channel& channel)
-      : context_(context), partitions_(partitions), channel_(channel) {}
+  Repairs(store::Context& context, store::Partitions& partitions, LeaderClient& leaders)
+      : context_(context), partitions_(partitions), leaders_(leaders) {}
 
   // Of a follower with a leader. True when a repair is running, which it does instead of fetching.
   bool start(store::Partition& partition);
@@ -55,14 +54,15 @@ class Repairs {
   void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next);
   void go_on(const RepairPtr& repair, store::Partition& partition);
   void fetch(const RepairPtr& repair, store::Partition& partition);
-  void on_response(const RepairPtr& repair, store::Partition& partition, Result<Bytes> body);
+  void on_response(const RepairPtr& repair, store::Partition& partition,
+                   const Result<LeaderClient::PartitionData>& data);
   void install(const RepairPtr& repair, store::Partition& partition);
   void note_tried(store::Partition& partition, NodeId source, int64_t below);
   void postpone(store::Partition& partition, const Error& error);
 
   store::Context& context_;
   store::Partitions& partitions_;
-  io::Channel& channel_;
+  LeaderClient& leaders_;
   std::map<store::PartitionId, RepairPtr> repairs_;
   bool stopped_ = false;
 };

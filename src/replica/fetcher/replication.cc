@@ -3,8 +3,6 @@
 
 #include "replica/fetcher/replication.h"
 
-#include <spdlog/spdlog.h>
-
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
@@ -15,14 +13,16 @@ Replication::Replication(store::Context& context, store::Partitions& partitions,
                          metrics::Registry& registry)
     : context_(context),
       partitions_(partitions),
-      channel_(channel),
+      leaders_(context, channel),
       metrics_(registry),
       as_leader_(context, Throttle::Side::leader),
       as_follower_(context, Throttle::Side::follower),
       isr_changes_(context, partitions, metrics_),
-      repairs_(context, partitions, channel) {
+      repairs_(context, partitions, leaders_),
+      boundary_checks_(context, partitions, leaders_) {
   repairs_.on_ended = [this](Partition& partition) { follow(partition); };
   partitions_.on_damaged = repairs_.on_ended;
+  boundary_checks_.on_ended = repairs_.on_ended;
   partitions_.on_flushed = [this](Partition& partition) {
     if (const auto leader = followed_.find(partition.id()); leader != followed_.end())
       fetchers_.at(leader->second)->on_flushed(partition);
@@ -39,6 +39,7 @@ void Replication::start() { look_for_laggards(); }
 void Replication::stop() {
   stopped_ = true;
   repairs_.stop();
+  boundary_checks_.stop();
   for (auto& [leader, fetcher] : fetchers_) fetcher->stop();
 }
 
@@ -50,14 +51,17 @@ void Replication::on_new_leader(Partition& partition) {
   const PartitionId id = partition.id();
   unfollow(id);
   repairs_.cancel(id);
-  if (!partition.offline() && partition.leads()) partition.has_served = true;  // its log is the measure now
+  boundary_checks_.cancel(id);
+  if (!partition.offline() && partition.leads()) {
+    partition.has_served = true;  // its log is the measure now
+    boundary_checks_.keep_log(partition);
+  }
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
   if (planted(Fault::replica_cut_to_high_watermark)) {
     // NOLINTNEXTLINE(bugprone-unused-return-value): a planted fault need not succeed
     (void)partition.log()->truncate_to(partition.log()->high_watermark());
     partitions_.after_truncation(partition);
   }
-  truncate_if_doubtful(partition);
   follow(partition);
 }
 
@@ -65,6 +69,7 @@ void Replication::on_new_leader(Partition& partition) {
 void Replication::follow(Partition& partition) {
   const PartitionId id = partition.id();
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
+  if (boundary_checks_.start(partition)) return;
   const bool in_isr = image::contains(partition.metadata().isr(), context_.node_id);
   if (planted(Fault::repair_truncates_first) && !partition.damage().empty() && !in_isr) {
     if (!partitions_.truncate(partition, partition.damage().front().first_offset)) return;
@@ -75,7 +80,7 @@ void Replication::follow(Partition& partition) {
   if (partition.offline() || followed_.contains(id)) return;
   auto& fetcher = fetchers_[partition.leader()];
   if (!fetcher)
-    fetcher = std::make_shared<Fetcher>(context_, partitions_, channel_, metrics_, as_follower_, partition.leader());
+    fetcher = std::make_shared<Fetcher>(context_, partitions_, leaders_, metrics_, as_follower_, partition.leader());
   followed_[id] = partition.leader();
   partition.has_served = true;
   fetcher->add(id);
@@ -84,6 +89,7 @@ void Replication::follow(Partition& partition) {
 void Replication::on_removed(const PartitionId& id) {
   isr_changes_.forget(id);
   repairs_.cancel(id);
+  boundary_checks_.cancel(id);
   unfollow(id);
 }
 
@@ -92,20 +98,6 @@ void Replication::unfollow(const PartitionId& id) {
   if (followed == followed_.end()) return;
   fetchers_.at(followed->second)->remove(id);
   followed_.erase(followed);
-}
-
-// After a power failure, what was not synced is fetched again from where the segments do not fit together. The offset
-// counts only before this process has first fetched the partition, so no leader can be adding the replica to the ISR.
-// One that is in sync or eligible may have to lead next, and keeps what it has.
-void Replication::truncate_if_doubtful(Partition& partition) {
-  const auto doubtful = partition.log()->take_doubtful_offset();
-  const auto& metadata = partition.metadata();
-  if (!doubtful || partition.has_served) return;
-  if (image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.elr(), context_.node_id)) return;
-  spdlog::warn("{} may be incomplete from offset {} on: it is fetched again from broker {}", partition.name(),
-               *doubtful, partition.leader());
-  if (const auto truncated = partitions_.truncate(partition, *doubtful); !truncated)
-    partitions_.on_storage_error(partition, truncated.error());
 }
 
 void Replication::on_follower_fetch(Partition& partition, const partition::FollowerFetch& fetch) {

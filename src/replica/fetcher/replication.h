@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 
+#include "replica/fetcher/boundary_checks.h"
 #include "replica/fetcher/fetcher.h"
 #include "replica/fetcher/isr_changes.h"
 #include "replica/fetcher/metrics.h"
@@ -48,17 +49,17 @@ class Replication {
   void on_removed(const PartitionId& id);
   void unfollow(const PartitionId& id);
   void follow(Partition& partition);
-  void truncate_if_doubtful(Partition& partition);
   void look_for_laggards();
 
   store::Context& context_;
   store::Partitions& partitions_;
-  io::Channel& channel_;
+  LeaderClient leaders_;
   Metrics metrics_;
   Throttle as_leader_;
   Throttle as_follower_;
   IsrChanges isr_changes_;
   Repairs repairs_;
+  BoundaryChecks boundary_checks_;
   std::map<NodeId, std::shared_ptr<Fetcher>> fetchers_;
   std::map<PartitionId, NodeId> followed_;  // whom each is copied from
   bool stopped_ = false;

@@ -74,6 +74,7 @@ void Checkpoints::finish(const std::string& path, unsigned files, std::vector<Wa
   if (!result && directory) on_failed(*directory, result.error());
   auto& writes = writes_[path];
   const bool repeats = !result && directory && directory->online();
+  writes.failure = repeats ? std::optional(result.error()) : std::nullopt;
   for (Waiter& waiter : waiters) {
     if (repeats && --waiter.attempts_left > 0) writes.waiters.push_back(std::move(waiter));
     else waiter.stored(result);

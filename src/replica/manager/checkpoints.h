@@ -43,8 +43,8 @@ class Checkpoints {
 
   // Writes what the directory's offsets are when the write begins. `stored` is called on the loop, later.
   void store(const std::string& directory, unsigned files, Stored stored = {}, Wait wait = Wait::two_attempts);
-  // The last write there has failed: the next one waits for its backoff.
-  bool is_failing(const std::string& directory) { return writes_[directory].backoff > Duration{}; }
+  // Why the last write failed, if it did: the next one waits for its backoff.
+  const std::optional<Error>& failure(const std::string& directory) { return writes_[directory].failure; }
 
   std::function<void(LogDirectories::Directory& directory, const Error& error)> on_failed;
 
@@ -58,6 +58,7 @@ class Checkpoints {
     unsigned files = 0;
     std::vector<Waiter> waiters;
     Duration backoff{};
+    std::optional<Error> failure;
   };
   void write(const std::string& path);
   void finish(const std::string& path, unsigned files, std::vector<Waiter> waiters, const Result<void>& result);

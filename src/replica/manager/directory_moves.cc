@@ -38,7 +38,7 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
   if (partition.directory() != directory && partitions_.directories().is_cordoned(*to))
     return ErrorCode::INVALID_REPLICA_ASSIGNMENT;
   const PartitionId id = partition.id();
-  if (const auto* under_way = find(id); under_way && under_way->directory == directory) return ErrorCode::NONE;
+  if (const auto* running = find(id); running && running->directory == directory) return ErrorCode::NONE;
   end(id);  // a move elsewhere ends
   if (partition.directory() == directory) return ErrorCode::NONE;
   auto made = make(partition, directory);
@@ -48,17 +48,17 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
     return made.error().code;
   }
   spdlog::info("{} moves from {} to {}", partition.name(), partition.directory(), directory);
-  moves_[id] = std::move(*made);
+  moves_[id] = *made;
   partition.moving = true;
-  context_.loop.post([this, id] { copy(id); });
+  context_.loop.post([next = then(**made, &DirectoryMoves::copy)] { next({}); });
   return ErrorCode::NONE;
 }
 
-Result<std::unique_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& partition, const std::string& directory) {
+Result<std::shared_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& partition, const std::string& directory) {
   const auto folder =
       io::join(directory, log::folder_name(partition.topic_partition(), log::FolderKind::future, context_.prng.uuid()));
-  auto move = std::make_unique<Move>();
-  move->directory = directory;
+  auto move = std::make_shared<Move>(
+      Move{.id = partition.id(), .name = partition.topic_partition(), .directory = directory, .future_folder = folder});
   const auto made = [&]() -> Result<void> {
     TRY_VOID(log::prepare_partition_folder(context_.files, folder, partition.id().topic));
     TRY(move->log, log::Log::open(context_.files, folder, partition.log()->config(),
@@ -70,29 +70,53 @@ Result<std::unique_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& pa
   return unexpected(made.error());
 }
 
-void DirectoryMoves::copy(PartitionId id) {
-  if (stopped_ || !find(id)) return;
+DirectoryMoves::Continuation DirectoryMoves::then(const Move& move, Step step) {
+  return [this, weak = std::weak_ptr(moves_.at(move.id)), step](const Result<void>& before) {
+    const auto same = weak.lock();
+    if (stopped_ || !same || find(same->id) != same.get()) return;
+    const auto done = [&]() -> Result<void> {
+      TRY_VOID(before);
+      auto* partition = partitions_.hosted(same->id);
+      if (!partition || partition->offline()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "it is offline");
+      if (!partitions_.directories().by_path(same->directory)->online())
+        return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", same->directory);
+      return (this->*step)(*partition, *same);
+    }();
+    if (!done) fail_move(same->id, done.error());
+  };
+}
+
+// The last steps are not throttled: until they end, the partition has two folders with its name.
+bool DirectoryMoves::is_throttled(const Move& move) {
   const auto limit = context_.server().values.integer("replica.alter.log.dirs.io.max.bytes.per.second");
-  if (rate_.per_second(context_.now().monotonic) > static_cast<double>(limit)) {
-    context_.deadlines.add(context_.now().monotonic + pace, [this, id] { copy(id); });
-    return;
+  return move.stage == Move::Stage::future && rate_.per_second(context_.now().monotonic) > static_cast<double>(limit);
+}
+
+Result<void> DirectoryMoves::copy(Partition& /*partition*/, Move& move) {
+  const auto again = [next = then(move, &DirectoryMoves::copy)] { next({}); };
+  if (is_throttled(move)) {
+    context_.deadlines.add(context_.now().monotonic + pace, again);
+    return {};
   }
   const auto result = std::make_shared<Result<bool>>(false);
+  const std::weak_ptr weak = moves_.at(move.id);
   // Old records may lie on disk only.
   look_up_without_waiting(
       context_,
-      [this, id, result] {
-        auto* partition = partitions_.hosted(id);
-        auto* move = find(id);
-        if (!partition || partition->offline() || !move) return;
-        *result = copy_slice(*partition, *move);
+      [this, weak, result] {
+        const auto same = weak.lock();
+        auto* partition = same && find(same->id) == same.get() ? partitions_.hosted(same->id) : nullptr;
+        if (partition && !partition->offline()) *result = copy_slice(*partition, *same);
       },
-      [this, id, result] {
-        if (!find(id)) return;
-        if (!*result) return fail_move(id, result->error());
-        if (**result) context_.loop.post([this, id] { copy(id); });
-        else settle(id);
+      [this, weak, result, again] {
+        const auto same = weak.lock();
+        if (stopped_ || !same || find(same->id) != same.get()) return;
+        if (!*result) return fail_move(same->id, result->error());
+        if (**result || is_throttled(*same)) return context_.loop.post(again);
+        if (same->stage == Move::Stage::renamed) return then(*same, &DirectoryMoves::swap_when_ready)({});
+        run_flush(*same, same->log->begin_flush(), then(*same, &DirectoryMoves::close_copy));
       });
+  return {};
 }
 
 Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
@@ -112,75 +136,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
   rate_.add(context_.now().monotonic, appended.bytes);
   if (appended.bytes == 0)
     return fail(ErrorCode::CORRUPT_MESSAGE, "offset {} cannot be read", move.log->log_end_offset());
-  return true;
-}
-
-// Both end at the same offset: what was copied goes to disk, and if little has come meanwhile the new folder takes
-// over.
-void DirectoryMoves::settle(PartitionId id) {
-  auto task = std::make_shared<log::FlushTask>(find(id)->log->begin_flush());
-  context_.workers.run(
-      [this, id, task, folder = find(id)->log->directory(), &loop = context_.loop, &files = context_.files] {
-        auto flushed = task->run();
-        if (flushed) flushed = log::sync_partition_folder(files, folder);
-        loop.post([this, id, task, folder, result = std::move(flushed)] {
-          auto* move = find(id);
-          auto* partition = partitions_.hosted(id);
-          if (stopped_ || !move || !partition) return;
-          if (move->log->directory() != folder) return;  // another move has taken its place
-          if (!result) return fail_move(id, result.error());
-          move->log->finish_flush(*task);
-          for (int slices = 0; slices < 8 && !partition->offline(); ++slices) {
-            const auto more = copy_slice(*partition, *move);
-            if (!more) return fail_move(id, more.error());
-            if (*more) continue;
-            if (auto done = swap(*partition, *move); !done) return fail_move(id, done.error());
-            return end(id);
-          }
-          copy(id);
-        });
-      });
-}
-
-Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
-  auto* to = partitions_.directories().by_path(move.directory);
-  if (!to || !to->online()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", move.directory);
-  auto& old = *partition.log();
-  TRY_VOID(move.log->close());
-  const auto name = partition.topic_partition();
-  const std::string folder = to->state->folder_path(name);
-  // What DeleteRecords has taken meanwhile is still in the copy's files.
-  to->state->forget(name);
-  TRY_VOID(to->state->purge_for(name));
-  if (old.log_start_offset() > move.log->first_segment_offset()) {
-    to->state->log_starts[name] = old.log_start_offset();
-    TRY_VOID(to->state->write_log_starts());
-  }
-  const std::string future = move.log->directory();
-  TRY_VOID(context_.files.rename(future, folder));
-  auto replaced = [&]() -> Result<void> {
-    TRY_VOID(context_.files.sync_directory(to->path));
-    TRY(auto log, log::Log::open(context_.files, folder, old.config(),
-                                 {.clean_shutdown = true,
-                                  .recovery_point = old.log_end_offset(),
-                                  .log_start_offset = old.log_start_offset(),
-                                  .high_watermark = old.high_watermark(),
-                                  .now = context_.now().wall}));
-    return partitions_.replace_log(partition, std::move(log), *to);
-  }();
-  if (!replaced) {
-    // Two folders of one partition must not stay: the next start could choose the one that is behind.
-    auto undone = context_.files.rename(folder, future);
-    if (!undone) undone = context_.files.remove_all(folder);
-    if (!undone) partitions_.give_directory_up(*to, undone.error());
-    return replaced;
-  }
-  spdlog::info("{} is in {} now", partition.name(), to->path);
-  if (auto* finished = find(partition.id())) finished->log.reset();
-  if (!to->online()) return {};
-  to->state->note_made({{partition.id().topic, partition.index()}});
-  partitions_.checkpoints().store(to->path, Checkpoints::folders);
-  return {};
+  return move.log->log_end_offset() < from.log_end_offset();
 }
 
 void DirectoryMoves::fail_move(PartitionId id, const Error& error) {
@@ -194,9 +150,10 @@ void DirectoryMoves::fail_move(PartitionId id, const Error& error) {
 
 void DirectoryMoves::on_truncated(Partition& partition) {
   auto* move = find(partition.id());
-  if (!move || !move->log || move->log->log_end_offset() <= partition.log()->log_end_offset()) return;
-  if (auto cut = move->log->truncate_to(partition.log()->log_end_offset()); !cut)
-    fail_move(partition.id(), cut.error());
+  if (!move) return;
+  const int64_t end = partition.log()->log_end_offset();
+  if (move->stage == Move::Stage::closed) move->truncated_to = std::min(move->truncated_to, end);
+  else if (auto truncated = move->log->truncate_to(end); !truncated) fail_move(partition.id(), truncated.error());
 }
 
 void DirectoryMoves::on_removed(const PartitionId& id) {
@@ -210,16 +167,19 @@ void DirectoryMoves::on_reopened(Partition& partition) {
 }
 
 void DirectoryMoves::end(const PartitionId& id) {
-  auto move = moves_.extract(id);
-  if (!move.empty()) drop(std::move(move.mapped()));
   if (auto* partition = partitions_.hosted(id)) partition->moving = false;
+  const auto ended = moves_.extract(id);
+  if (!ended) return;
+  Move& move = *ended.mapped();
+  undo_rename(move);
+  partitions_.file_remover().remove_later(move.directory, {move.future_folder}, {});
+  if (auto* to = partitions_.directories().by_path(move.directory); to->online()) to->state->forget(move.name);
 }
 
-void DirectoryMoves::drop(std::unique_ptr<Move> move) {
-  if (!move->log) return;
-  partitions_.file_remover().remove_later(move->directory, {move->log->directory()}, {});
+// The next process begins them again. Apache Kafka would not start with two folders of one name.
+void DirectoryMoves::stop() {
+  stopped_ = true;
+  for (const auto& [id, move] : std::map(moves_)) undo_rename(*move);  // a directory that fails ends other moves
 }
-
-void DirectoryMoves::stop() { stopped_ = true; }
 
 }  // namespace castellan::store

@@ -3,8 +3,12 @@
 
 // Moves partitions to another log directory while they are in use (AlterReplicaLogDirs, KIP-113): what is there is
 // copied into a folder NAME.<id>-future, at the pace that replica.alter.log.dirs.io.max.bytes.per.second allows, and
-// when both end at the same offset the new folder takes the place of the old one. A crash leaves the old one in its
-// place.
+// when both end at the same offset the new folder takes the place of the old one. The loop waits for no sync:
+//
+//   copy -> flush -> close, store the checkpoints -> rename to NAME, with log::incomplete_copy_mark -> sync that name
+//        -> copy the rest -> rename the old folder and serve the copy -> sync that name, remove the mark
+//
+// A crash before the old folder is renamed leaves it in use.
 //
 //   const ErrorCode error = moves.begin(partition, "/disk2");
 //   partitions.on_truncated = [&](auto& partition) { moves.on_truncated(partition); };
@@ -39,27 +43,53 @@ class DirectoryMoves {
   void stop();
 
   struct Move {
+    enum class Stage : uint8_t {
+      future,   // the folder is NAME.<id>-future
+      closed,   // the same, and `log` takes no changes
+      renamed,  // the folder is NAME, and still marked as a copy
+    };
+    PartitionId id;
+    log::TopicPartition name;
     std::string directory;  // where to
+    std::string future_folder;
     std::unique_ptr<log::Log> log;
+    Stage stage = Stage::future;
+    int64_t truncated_to = INT64_MAX;  // the original, while the copy was closed
+    int64_t stored_log_start = -1;     // in the checkpoint of `directory`
   };
-  const std::map<PartitionId, std::unique_ptr<Move>>& all() const { return moves_; }
+  const std::map<PartitionId, std::shared_ptr<Move>>& all() const { return moves_; }
 
  private:
-  Result<std::unique_ptr<Move>> make(Partition& partition, const std::string& directory);
-  void copy(PartitionId id);
-  // True when there was something to copy.
+  // A step of a move whose partition is online. An error ends the move.
+  using Step = Result<void> (DirectoryMoves::*)(Partition&, Move&);
+  using Continuation = std::function<void(const Result<void>& before)>;
+
+  Result<std::shared_ptr<Move>> make(Partition& partition, const std::string& directory);
+  // Runs `step` when it is called, unless the move has ended or what came before has failed.
+  Continuation then(const Move& move, Step step);
+  bool is_throttled(const Move& move);
+  Result<void> copy(Partition& partition, Move& move);
+  // True when more is left to copy.
   Result<bool> copy_slice(Partition& partition, Move& move);
-  void settle(PartitionId id);
-  Result<void> swap(Partition& partition, Move& move);
   void fail_move(PartitionId id, const Error& error);
   void end(const PartitionId& id);
-  void drop(std::unique_ptr<Move> move);
   Move* find(const PartitionId& id);
+
+  // --- directory_moves_swap.cc
+  void run_flush(Move& move, log::FlushTask task, Continuation done);
+  // False when the copy cannot keep up within one turn of the loop.
+  Result<bool> catch_up(Partition& partition, Move& move);
+  Result<void> close_copy(Partition& partition, Move& move);
+  Result<void> store_checkpoints(Partition& partition, Move& move);
+  Result<void> rename_copy(Partition& partition, Move& move);
+  Result<void> swap_when_ready(Partition& partition, Move& move);
+  Result<void> swap(Partition& partition, Move& move);
+  void undo_rename(Move& move);
 
   Context& context_;
   Partitions& partitions_;
   ByteRate rate_;
-  std::map<PartitionId, std::unique_ptr<Move>> moves_;
+  std::map<PartitionId, std::shared_ptr<Move>> moves_;
   std::map<PartitionId, std::string> interrupted_;  // and where they were going
   bool stopped_ = false;
 };

@@ -56,13 +56,22 @@ void Flusher::start_next_in_background() {
 
 void Flusher::on_truncated(Partition& partition) {
   partition.flush.required = std::min(partition.flush.required, partition.log()->log_end_offset());
-  release_high_watermark(partition);
+  limit_high_watermark(partition);
+}
+
+void Flusher::release(const PartitionId& id) {
+  auto* partition = partitions_.hosted(id);
+  if (!partition || partition->flush.holds == 0 || --partition->flush.holds > 0 || partition->offline()) return;
+  if (partition->awaits_flush()) return start(*partition);
+  if (!partition->flush.again && !partition->log()->has_unsynced_sealed_segment()) return;
+  partition->flush.failed = false;
+  flush(*partition);
 }
 
 void Flusher::start(Partition& partition, bool in_background) {
   if (stopped_) return;
   const LogId id = partition.log_id();
-  partition.flush.again = partition.flush.in_flight == id.number;
+  partition.flush.again = partition.flush.in_flight == id.number || partition.flush.holds > 0;
   if (partition.flush.again) return;
   if (!in_background && required_in_flight_ >= max_required_in_flight) {
     partition.flush.failed = false;
@@ -99,7 +108,7 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
   if (result) {
     partition->log()->finish_flush(task);
     partition->flush.backoff = {};
-    release_high_watermark(*partition);
+    limit_high_watermark(*partition);
     if (partition->awaits_flush()) start(*partition);
     else if (std::exchange(partition->flush.again, false)) flush(*partition);
   } else {
@@ -135,7 +144,7 @@ void Flusher::retry_later(Partition& partition) {
   });
 }
 
-void Flusher::release_high_watermark(Partition& partition) {
+void Flusher::limit_high_watermark(Partition& partition) {
   const int64_t limit = partition.awaits_flush() ? partition.log()->recovery_point() : INT64_MAX;
   partitions_.act(partition, partition.state().limit_high_watermark(context_.now().monotonic, limit));
 }

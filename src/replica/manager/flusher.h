@@ -29,6 +29,11 @@ class Flusher {
   void flush(Partition& partition);
   // The log was truncated.
   void on_truncated(Partition& partition);
+  // Records that wait for a flush are not committed.
+  void limit_high_watermark(Partition& partition);
+  // No flush of the partition begins until each hold is released.
+  static void hold(Partition& partition) { ++partition.flush.holds; }
+  void release(const PartitionId& id);
   // No flush begins any more: closing the logs does the rest.
   void stop() { stopped_ = true; }
 
@@ -38,7 +43,6 @@ class Flusher {
   void start(Partition& partition, bool in_background = false);
   void finish(const LogId& log, const log::FlushTask& task, const Result<void>& result);
   void retry_later(Partition& partition);
-  void release_high_watermark(Partition& partition);
 
   Context& context_;
   Partitions& partitions_;

@@ -70,7 +70,8 @@ void Maintenance::delete_old_segments(Partition& partition) {
                  partition.log()->log_start_offset());
     partition.waiting.look();
     // What found no space is written as soon as there is some.
-    if (partitions_.directories().is_full(*directory)) partitions_.flusher().flush(partition);
+    if (partition.log()->has_unwritten_epochs() || partitions_.directories().is_full(*directory))
+      partitions_.flusher().flush(partition);
   }
   partitions_.note_damage(partition);
 }

@@ -42,7 +42,7 @@ void Partition::set_log(std::unique_ptr<log::Log> log, std::string directory) {
   directory_ = std::move(directory);
   offline_reason_.clear();
   stored_log_start_ = log_->log_start_offset();
-  flush = {.in_flight = flush.in_flight, .queued = flush.queued};
+  flush = {.in_flight = flush.in_flight, .queued = flush.queued, .holds = flush.holds};
   state_.open(log_->log_end_offset(), log_->high_watermark());
 }
 
@@ -104,9 +104,7 @@ log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id
   to.min_cleanable_dirty_ratio = config.min_cleanable_dirty_ratio;
   to.max_message_bytes = config.max_message_bytes;
   to.producer_id_expiration_ms = producer_id_expiration_ms;
-  to.epochs_wait_for_flush = true;
-  to.removes_files_later = true;
-  to.marks_failed_syncs = true;
+  to.is_partition = true;
   return to;
 }
 

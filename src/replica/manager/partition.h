@@ -64,6 +64,7 @@ struct FlushState {
   bool queued_as_required = false;
   bool again = false;   // another one was asked for meanwhile
   bool failed = false;  // the last one did, and the next has not begun
+  int holds = 0;        // no flush begins (Flusher::hold)
   Duration backoff{};
   MonotonicTime retry_at;
 };
@@ -148,6 +149,8 @@ class Partition {
   bool moving = false;
   // Damaged ranges of the log that have been counted.
   size_t damage_noted = 0;
+  // Of the recovery after a crash, until the replica leads or has been compared with its leader.
+  std::vector<log::SegmentBoundary> unconfirmed_boundaries;
   // This process has led it, or fetched it.
   bool has_served = false;
   // The last leader epoch in which a fetch has shown that this log does not diverge from the leader's.

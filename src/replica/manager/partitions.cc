@@ -170,7 +170,7 @@ void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& n
   for (const auto& directory : directories_.all()) {
     const auto is_stale = [&](const auto& name) { return directory->state->needs_purge(name); };
     if (!directory->online() || std::ranges::none_of(names, is_stale)) continue;
-    if (checkpoints_.is_failing(directory->path)) continue;  // no metadata waits for space
+    if (checkpoints_.failure(directory->path)) continue;  // no metadata waits for space
     ++*left;
     const auto ended = [this, left](const Result<void>& /*stored*/) {
       --*left;

@@ -129,7 +129,8 @@ class Partitions {
   // Brings the directory's offsets up to date, for its checkpoints.
   void note_offsets(LogDirectories::Directory& directory);
   // Before the first append: what checkpoints say of an earlier partition of that name is gone, and the folder is on
-  // its way to the disk. Later calls cost nothing.
+  // its way to the disk. Later calls cost nothing. While those checkpoints are being written: NOT_LEADER_OR_FOLLOWER,
+  // or the error of the last attempt.
   Result<void> seal(Partition& partition);
   // The log's start was moved: puts it on disk, and tells then, or when that has failed. The loop does not wait for it.
   void store_log_start(Partition& partition, Checkpoints::Stored stored,
@@ -144,9 +145,9 @@ class Partitions {
 
   // Where to make the folder of a replica that this broker does not have yet. Not kept over a restart.
   void prefer_directory(log::TopicPartition name, std::string path);
-  // The partition lies in another directory now, with the same records; the old folder goes. After an error
-  // nothing has changed.
-  Result<void> replace_log(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
+  // The partition lies in another directory now, with the same records; the old folder goes. The caller holds its
+  // flushes. After an error nothing has changed.
+  Result<void> replace_log(Partition& partition, std::unique_ptr<log::Log>& log, LogDirectories::Directory& directory);
 
   // Before close: no log is opened or flushed any more.
   void stop() {
@@ -229,6 +230,9 @@ class Partitions {
   void look_at_folder(const std::string& directory, const log::PartitionFolder& folder);
   void forget_departed();
   void remove_later(const LogDirectories::Directory& directory, std::vector<std::string> paths, int64_t delay_ms);
+  // Takes those out of `found` that a crash has left as a move's copy beside the original.
+  Result<void> drop_incomplete_copies(Partition& partition, DirectoryId assigned,
+                                      std::vector<LogDirectories::Directory*>& found);
   // The copy of a move takes the place of a folder that is gone. False when it is not that.
   bool promote(LogDirectories::Directory& directory, const log::PartitionFolder& future);
 

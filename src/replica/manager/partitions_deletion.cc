@@ -71,16 +71,19 @@ Result<void> Partitions::delete_folder(Partition& partition, LogDirectories::Dir
   return {};
 }
 
-Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::Log> log,
+Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::Log>& log,
                                      LogDirectories::Directory& directory) {
   TRY_VOID(delete_folder(partition, *directories_.by_path(partition.directory())));
   sync_renamed();
   ++directory.partitions;
+  const int64_t required = partition.flush.required;
   partition.set_log(std::move(log), directory.path);
+  partition.flush.required = required;
+  flusher_.limit_high_watermark(partition);
+  collect_removals(partition);
   report(partition, directory.id);
   start_leader_epoch(partition);  // the copy knows only the epochs of its batches
   if (partition.offline()) return {};
-  // The copy is synced, so what waited for a flush of the old log need not wait any longer.
   act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
   if (on_flushed) on_flushed(partition);
   if (on_new_leader) on_new_leader(partition);  // a fetch or a repair begins again, with the new log

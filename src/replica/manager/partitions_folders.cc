@@ -36,9 +36,12 @@ void Partitions::place(Partition& partition, LogDirectories::Directory& director
 void Partitions::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
   place(partition, directory);
   partition.set_log(std::move(log), directory.path);
+  if (!partition.has_served && partition.unconfirmed_boundaries.empty())
+    partition.unconfirmed_boundaries = partition.log()->take_unconfirmed_boundaries();
   collect_removals(partition);
   note_damage(partition);
   lower_checkpoints(partition);
+  if (directory.state->needs_purge(partition.topic_partition())) checkpoints_.store(directory.path, Checkpoints::purge);
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
   if (metadata && metadata->directory_of(context_.node_id) != directory.id && !partition.health.resigned)
     report(partition, directory.id);
@@ -60,7 +63,10 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
   // Made, but a crash came before its first record: what checkpoints say is of an earlier one of that name.
   if (!directory.state->made(partition.id().topic, partition.index())) {
     TRY(const bool never_used, log::has_never_had_records(files, folder));
-    if (never_used) directory.state->forget(name);
+    const auto known = directory.state->open_options(name, {});
+    if (never_used &&
+        std::max({known.recovery_point, known.log_start_offset, known.high_watermark, known.compacted_end}) > 0)
+      directory.state->forget(name);
   }
   const auto options = open_options(directory, partition, metadata);
   if (!options.clean_shutdown) {
@@ -147,6 +153,11 @@ Result<LogDirectories::Directory*> Partitions::find_folder(Partition& partition,
   }
   if (found.empty()) return nullptr;
   refusal.clear();
+  TRY_VOID(drop_incomplete_copies(partition, assigned, found));
+  if (found.empty()) {
+    refusal = "a log directory is offline, and the online ones have only the incomplete copy of a move";
+    return nullptr;
+  }
   if (found.size() == 1) return found.front();
   // An interrupted move, or a copy that somebody made. Only the metadata knows which one is up to date.
   const auto right = std::ranges::find_if(
@@ -235,7 +246,12 @@ Result<void> Partitions::seal(Partition& partition) {
   if (!directory || !directory->online())
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", partition.directory());
   if (!directory->state->made(partition.id().topic, partition.index())) {
-    TRY_VOID(directory->state->purge_for(partition.topic_partition()));
+    if (directory->state->needs_purge(partition.topic_partition())) {
+      if (const auto& failure = checkpoints_.failure(directory->path)) return unexpected(*failure);
+      checkpoints_.store(directory->path, Checkpoints::purge);
+      return fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the checkpoints of {} still describe an earlier {}",
+                  directory->path, partition.name());
+    }
     new_folders_.add(partition);
   }
   partition.sealed = true;

@@ -57,8 +57,9 @@ void Partitions::recover(Partition& partition) {
 }
 
 Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
-  if (partition.moving || partition.log()->truncation_replay_bytes(offset) <= max_replay_bytes_on_loop) {
-    TRY_VOID(truncate_with_epochs(*partition.log(), offset));
+  log::Log& log = *partition.log();
+  if (!log.is_swapping() && (partition.moving || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
+    TRY_VOID(truncate_with_epochs(log, offset));
     after_truncation(partition);
     return {};
   }

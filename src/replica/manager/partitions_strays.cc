@@ -43,6 +43,31 @@ void Partitions::look_at_folder(const std::string& directory_path, const log::Pa
   set_aside(*directory, folder, "belongs to no partition of this broker");
 }
 
+Result<void> Partitions::drop_incomplete_copies(Partition& partition, DirectoryId assigned,
+                                                std::vector<LogDirectories::Directory*>& found) {
+  const auto name = partition.topic_partition();
+  const auto mark_in = [&](const auto* directory) {
+    return io::join(directory->state->folder_path(name), log::incomplete_copy_mark);
+  };
+  const auto is_copy = [&](const auto* directory) { return context_.files.exists(mark_in(directory)); };
+  if (std::ranges::none_of(found, is_copy)) return {};
+  if (std::ranges::all_of(found, is_copy)) {
+    // The original was renamed, so the copy had taken over. Or the original is in a directory that is offline.
+    const bool some_away = std::ranges::any_of(directories_.all(), [](const auto& one) { return !one->online(); });
+    if (some_away) std::erase_if(found, [&](const auto* directory) { return directory->id != assigned; });
+    return found.size() == 1 ? context_.files.remove(mark_in(found.front())) : Result<void>{};
+  }
+  for (auto* directory : std::exchange(found, {})) {
+    if (!is_copy(directory)) {
+      found.push_back(directory);
+      continue;
+    }
+    TRY_VOID(delete_folder(partition, *directory));
+    unfinished_moves_[name] = directory->path;
+  }
+  return {};
+}
+
 // Apache Kafka tells the controller of the new directory before it renames the copy (KAFKA-16082).
 bool Partitions::promote(LogDirectories::Directory& directory, const log::PartitionFolder& future) {
   auto& files = context_.files;

@@ -180,6 +180,7 @@ void BrokerProcess::on_image() {
 }
 
 void BrokerProcess::stop(std::function<void()> done) {
+  stopping_ = true;
   post([this, done = std::move(done)] { broker_->begin_shutdown(done); });
 }
 
@@ -205,7 +206,9 @@ void BrokerProcess::post(std::function<void()> task) {
   loop_->post([this, task = std::move(task)] {
     if (!*alive_) return;
     environment_.running_broker = observer_.id();
+    on_loop_ = true;
     task();
+    on_loop_ = false;
   });
 }
 
@@ -226,6 +229,8 @@ void BrokerProcess::wake_at(MonotonicTime due) {
 
 void BrokerProcess::before_file_operation(FileOperation operation, FileKind kind) {
   Prng& random = environment_.random;
+  if (operation == FileOperation::sync && on_loop_ && !stopping_ && broker_->not_ready_because().empty())
+    environment_.report.violate("no sync on the loop", "broker {} syncs on its event loop", observer_.id());
   const bool slow = operation == FileOperation::sync && sync_time_max > Duration::zero();
   if (!slow && !(running_thread_ && random.chance(environment_.plan.interleaving))) return;
   const Duration time =

@@ -61,6 +61,8 @@ class BrokerProcess final : public io::Loop {
   Connections connections_;
   std::unique_ptr<Thread> helper_, cleaner_, reader_, recovery_;
   Thread* running_thread_ = nullptr;  // null: the loop
+  bool on_loop_ = false;              // a task of the loop is running, and not a checker
+  bool stopping_ = false;
   MonotonicTime alarm_ = MonotonicTime::never();
   MonotonicTime paused_until_;
   MonotonicTime stalled_until_;

@@ -3,6 +3,8 @@
 
 #include "sim/cluster/data_disk.h"
 
+#include "log/partition_folder.h"
+
 #include <cerrno>
 
 namespace castellan::sim::cluster {
@@ -165,6 +167,8 @@ Result<void> DataDisk::remove(const std::string& path) {
   TRY_VOID(begin(FileOperation::remove, file));
   const uint64_t freed = file.faults.free_pages ? pages_of(path) : 0;
   const bool is_segment = (path.ends_with(".log") || path.ends_with(".log.deleted")) && memory_.exists(path);
+  if (path.ends_with(log::incomplete_copy_mark) && !path.contains("-future/"))
+    environment_.coverage.count(Feature::moves_finished);
   TRY_VOID(memory_.remove(path));
   if (environment_.trace && is_segment)
     environment_.trace("disk of broker {}: {} is removed", environment_.running_broker, path);
@@ -190,7 +194,6 @@ Result<void> DataDisk::rename(const std::string& from, const std::string& to) {
     environment_.trace("disk of broker {}: {} is renamed to {}", environment_.running_broker, from, io::base_name(to));
   release_pages(file.faults, freed);
   if (from.ends_with(".log.swap")) environment_.coverage.count(Feature::segments_compacted);
-  if (from.ends_with("-future") && !to.ends_with("-delete")) environment_.coverage.count(Feature::moves_finished);
   return {};
 }
 

@@ -55,8 +55,10 @@ void Watchdog::check_retention(BrokerMachine& broker) {
                         oldest.largest_timestamp + retention_ms < environment_.wall_ms();
     if (!is_due || broker.disk().is_failing() || broker.may_fail || broker.process().sync_time_max > Duration::zero() ||
         expired.life != broker.life() || expired.base_offset != oldest.base_offset) {
-      expired = {broker.life(), oldest.base_offset, now};
-    } else if (now - std::max(expired.since, broker.process().stalled_until()) > retention_delay_max) {
+      expired = {broker.life(), oldest.base_offset, std::nullopt};
+    } else if (!expired.since) {
+      expired.since = now;  // another broker's slow task may have held up the checks
+    } else if (now - std::max(*expired.since, broker.process().stalled_until()) > retention_delay_max) {
       environment_.report.violate("retention", "broker {} keeps the expired segment {} of {}{}", broker.id(),
                                   oldest.base_offset, name.text(), broker.disk().is_full() ? " on its full disk" : "");
     }

@@ -22,7 +22,7 @@ class Watchdog {
   struct Expired {
     int life = 0;
     int64_t base_offset = -1;
-    MonotonicTime since;
+    std::optional<MonotonicTime> since;  // when it was first seen to be due
   };
 
   void check_responses(BrokerMachine& broker);

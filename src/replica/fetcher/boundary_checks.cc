@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/fetcher/boundary_checks.h"
+
+#include <spdlog/spdlog.h>
+
+#include "protocol/record/batch.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::replication {
+
+namespace {
+
+constexpr std::chrono::milliseconds boundary_request_backoff{100};
+// A leader sends nothing while it throttles this replica, and nothing where compaction has left nothing.
+constexpr int max_empty_responses = 10;
+
+}  // namespace
+
+template <class Step>
+auto BoundaryChecks::while_running(const CheckPtr& check, Step step) {
+  return [this, weak = std::weak_ptr(check), step](const auto&... arguments) {
+    const auto same = weak.lock();
+    if (auto* partition = same ? partitions_.still_with(same->log) : nullptr) step(same, *partition, arguments...);
+  };
+}
+
+bool BoundaryChecks::start(store::Partition& partition) {
+  if (checks_.contains(partition.id())) return true;
+  const log::Log& log = *partition.log();
+  auto& boundaries = partition.unconfirmed_boundaries;
+  std::erase_if(boundaries, [&](const log::SegmentBoundary& boundary) {
+    return boundary.next_base <= log.log_start_offset() || boundary.next_base > log.log_end_offset();
+  });
+  if (boundaries.empty()) return false;
+  const auto& metadata = partition.metadata();
+  if (image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.elr(), context_.node_id)) {
+    keep_log(partition);
+    return false;
+  }
+  // From the last batch before the boundary. The leader checks the earlier ones by their epoch.
+  const int64_t offset = std::max(boundaries.front().end_offset - 1, log.log_start_offset());
+  const auto check = std::make_shared<Check>(Check{
+      .log = partition.log_id(),
+      .offset = offset,
+      .last_epoch = log.leader_epochs().epoch_for_offset(offset - 1).value_or(-1),
+  });
+  checks_[partition.id()] = check;
+  fetch(check, partition);
+  return true;
+}
+
+void BoundaryChecks::keep_log(store::Partition& partition) {
+  const auto boundaries = std::exchange(partition.unconfirmed_boundaries, {});
+  if (boundaries.empty() || partition.metadata().replicas().size() < 2) return;
+  for (const log::SegmentBoundary& boundary : boundaries) partition.log()->report_gap(boundary);
+  partitions_.note_damage(partition);
+}
+
+void BoundaryChecks::fetch(const CheckPtr& check, store::Partition& partition) {
+  leaders_.fetch_at(partition, check->offset, check->last_epoch,
+                    while_running(check, std::bind_front(&BoundaryChecks::on_response, this)));
+}
+
+void BoundaryChecks::fetch_later(const CheckPtr& check) {
+  context_.deadlines.add(context_.now().monotonic + boundary_request_backoff,
+                         while_running(check, std::bind_front(&BoundaryChecks::fetch, this)));
+}
+
+void BoundaryChecks::on_response(const CheckPtr& check, store::Partition& partition,
+                                 const Result<LeaderClient::PartitionData>& data) {
+  if (!data) {
+    if (data.error().code == ErrorCode::CORRUPT_MESSAGE) return finish(check, partition, Outcome::leader_damaged);
+    if (data.error().code == ErrorCode::OFFSET_OUT_OF_RANGE) return skip_to_leaders_start(check, partition);
+    return fetch_later(check);
+  }
+  const int64_t asked = check->offset;
+  const Outcome outcome = compare(*check, partition, *data);
+  if (outcome != Outcome::continues) return finish(check, partition, outcome);
+  check->empty_responses = check->offset == asked ? check->empty_responses + 1 : 0;
+  if (check->offset >= data->high_watermark || check->empty_responses == max_empty_responses) {
+    check->differs_from = check->differs_from.value_or(check->offset);
+    return finish(check, partition, Outcome::compared);
+  }
+  if (check->offset == asked) fetch_later(check);
+  else fetch(check, partition);
+}
+
+// The logs diverge, or the leader has deleted these offsets. In both cases nobody confirms them.
+void BoundaryChecks::skip_to_leaders_start(const CheckPtr& check, store::Partition& partition) {
+  check->differs_from = check->differs_from.value_or(check->offset);
+  const auto go_on = [this](const CheckPtr& same, store::Partition& follower, const Result<int64_t>& start) {
+    if (!start) return fetch_later(same);
+    if (*start <= same->offset || *start >= follower.log()->log_end_offset())
+      return finish(same, follower, Outcome::compared);
+    same->offset = *start;
+    same->last_epoch = -1;
+    fetch(same, follower);
+  };
+  leaders_.list_offset(partition, LeaderClient::Position::earliest, while_running(check, go_on));
+}
+
+BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Partition& partition,
+                                                const LeaderClient::PartitionData& data) {
+  const log::Log& log = *partition.log();
+  const auto& boundaries = partition.unconfirmed_boundaries;
+  const int64_t last_boundary = boundaries.back().next_base;
+  for (record::BatchScanner scanner(data.records.view);;) {
+    const auto next = scanner.next();
+    if (!next || (*next && !(*next)->crc_valid())) return Outcome::leader_damaged;
+    if (!*next) return Outcome::continues;
+    const record::BatchView& batch = **next;
+    if (batch.base_offset() >= log.log_end_offset()) return Outcome::compared;
+    const auto gap = std::ranges::find_if(boundaries, [&](const log::SegmentBoundary& boundary) {
+      return std::max(boundary.end_offset, batch.base_offset()) < std::min(boundary.next_base, batch.next_offset());
+    });
+    const int64_t first = std::max(batch.base_offset(), check.offset);
+    if (gap != boundaries.end()) {
+      check.differs_from = check.differs_from.value_or(std::max(gap->end_offset, log.log_start_offset()));
+    } else if (first <= last_boundary && log.leader_epochs().epoch_for_offset(first) != batch.leader_epoch()) {
+      check.differs_from = check.differs_from.value_or(first);
+      return Outcome::compared;
+    }
+    check.offset = std::max(check.offset, batch.next_offset());
+    check.last_epoch = batch.leader_epoch();
+    if (check.offset >= log.log_end_offset() || (!check.differs_from && check.offset > last_boundary))
+      return Outcome::compared;
+  }
+}
+
+void BoundaryChecks::finish(const CheckPtr& check, store::Partition& partition, Outcome outcome) {
+  checks_.erase(partition.id());
+  if (outcome == Outcome::leader_damaged) {
+    keep_log(partition);
+  } else if (partition.unconfirmed_boundaries.clear(); check->differs_from) {
+    spdlog::warn("{} may be incomplete from offset {} on: it is fetched again from broker {}", partition.name(),
+                 *check->differs_from, partition.leader());
+    if (const auto truncated = partitions_.truncate(partition, *check->differs_from); !truncated)
+      partitions_.on_storage_error(partition, truncated.error());
+    partitions_.update_resignation(partition);
+  }
+  on_ended(partition);
+}
+
+}  // namespace castellan::replication

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A follower's requests to a leader, in the versions that metadata.version allows (Apache Kafka's
+// RemoteLeaderEndPoint). The leader's address is looked up in the metadata for each request.
+//
+// Each callback is called once, later, on the loop. The records of a response are valid only during that call.
+// Owner: Replication. One loop.
+
+#pragma once
+
+#include <functional>
+
+#include "protocol/wire/messages/fetch_request.h"
+#include "protocol/wire/messages/fetch_response.h"
+#include "replica/manager/partition.h"
+#include "system/io/channel.h"
+
+namespace castellan::store {
+struct Context;
+}
+
+namespace castellan::replication {
+
+class LeaderClient {
+ public:
+  using PartitionData = wire::FetchResponse::PartitionData;
+  // The timestamps of ListOffsets that are no times.
+  enum class Position : int8_t { latest = -1, earliest = -2 };
+
+  LeaderClient(store::Context& context, io::Channel& channel) : context_(context), channel_(channel) {}
+
+  // Adds who asks, and the limit of the response.
+  void fetch(NodeId leader, wire::FetchRequest request, std::function<void(Result<wire::FetchResponse>)> done);
+  // One partition at any offset, without a session and without waiting. The leader takes the offset for this replica's
+  // log end. The partition's error code is an error, and so is a log that diverges: OFFSET_OUT_OF_RANGE.
+  void fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,
+                std::function<void(const Result<PartitionData>&)> done);
+  void list_offset(const store::Partition& partition, Position position, std::function<void(Result<int64_t>)> done);
+
+ private:
+  template <class Response, class Request>
+  void send(NodeId leader, const Request& request, int16_t version, Duration wait,
+            std::function<void(Result<Response>)> done);
+
+  store::Context& context_;
+  io::Channel& channel_;
+};
+
+}  // namespace castellan::replication
