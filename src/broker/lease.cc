@@ -17,8 +17,6 @@ namespace castellan::broker {
 namespace {
 
 constexpr std::chrono::milliseconds lease_check_interval{250};
-// A timer that is this late shows that the process was paused.
-constexpr std::chrono::seconds pause_threshold{1};
 
 }  // namespace
 
@@ -28,21 +26,28 @@ Duration Lease::follower_timeout() const {
 
 // Followers cannot be blamed for the time in which this process did not read their requests.
 void Lease::note_running(MonotonicTime now) {
-  if (now < timer_due_ + pause_threshold) return;
+  // A timer that is this late shows a pause. A session ends no sooner after the lease.
+  const Duration pause = std::min<Duration>(std::chrono::seconds(1), term_.length() / 4);
+  if (now < timer_due_ + pause) return;
   timer_due_ = observing_since_ = resumed_at_ = now;
 }
 
-bool Lease::covers_without_lease(const store::Partition& partition, int64_t end_offset, Now now) {
+bool Lease::covers_without_lease(const store::Partition& partition, int64_t end_offset, MonotonicTime appended_at,
+                                 Now now) {
   if (planted(Fault::silence_taken_for_pause)) return false;
   note_running(now.monotonic);
   if (!enabled_ && now.monotonic >= resumed_at_ + min_wait) return true;
   if (!lost_at_) check();  // the timer has not run yet, or the wall clock has ended the lease
-  return electable_progress(partition).log_end >= end_offset;
+  const int64_t replicated = electable_progress(partition).log_end;
+  if (appended_at >= resumed_at_ || replicated == INT64_MAX) return replicated >= end_offset;
+  // A Fetch that has waited in its socket through the pause does not show that its sender still follows.
+  return replicated >= end_offset && now.monotonic >= resumed_at_ + 2 * follower_timeout() &&
+         !is_isolated_without_lease(partition, now);
 }
 
 bool Lease::is_isolated_without_lease(const store::Partition& partition, Now now) {
-  if (!enabled_ || !lost_at_ || !partition.leads()) return false;
   note_running(now.monotonic);
+  if (!enabled_ || !lost_at_ || !partition.leads()) return false;
   const MonotonicTime last_fetch = std::max(electable_progress(partition).last_fetch, observing_since_);
   return now.monotonic > last_fetch + follower_timeout();
 }

@@ -9,7 +9,7 @@
 // which such a replica has stopped fetching is isolated: it accepts no records, and Metadata names no leader for it.
 //
 //   if (lease.is_isolated(partition, now)) ...refuse...
-//   if (lease.covers(partition, end_offset, now)) ...acknowledge...  else watch(lease.waiting)
+//   if (lease.covers(partition, end_offset, appended_at, now)) ...acknowledge...  else watch(lease.waiting)
 //
 // With castellan.broker.lease.enable=false it only delays acknowledgements for a moment after a pause of the process.
 //
@@ -36,9 +36,10 @@ class Lease {
   explicit Lease(Broker& broker);
 
   bool is_held(Now now) const { return term_.is_held(now); }
-  // Of a partition that is led here: no other leader can overwrite the records below `end_offset`.
-  bool covers(const store::Partition& partition, int64_t end_offset, Now now) {
-    return is_held(now) || covers_without_lease(partition, end_offset, now);
+  // Of a partition that is led here: the records below `end_offset` may be acknowledged, since no other leader can
+  // overwrite them.
+  bool covers(const store::Partition& partition, int64_t end_offset, MonotonicTime appended_at, Now now) {
+    return is_held(now) || covers_without_lease(partition, end_offset, appended_at, now);
   }
   bool is_isolated(const store::Partition& partition, Now now) {
     return !is_held(now) && is_isolated_without_lease(partition, now);
@@ -68,7 +69,7 @@ class Lease {
     std::optional<int64_t> next_producer_id;
   };
 
-  bool covers_without_lease(const store::Partition& partition, int64_t end_offset, Now now);
+  bool covers_without_lease(const store::Partition& partition, int64_t end_offset, MonotonicTime appended_at, Now now);
   bool is_isolated_without_lease(const store::Partition& partition, Now now);
   // A follower that has sent no Fetch for this long has stopped.
   Duration follower_timeout() const;

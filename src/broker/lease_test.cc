@@ -175,6 +175,28 @@ TEST_F(LeaseTest, a_woken_leader_acknowledges_nothing_however_late_its_metadata_
   EXPECT_EQ(leader_in_metadata("t"), 2);
 }
 
+TEST_F(LeaseTest, fetches_that_waited_through_a_pause_acknowledge_nothing) {
+  const auto request = send("t", -1);
+  cluster_.cut_off(1);
+  cluster_.advance_clock(20s);
+  for (const int32_t follower : {2, 3}) {
+    auto body = fetch("t", 0, 1, 0);
+    body.replica_id = follower;
+    cluster_.call<wire::FetchResponse>(1, body, 12);
+  }
+  ASSERT_EQ(cluster_.partition(1, "t").high_watermark(), 1);
+  run(2s);
+  EXPECT_EQ(error(request), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+}
+
+TEST_F(LeaseTest, a_record_from_before_a_pause_is_acknowledged_when_the_followers_continue_to_fetch) {
+  silence_controller();
+  const auto request = send("t", -1);
+  cluster_.advance_clock(20s);
+  run(3500ms);
+  EXPECT_EQ(error(request), ErrorCode::NONE);
+}
+
 TEST_F(LeaseTest, a_pause_is_not_held_against_the_followers) {
   silence_controller();
   cluster_.advance_clock(20s);

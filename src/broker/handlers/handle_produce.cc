@@ -119,7 +119,7 @@ class WaitingProduce : public store::Waiting {
                                              : partitions.check_flushed(outcome.id, outcome.leader_epoch, outcome.awaits_flush ? outcome.required_offset : 0);
     const Partition* partition = partitions.hosted(outcome.id);
     if (!partition || (error && *error != ErrorCode::NONE)) return error;
-    if (error && broker_.lease().covers(*partition, outcome.required_offset, now)) return error;
+    if (error && broker_.lease().covers(*partition, outcome.required_offset, begun_, now)) return error;
     // Not at once: the records are in the log, so a retry may duplicate them.
     const bool gives_up = now.monotonic >= begun_ + Lease::min_wait && broker_.lease().is_isolated(*partition, now);
     return gives_up ? std::optional(ErrorCode::NOT_LEADER_OR_FOLLOWER) : std::nullopt;
@@ -204,7 +204,9 @@ bool may_acknowledge(Broker& broker, const Outcome& outcome) {
   const Partition& partition = *outcome.partition;
   const bool committed = partition.log() && partition.high_watermark() >= outcome.required_offset;
   if (!committed && (outcome.awaits_commit || outcome.awaits_flush)) return false;
-  return partition.metadata().replicas().size() == 1 || broker.lease().covers(partition, outcome.required_offset, broker.now());
+  if (partition.metadata().replicas().size() == 1) return true;
+  const Now now = broker.now();
+  return broker.lease().covers(partition, outcome.required_offset, now.monotonic, now);
 }
 
 bool knows_end(const Outcome& outcome) { return !outcome.partition || outcome.partition->offline() || outcome.partition->log()->end_known(); }
