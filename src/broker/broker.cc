@@ -21,7 +21,7 @@
 #include "coordinator/service/share_states.h"
 #include "coordinator/service/transaction_verifier.h"
 #include "coordinator/service/transactions.h"
-#include "broker/share_fetch/queues.h"
+#include "broker/share_fetch/share_partition_manager.h"
 #include "replica/state/fetch_session.h"
 #include "replica/fetcher/replication.h"
 #include "metadata/authorizer/authorizer.h"
@@ -69,7 +69,7 @@ Broker::Broker(Surroundings surroundings, Options options)
                                                              options_.metrics ? *options_.metrics : *own_registry_)),
       fetch_sessions_(std::make_unique<partition::FetchSessions>(
           static_cast<size_t>(options_.server->values.integer("max.incremental.fetch.session.cache.slots")), context_.prng.next())),
-      queues_(std::make_unique<delivery::Queues>(delivery::Surroundings{
+      queues_(std::make_unique<delivery::SharePartitionManager>(delivery::Surroundings{
           context_, *partitions_, *peers_, *share_persister_, delivery::Metrics(options_.metrics ? *options_.metrics : *own_registry_)})),
       lifecycle_(std::make_unique<Lifecycle>(*this)),
       maintenance_(std::make_unique<store::Maintenance>(context_, *partitions_)),
@@ -98,7 +98,7 @@ Broker::Broker(Surroundings surroundings, Options options)
     });
   };
   partitions_->on_directory_failed = [this](const std::string& path) { lifecycle_->on_directory_failed(path); };
-  partitions_->on_removed = [this, others = partitions_->on_removed](const PartitionId& id) {
+  partitions_->on_removed = [this, others = partitions_->on_removed](const TopicIdPartition& id) {
     moves_->on_removed(id);
     compaction_->try_again(id);
     others(id);

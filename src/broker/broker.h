@@ -18,6 +18,7 @@
 
 #include <memory>
 
+#include "common/base/topic_partition.h"
 #include "broker/request.h"
 #include "system/io/channel.h"
 #include "metadata/authorizer/rights.h"
@@ -33,7 +34,7 @@ class Transactions;
 class TransactionVerifier;
 }
 namespace castellan::delivery {
-class Queues;
+class SharePartitionManager;
 }
 namespace castellan::partition {
 class FetchSessions;
@@ -47,7 +48,6 @@ class DirectoryMoves;
 class Maintenance;
 class Partition;
 class Partitions;
-struct PartitionId;
 class Scrub;
 class Verification;
 }
@@ -69,7 +69,6 @@ using security::AclOperation;
 using security::Resource;
 using security::Rights;
 using store::Partition;
-using store::PartitionId;
 
 // All of it outlives the broker.
 struct Surroundings {
@@ -165,7 +164,7 @@ class Broker {
   coordinator::Groups& groups() { return *groups_; }
   coordinator::Transactions& transactions() { return *transactions_; }
   coordinator::TransactionVerifier& transaction_verifier() { return *transaction_verifier_; }
-  delivery::Queues& queues() { return *queues_; }
+  delivery::SharePartitionManager& queues() { return *queues_; }
   replication::Replication& replication() { return *replication_; }
   partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
   Lifecycle& lifecycle() { return *lifecycle_; }
@@ -206,7 +205,7 @@ class Broker {
   std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;
   std::unique_ptr<partition::FetchSessions> fetch_sessions_;
-  std::unique_ptr<delivery::Queues> queues_;
+  std::unique_ptr<delivery::SharePartitionManager> queues_;
   std::unique_ptr<Lifecycle> lifecycle_;
   std::unique_ptr<store::Maintenance> maintenance_;
   std::unique_ptr<store::Compaction> compaction_;

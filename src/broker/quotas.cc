@@ -88,7 +88,7 @@ QuotaAccountPtr Quotas::account_of(Kind kind, const Client& client) {
   const auto quota = security::quota_of(limits_, quota_keys[kind], client.principal, client.client_id);
   if (!quota || !(quota->limit > 0)) return nullptr;
   Key key{kind, account_name(quota->user), account_name(quota->client_id)};
-  if (accounts_.size() >= accounts_most && !accounts_.contains(key)) key = {.kind = kind, .shared_limit = quota->limit};
+  if (accounts_.size() >= max_accounts && !accounts_.contains(key)) key = {.kind = kind, .shared_limit = quota->limit};
   QuotaAccountPtr& account = accounts_[key];
   if (!account) account = std::make_shared<QuotaAccount>(unused_meter_, *throttled_[kind]);
   account->meter.limit = quota->limit;
@@ -104,14 +104,14 @@ void Quotas::forget_idle() {
 }
 
 void Quotas::update_metrics() {
-  constexpr size_t rows_most = 1000;
+  constexpr size_t max_rows = 1000;
   forget_idle();
   const MonotonicTime now = clock_.monotonic();
   std::multimap<double, const decltype(accounts_)::value_type*> busiest;
   for (const auto& entry : accounts_) {
     if (entry.first.shared_limit > 0) continue;
     busiest.emplace(entry.second->meter.per_second(now) / entry.second->meter.limit, &entry);
-    if (busiest.size() > rows_most) busiest.erase(busiest.begin());
+    if (busiest.size() > max_rows) busiest.erase(busiest.begin());
   }
   std::vector<Page::Row> rows;
   for (const auto& [share, entry] : busiest) {

@@ -25,7 +25,7 @@ bool limits_request_time(const image::Image& image);
 class Quotas {
  public:
   // Beyond so many, clients without an account share one with all others of their limit.
-  static constexpr size_t accounts_most = 50'000;
+  static constexpr size_t max_accounts = 50'000;
 
   Quotas(const io::Clock& clock, const config::ServerConfig& config, metrics::Registry& registry);
 

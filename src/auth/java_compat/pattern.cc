@@ -11,9 +11,9 @@
 namespace castellan::jvm {
 namespace {
 
-constexpr uint32_t match_steps_most = 1'000'000;
-constexpr uint32_t match_kib_most = 4096;
-constexpr size_t replaced_bytes_most = 16 << 10;
+constexpr uint32_t max_match_steps = 1'000'000;
+constexpr uint32_t max_match_kib = 4096;
+constexpr size_t max_replaced_bytes = 16 << 10;
 
 PCRE2_SPTR units(std::string_view text) { return reinterpret_cast<PCRE2_SPTR>(text.empty() ? "" : text.data()); }
 
@@ -41,15 +41,15 @@ Result<std::shared_ptr<pcre2_code>> compiled(std::string_view expression) {
 pcre2_match_context* match_limits() {
   static pcre2_match_context* const limits = [] {
     pcre2_match_context* context = pcre2_match_context_create(nullptr);
-    pcre2_set_match_limit(context, match_steps_most);
-    pcre2_set_heap_limit(context, match_kib_most);
+    pcre2_set_match_limit(context, max_match_steps);
+    pcre2_set_heap_limit(context, max_match_kib);
     return context;
   }();
   return limits;
 }
 
 Result<std::string> substituted(const pcre2_code* code, std::string_view text, std::string_view by, uint32_t options) {
-  PCRE2_UCHAR out[replaced_bytes_most];
+  PCRE2_UCHAR out[max_replaced_bytes];
   PCRE2_SIZE size = sizeof out;
   const int result = pcre2_substitute(code, units(text), text.size(), 0, options | PCRE2_SUBSTITUTE_UNSET_EMPTY,
                                       nullptr, match_limits(), units(by), by.size(), out, &size);

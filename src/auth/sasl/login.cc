@@ -17,7 +17,7 @@ namespace {
 // Of both requests; every server has it since Apache Kafka 2.2, so nobody is asked for versions first.
 constexpr int16_t login_version = 1;
 constexpr int32_t login_correlation_id = INT32_MAX;
-constexpr uint32_t login_answer_most = 1 << 20;
+constexpr uint32_t max_login_response_bytes = 1 << 20;
 
 class LoginTransport final : public io::Transport {
  public:
@@ -37,7 +37,7 @@ class LoginTransport final : public io::Transport {
       const Step step = piece.iov_len > 0 ? write({&piece, 1}, false) : read(std::span(in_).subspan(received_));
       if (step.outcome != Outcome::moved) return step;
       (piece.iov_len > 0 ? sent_ : received_) += step.bytes;
-      if (received_ == in_.size()) good = received_ == sizeof(int32_t) ? take_size() : take_answer();
+      if (received_ == in_.size()) good = received_ == sizeof(int32_t) ? take_size() : take_response();
     }
     if (good) return {Outcome::moved};
     error_ = good.error().message;
@@ -72,7 +72,7 @@ class LoginTransport final : public io::Transport {
 
   Result<void> take_size() {
     const auto size = load_big_endian<uint32_t>(in_.data());
-    if (size < sizeof(int32_t) || size > login_answer_most)
+    if (size < sizeof(int32_t) || size > max_login_response_bytes)
       return fail(login_failed, "the answer to the SASL handshake is not Kafka's; does the listener want TLS?");
     in_.resize(in_.size() + size);
     return {};
@@ -95,7 +95,7 @@ class LoginTransport final : public io::Transport {
     return {};
   }
 
-  Result<void> take_answer() {
+  Result<void> take_response() {
     wire::Reader reader(BytesView(in_).subspan(2 * sizeof(int32_t)));  // size, correlation id
     wire::SaslAuthenticateResponse response;
     TRY_VOID(attempt_ ? wire::decode(response, login_version, reader) : take_mechanisms(reader));

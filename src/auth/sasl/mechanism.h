@@ -38,7 +38,7 @@ class Attempt {
 struct Acceptor {
   std::function<std::unique_ptr<Exchange>()> begin;
   bool takes_time = true;
-  bool believes_everybody = false;
+  bool is_unsecured = false;
   // To be called once a second, on a thread that may block. An error is for the log.
   std::function<Result<void>()> keep_up;
 };

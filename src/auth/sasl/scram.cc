@@ -21,7 +21,7 @@ namespace {
 
 using security::ScramMechanism;
 
-constexpr size_t scram_message_most = 4096;  // the first one is kept until the last comes
+constexpr size_t max_scram_message = 4096;  // the first one is kept until the last comes
 constexpr size_t nonce_letters = 26;
 
 std::optional<std::string> unescaped_name(std::string_view text) {
@@ -46,7 +46,7 @@ class ScramExchange final : public Exchange {
   ScramExchange(ScramMechanism mechanism, Users users) : mechanism_(mechanism), users_(std::move(users)) {}
 
   Result<std::string> step(std::string_view message, WallTime now) override {
-    if (message.size() > scram_message_most) return fail(login_failed, "a SCRAM message of {} bytes", message.size());
+    if (message.size() > max_scram_message) return fail(login_failed, "a SCRAM message of {} bytes", message.size());
     return nonce_.empty() ? first(message, now) : last(message);
   }
 
@@ -160,14 +160,14 @@ class ScramAttempt final : public Attempt {
   }
 
   Result<std::string> last(std::string_view challenge) {
-    constexpr int32_t iterations_most = 1'000'000;
+    constexpr int32_t max_iterations = 1'000'000;
     auto parts = words::split(challenge, ',', 4);
     const bool formed =
         parts.size() >= 3 && parts[0].starts_with(nonce_) && words::skip(parts[1], "s=") && words::skip(parts[2], "i=");
     const auto salt = formed ? decode_base64(parts[1]) : std::nullopt;
     if (!salt) return fail(login_failed, "the server's first message is not SCRAM");
     const int32_t iterations = parse_number<int32_t>(parts[2]).value_or(0);
-    if (iterations < security::scram_iterations_min || iterations > iterations_most)
+    if (iterations < security::scram_iterations_min || iterations > max_iterations)
       return fail(login_failed, "the server wants the password hashed {} times", iterations);
     const ScramMechanism mechanism = account_->mechanism;
     const Bytes salted = account_->salted_password(*salt, iterations);

@@ -44,9 +44,9 @@ class Session final : public io::Authenticator {
 
   Step step(BytesView frame) override {
     // A stranger's frame is not even read then; this is for who logs in again.
-    if (exchange_ && frame.size() > offer_->frame_bytes_most) {
+    if (exchange_ && frame.size() > offer_->max_frame_bytes) {
       return {.refusal = fmt::format("a frame of {} bytes in its login; sasl.server.max.receive.size is {}",
-                                     frame.size(), offer_->frame_bytes_most)};
+                                     frame.size(), offer_->max_frame_bytes)};
     }
     auto taken = exchange_ && bare_ ? take_bare(frame) : take_request(frame);
     return taken ? std::move(*taken) : Step{.refusal = taken.error().message};
@@ -177,7 +177,7 @@ class Session final : public io::Authenticator {
 Result<std::shared_ptr<const Offer>> offer_of(const config::SecuritySettings& settings, const Users& users,
                                               const io::Clock& clock) {
   auto offer = std::make_shared<Offer>();
-  offer->frame_bytes_most = static_cast<size_t>(settings.integer("sasl.server.max.receive.size"));
+  offer->max_frame_bytes = static_cast<size_t>(settings.integer("sasl.server.max.receive.size"));
   const auto names = settings.list("sasl.enabled.mechanisms");
   for (const std::string& name : names) {
     // GSSAPI is the default, which people add theirs to. Apache Kafka starts then, and serves the others.

@@ -23,8 +23,8 @@ struct Offer {
     std::chrono::milliseconds lifetime{};  // connections.max.reauth.ms; 0: none
   };
   std::vector<Mechanism> mechanisms;
-  size_t frame_bytes_most = SIZE_MAX;  // of a mechanism's message
-  bool lacks_kerberos = false;         // GSSAPI is enabled beside others, has no login module, and is left out
+  size_t max_frame_bytes = SIZE_MAX;  // of a mechanism's message
+  bool lacks_kerberos = false;        // GSSAPI is enabled beside others, has no login module, and is left out
 };
 
 // By sasl.enabled.mechanisms. INVALID_CONFIG names what is wrong.

@@ -181,10 +181,10 @@ Result<void> make_native(Context& context, const SecuritySettings& settings, Use
   }
   // Whatever is in a truststore is an anchor, as in Java: an intermediate authority too, or one peer's certificate.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(native), X509_V_FLAG_PARTIAL_CHAIN);
-  constexpr size_t named_authorities_most = 150;  // Java takes no handshake message above 32 KiB
+  constexpr size_t max_named_authorities = 150;  // Java takes no handshake message above 32 KiB
   for (const Certificate& one : context.trusted) {
     X509_STORE_add_cert(SSL_CTX_get_cert_store(native), one.get());
-    if (context.trusted.size() <= named_authorities_most) SSL_CTX_add_client_CA(native, one.get());
+    if (context.trusted.size() <= max_named_authorities) SSL_CTX_add_client_CA(native, one.get());
   }
   if (context.trusted.empty() && (use.connects || context.client_auth != Context::ClientAuth::none))
     trust_this_machine(native);

@@ -16,7 +16,7 @@ namespace castellan::broker {
 namespace {
 
 struct Deletion {
-  PartitionId id;
+  TopicIdPartition id;
   int64_t target = 0;
   wire::DeleteRecordsResponse::DeleteRecordsPartitionResult* result = nullptr;
   bool stored = false;

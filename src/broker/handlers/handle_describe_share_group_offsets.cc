@@ -55,9 +55,9 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
     TRY_VOID(rights.require(AclOperation::DESCRIBE, Resource::group(asked.group_id)));
     const auto add = [&](const std::string& name, const auto& partitions) -> Result<void> {
       // Each question holds the group's id.
-      constexpr size_t bytes_most = 64 << 20;
+      constexpr size_t max_bytes = 64 << 20;
       bytes_ += partitions.size() * (asked.group_id.size() + 256);
-      if (bytes_ > bytes_most)
+      if (bytes_ > max_bytes)
         return fail(ErrorCode::INVALID_REQUEST,
                     "Too many partitions for one request. Ask for fewer groups or topics at a time.");
       answer.topics.push_back({.topic_name = name, .topic_id = groups.metadata().topic_id(name)});

@@ -30,7 +30,7 @@ struct Outcome {
   size_t topic = 0;            // position in the answer
   ProducedPartition response;
   Partition* partition = nullptr;  // good only while the request is handled: a partition may go while it waits
-  PartitionId id;
+  TopicIdPartition id;
   int32_t leader_epoch = -1;       // under which the records were appended
   int64_t required_offset = -1;    // the end of the appended records, until they may be acknowledged
   bool awaits_commit = false;      // acks=all: the high watermark must pass it
@@ -212,13 +212,13 @@ bool may_acknowledge(Broker& broker, const Outcome& outcome) {
 bool knows_end(const Outcome& outcome) { return !outcome.partition || outcome.partition->offline() || outcome.partition->log()->end_known(); }
 
 // Takes the partitions from the back of `ids`, a few in each turn of the loop.
-void read_ends(Broker& broker, const std::shared_ptr<std::vector<PartitionId>>& ids, std::function<void()> done) {
+void read_ends(Broker& broker, const std::shared_ptr<std::vector<TopicIdPartition>>& ids, std::function<void()> done) {
   constexpr size_t ends_per_turn = 128;
   const size_t rest = ids->size() - std::min(ids->size(), ends_per_turn);
   store::look_up_without_waiting(
       broker.context(),
       [&broker, ids, rest] {
-        for (const PartitionId& id : std::span(*ids).subspan(rest))
+        for (const TopicIdPartition& id : std::span(*ids).subspan(rest))
           if (auto* partition = broker.partitions().hosted(id); partition && !partition->offline()) partition->log()->read_end();
       },
       [&broker, ids, rest, done = std::move(done)] {
@@ -230,7 +230,7 @@ void read_ends(Broker& broker, const std::shared_ptr<std::vector<PartitionId>>& 
 
 // The first records after a start: what their logs' ends look like is still on disk.
 void handle_when_ends_are_known(Broker& broker, RequestPtr request, wire::ProduceRequest& body, const std::vector<Outcome>& outcomes) {
-  auto ids = std::make_shared<std::vector<PartitionId>>();
+  auto ids = std::make_shared<std::vector<TopicIdPartition>>();
   for (const auto& outcome : outcomes)
     if (!knows_end(outcome)) ids->push_back(outcome.id);
   auto kept = std::make_shared<wire::ProduceRequest>(std::move(body));
@@ -284,7 +284,7 @@ Resolved resolve(Broker& broker, const Rights& rights, int16_t version, wire::Pr
   }
   const bool lacks_id = transactional && !(body.transactional_id && rights.allow(AclOperation::WRITE, Resource::transactional_id(*body.transactional_id)));
   Resolved resolved;
-  std::map<PartitionId, size_t> positions;  // a partition that comes twice: the later records count
+  std::map<TopicIdPartition, size_t> positions;  // a partition that comes twice: the later records count
   TopicPlaces places;
   for (auto& topic : body.topic_data) {
     if (topic.partition_data.empty()) continue;

@@ -20,7 +20,7 @@ namespace castellan::broker {
 
 namespace {
 
-using AcknowledgeResults = std::map<share::Place, Result<void>>;
+using AcknowledgeResults = std::map<TopicIdPartition, Result<void>>;
 
 template <class Answer>
 Answer with_share_error(const Error& error, Answer answer = {}) {
@@ -57,8 +57,8 @@ Result<void> check_readable(Broker& broker, const Request& request, TopicId id) 
 template <class Body>
 void acknowledge_all(Broker& broker, const Request& request, const share::SessionPtr& session, const Body& body,
                      std::function<void(const AcknowledgeResults&)> done) {
-  std::map<share::Place, Result<std::vector<share::Acknowledgement>>> asked;
-  delivery::Queues& queues = broker.queues();
+  std::map<TopicIdPartition, Result<std::vector<share::Acknowledgement>>> asked;
+  delivery::SharePartitionManager& queues = broker.queues();
   for (const auto& topic : body.topics) {
     const auto readable = check_readable(broker, request, TopicId{topic.topic_id});
     for (const auto& partition : topic.partitions) {
@@ -98,22 +98,22 @@ void acknowledge_all(Broker& broker, const Request& request, const share::Sessio
 
 template <class Response>
 void reply_to_share_member(Broker& broker, Request& request, const share::Session& session,
-                           std::map<share::Place, typename Response::PartitionData> partitions) {
+                           std::map<TopicIdPartition, typename Response::PartitionData> partitions) {
   Response response;
   const auto settings = broker.queues().surroundings().settings_of(session.group);
   response.acquisition_lock_timeout_ms = static_cast<int32_t>(settings.lock_duration.count());
   std::vector<NodeId> leaders;
   for (auto& [place, data] : partitions) {
-    data.partition_index = place.second;
+    data.partition_index = place.index;
     if (data.error_code == static_cast<int16_t>(ErrorCode::NOT_LEADER_OR_FOLLOWER)) {
-      const auto* topic = broker.image().topics.topic(place.first);
-      const auto* partition = topic ? topic->partition(place.second) : nullptr;
+      const auto* topic = broker.image().topics.topic(place.topic);
+      const auto* partition = topic ? topic->partition(place.index) : nullptr;
       leaders.push_back(partition ? partition->leader() : no_node);
       data.current_leader.leader_id = leaders.back().value;
       data.current_leader.leader_epoch = partition ? partition->leader_epoch().value : -1;
     }
-    if (response.responses.empty() || response.responses.back().topic_id != place.first.value)
-      response.responses.emplace_back().topic_id = place.first.value;
+    if (response.responses.empty() || response.responses.back().topic_id != place.topic.value)
+      response.responses.emplace_back().topic_id = place.topic.value;
     response.responses.back().partitions.push_back(std::move(data));
   }
   name_leaders(MetadataView{broker.image(), request.listener()}, leaders, no_node, response.node_endpoints);
@@ -124,7 +124,7 @@ void reply_to_share_member(Broker& broker, Request& request, const share::Sessio
 
 void reply_to_share_fetch(Broker& broker, Request& request, const share::Session& session,
                           const AcknowledgeResults& results, std::vector<delivery::Fetched> fetched) {
-  std::map<share::Place, wire::ShareFetchResponse::PartitionData> partitions;
+  std::map<TopicIdPartition, wire::ShareFetchResponse::PartitionData> partitions;
   for (const auto& [place, result] : results) {
     auto& data = partitions[place];
     data.records = wire::Records::empty();
@@ -212,7 +212,7 @@ void handle_share_acknowledge(Broker& broker, RequestPtr request, wire::ShareAck
   if (!found) return reply(*request, with_share_error<Response>(found.error()));
   const auto answer = [&broker, request, session = *found,
                        names_all = has_acknowledgements(body)](const AcknowledgeResults& results) {
-    std::map<share::Place, Response::PartitionData> partitions;
+    std::map<TopicIdPartition, Response::PartitionData> partitions;
     for (const auto& [place, result] : results) {
       if (!result) partitions[place] = with_share_error<Response::PartitionData>(result.error());
       if (names_all) partitions.try_emplace(place);

@@ -23,8 +23,8 @@ namespace castellan::broker {
 namespace {
 
 // Each call copies and hashes the group's id, and goes through all the state of its partition.
-constexpr size_t share_key_bytes_most = 64 << 20;
-constexpr size_t calls_of_partition_most = 16;
+constexpr size_t max_share_key_bytes = 64 << 20;
+constexpr size_t max_calls_of_partition = 16;
 
 // Apache Kafka's leaders put many writes of one partition into a request. Their order does not matter, so those under
 // the same epochs become one.
@@ -35,7 +35,7 @@ void add_share_call(share::Operation operation, share::State state, std::vector<
     return operation == share::Operation::write ? epochs(call) == epochs(state) : call == state;
   });
   if (same == calls.end()) {
-    if (calls.size() <= calls_of_partition_most) calls.push_back(std::move(state));
+    if (calls.size() <= max_calls_of_partition) calls.push_back(std::move(state));
     return;
   }
   if (progress(*same) < progress(state)) progress(*same) = progress(state);
@@ -83,7 +83,7 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
         continue;
       }
       key_bytes += states.size() * (body.group_id.size() + sizeof(share::Call));
-      if (key_bytes > share_key_bytes_most || states.size() > calls_of_partition_most) {
+      if (key_bytes > max_share_key_bytes || states.size() > max_calls_of_partition) {
         result->error_code = static_cast<int16_t>(ErrorCode::INVALID_REQUEST);
         result->error_message = "Too much for one request. Name fewer partitions, and each once.";
         continue;

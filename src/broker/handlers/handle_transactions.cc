@@ -88,7 +88,7 @@ void add_partitions(Broker& broker, const RequestPtr& request, const AddedTransa
   const Rights rights = broker.rights(*request);
   const bool may_use_id =
       of_broker || rights.allow(AclOperation::WRITE, Resource::transactional_id(asked.transactional_id));
-  const auto objection = [&](const transaction::TopicPartition& partition) {
+  const auto objection = [&](const TopicPartition& partition) {
     if (!may_use_id) return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     if (!of_broker && (store::is_internal_topic(partition.topic) ||
                        !rights.allow(AclOperation::WRITE, Resource::topic(partition.topic))))

@@ -76,7 +76,7 @@ class WaitingMarkers : public store::Waiting {
 
  private:
   struct Replicating {
-    PartitionId id;
+    TopicIdPartition id;
     int32_t leader_epoch;
     int64_t end_offset;
     ErrorCode* error;  // in errors_
@@ -116,7 +116,7 @@ class WaitingMarkers : public store::Waiting {
   RequestPtr request_;
   std::map<int64_t, std::map<std::string, std::map<int32_t, ErrorCode>>> errors_;  // by producer, topic, partition
   std::vector<Replicating> replicating_;
-  std::set<PartitionId> watched_;
+  std::set<TopicIdPartition> watched_;
   int missing_ = 1;  // answers of the group coordinator, and one until all markers are written
 };
 

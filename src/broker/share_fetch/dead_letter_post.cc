@@ -18,11 +18,11 @@ namespace {
 
 constexpr const char* takes_letters_key = "errors.deadletterqueue.group.enable";
 // Without progress. Longer than it takes to find a new leader for a killed one.
-constexpr std::chrono::seconds post_patience{30};
+constexpr std::chrono::seconds post_timeout{30};
 constexpr std::chrono::milliseconds post_pause{200};
 constexpr int32_t post_timeout_ms = 10000;
 constexpr uint32_t originals_bytes = 64 << 10;
-constexpr int64_t letters_bytes_most = 64 << 20;
+constexpr int64_t max_letters_bytes = 64 << 20;
 
 class Post : public std::enable_shared_from_this<Post> {
  public:
@@ -68,11 +68,11 @@ class Post : public std::enable_shared_from_this<Post> {
     const auto& given = context_.image().configs.of_topic(name);
     const auto own = config::Values::parse(config::Scope::topic, given);
     if (!own || !own->boolean(takes_letters_key)) return give_up(fmt::format("it needs {}=true", takes_letters_key));
-    const int64_t bytes_most =
+    const int64_t max_bytes =
         given.contains("max.message.bytes") ? own->integer("max.message.bytes") : broker.integer("message.max.bytes");
-    produce(*topic, share::dead_letter_batch({key_.group, (*origin)->topic(), key_.partition}, letters_, originals_,
-                                             static_cast<size_t>(std::min(bytes_most, letters_bytes_most)),
-                                             context_.now().wall));
+    produce(*topic,
+            share::dead_letter_batch({key_.group, (*origin)->topic(), key_.partition}, letters_, originals_,
+                                     static_cast<size_t>(std::min(max_bytes, max_letters_bytes)), context_.now().wall));
   }
 
   void create_topic() {
@@ -122,7 +122,7 @@ class Post : public std::enable_shared_from_this<Post> {
 
   void retry(ErrorCode error) {
     const MonotonicTime now = context_.now().monotonic;
-    if (!error_retriable(error) || now - progressed_ >= post_patience) return give_up(error_name(error));
+    if (!error_retriable(error) || now - progressed_ >= post_timeout) return give_up(error_name(error));
     context_.deadlines.add(now + post_pause, [self = shared_from_this()] { self->attempt(); });
   }
 

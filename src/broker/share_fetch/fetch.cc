@@ -3,7 +3,7 @@
 
 #include "broker/share_fetch/fetch.h"
 
-#include "broker/share_fetch/stretch.h"
+#include "broker/share_fetch/batch_range.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
@@ -13,13 +13,13 @@ namespace castellan::delivery {
 namespace {
 
 // A log checks all that it is asked for, and a fetch mostly has its number of records long before its bytes.
-constexpr int64_t stretch_bytes_most = 8 << 20;
+constexpr int64_t max_range_bytes = 8 << 20;
 // A session that has collected more partitions that do not exist is ended; its member opens a new one.
-constexpr size_t unknown_partitions_most = 1000;
+constexpr size_t max_unknown_partitions = 1000;
 
 class WaitingShareFetch : public store::Waiting {
  public:
-  WaitingShareFetch(Queues& queues, share::SessionPtr session, FetchLimits limits,
+  WaitingShareFetch(SharePartitionManager& queues, share::SessionPtr session, FetchLimits limits,
                     std::function<void(std::vector<Fetched>)> done)
       : Waiting(queues.surroundings().context.loop),
         queues_(queues),
@@ -33,7 +33,7 @@ class WaitingShareFetch : public store::Waiting {
     const bool wants_records = limits_.demand.records_max > 0 && limits_.bytes_max > 0 && !session_->ended;
     size_t unknown = 0;
     bool has_queues = false;
-    for (const share::Place& place : session_->in_turn()) {
+    for (const TopicIdPartition& place : session_->in_turn()) {
       Target& target = targets_.emplace_back();
       target.place = place;
       if (!may_read(target)) {
@@ -52,7 +52,7 @@ class WaitingShareFetch : public store::Waiting {
         has_queues = true;
       }
     }
-    if (unknown > unknown_partitions_most) queues_.end_session(session_);
+    if (unknown > max_unknown_partitions) queues_.end_session(session_);
     if (!has_queues || session_->ended) return finish();
     if (limits_.deadline <= surroundings_.context.now().monotonic) return expire();
     look();
@@ -79,15 +79,15 @@ class WaitingShareFetch : public store::Waiting {
 
  private:
   struct Target : Fetched {
-    std::weak_ptr<Queue> queue;
-    Queue::CloseReason close_reason;  // null: it has no queue
-    bool was_served = false;          // its queue has been seen serving
-    Result<Stretch> stretch;
+    std::weak_ptr<SharePartitionLeader> queue;
+    SharePartitionLeader::CloseReason close_reason;  // null: it has no queue
+    bool was_served = false;                         // its queue has been seen serving
+    Result<BatchRange> stretch;
   };
 
   bool may_read(Target& target) const {
     if (!limits_.check_readable) return true;
-    const auto readable = limits_.check_readable(target.place.first);
+    const auto readable = limits_.check_readable(target.place.topic);
     if (!readable) target.error = readable.error();
     return readable.has_value();
   }
@@ -96,7 +96,7 @@ class WaitingShareFetch : public store::Waiting {
 
   void wait() {
     for (const Target& target : targets_) {
-      const QueuePtr queue = target.queue.lock();
+      const SharePartitionLeaderPtr queue = target.queue.lock();
       if (!queue) continue;
       watch(queue->waiting);
       if (const auto partition = surroundings_.led(target.place)) watch((*partition)->waiting);
@@ -109,7 +109,7 @@ class WaitingShareFetch : public store::Waiting {
     int64_t records = limits_.demand.records_max;
     int64_t bytes = limits_.bytes_max;
     for (Target& target : targets_) {
-      target.stretch = Stretch{};
+      target.stretch = BatchRange{};
       if (!target.close_reason || target.error) continue;
       if (!may_read(target)) {
         is_due_ = true;
@@ -119,18 +119,18 @@ class WaitingShareFetch : public store::Waiting {
       target.error = partition ? *target.close_reason : partition.error();
       // A state that cannot be read is told at the deadline: the member would only ask again at once.
       is_due_ |= target.error && (target.was_served || !partition);
-      const QueuePtr queue = target.queue.lock();
+      const SharePartitionLeaderPtr queue = target.queue.lock();
       if (target.error || !queue || !queue->partition()) continue;
       target.was_served = true;
       log::Log& log = *(*partition)->log();
       queue->on_log_start(log.log_start_offset());
       if (records <= 0 || bytes <= 0) continue;
-      const int64_t room = std::min(bytes, std::max(stretch_bytes_most, limits_.bytes_min));
-      target.stretch = read_stretch(log, *queue->partition(),
-                                    {.records = records,
-                                     .bytes = static_cast<uint32_t>(room),
-                                     .one_batch_at_least = bytes == limits_.bytes_max,
-                                     .read_committed = queue->settings().read_committed});
+      const int64_t room = std::min(bytes, std::max(max_range_bytes, limits_.bytes_min));
+      target.stretch = read_batch_range(log, *queue->partition(),
+                                        {.records = records,
+                                         .bytes = static_cast<uint32_t>(room),
+                                         .one_batch_at_least = bytes == limits_.bytes_max,
+                                         .read_committed = queue->settings().read_committed});
       if (!target.stretch && target.stretch.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return;  // cold
       if (!target.stretch) continue;
       records -= target.stretch->available;
@@ -160,7 +160,7 @@ class WaitingShareFetch : public store::Waiting {
   bool acquire() {
     share::Demand demand = limits_.demand;
     for (Target& target : targets_) {
-      const QueuePtr queue = target.queue.lock();
+      const SharePartitionLeaderPtr queue = target.queue.lock();
       if (target.error || target.stretch->batches.empty() || !queue || !queue->partition()) continue;
       auto acquired = queue->acquire(demand, target.stretch->batches);
       if (acquired.empty()) continue;
@@ -202,7 +202,7 @@ class WaitingShareFetch : public store::Waiting {
     std::exchange(answer_, nullptr)(std::move(news));
   }
 
-  Queues& queues_;
+  SharePartitionManager& queues_;
   Surroundings& surroundings_;
   share::SessionPtr session_;
   int32_t epoch_;
@@ -216,7 +216,7 @@ class WaitingShareFetch : public store::Waiting {
 
 }  // namespace
 
-void fetch(Queues& queues, share::SessionPtr session, FetchLimits limits,
+void fetch(SharePartitionManager& queues, share::SessionPtr session, FetchLimits limits,
            std::function<void(std::vector<Fetched>)> done) {
   std::make_shared<WaitingShareFetch>(queues, std::move(session), std::move(limits), std::move(done))->begin();
 }

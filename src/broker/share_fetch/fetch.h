@@ -8,7 +8,7 @@
 
 #pragma once
 
-#include "broker/share_fetch/queues.h"
+#include "broker/share_fetch/share_partition_manager.h"
 #include "protocol/wire/records.h"
 
 namespace castellan::delivery {
@@ -22,7 +22,7 @@ struct FetchLimits {
 };
 
 struct Fetched {
-  share::Place place;
+  TopicIdPartition place;
   std::optional<Error> error;
   std::vector<share::Acquired> acquired;
   wire::Records records = wire::Records::empty();
@@ -30,7 +30,7 @@ struct Fetched {
 
 // `done` is called once, now or later, with the partitions of which there is news. With none if the session ends or
 // has another request meanwhile.
-void fetch(Queues& queues, share::SessionPtr session, FetchLimits limits,
+void fetch(SharePartitionManager& queues, share::SessionPtr session, FetchLimits limits,
            std::function<void(std::vector<Fetched>)> done);
 
 }  // namespace castellan::delivery

@@ -47,19 +47,19 @@ share::Settings Surroundings::settings_of(std::string_view group) const {
   return share::settings_of(context.image().configs.of_group(group), context.server().values, share_version());
 }
 
-Result<void> Surroundings::check_exists(const share::Place& place) const {
-  const auto* topic = context.image().topics.topic(place.first);
-  if (!topic) return fail(ErrorCode::UNKNOWN_TOPIC_ID, "There is no topic with id {}.", place.first);
-  if (topic->partition(place.second)) return {};
-  return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "{} has no partition {}.", topic->name, place.second);
+Result<void> Surroundings::check_exists(const TopicIdPartition& place) const {
+  const auto* topic = context.image().topics.topic(place.topic);
+  if (!topic) return fail(ErrorCode::UNKNOWN_TOPIC_ID, "There is no topic with id {}.", place.topic);
+  if (topic->partition(place.index)) return {};
+  return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "{} has no partition {}.", topic->name, place.index);
 }
 
-Result<store::Partition*> Surroundings::led(const share::Place& place) const {
-  const auto found = partitions.find(place.first, place.second);
+Result<store::Partition*> Surroundings::led(const TopicIdPartition& place) const {
+  const auto found = partitions.find(place.topic, place.index);
   const ErrorCode error = found.partition ? found.partition->check_leader(-1) : found.error;
   if (error == ErrorCode::NONE) return found.partition;
   TRY_VOID(check_exists(place));
-  return fail(error, "Broker {} does not serve partition {} of topic {}.", context.node_id, place.second, place.first);
+  return fail(error, "Broker {} does not serve partition {} of topic {}.", context.node_id, place.index, place.topic);
 }
 
 }  // namespace castellan::delivery

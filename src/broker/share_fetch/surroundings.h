@@ -3,7 +3,7 @@
 
 // What the parts of delivery work with, and what they count (doc/reference/metrics.md).
 //
-// Owner: Queues; what it refers to lives longer. One loop.
+// Owner: SharePartitionManager; what it refers to lives longer. One loop.
 
 #pragma once
 
@@ -53,9 +53,9 @@ struct Surroundings {
   int16_t share_version() const;
   share::Settings settings_of(std::string_view group) const;
   // UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION unless the metadata has it.
-  Result<void> check_exists(const share::Place& place) const;
+  Result<void> check_exists(const TopicIdPartition& place) const;
   // The partition, with a log, if this broker leads it; else what to tell a client.
-  Result<store::Partition*> led(const share::Place& place) const;
+  Result<store::Partition*> led(const TopicIdPartition& place) const;
 };
 
 }  // namespace castellan::delivery

@@ -84,7 +84,7 @@ Result<Node> find_broker(Connection& any, const Route& route, Deadline deadline)
 
 std::string Partition::text() const { return fmt::format("{}-{}", topic, index); }
 
-bool is_passing(ErrorCode code) {
+bool is_retriable(ErrorCode code) {
   using enum ErrorCode;
   constexpr ErrorCode passing[] = {
       NETWORK_EXCEPTION,      NOT_CONTROLLER,  NOT_LEADER_OR_FOLLOWER,    LEADER_NOT_AVAILABLE,
@@ -160,7 +160,7 @@ Result<void> Admin::attempt(const Route& route, const wire::MessageInfo& info, c
   TRY(Connection* const connection, connection_for(route, deadline));
   auto asked = connection->ask_message(info, request, *wire::find_api(info.key)->response, answer.emptied(), 0,
                                        deadline, newest_version_used(info.key));
-  if (asked) return is_passing(static_cast<ErrorCode>(answer.code())) ? outcome(answer.code()) : asked;
+  if (asked) return is_retriable(static_cast<ErrorCode>(answer.code())) ? outcome(answer.code()) : asked;
   if (asked.error().code != ErrorCode::UNSUPPORTED_VERSION) {
     connections_[connection->to()].reset();
     ++bootstrap_;
@@ -176,7 +176,7 @@ Result<void> Admin::ask_message(std::string_view call, const Route& route, const
     auto done =
         attempt(route, info, request, answer, Deadline::in(std::min<Duration>(options_.one_attempt, deadline.left())));
     if (done || route.once) return done;
-    if (!is_passing(done.error().code) && done.error().code != ErrorCode::REQUEST_TIMED_OUT) return done;
+    if (!is_retriable(done.error().code) && done.error().code != ErrorCode::REQUEST_TIMED_OUT) return done;
     TRY_VOID(pause(call, done.error(), deadline));
   }
 }

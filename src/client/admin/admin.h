@@ -82,7 +82,7 @@ Topic& entry_for(std::vector<Topic>& topics, const std::string& name, std::strin
 }
 
 // Whether another attempt, maybe at another node, may end otherwise.
-bool is_passing(ErrorCode code);
+bool is_retriable(ErrorCode code);
 
 class Admin {
  public:

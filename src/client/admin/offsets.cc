@@ -88,7 +88,7 @@ OffsetResults ask_leaders(Admin& admin, std::string_view call, Offsets open, Ask
     ask_leaders_once(admin, open, ask, results);
     for (const auto& [partition, result] : results) {
       const ErrorCode code = result ? final : result.error().code;
-      if (code == final || !(error_retriable(code) || is_passing(code))) open.erase(partition);
+      if (code == final || !(error_retriable(code) || is_retriable(code))) open.erase(partition);
     }
     if (open.empty()) return results;
     if (const auto time = admin.pause(call, results[open.begin()->first].error(), deadline); !time) {

@@ -22,7 +22,8 @@ void Fetcher::step() {
 
 void Fetcher::fetch(int32_t broker, const std::vector<Entry*>& entries) {
   // All of a broker's partitions or none: a fetch of the idle ones would be held, and the busy ones behind it.
-  if (std::any_of(entries.begin(), entries.end(), [](const Entry* entry) { return entry->second.answers_unread > 1; }))
+  if (std::any_of(entries.begin(), entries.end(),
+                  [](const Entry* entry) { return entry->second.unread_responses > 1; }))
     return;
   Link* link = metadata_.link(broker, Lane::records);
   if (link == nullptr || link->in_flight() > 0) return;
@@ -72,14 +73,14 @@ void Fetcher::take(int64_t request, const Reply& reply) {
       }
       FetchedRecords records(name, {answer.records.view, reply.frame}, cursor->fetched, settings_.check_crcs);
       const auto end = records.end();
-      if (!end && cursor->answers_unread == 0) return network_.end(end.error());
+      if (!end && cursor->unread_responses == 0) return network_.end(end.error());
       if (!end || *end == cursor->fetched) continue;
       if (settings_.read_committed && answer.aborted_transactions) {
         for (const auto& aborted : *answer.aborted_transactions)
           records.note_aborted(aborted.producer_id, aborted.first_offset);
       }
       cursor->fetched = *end;
-      ++cursor->answers_unread;
+      ++cursor->unread_responses;
       unread_.push_back({*cursor, std::move(records)});
     }
   }
@@ -87,7 +88,7 @@ void Fetcher::take(int64_t request, const Reply& reply) {
 
 void Fetcher::take_error(const TopicPartition& name, Cursor& cursor, ErrorCode error, Position divergence) {
   // Only the leader's word counts, and only when the application has got that far.
-  if (cursor.read_replica >= 0 || cursor.answers_unread > 0 || cursor.processed != cursor.consumed) {
+  if (cursor.read_replica >= 0 || cursor.unread_responses > 0 || cursor.processed != cursor.consumed) {
     return positions_.retry_later(name, cursor, ErrorCode::OFFSET_NOT_AVAILABLE);
   }
   if (error == ErrorCode::OFFSET_OUT_OF_RANGE) {
@@ -114,7 +115,7 @@ Result<bool> Fetcher::next(ConsumedRecord& record) {
     auto more = unread.records.next(record);
     unread.cursor.consumed = unread.records.position();
     if (more.value_or(true)) return more;
-    --unread.cursor.answers_unread;
+    --unread.cursor.unread_responses;
   }
   return false;
 }

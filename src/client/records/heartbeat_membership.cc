@@ -110,7 +110,7 @@ class HeartbeatMembership final : public Membership, GroupContext {
       // The first assignment is often ready a moment after the first answer.
       const Milliseconds interval(response->heartbeat_interval_ms);
       heartbeat_at_ =
-          network.now() + (target_.empty() ? Backoff{Milliseconds(100), interval}.after(++empty_answers_) : interval);
+          network.now() + (target_.empty() ? Backoff{Milliseconds(100), interval}.after(++empty_responses_) : interval);
     });
   }
 
@@ -132,7 +132,7 @@ class HeartbeatMembership final : public Membership, GroupContext {
   bool leaving_ = false;
   bool reconciled_ = true;
   bool releasing_ = false;
-  int64_t empty_answers_ = 0;
+  int64_t empty_responses_ = 0;
   MonotonicTime heartbeat_at_;
   Listed target_;
   std::optional<Listed> reached_;

@@ -14,7 +14,7 @@ constexpr size_t bytes_between_turns = 80 << 10;
 constexpr Milliseconds grace_after_interruption(5000);
 
 // Of the longest record that these fields can make; Java's producer holds the same against max.request.size.
-size_t size_at_most(const OutgoingRecord& record) {
+size_t max_size(const OutgoingRecord& record) {
   constexpr size_t longest_numbers = 21;
   const auto field = [](std::optional<BytesView> bytes) {
     return bytes ? varint_size(2 * bytes->size()) + bytes->size() : 1;
@@ -37,7 +37,7 @@ Producer::Producer(ProducerSettings settings, std::string topic, Surroundings su
 Producer::~Producer() = default;
 
 Result<void> Producer::send(const OutgoingRecord& record) {
-  const size_t size = size_at_most(record);
+  const size_t size = max_size(record);
   const size_t alone = size + record::batch_header_size;
   if (leaders_.empty() || alone > settings_.request_size_max || bytes_held_ + alone > settings_.buffer_memory ||
       !health()) {

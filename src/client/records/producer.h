@@ -62,7 +62,7 @@ class Producer {
   bool turn(MonotonicTime until, int input = -1);
   void send_batches();
   bool send_request(int32_t leader, const std::vector<int32_t>& partitions);
-  void take_answer(const std::vector<Sent>& sent, const Reply& reply);
+  void take_response(const std::vector<Sent>& sent, const Reply& reply);
   void report_outcomes();
 
   ProducerSettings settings_;

@@ -69,12 +69,12 @@ bool Producer::send_request(int32_t leader, const std::vector<int32_t>& partitio
   link->ask(request, {.versions = {7, 11}, .answered = settings_.acks != 0},
             [this, link, sent = std::move(sent)](const Reply& reply) {
               if (const auto* response = reply.as<wire::ProduceResponse>()) link->throttle(response->throttle_time_ms);
-              take_answer(sent, reply);
+              take_response(sent, reply);
             });
   return true;
 }
 
-void Producer::take_answer(const std::vector<Sent>& sent, const Reply& reply) {
+void Producer::take_response(const std::vector<Sent>& sent, const Reply& reply) {
   const auto* response = reply.as<wire::ProduceResponse>();
   std::span<const wire::ProduceResponse::PartitionProduceResponse> answers;
   if (response != nullptr && !response->responses.empty()) answers = response->responses.front().partition_responses;

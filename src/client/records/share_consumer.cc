@@ -153,12 +153,12 @@ void ShareConsumer::fetch(Link& link, Session& session, const std::set<Partition
              }
              session.epoch = session.epoch % INT32_MAX + 1;
              link.throttle(reply.as<wire::ShareFetchResponse>()->throttle_time_ms);
-             take_answer(session, reply);
+             take_response(session, reply);
              note_outcomes(session, ErrorCode::NONE);
            });
 }
 
-void ShareConsumer::take_answer(Session& session, const Reply& reply) {
+void ShareConsumer::take_response(Session& session, const Reply& reply) {
   for (const auto& topic : reply.as<wire::ShareFetchResponse>()->responses) {
     const std::string name = topic_name(topic.topic_id);
     for (const auto& answer : topic.partitions) {

@@ -82,7 +82,7 @@ class ShareConsumer final : public Subscriber {
   bool has_unsettled_records() const override;
 
   void fetch(Link& link, Session& session, const std::set<PartitionId>& wanted);
-  void take_answer(Session& session, const Reply& reply);
+  void take_response(Session& session, const Reply& reply);
   void send_acknowledgements(Link& link, Session& session, bool ends_session);
   void note_outcome(Session& session, const PartitionId& id, ErrorCode error);
   // Of all that is still in flight.

@@ -10,15 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "common/base/topic_partition.h"
+
 namespace castellan::client::records {
-
-struct TopicPartition {
-  std::string topic;
-  int32_t index = 0;
-
-  std::string text() const { return topic + "-" + std::to_string(index); }
-  friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-};
 
 using Partitions = std::set<TopicPartition>;
 using TopicNames = std::set<std::string>;

@@ -41,8 +41,8 @@ Response describe_each(const Coordinator& coordinator, const Asked& request, con
   Response response;
   std::map<std::string_view, size_t> times;
   for (const std::string& id : request.group_ids) {
-    constexpr size_t times_most = 4;  // a few bytes more must not ask for another copy of a large group
-    if (++times[id] > times_most) continue;
+    constexpr size_t max_times = 4;  // a few bytes more must not ask for another copy of a large group
+    if (++times[id] > max_times) continue;
     auto& answer = response.groups.emplace_back();
     answer.group_id = id;
     const auto found = find(id);

@@ -12,14 +12,14 @@ namespace castellan::group {
 void ModernGroups::on_classic(Edit edit, const Request& request, const wire::JoinGroupRequest& body) {
   const Waiting waiting{request.token, request.version};
   const bool is_new = body.member_id.empty();
-  const Beat beat{.member_id = is_new ? shard_.prng_.uuid().text() : body.member_id,
-                  .epoch = is_new || !body.group_instance_id ? joining_epoch : joining_epoch + 1,
-                  .instance_id = body.group_instance_id,
-                  .rebalance_timeout_ms = body.rebalance_timeout_ms,
-                  .client_id = request.client_id,
-                  .client_host = request.client_host,
-                  .is_classic = true,
-                  .rights = request.rights};
+  const MemberHeartbeat beat{.member_id = is_new ? shard_.prng_.uuid().text() : body.member_id,
+                             .epoch = is_new || !body.group_instance_id ? joining_epoch : joining_epoch + 1,
+                             .instance_id = body.group_instance_id,
+                             .rebalance_timeout_ms = body.rebalance_timeout_ms,
+                             .client_id = request.client_id,
+                             .client_host = request.client_host,
+                             .is_classic = true,
+                             .rights = request.rights};
   if (const auto fits = consumer::check_classic_join(edit, beat, body); !fits)
     return shard_.refuse_join(waiting, "", fits.error().code);
   if (is_new && !beat.instance_id && request.version >= version_requires_member_id)

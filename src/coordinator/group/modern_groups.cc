@@ -45,7 +45,7 @@ bool ModernGroups::serve(const Request& request) {
 
 template <class Answer, class Heartbeat>
 void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, GroupType type) {
-  Beat beat = beat_of(body);
+  MemberHeartbeat beat = beat_of(body);
   beat.client_id = request.client_id;
   beat.client_host = request.client_host;
   beat.rights = request.rights;
@@ -76,7 +76,7 @@ void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, G
   shard_.answer_in_order(request.token, request.version, answer ? std::move(*answer) : refusal<Answer>(answer.error()));
 }
 
-Result<void> ModernGroups::leave(Edit& edit, const Beat& beat) {
+Result<void> ModernGroups::leave(Edit& edit, const MemberHeartbeat& beat) {
   TRY_VOID(edit.group().identify(beat.member_id, beat.instance_id));
   if (beat.epoch == away_epoch) {
     set_away(edit, beat.member_id);
@@ -125,7 +125,7 @@ void ModernGroups::store(Edit& edit) { shard_.write(operation_of(edit), std::nul
 
 void ModernGroups::store_after_leaving(Edit& edit) {
   if (store_as_classic(edit, true)) return;
-  close_ranks(edit);
+  on_members_removed(edit);
   store(edit);
 }
 

@@ -50,7 +50,7 @@ class ModernGroups {
   void renew_session(const ModernGroup& group, const std::string& id);
   template <class Answer, class Heartbeat>
   void on_heartbeat(const Request& request, const Heartbeat& body, GroupType type);
-  Result<void> leave(Edit& edit, const Beat& beat);
+  Result<void> leave(Edit& edit, const MemberHeartbeat& beat);
 
   // modern_classic_members.cc
   void on_classic(Edit edit, const Request& request, const wire::JoinGroupRequest& body);

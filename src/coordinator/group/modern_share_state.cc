@@ -47,10 +47,10 @@ bool ModernGroups::delete_share_state(const Request& request, const DeleteGroup&
 }
 
 bool ModernGroups::defer(const std::string& group, const Request& request) {
-  constexpr size_t deferred_most = 16;
+  constexpr size_t max_deferred = 16;
   const auto found = under_way_.find(group);
   if (found == under_way_.end()) return false;
-  if (found->second.deferred.size() < deferred_most) found->second.deferred.push_back(request);
+  if (found->second.deferred.size() < max_deferred) found->second.deferred.push_back(request);
   else
     shard_.answer(request.token,
                   error_response(request.body, request.version, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));

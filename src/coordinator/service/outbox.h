@@ -38,17 +38,17 @@ class Outbox {
 
  private:
   // More than one, so that a partition whose replicas are slow does not hold up all others.
-  static constexpr int under_way_most = 8;
+  static constexpr int max_in_flight = 8;
 
-  struct Queue {
+  struct SharePartitionLeader {
     std::vector<Item> items;
     int under_way = 0;
     bool posted = false;
   };
 
   void send_soon(NodeId broker) {
-    Queue& queue = queues_[broker];
-    if (queue.items.empty() || queue.under_way >= under_way_most || std::exchange(queue.posted, true)) return;
+    SharePartitionLeader& queue = queues_[broker];
+    if (queue.items.empty() || queue.under_way >= max_in_flight || std::exchange(queue.posted, true)) return;
     loop_.post([this, broker, &queue] {
       queue.posted = false;
       std::vector<Item> items;
@@ -65,7 +65,7 @@ class Outbox {
 
   io::Loop& loop_;
   Send send_;
-  std::map<NodeId, Queue> queues_;
+  std::map<NodeId, SharePartitionLeader> queues_;
 };
 
 }  // namespace castellan::coordinator

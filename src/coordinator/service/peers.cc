@@ -66,7 +66,7 @@ void Peers::send_waiting(NodeId broker) {
   const io::Endpoint endpoint{listener->host, listener->port};
   if (std::exchange(peer.incarnation, known->incarnation_id) != known->incarnation_id) peer.versions.clear();
   if (peer.versions.empty()) return ask_versions(broker, endpoint);
-  for (; !peer.waiting.empty() && peer.under_way < under_way_most; peer.waiting.pop_front()) {
+  for (; !peer.waiting.empty() && peer.under_way < max_in_flight; peer.waiting.pop_front()) {
     Call& call = peer.waiting.front();
     const auto& api = *wire::find_api(call.api_key);
     const auto offered = peer.versions.find(call.api_key);

@@ -31,7 +31,7 @@ class Peers {
  public:
   // Hands a request's body to this broker's own handlers.
   using Loopback = std::function<void(int16_t api_key, int16_t version, Bytes body, io::Channel::Callback done)>;
-  static constexpr size_t under_way_most = 24;
+  static constexpr size_t max_in_flight = 24;
 
   Peers(store::Context& context, io::Channel& channel, Loopback loopback);
 

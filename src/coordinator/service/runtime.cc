@@ -14,20 +14,20 @@ namespace {
 
 // One batch where the topic takes it, else several behind one another. False: a single record is too large.
 bool add_batches(std::span<const runtime::Record> records, const record::BatchOptions& options, WallTime now,
-                 size_t bytes_most, Bytes& to) {
+                 size_t max_bytes, Bytes& to) {
   record::BatchBuilder builder(options);
   for (const auto& record : records) {
     builder.append(now.milliseconds, BytesView(record.key),
                    record.value ? std::optional<BytesView>(BytesView(*record.value)) : std::nullopt);
   }
   const Bytes batch = builder.finish();
-  if (batch.size() <= bytes_most) {
+  if (batch.size() <= max_bytes) {
     to.insert(to.end(), batch.begin(), batch.end());
     return true;
   }
   const size_t half = records.size() / 2;
-  return half > 0 && add_batches(records.first(half), options, now, bytes_most, to) &&
-         add_batches(records.subspan(half), options, now, bytes_most, to);
+  return half > 0 && add_batches(records.first(half), options, now, max_bytes, to) &&
+         add_batches(records.subspan(half), options, now, max_bytes, to);
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ class MarkerSender {
 
     int64_t key() const { return producer.id; }
   };
-  using Errors = std::map<transaction::TopicPartition, ErrorCode>;
+  using Errors = std::map<TopicPartition, ErrorCode>;
 
   bool is_current(const Delivery& delivery) const {
     return listener_.is_current(delivery.shard, delivery.marker.coordinator_epoch);

@@ -54,8 +54,7 @@ bool TransactionVerifier::is_open(const Partition& partition, transaction::Produ
          (known->epoch == producer.epoch || planted(Fault::open_in_any_epoch));
 }
 
-void TransactionVerifier::on_marker(const store::PartitionId& partition, transaction::Producer producer,
-                                    int8_t version) {
+void TransactionVerifier::on_marker(const TopicIdPartition& partition, transaction::Producer producer, int8_t version) {
   const auto found = guards_.find({producer.id, partition});
   if (found == guards_.end()) return;
   // Such a marker has the epoch of the transaction after its own, which may be asking already.
@@ -155,7 +154,7 @@ void TransactionVerifier::finish(Question question, const Answer& answer) {
   question.done(verdicts);
 }
 
-ErrorCode TransactionVerifier::judge(const Question& question, const store::PartitionId& id, const Answer& answer) {
+ErrorCode TransactionVerifier::judge(const Question& question, const TopicIdPartition& id, const Answer& answer) {
   const Claim& claim = question.claim;
   const Partition* partition = partitions_.hosted(id);
   if (const auto verdict = own_verdict(partition, claim.producer)) return *verdict;

@@ -35,11 +35,11 @@ struct Claim {
   transaction::Producer producer;
   bool adds = false;             // the client leaves it to the leader to add partitions
   bool knows_abortable = false;  // it understands TRANSACTION_ABORTABLE
-  std::map<store::PartitionId, int32_t> first_sequences;
+  std::map<TopicIdPartition, int32_t> first_sequences;
 };
 
 // The partitions that must not take the records, and why; NETWORK_EXCEPTION when the coordinator gave no answer.
-using Verdicts = std::map<store::PartitionId, ErrorCode>;
+using Verdicts = std::map<TopicIdPartition, ErrorCode>;
 
 class TransactionVerifier {
  public:
@@ -53,7 +53,7 @@ class TransactionVerifier {
   // `done` is called once, now or later. Its verdicts hold only until it returns.
   void verify(Claim claim, Done done);
   // Before a marker of that transaction version is written.
-  void on_marker(const store::PartitionId& partition, transaction::Producer producer, int8_t version);
+  void on_marker(const TopicIdPartition& partition, transaction::Producer producer, int8_t version);
 
  private:
   // From the first question of a producer on a partition until its marker.
@@ -68,13 +68,13 @@ class TransactionVerifier {
     Claim claim;
     Done done;
     MonotonicTime repeated_until;
-    std::map<store::PartitionId, Guard> guards;  // as they were
+    std::map<TopicIdPartition, Guard> guards;  // as they were
     transaction::TopicPartitions asked;
 
     const std::string& key() const { return claim.id; }
   };
   struct Answer {
-    std::map<transaction::TopicPartition, ErrorCode> errors;
+    std::map<TopicPartition, ErrorCode> errors;
     ErrorCode of_others = ErrorCode::NETWORK_EXCEPTION;
   };
 
@@ -82,7 +82,7 @@ class TransactionVerifier {
   const Guard& guard(const store::Partition& partition, transaction::Producer producer, int32_t sequence);
   void ask(NodeId broker, std::vector<Question> questions);
   void finish(Question question, const Answer& answer);
-  ErrorCode judge(const Question& question, const store::PartitionId& id, const Answer& answer);
+  ErrorCode judge(const Question& question, const TopicIdPartition& id, const Answer& answer);
 
   store::Context& context_;
   store::Partitions& partitions_;
@@ -90,7 +90,7 @@ class TransactionVerifier {
   const Runtime& transactions_;
   metrics::Counter& failures_;
   Outbox<Question> outbox_;
-  std::map<std::pair<int64_t, store::PartitionId>, Guard> guards_;
+  std::map<std::pair<int64_t, TopicIdPartition>, Guard> guards_;
   size_t guards_before_sweep_ = 0;
   uint64_t last_serial_ = 0;
 };

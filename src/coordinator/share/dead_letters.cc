@@ -34,7 +34,7 @@ class Originals {
 }  // namespace
 
 DeadLetterBatch dead_letter_batch(const DeadLetterOrigin& origin, std::span<const DeadLetters> letters, BytesView log,
-                                  size_t bytes_most, WallTime now) {
+                                  size_t max_bytes, WallTime now) {
   record::BatchBuilder builder(record::BatchOptions{});
   Originals originals(log);
   const std::string partition = std::to_string(origin.partition);
@@ -52,7 +52,7 @@ DeadLetterBatch dead_letter_batch(const DeadLetterOrigin& origin, std::span<cons
       const bool fits =
           original && builder.size() + record::BatchBuilder::record_size(0, builder.records_count(), original->key,
                                                                          original->value, headers) <=
-                          bytes_most;
+                          max_bytes;
       if (!fits && !builder.empty()) return {builder.finish(), offset};
       if (!fits) original.emplace();
       builder.append(now.milliseconds, original->key, original->value, headers);

@@ -7,8 +7,8 @@
 
 namespace castellan::share {
 
-std::vector<Place> Session::in_turn() const {
-  std::vector<Place> places;
+std::vector<TopicIdPartition> Session::in_turn() const {
+  std::vector<TopicIdPartition> places;
   places.reserve(partitions.size());
   for (const auto& [place, must_name] : partitions) places.push_back(place);
   std::ranges::rotate(places, std::ranges::upper_bound(places, served_last));

@@ -14,10 +14,9 @@
 
 #include "common/base/ids.h"
 #include "common/base/result.h"
+#include "common/base/topic_partition.h"
 
 namespace castellan::share {
-
-using Place = std::pair<TopicId, int32_t>;  // a partition
 
 inline constexpr int32_t opening_epoch = 0;
 inline constexpr int32_t closing_epoch = -1;
@@ -29,11 +28,11 @@ struct Session {
   int32_t next_epoch = 1;
   bool ended = false;
   // True: the next answer names it even without records, since it is new or has had an error.
-  std::map<Place, bool> partitions;
-  Place served_last;
+  std::map<TopicIdPartition, bool> partitions;
+  TopicIdPartition served_last;
 
   // Beginning behind the one that was served last: a partition with a backlog does not starve the others.
-  std::vector<Place> in_turn() const;
+  std::vector<TopicIdPartition> in_turn() const;
 };
 using SessionPtr = std::shared_ptr<Session>;
 

@@ -23,16 +23,16 @@ std::optional<T> own_value(const config::ConfigMap& group, const std::string& ke
 
 // `text` is a valid PnDTnHnMn.nS in upper case.
 std::chrono::milliseconds duration_of(std::string_view text) {
-  constexpr double seconds_most = 1e15;
+  constexpr double max_seconds = 1e15;
   double seconds = 0;
   const char* end = text.data() + text.size();
   for (const char* at = text.data(); at < end; ++at) {
     if (*at == 'P' || *at == 'T') continue;
-    double number = seconds_most;
+    double number = max_seconds;
     at = std::from_chars(at, end, number).ptr;
     seconds += number * (*at == 'D' ? 86400 : *at == 'H' ? 3600 : *at == 'M' ? 60 : 1);
   }
-  return std::chrono::milliseconds(static_cast<int64_t>(std::min(seconds, seconds_most) * 1000));
+  return std::chrono::milliseconds(static_cast<int64_t>(std::min(seconds, max_seconds) * 1000));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "common/base/topic_partition.h"
 #include "coordinator/runtime/messages.h"
 
 namespace castellan::transaction {
@@ -42,12 +43,6 @@ struct Producer {
   friend bool operator==(const Producer&, const Producer&) = default;
 };
 
-struct TopicPartition {
-  std::string topic;
-  int32_t index = 0;
-
-  friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-};
 using TopicPartitions = std::set<TopicPartition>;
 
 // As messages have them: a list of {name, indexes}.

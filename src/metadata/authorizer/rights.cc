@@ -22,14 +22,14 @@ std::string for_audit(std::string_view text) {
 
 Operations RecentAnswers::find(const Authorizer& authorizer, std::string_view principal, std::string_view host,
                                Resource resource, uint64_t connection) {
-  constexpr size_t slots = 4096, bytes_most = 512;
+  constexpr size_t slots = 4096, max_bytes = 512;
   if (answers_.empty()) answers_.resize(slots);
   Answer& known = answers_[(std::hash<std::string_view>{}(resource.name) + connection) % slots];
   if (known.generation == authorizer.generation() && known.connection == connection && known.type == resource.type &&
       known.name == resource.name)
     return known.allowed;
   const Operations allowed = authorizer.find(principal, host, resource);
-  if (resource.name.size() > bytes_most) return allowed;
+  if (resource.name.size() > max_bytes) return allowed;
   known.generation = authorizer.generation();
   known.connection = connection;
   known.type = resource.type;

@@ -73,7 +73,7 @@ ControllerResult create_acls(const Context& context, const wire::CreateAclsReque
 }
 
 ControllerResult delete_acls(const Context& context, const wire::DeleteAclsRequest& request) {
-  constexpr size_t matches_most = 10 * records_per_request_max;  // filters may overlap
+  constexpr size_t max_matches = 10 * records_per_request_max;  // filters may overlap
   wire::DeleteAclsResponse response;
   std::set<Uuid> ids;
   size_t matches = 0;
@@ -87,7 +87,7 @@ ControllerResult delete_acls(const Context& context, const wire::DeleteAclsReque
     for (const auto& [id, acl] : context.image.acls) {
       if (!filter.matches(acl)) continue;
       ids.insert(id);
-      if (++matches > matches_most || ids.size() > records_per_request_max) {
+      if (++matches > max_matches || ids.size() > records_per_request_max) {
         const auto why =
             fmt::format("Cannot remove more than {} ACLs at once; use narrower filters.", records_per_request_max);
         response.filter_results.assign(request.filters.size(), {number(ErrorCode::INVALID_REQUEST), why});

@@ -10,7 +10,7 @@ namespace castellan::quorum {
 namespace {
 
 // Silence says nothing, so it is not waited for long.
-constexpr Duration connect_patience = std::chrono::seconds(1);
+constexpr Duration connect_timeout = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -27,7 +27,7 @@ void MetadataLoop::watch_brokers() {
   broker_watch_.follow(committed_replay_->stable().cluster, now().monotonic);
   for (const auto& attempt : broker_watch_.take_attempts(now().monotonic)) {
     surroundings_.connector->try_to_connect(
-        {attempt.host, attempt.port}, connect_patience,
+        {attempt.host, attempt.port}, connect_timeout,
         [this, number = attempt.number](const Result<io::Endpoint>& where) {
           using enum controller::BrokerWatch::Answer;
           const auto answer = where                                                   ? ACCEPTED

@@ -16,8 +16,8 @@ double milliseconds(Duration time) { return std::chrono::duration<double, std::m
 
 }  // namespace
 
-ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heartbeat_patience)
-    : heartbeat_patience_(heartbeat_patience),
+ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heartbeat_timeout)
+    : heartbeat_timeout_(heartbeat_timeout),
       unclean_elections_(registry.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
                                           "Elections of a leader that may lack what was acknowledged.")),
       elections_from_elr_(registry.counter("kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total",
@@ -44,7 +44,7 @@ void ControllerMetrics::count_election(const image::Image& before, const image::
 void ControllerMetrics::decided(int16_t api_key, Duration waited, Duration took) {
   queue_time_.observe(milliseconds(waited));
   processing_time_.observe(milliseconds(took));
-  if (api_key == wire::BrokerHeartbeatRequest::info().key && waited > heartbeat_patience_) late_heartbeats_.add();
+  if (api_key == wire::BrokerHeartbeatRequest::info().key && waited > heartbeat_timeout_) late_heartbeats_.add();
 }
 
 }  // namespace castellan::quorum

@@ -17,8 +17,8 @@ namespace castellan::quorum {
 
 class ControllerMetrics {
  public:
-  // `heartbeat_patience`: a heartbeat that has waited for longer counts as late.
-  ControllerMetrics(metrics::Registry& registry, Duration heartbeat_patience);
+  // `heartbeat_timeout`: a heartbeat that has waited for longer counts as late.
+  ControllerMetrics(metrics::Registry& registry, Duration heartbeat_timeout);
 
   // A record is about to be applied to that image: elections that may have cost data, and those that the eligible
   // leader replicas saved.
@@ -27,7 +27,7 @@ class ControllerMetrics {
   void decided(int16_t api_key, Duration waited, Duration took);
 
  private:
-  Duration heartbeat_patience_;
+  Duration heartbeat_timeout_;
   metrics::Counter& unclean_elections_;
   metrics::Counter& elections_from_elr_;
   metrics::Counter& late_heartbeats_;

@@ -37,7 +37,7 @@ class BoundaryChecks {
   // The replica may have to lead with what it has: nothing is truncated, and missing offsets are left to a repair.
   void keep_log(store::Partition& partition);
   // The partition has another leader, or no log any more.
-  void cancel(const store::PartitionId& id) { checks_.erase(id); }
+  void cancel(const TopicIdPartition& id) { checks_.erase(id); }
   void stop() { checks_.clear(); }
 
   // The partition may be offline by then.
@@ -67,7 +67,7 @@ class BoundaryChecks {
   store::Context& context_;
   store::Partitions& partitions_;
   LeaderClient& leaders_;
-  std::map<store::PartitionId, CheckPtr> checks_;
+  std::map<TopicIdPartition, CheckPtr> checks_;
 };
 
 }  // namespace castellan::replication

@@ -42,7 +42,7 @@ Result<void> make_room_for_first_batch(log::Log& log, BytesView records) {
 
 }  // namespace
 
-Partition* Fetcher::still_followed(const PartitionId& id, int32_t leader_epoch) {
+Partition* Fetcher::still_followed(const TopicIdPartition& id, int32_t leader_epoch) {
   auto* partition = followed(id) ? partitions_.hosted(id) : nullptr;
   return partition && !partition->offline() && !partition->leads() && partition->leader_epoch() == leader_epoch
              ? partition
@@ -55,23 +55,22 @@ bool Fetcher::ends_as_in(Partition& partition, const partition::FetchPosition& a
   return now.offset == asked.offset && now.last_fetched_epoch == asked.last_fetched_epoch;
 }
 
-void Fetcher::take(const Answer& answer, const Asked& asked) {
-  for (const auto& topic : answer.responses) {
+void Fetcher::take(const Response& response, const Asked& asked) {
+  for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
-      const PartitionId id{TopicId{topic.topic_id}, data.partition_index};
-      const partition::FollowedKey key{topic.topic_id, data.partition_index};
-      const auto* position = asked(key);
+      const TopicIdPartition id{TopicId{topic.topic_id}, data.partition_index};
+      const auto* position = asked(id);
       auto* partition = position ? still_followed(id, position->leader_epoch) : nullptr;
       if (!partition) continue;
       // Otherwise the response is late, or the log was replaced by a move. The session needs the new position then too.
       if (ends_as_in(*partition, *position)) take(*partition, *followed(id), data);
-      if (session_.position(key)) session_.set(key, position_of(*partition));  // not when it is paused or offline
+      if (session_.position(id)) session_.set(id, position_of(*partition));  // not when it is paused or offline
     }
   }
 }
 
 void Fetcher::take(Partition& partition, Followed& followed, const PartitionData& data) {
-  const PartitionId id = partition.id();
+  const TopicIdPartition id = partition.id();
   const auto error = static_cast<ErrorCode>(data.error_code);
   if (error == ErrorCode::OFFSET_OUT_OF_RANGE) return find_place(id);
   if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
@@ -155,7 +154,7 @@ Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
   return partitions_.truncate(partition, to);
 }
 
-void Fetcher::pause(const PartitionId& id, Followed& followed, const Error& error) {
+void Fetcher::pause(const TopicIdPartition& id, Followed& followed, const Error& error) {
   const auto longest = context_.server().milliseconds("replica.fetch.backoff.ms");
   const auto delay = std::min<Duration>(partition_pause_first * (1 << std::min(followed.attempts, 10)), longest);
   // Right after an election the leader may not know that it is one; that is over before anybody reads of it.
@@ -169,9 +168,9 @@ void Fetcher::pause(const PartitionId& id, Followed& followed, const Error& erro
   pause_for(id, followed, delay);
 }
 
-void Fetcher::pause_for(const PartitionId& id, Followed& followed, Duration time) {
+void Fetcher::pause_for(const TopicIdPartition& id, Followed& followed, Duration time) {
   followed.paused = true;
-  session_.remove({id.topic.value, id.index});
+  session_.remove(id);
   fresh_.erase(id);
   apart_.erase(id);
   context_.deadlines.add(context_.now().monotonic + time, [weak = weak_from_this(), id] {
@@ -179,7 +178,7 @@ void Fetcher::pause_for(const PartitionId& id, Followed& followed, Duration time
   });
 }
 
-void Fetcher::resume(const PartitionId& id) {
+void Fetcher::resume(const TopicIdPartition& id) {
   auto* entry = followed(id);
   auto* partition = partitions_.hosted(id);
   if (!entry || !entry->paused || !partition) return;
@@ -190,9 +189,9 @@ void Fetcher::resume(const PartitionId& id) {
 
 // The leader does not have the offset behind our log. Its log may end before it, after an unclean election, or begin
 // behind it, since it has deleted what we lack.
-void Fetcher::find_place(const PartitionId& id) {
+void Fetcher::find_place(const TopicIdPartition& id) {
   auto* partition = partitions_.hosted(id);
-  session_.remove({id.topic.value, id.index});
+  session_.remove(id);
   fresh_.erase(id);
   apart_.erase(id);
   ask_offset(*partition, LeaderClient::Position::latest, [this, id](Partition& there, int64_t leader_end) {
@@ -205,7 +204,7 @@ void Fetcher::find_place(const PartitionId& id) {
   });
 }
 
-void Fetcher::begin_at_leaders_start(const PartitionId& id) {
+void Fetcher::begin_at_leaders_start(const TopicIdPartition& id) {
   ask_offset(
       *partitions_.hosted(id), LeaderClient::Position::earliest, [this, id](Partition& there, int64_t leader_start) {
         log::Log& log = *there.log();

@@ -19,22 +19,22 @@ namespace castellan::replication {
 
 namespace {
 
-constexpr int apart_most = 4;
+constexpr int max_apart = 4;
 constexpr std::chrono::milliseconds retry_first{10};
 constexpr std::chrono::milliseconds disk_poll_interval{20};
 constexpr int64_t fenced_wait_ms = 25;
 
 }  // namespace
 
-Fetcher::Followed* Fetcher::followed(const PartitionId& id) {
+Fetcher::Followed* Fetcher::followed(const TopicIdPartition& id) {
   const auto found = followed_.find(id);
   return found == followed_.end() ? nullptr : &found->second;
 }
 
-void Fetcher::add(const PartitionId& id) {
+void Fetcher::add(const TopicIdPartition& id) {
   followed_[id] = {};
   apart_.erase(id);
-  session_.remove({id.topic.value, id.index});
+  session_.remove(id);
   fetch_again(*partitions_.hosted(id));
 }
 
@@ -59,12 +59,12 @@ void Fetcher::on_flushed(Partition& partition) {
   send_soon();
 }
 
-void Fetcher::remove(const PartitionId& id) {
+void Fetcher::remove(const TopicIdPartition& id) {
   followed_.erase(id);
   if (flushing_.erase(id) > 0) send_soon();
   fresh_.erase(id);
   apart_.erase(id);
-  session_.remove({id.topic.value, id.index});
+  session_.remove(id);
 }
 
 void Fetcher::on_image() {
@@ -97,22 +97,22 @@ void Fetcher::send_soon() {
 
 void Fetcher::send() {
   if (stopped_ || waits_ || !flushing_.empty()) return;
-  if (!under_way_) send_whole();
-  else if (!fresh_.empty() && apart_under_way_ < apart_most) send_apart();
+  if (!in_flight_) send_whole();
+  else if (!fresh_.empty() && apart_in_flight_ < max_apart) send_apart();
 }
 
 void Fetcher::send_whole() {
   for (const auto& id : std::exchange(fresh_, {})) {
     auto* partition = partitions_.hosted(id);
-    if (partition && !partition->offline()) session_.set({id.topic.value, id.index}, position_of(*partition));
+    if (partition && !partition->offline()) session_.set(id, position_of(*partition));
   }
   if (session_.empty()) return;
   wire::FetchRequest request;
   session_.fill(request);
-  under_way_ = true;
-  ask(std::move(request), [this](const Result<Answer>& answer) {
-    under_way_ = false;
-    on_whole_answer(answer);
+  in_flight_ = true;
+  ask(std::move(request), [this](const Result<Response>& response) {
+    in_flight_ = false;
+    on_session_response(response);
   });
 }
 
@@ -122,21 +122,20 @@ void Fetcher::send_apart() {
     auto* partition = partitions_.hosted(id);
     if (!partition || partition->offline()) continue;
     apart_.insert(id);
-    once.set({id.topic.value, id.index}, position_of(*partition));
+    once.set(id, position_of(*partition));
   }
   if (once.empty()) return;
   wire::FetchRequest request;
   once.fill(request);
   request.session_epoch = -1;  // no session: it is asked once
-  ++apart_under_way_;
-  ask(std::move(request), [this, asked = once.positions()](const Result<Answer>& answer) {
-    --apart_under_way_;
-    for (const auto& [key, position] : asked) {
-      const PartitionId id{TopicId{key.topic}, key.partition};
+  ++apart_in_flight_;
+  ask(std::move(request), [this, asked = once.positions()](const Result<Response>& response) {
+    --apart_in_flight_;
+    for (const auto& [id, position] : asked) {
       if (apart_.erase(id) > 0) fresh_.insert(id);  // else the whole request has taken it over
     }
-    if (!answer) return on_no_answer(answer.error());
-    take(*answer, [&asked](const partition::FollowedKey& key) {
+    if (!response) return on_no_response(response.error());
+    take(*response, [&asked](const TopicIdPartition& key) {
       const auto found = asked.find(key);
       return found == asked.end() ? nullptr : &found->second;
     });
@@ -153,15 +152,16 @@ int32_t Fetcher::next_wait_ms() {
   return static_cast<int32_t>(last_wait_ms_);
 }
 
-void Fetcher::ask(wire::FetchRequest request, std::function<void(Result<Answer>)> done) {
+void Fetcher::ask(wire::FetchRequest request, std::function<void(Result<Response>)> done) {
   request.max_wait_ms = next_wait_ms();
   request.min_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.min.bytes"));
-  leaders_.fetch(leader_, std::move(request), [weak = weak_from_this(), done = std::move(done)](Result<Answer> answer) {
-    if (const auto self = weak.lock(); self && !self->stopped_) done(std::move(answer));
-  });
+  leaders_.fetch(leader_, std::move(request),
+                 [weak = weak_from_this(), done = std::move(done)](Result<Response> response) {
+                   if (const auto self = weak.lock(); self && !self->stopped_) done(std::move(response));
+                 });
 }
 
-void Fetcher::on_no_answer(const Error& error) {
+void Fetcher::on_no_response(const Error& error) {
   if (waits_) return;
   waits_ = true;
   const auto longest = context_.server().milliseconds("replica.fetch.backoff.ms");
@@ -178,20 +178,20 @@ void Fetcher::on_no_answer(const Error& error) {
   });
 }
 
-void Fetcher::on_whole_answer(const Result<Answer>& answer) {
-  if (!answer) {
-    session_.on_no_answer();
-    return on_no_answer(answer.error());
+void Fetcher::on_session_response(const Result<Response>& response) {
+  if (!response) {
+    session_.on_no_response();
+    return on_no_response(response.error());
   }
-  const auto error = static_cast<ErrorCode>(answer->error_code);
-  if (!session_.on_answer(error, answer->session_id)) {
+  const auto error = static_cast<ErrorCode>(response->error_code);
+  if (!session_.on_answer(error, response->session_id)) {
     const bool session_only = error == ErrorCode::FETCH_SESSION_ID_NOT_FOUND ||
                               error == ErrorCode::INVALID_FETCH_SESSION_EPOCH ||
                               error == ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
-    return session_only ? send() : on_no_answer({error, std::string(error_name(error))});
+    return session_only ? send() : on_no_response({error, std::string(error_name(error))});
   }
   failures_ = 0;
-  take(*answer, [this](const partition::FollowedKey& key) { return session_.asked(key); });
+  take(*response, [this](const TopicIdPartition& key) { return session_.asked(key); });
   // Those that were asked for apart go on here.
   fresh_.merge(apart_);
   apart_.clear();

@@ -33,7 +33,6 @@ namespace castellan::replication {
 struct Metrics;
 class Throttle;
 using store::Partition;
-using store::PartitionId;
 
 class Fetcher : public std::enable_shared_from_this<Fetcher> {
  public:
@@ -47,8 +46,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
         leader_(leader) {}
 
   // From now on, under the partition's present leader epoch.
-  void add(const PartitionId& id);
-  void remove(const PartitionId& id);
+  void add(const TopicIdPartition& id);
+  void remove(const TopicIdPartition& id);
   // A flush of that partition has ended, well or not.
   void on_flushed(Partition& partition);
   // The leader may have come back, or moved.
@@ -66,19 +65,19 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
     bool paused = false;
     int64_t lag = 0;
   };
-  using Answer = wire::FetchResponse;
+  using Response = wire::FetchResponse;
   using PartitionData = wire::FetchResponse::PartitionData;
-  using Asked = std::function<const partition::FetchPosition*(const partition::FollowedKey&)>;
+  using Asked = std::function<const partition::FetchPosition*(const TopicIdPartition&)>;
 
   void send_soon();
   void send();
   void send_whole();
   void send_apart();
   int32_t next_wait_ms();
-  void ask(wire::FetchRequest request, std::function<void(Result<Answer>)> done);
-  void on_whole_answer(const Result<Answer>& answer);
-  void on_no_answer(const Error& error);
-  void take(const Answer& answer, const Asked& asked);
+  void ask(wire::FetchRequest request, std::function<void(Result<Response>)> done);
+  void on_session_response(const Result<Response>& response);
+  void on_no_response(const Error& error);
+  void take(const Response& response, const Asked& asked);
   void take(Partition& partition, Followed& followed, const PartitionData& data);
   Result<void> append(Partition& partition, const PartitionData& data);
   Result<void> cut(Partition& partition, log::EpochEndOffset leader);
@@ -86,18 +85,18 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   // Its log end is not to be told yet, or it is not to be appended to.
   static bool waits_for_disk(const Partition& partition);
   void fetch_again(Partition& partition);
-  void find_place(const PartitionId& id);
-  void begin_at_leaders_start(const PartitionId& id);
+  void find_place(const TopicIdPartition& id);
+  void begin_at_leaders_start(const TopicIdPartition& id);
   void ask_offset(Partition& partition, LeaderClient::Position position,
                   std::function<void(Partition&, int64_t offset)> done);
-  void pause(const PartitionId& id, Followed& followed, const Error& error);
-  void pause_for(const PartitionId& id, Followed& followed, Duration time);
-  void resume(const PartitionId& id);
+  void pause(const TopicIdPartition& id, Followed& followed, const Error& error);
+  void pause_for(const TopicIdPartition& id, Followed& followed, Duration time);
+  void resume(const TopicIdPartition& id);
   // The partition, when it is still copied from here, under that leader epoch.
-  Partition* still_followed(const PartitionId& id, int32_t leader_epoch);
+  Partition* still_followed(const TopicIdPartition& id, int32_t leader_epoch);
   partition::FetchPosition position_of(Partition& partition) const;
   bool ends_as_in(Partition& partition, const partition::FetchPosition& asked) const;
-  Followed* followed(const PartitionId& id);
+  Followed* followed(const TopicIdPartition& id);
 
   store::Context& context_;
   store::Partitions& partitions_;
@@ -105,14 +104,14 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   Metrics& metrics_;
   Throttle& throttle_;
   NodeId leader_;
-  std::map<PartitionId, Followed> followed_;
-  std::set<PartitionId> fresh_;     // to be asked for in the next request, whichever that is
-  std::set<PartitionId> apart_;     // asked for apart now
-  std::set<PartitionId> flushing_;  // the next request says that they have their records, so it waits for them
+  std::map<TopicIdPartition, Followed> followed_;
+  std::set<TopicIdPartition> fresh_;     // to be asked for in the next request, whichever that is
+  std::set<TopicIdPartition> apart_;     // asked for apart now
+  std::set<TopicIdPartition> flushing_;  // the next request says that they have their records, so it waits for them
   partition::LeaderSession session_;
-  bool under_way_ = false;
+  bool in_flight_ = false;
   bool send_posted_ = false;
-  int apart_under_way_ = 0;
+  int apart_in_flight_ = 0;
   int64_t last_wait_ms_ = 0;
   int failures_ = 0;    // of connections, one after the other
   bool waits_ = false;  // after a failure

@@ -18,10 +18,10 @@ namespace {
 // With the epoch of each member's broker: one that started anew since it was in sync is refused (KIP-903).
 constexpr int16_t alter_partition_version = 3;
 constexpr std::chrono::milliseconds refusal_pause_first{10};
-constexpr std::chrono::milliseconds refusal_pause_most{1000};
+constexpr std::chrono::milliseconds max_refusal_pause{1000};
 constexpr size_t partitions_at_once = 10'000;
 
-wire::AlterPartitionRequest request_of(const std::map<store::PartitionId, partition::AlterPartition>& sent) {
+wire::AlterPartitionRequest request_of(const std::map<TopicIdPartition, partition::AlterPartition>& sent) {
   wire::AlterPartitionRequest request;
   for (const auto& [id, wanted] : sent) {
     if (request.topics.empty() || request.topics.back().topic_id != id.topic.value)
@@ -39,7 +39,7 @@ wire::AlterPartitionRequest request_of(const std::map<store::PartitionId, partit
 
 }  // namespace
 
-void IsrChanges::ask(const store::PartitionId& id, partition::AlterPartition wanted) {
+void IsrChanges::ask(const TopicIdPartition& id, partition::AlterPartition wanted) {
   waiting_[id] = std::move(wanted);
   send_soon();
 }
@@ -72,10 +72,10 @@ void IsrChanges::on_answer(const Sent& sent, const Result<wire::AlterPartitionRe
   if (!response || response->error_code != 0) {
     // No controller, or one that does not know this broker's epoch yet: what is asked for stays the same.
     for (const auto& [id, wanted] : sent) waiting_.try_emplace(id, wanted);
-    backoff_ = std::clamp<Duration>(backoff_ * 2, refusal_pause_first, refusal_pause_most);
+    backoff_ = std::clamp<Duration>(backoff_ * 2, refusal_pause_first, max_refusal_pause);
     return send_in(backoff_);
   }
-  std::map<store::PartitionId, partition::AlterPartitionResult> results;
+  std::map<TopicIdPartition, partition::AlterPartitionResult> results;
   for (const auto& topic : response->topics) {
     for (const auto& one : topic.partitions) {
       auto& result = results[{TopicId{topic.topic_id}, one.partition_index}];
@@ -94,13 +94,13 @@ void IsrChanges::on_answer(const Sent& sent, const Result<wire::AlterPartitionRe
                                      : found->second);
   }
   // A refusal may come again at once: the controller knows of a change that has not come here yet.
-  backoff_ = refused ? std::clamp<Duration>(backoff_ * 2, refusal_pause_first, refusal_pause_most) : Duration{};
+  backoff_ = refused ? std::clamp<Duration>(backoff_ * 2, refusal_pause_first, max_refusal_pause) : Duration{};
   if (refused) return send_in(backoff_);
   busy_ = false;
   if (!waiting_.empty()) send_soon();
 }
 
-void IsrChanges::on_result(const store::PartitionId& id, const partition::AlterPartition& asked,
+void IsrChanges::on_result(const TopicIdPartition& id, const partition::AlterPartition& asked,
                            const partition::AlterPartitionResult& result) {
   auto* partition = partitions_.hosted(id);
   if (!partition) return;

@@ -33,17 +33,17 @@ class IsrChanges {
       : context_(context), partitions_(partitions), metrics_(metrics) {}
 
   // Replaces what was asked for before and not sent yet.
-  void ask(const store::PartitionId& id, partition::AlterPartition wanted);
-  void forget(const store::PartitionId& id) { waiting_.erase(id); }
+  void ask(const TopicIdPartition& id, partition::AlterPartition wanted);
+  void forget(const TopicIdPartition& id) { waiting_.erase(id); }
 
  private:
-  using Sent = std::map<store::PartitionId, partition::AlterPartition>;
+  using Sent = std::map<TopicIdPartition, partition::AlterPartition>;
 
   void send_soon();
   void send_in(Duration delay);
   void send();
   void on_answer(const Sent& sent, const Result<wire::AlterPartitionResponse>& response);
-  void on_result(const store::PartitionId& id, const partition::AlterPartition& asked,
+  void on_result(const TopicIdPartition& id, const partition::AlterPartition& asked,
                  const partition::AlterPartitionResult& result);
 
   store::Context& context_;

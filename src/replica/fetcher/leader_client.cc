@@ -85,7 +85,7 @@ void LeaderClient::fetch(NodeId leader, wire::FetchRequest request,
 void LeaderClient::fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,
                             std::function<void(const Result<PartitionData>&)> done) {
   partition::LeaderSession once;
-  once.set({partition.id().topic.value, partition.index()},
+  once.set(partition.id(),
            {.offset = offset,
             .leader_epoch = partition.leader_epoch(),
             .last_fetched_epoch = last_fetched_epoch,

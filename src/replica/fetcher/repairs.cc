@@ -45,7 +45,7 @@ bool Repairs::start(store::Partition& partition) {
   return true;
 }
 
-void Repairs::cancel(const store::PartitionId& id) {
+void Repairs::cancel(const TopicIdPartition& id) {
   const auto repair = repairs_.extract(id);
   if (repair.empty()) return;
   context_.recovery_workers().run([task = std::move(repair.mapped()->task)] { task->discard(); });

@@ -33,7 +33,7 @@ class Repairs {
   // Of a follower with a leader. True when a repair is running, which it does instead of fetching.
   bool start(store::Partition& partition);
   // The partition has another leader, or no log any more.
-  void cancel(const store::PartitionId& id);
+  void cancel(const TopicIdPartition& id);
   void stop();
 
   // A repair has ended without a new segment, or one that was postponed is due.
@@ -63,7 +63,7 @@ class Repairs {
   store::Context& context_;
   store::Partitions& partitions_;
   LeaderClient& leaders_;
-  std::map<store::PartitionId, RepairPtr> repairs_;
+  std::map<TopicIdPartition, RepairPtr> repairs_;
   bool stopped_ = false;
 };
 

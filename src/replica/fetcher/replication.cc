@@ -28,7 +28,7 @@ Replication::Replication(store::Context& context, store::Partitions& partitions,
       fetchers_.at(leader->second)->on_flushed(partition);
   };
   partitions_.on_new_leader = [this](Partition& partition) { on_new_leader(partition); };
-  partitions_.on_removed = [this](const PartitionId& id) { on_removed(id); };
+  partitions_.on_removed = [this](const TopicIdPartition& id) { on_removed(id); };
   partitions_.on_isr_wanted = [this](Partition& partition, partition::AlterPartition wanted) {
     isr_changes_.ask(partition.id(), std::move(wanted));
   };
@@ -48,7 +48,7 @@ void Replication::on_image() {
 }
 
 void Replication::on_new_leader(Partition& partition) {
-  const PartitionId id = partition.id();
+  const TopicIdPartition id = partition.id();
   unfollow(id);
   repairs_.cancel(id);
   boundary_checks_.cancel(id);
@@ -67,7 +67,7 @@ void Replication::on_new_leader(Partition& partition) {
 
 // A repair comes first: a replica that fetches behind its damage would be taken for one that has everything.
 void Replication::follow(Partition& partition) {
-  const PartitionId id = partition.id();
+  const TopicIdPartition id = partition.id();
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
   if (boundary_checks_.start(partition)) return;
   const bool in_isr = image::contains(partition.metadata().isr(), context_.node_id);
@@ -86,14 +86,14 @@ void Replication::follow(Partition& partition) {
   fetcher->add(id);
 }
 
-void Replication::on_removed(const PartitionId& id) {
+void Replication::on_removed(const TopicIdPartition& id) {
   isr_changes_.forget(id);
   repairs_.cancel(id);
   boundary_checks_.cancel(id);
   unfollow(id);
 }
 
-void Replication::unfollow(const PartitionId& id) {
+void Replication::unfollow(const TopicIdPartition& id) {
   const auto followed = followed_.find(id);
   if (followed == followed_.end()) return;
   fetchers_.at(followed->second)->remove(id);

@@ -46,8 +46,8 @@ class Replication {
 
  private:
   void on_new_leader(Partition& partition);
-  void on_removed(const PartitionId& id);
-  void unfollow(const PartitionId& id);
+  void on_removed(const TopicIdPartition& id);
+  void unfollow(const TopicIdPartition& id);
   void follow(Partition& partition);
   void look_for_laggards();
 
@@ -61,7 +61,7 @@ class Replication {
   Repairs repairs_;
   BoundaryChecks boundary_checks_;
   std::map<NodeId, std::shared_ptr<Fetcher>> fetchers_;
-  std::map<PartitionId, NodeId> followed_;  // whom each is copied from
+  std::map<TopicIdPartition, NodeId> followed_;  // whom each is copied from
   bool stopped_ = false;
 };
 

@@ -26,7 +26,7 @@ void Compaction::stop() {
   *cancelled_ = true;
 }
 
-void Compaction::try_again(const PartitionId& id) {
+void Compaction::try_again(const TopicIdPartition& id) {
   uncleanable_.erase(id);
   failures_.erase(id);
   if (id == cleaning_) *cancelled_ = true;
@@ -73,7 +73,7 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
 }
 
 void Compaction::choose() {
-  std::vector<std::tuple<bool, double, PartitionId>> due;
+  std::vector<std::tuple<bool, double, TopicIdPartition>> due;
   for (const auto& [id, partition] : partitions_.all()) {
     const auto found = candidate(*partition);
     if (found && !*found) on_failed(*partition, found->error());
@@ -81,7 +81,7 @@ void Compaction::choose() {
       due.emplace_back(!(*found)->lag_exceeded, -(*found)->dirty_ratio(), id);
   }
   std::ranges::sort(due);
-  for (const auto& one : due) due_.push_back(std::get<PartitionId>(one));
+  for (const auto& one : due) due_.push_back(std::get<TopicIdPartition>(one));
   cleaned_any_ = false;
   clean_next();
 }

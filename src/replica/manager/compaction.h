@@ -40,7 +40,7 @@ class Compaction {
   void stop();
   // The partition's log was cut, or is gone: so may be the damage that kept it from being compacted.
   // A task that runs on it is cancelled.
-  void try_again(const PartitionId& id);
+  void try_again(const TopicIdPartition& id);
 
  private:
   void look();
@@ -65,12 +65,12 @@ class Compaction {
   Partitions& partitions_;
   Maintenance& maintenance_;
   bool stopped_ = false;
-  std::deque<PartitionId> due_;  // the dirtiest first
-  bool cleaned_any_ = false;     // since the last look
-  PartitionId cleaning_;
+  std::deque<TopicIdPartition> due_;  // the dirtiest first
+  bool cleaned_any_ = false;          // since the last look
+  TopicIdPartition cleaning_;
   std::shared_ptr<std::atomic<bool>> cancelled_ = std::make_shared<std::atomic<bool>>(false);  // of its task
-  std::map<PartitionId, Failure> failures_;
-  std::set<PartitionId> uncleanable_;  // damaged: said once, left alone until try_again
+  std::map<TopicIdPartition, Failure> failures_;
+  std::set<TopicIdPartition> uncleanable_;  // damaged: said once, left alone until try_again
 };
 
 }  // namespace castellan::store

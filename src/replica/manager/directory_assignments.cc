@@ -20,7 +20,7 @@ constexpr milliseconds gather{50};
 constexpr milliseconds backoff_first{100};
 constexpr milliseconds backoff_most{10'000};
 
-wire::AssignReplicasToDirsRequest request_of(const std::map<PartitionId, DirectoryId>& sent) {
+wire::AssignReplicasToDirsRequest request_of(const std::map<TopicIdPartition, DirectoryId>& sent) {
   std::map<DirectoryId, std::map<TopicId, std::vector<int32_t>>> by_directory;
   for (const auto& [partition, directory] : sent) by_directory[directory][partition.topic].push_back(partition.index);
   wire::AssignReplicasToDirsRequest request;
@@ -38,7 +38,7 @@ wire::AssignReplicasToDirsRequest request_of(const std::map<PartitionId, Directo
 
 }  // namespace
 
-void DirectoryAssignments::report(const PartitionId& partition, DirectoryId directory) {
+void DirectoryAssignments::report(const TopicIdPartition& partition, DirectoryId directory) {
   waiting_[partition] = directory;
   send_in(gather);
 }
@@ -55,7 +55,7 @@ void DirectoryAssignments::send_in(milliseconds delay) {
 void DirectoryAssignments::send() {
   if (waiting_.empty()) return;
   if (context_.broker_epoch < 0) return send_in(gather);
-  std::map<PartitionId, DirectoryId> sent;
+  std::map<TopicIdPartition, DirectoryId> sent;
   while (!waiting_.empty() && sent.size() < partitions_at_once) sent.insert(waiting_.extract(waiting_.begin()));
   auto request = request_of(sent);
   request.broker_id = context_.node_id.value;
@@ -64,7 +64,7 @@ void DirectoryAssignments::send() {
   context_.controller.ask<wire::AssignReplicasToDirsResponse>(request, 0, [this, sent](const auto& response) { on_answer(sent, response); });
 }
 
-void DirectoryAssignments::on_answer(const std::map<PartitionId, DirectoryId>& sent, const Result<wire::AssignReplicasToDirsResponse>& response) {
+void DirectoryAssignments::on_answer(const std::map<TopicIdPartition, DirectoryId>& sent, const Result<wire::AssignReplicasToDirsResponse>& response) {
   scheduled_ = false;
   if (!response || response->error_code != 0) {
     for (const auto& [partition, directory] : sent) waiting_.emplace(partition, directory);  // what was reported since counts more

@@ -26,17 +26,17 @@ class DirectoryAssignments {
  public:
   explicit DirectoryAssignments(Context& context) : context_(context) {}
 
-  void report(const PartitionId& partition, DirectoryId directory);
+  void report(const TopicIdPartition& partition, DirectoryId directory);
   // The partition went, or moved.
-  void forget(const PartitionId& partition) { waiting_.erase(partition); }
+  void forget(const TopicIdPartition& partition) { waiting_.erase(partition); }
 
  private:
   void send_in(std::chrono::milliseconds delay);
   void send();
-  void on_answer(const std::map<PartitionId, DirectoryId>& sent, const Result<wire::AssignReplicasToDirsResponse>& response);
+  void on_answer(const std::map<TopicIdPartition, DirectoryId>& sent, const Result<wire::AssignReplicasToDirsResponse>& response);
 
   Context& context_;
-  std::map<PartitionId, DirectoryId> waiting_;
+  std::map<TopicIdPartition, DirectoryId> waiting_;
   std::chrono::milliseconds backoff_{0};
   bool scheduled_ = false;
 };

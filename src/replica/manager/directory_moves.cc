@@ -26,7 +26,7 @@ DirectoryMoves::DirectoryMoves(Context& context, Partitions& partitions)
             std::chrono::seconds(
                 context.static_server().values.integer("alter.log.dirs.replication.quota.window.size.seconds"))) {}
 
-DirectoryMoves::Move* DirectoryMoves::find(const PartitionId& id) {
+DirectoryMoves::Move* DirectoryMoves::find(const TopicIdPartition& id) {
   const auto found = moves_.find(id);
   return found == moves_.end() ? nullptr : found->second.get();
 }
@@ -37,7 +37,7 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
   if (!to->online() || partition.offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
   if (partition.directory() != directory && partitions_.directories().is_cordoned(*to))
     return ErrorCode::INVALID_REPLICA_ASSIGNMENT;
-  const PartitionId id = partition.id();
+  const TopicIdPartition id = partition.id();
   if (const auto* running = find(id); running && running->directory == directory) return ErrorCode::NONE;
   end(id);  // a move elsewhere ends
   if (partition.directory() == directory) return ErrorCode::NONE;
@@ -139,7 +139,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
   return move.log->log_end_offset() < from.log_end_offset();
 }
 
-void DirectoryMoves::fail_move(PartitionId id, const Error& error) {
+void DirectoryMoves::fail_move(TopicIdPartition id, const Error& error) {
   auto* partition = partitions_.hosted(id);
   if (partition && !partition->offline() && error.code == ErrorCode::CORRUPT_MESSAGE)
     partitions_.suspect_damage(*partition);
@@ -156,7 +156,7 @@ void DirectoryMoves::on_truncated(Partition& partition) {
   else if (auto truncated = move->log->truncate_to(end); !truncated) fail_move(partition.id(), truncated.error());
 }
 
-void DirectoryMoves::on_removed(const PartitionId& id) {
+void DirectoryMoves::on_removed(const TopicIdPartition& id) {
   if (!partitions_.hosted(id)) interrupted_.erase(id);
   else if (const auto* move = find(id)) interrupted_[id] = move->directory;
   end(id);
@@ -166,7 +166,7 @@ void DirectoryMoves::on_reopened(Partition& partition) {
   if (const auto move = interrupted_.extract(partition.id()); move && !stopped_) begin(partition, move.mapped());
 }
 
-void DirectoryMoves::end(const PartitionId& id) {
+void DirectoryMoves::end(const TopicIdPartition& id) {
   if (auto* partition = partitions_.hosted(id)) partition->moving = false;
   const auto ended = moves_.extract(id);
   if (!ended) return;

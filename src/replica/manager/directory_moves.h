@@ -38,7 +38,7 @@ class DirectoryMoves {
   // Its log was cut: so is the copy, before records come that would hide the difference.
   void on_truncated(Partition& partition);
   // The partition is gone, or offline. One that comes back begins its move again.
-  void on_removed(const PartitionId& id);
+  void on_removed(const TopicIdPartition& id);
   void on_reopened(Partition& partition);
   void stop();
 
@@ -48,7 +48,7 @@ class DirectoryMoves {
       closed,   // the same, and `log` takes no changes
       renamed,  // the folder is NAME, and still marked as a copy
     };
-    PartitionId id;
+    TopicIdPartition id;
     log::TopicPartition name;
     std::string directory;  // where to
     std::string future_folder;
@@ -57,7 +57,7 @@ class DirectoryMoves {
     int64_t truncated_to = INT64_MAX;  // the original, while the copy was closed
     int64_t stored_log_start = -1;     // in the checkpoint of `directory`
   };
-  const std::map<PartitionId, std::shared_ptr<Move>>& all() const { return moves_; }
+  const std::map<TopicIdPartition, std::shared_ptr<Move>>& all() const { return moves_; }
 
  private:
   // A step of a move whose partition is online. An error ends the move.
@@ -71,9 +71,9 @@ class DirectoryMoves {
   Result<void> copy(Partition& partition, Move& move);
   // True when more is left to copy.
   Result<bool> copy_slice(Partition& partition, Move& move);
-  void fail_move(PartitionId id, const Error& error);
-  void end(const PartitionId& id);
-  Move* find(const PartitionId& id);
+  void fail_move(TopicIdPartition id, const Error& error);
+  void end(const TopicIdPartition& id);
+  Move* find(const TopicIdPartition& id);
 
   // --- directory_moves_swap.cc
   void run_flush(Move& move, log::FlushTask task, Continuation done);
@@ -89,8 +89,8 @@ class DirectoryMoves {
   Context& context_;
   Partitions& partitions_;
   ByteRate rate_;
-  std::map<PartitionId, std::shared_ptr<Move>> moves_;
-  std::map<PartitionId, std::string> interrupted_;  // and where they were going
+  std::map<TopicIdPartition, std::shared_ptr<Move>> moves_;
+  std::map<TopicIdPartition, std::string> interrupted_;  // and where they were going
   bool stopped_ = false;
 };
 

@@ -59,7 +59,7 @@ void Flusher::on_truncated(Partition& partition) {
   limit_high_watermark(partition);
 }
 
-void Flusher::release(const PartitionId& id) {
+void Flusher::release(const TopicIdPartition& id) {
   auto* partition = partitions_.hosted(id);
   if (!partition || partition->flush.holds == 0 || --partition->flush.holds > 0 || partition->offline()) return;
   if (partition->awaits_flush()) return start(*partition);

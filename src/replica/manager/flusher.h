@@ -33,7 +33,7 @@ class Flusher {
   void limit_high_watermark(Partition& partition);
   // No flush of the partition begins until each hold is released.
   static void hold(Partition& partition) { ++partition.flush.holds; }
-  void release(const PartitionId& id);
+  void release(const TopicIdPartition& id);
   // No flush begins any more: closing the logs does the rest.
   void stop() { stopped_ = true; }
 
@@ -46,8 +46,8 @@ class Flusher {
 
   Context& context_;
   Partitions& partitions_;
-  std::deque<PartitionId> background_;
-  std::deque<PartitionId> required_;  // beyond those that may hold descriptors at a time
+  std::deque<TopicIdPartition> background_;
+  std::deque<TopicIdPartition> required_;  // beyond those that may hold descriptors at a time
   size_t required_in_flight_ = 0;
   bool background_busy_ = false;
   bool stopped_ = false;

@@ -39,7 +39,7 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
 
 }  // namespace
 
-Partition* LogRecovery::waiting_for(const PartitionId& id, const Reopening& reopening) {
+Partition* LogRecovery::waiting_for(const TopicIdPartition& id, const Reopening& reopening) {
   auto* partition = stopped_ || reopening.cancelled ? nullptr : partitions_.hosted(id);
   return partition && partition->reopening.get() == &reopening ? partition : nullptr;
 }
@@ -86,7 +86,7 @@ void LogRecovery::start(Partition& partition) {
   });
 }
 
-void LogRecovery::finish(const PartitionId& id, Reopening& reopening, Result<std::unique_ptr<log::Log>> opened) {
+void LogRecovery::finish(const TopicIdPartition& id, Reopening& reopening, Result<std::unique_ptr<log::Log>> opened) {
   reopening.running = false;
   --running_;
   if (auto* partition = waiting_for(id, reopening)) {

@@ -67,8 +67,8 @@ class LogRecovery {
  private:
   void start_in(Partition& partition, Duration delay);
   // Null when the partition is gone, or waits for something else by now.
-  Partition* waiting_for(const PartitionId& id, const Reopening& reopening);
-  void finish(const PartitionId& id, Reopening& reopening, Result<std::unique_ptr<log::Log>> opened);
+  Partition* waiting_for(const TopicIdPartition& id, const Reopening& reopening);
+  void finish(const TopicIdPartition& id, Reopening& reopening, Result<std::unique_ptr<log::Log>> opened);
 
   Context& context_;
   Partitions& partitions_;

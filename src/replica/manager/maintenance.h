@@ -37,7 +37,7 @@ class Maintenance {
   // Runs `action` each time the setting's interval has passed, the first time after `first` at the latest; a changed
   // setting counts from the next time.
   void every(const char* interval_key, Action action,
-             std::chrono::milliseconds first_at_most = std::chrono::milliseconds::max());
+             std::chrono::milliseconds max_first_delay = std::chrono::milliseconds::max());
 
   void apply_retention();
   void flush_old();

@@ -16,7 +16,7 @@ using Made = std::vector<std::pair<TopicId, int32_t>>;
 
 // Those that are on disk now. Others were deleted or moved meanwhile.
 Result<Made> sync_folders(io::FileSystem& files, const std::string& directory,
-                          const std::map<PartitionId, std::string>& folders) {
+                          const std::map<TopicIdPartition, std::string>& folders) {
   Made made;
   for (const auto& [id, folder] : folders) {
     const auto synced = log::sync_partition_folder(files, folder);
@@ -33,12 +33,12 @@ Result<Made> sync_folders(io::FileSystem& files, const std::string& directory,
 void NewFolders::add(const Partition& partition) {
   auto& directory = all_[partition.directory()];
   directory.waiting.emplace(partition.id(), partition.log()->directory());
-  if (!directory.under_way) sync(partition.directory());
+  if (!directory.in_flight) sync(partition.directory());
 }
 
 void NewFolders::sync(const std::string& path) {
   auto& directory = all_[path];
-  directory.under_way = true;
+  directory.in_flight = true;
   while (!directory.waiting.empty() && directory.syncing.size() < at_once) {
     directory.syncing.insert(directory.waiting.extract(directory.waiting.begin()));
   }
@@ -49,7 +49,7 @@ void NewFolders::sync(const std::string& path) {
 
 void NewFolders::synced(const std::string& path, const Result<Made>& made) {
   auto& directory = all_[path];
-  directory.under_way = false;
+  directory.in_flight = false;
   const Folders folders = std::exchange(directory.syncing, {});
   auto* there = directories_.by_path(path);
   if (!there || !there->online()) return directory.waiting.clear();
@@ -57,7 +57,7 @@ void NewFolders::synced(const std::string& path, const Result<Made>& made) {
     directory.waiting.insert(folders.begin(), folders.end());
     on_failed(*there, made.error());
     context_.deadlines.add(context_.now().monotonic + pause_after_shortage, [this, path] {
-      if (!all_[path].under_way && !all_[path].waiting.empty()) sync(path);
+      if (!all_[path].in_flight && !all_[path].waiting.empty()) sync(path);
     });
     return;
   }

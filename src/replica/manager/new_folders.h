@@ -34,9 +34,9 @@ class NewFolders {
   std::function<void(LogDirectories::Directory& directory, const Error& error)> on_failed;
 
  private:
-  using Folders = std::map<PartitionId, std::string>;
+  using Folders = std::map<TopicIdPartition, std::string>;
   struct Directory {
-    bool under_way = false;
+    bool in_flight = false;
     Folders waiting;
     Folders syncing;
   };

@@ -10,7 +10,7 @@
 
 namespace castellan::store {
 
-Partition::Partition(PartitionId id, std::string topic_name, NodeId self, Duration lag_max)
+Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max)
     : id_(id), topic_(std::move(topic_name)), state_(self, lag_max), internal_(is_internal_topic(topic_)) {}
 
 ErrorCode Partition::check_leader(int32_t claimed_epoch) const {

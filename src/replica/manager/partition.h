@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 
+#include "common/base/topic_partition.h"
 #include "common/config/topic_config.h"
 #include "log/log.h"
 #include "log/topic_partition.h"
@@ -29,28 +30,10 @@ struct Cluster;
 
 namespace castellan::store {
 
-struct PartitionId {
-  TopicId topic;
-  int32_t index = 0;
-
-  friend auto operator<=>(const PartitionId&, const PartitionId&) = default;
-};
-
-}  // namespace castellan::store
-
-template <>
-struct std::hash<castellan::store::PartitionId> {
-  size_t operator()(const castellan::store::PartitionId& id) const noexcept {
-    return std::hash<castellan::TopicId>{}(id.topic) * 31 + static_cast<size_t>(id.index);
-  }
-};
-
-namespace castellan::store {
-
 // One of the logs that a partition has had here. It gets another when it moves to another log directory, and when it is
 // reassigned away and back: then even the folder has the same name.
 struct LogId {
-  PartitionId partition;
+  TopicIdPartition partition;
   uint64_t number = 0;
 };
 
@@ -71,9 +54,9 @@ struct FlushState {
 
 class Partition {
  public:
-  Partition(PartitionId id, std::string topic_name, NodeId self, Duration lag_max);
+  Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max);
 
-  const PartitionId& id() const { return id_; }
+  const TopicIdPartition& id() const { return id_; }
   const std::string& topic() const { return topic_; }
   int32_t index() const { return id_.index; }
   std::string name() const { return topic_ + "-" + std::to_string(id_.index); }
@@ -170,7 +153,7 @@ class Partition {
 
  private:
   int64_t stored_log_start_ = 0;
-  PartitionId id_;
+  TopicIdPartition id_;
   std::string topic_;
   std::string directory_;
   std::unique_ptr<log::Log> log_;

@@ -17,7 +17,7 @@ namespace castellan::store {
 namespace {
 
 // So long at a time are partitions opened or deleted before clients' requests have their turn.
-constexpr std::chrono::milliseconds stretch_most{10};
+constexpr std::chrono::milliseconds max_turn_time{10};
 // All other changes of the metadata wait meanwhile.
 constexpr std::chrono::milliseconds max_purge_wait{300};
 
@@ -40,7 +40,7 @@ Partitions::Partitions(Context& context)
   recovery_.on_ended = [this] { resume_work(); };
 }
 
-Partition* Partitions::hosted(const PartitionId& id) {
+Partition* Partitions::hosted(const TopicIdPartition& id) {
   const auto found = by_id_.find(id);
   return found == by_id_.end() ? nullptr : found->second;
 }
@@ -103,7 +103,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
           if (!hosted({key.topic, key.partition})) created.push_back({topic.name, key.partition});
           updates.push_back([this, after, &topic, index = key.partition, now] { update(topic, index, *now, false); });
         } else {
-          work_.push_back([this, id = PartitionId{key.topic, key.partition}] { remove(id); });
+          work_.push_back([this, id = TopicIdPartition{key.topic, key.partition}] { remove(id); });
         }
       });
   if (!created.empty()) work_.push_back([this, created = std::move(created)] { purge_before_creating(created); });
@@ -140,7 +140,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
 }
 
 void Partitions::work_on() {
-  const MonotonicTime until = context_.now().monotonic + stretch_most;
+  const MonotonicTime until = context_.now().monotonic + max_turn_time;
   while (!work_.empty()) {
     work_paused_ = work_waits_for_ && !work_waits_for_();
     if (work_paused_) return sync_renamed();
@@ -189,8 +189,8 @@ void Partitions::sync_renamed() {
 }
 
 void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
-                                    PartitionId from) {
-  const MonotonicTime until = context_.now().monotonic + stretch_most;
+                                    TopicIdPartition from) {
+  const MonotonicTime until = context_.now().monotonic + max_turn_time;
   for (auto at = partitions_.lower_bound(from); at != partitions_.end();) {
     visit(*at->second);
     if (++at == partitions_.end() || context_.now().monotonic < until) continue;
@@ -231,7 +231,7 @@ void Partitions::apply_config(Partition& partition) {
 }
 
 void Partitions::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
-  const PartitionId id{topic.id, index};
+  const TopicIdPartition id{topic.id, index};
   auto& slot = partitions_[id];
   const bool fresh = !slot;
   if (fresh) {
@@ -243,7 +243,7 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   }
   // Of an older state than the one that the leader and the controller have agreed on meanwhile.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
-  const bool made_anew = !fresh && make_lost_folder(*slot, metadata);
+  const bool rebuilt = !fresh && make_lost_folder(*slot, metadata);
   // The controller elects when it is told of a directory, but by what it knew before: so it is told twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.
@@ -254,7 +254,7 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost && may_have_been_lost)
     report(*slot, assigned);
   apply_metadata(*slot, metadata);
-  if (made_anew) resume_serving(*slot);
+  if (rebuilt) resume_serving(*slot);
 }
 
 void Partitions::apply_metadata(Partition& partition, const image::Partition& metadata) {
@@ -292,7 +292,7 @@ void Partitions::on_brokers_changed() {
   }
 }
 
-void Partitions::remove(const PartitionId& id) {
+void Partitions::remove(const TopicIdPartition& id) {
   if (const auto* offline = hosted(id); offline && offline->reopening && offline->reopening->running) {
     // A worker is in its folder, whose name a new topic may take.
     offline->reopening->cancelled = true;

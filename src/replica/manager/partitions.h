@@ -70,16 +70,17 @@ class Partitions {
   };
   Found find(std::string_view topic, int32_t index);
   Found find(TopicId topic, int32_t index);
-  Partition* hosted(const PartitionId& id);
+  Partition* hosted(const TopicIdPartition& id);
   // For work that comes back from another thread: null when that log is no longer served, and its outcome means
   // nothing.
   Partition* still_with(const LogId& log);
   // Of a topic that was deleted while this process ran (of the last ones): a fetch session may still ask for it. Else
   // empty.
   std::string name_of_deleted(TopicId topic) const;
-  const std::map<PartitionId, std::unique_ptr<Partition>>& all() const { return partitions_; }
+  const std::map<TopicIdPartition, std::unique_ptr<Partition>>& all() const { return partitions_; }
   // Visits each partition, with turns of the loop in between when it takes long, and then calls `done`.
-  void for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done, PartitionId from = {});
+  void for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
+                          TopicIdPartition from = {});
   log::LogConfig log_config_of(const Partition& partition) const;
 
   // To a partition that this broker leads. An error of the disk has been through on_append_error.
@@ -93,9 +94,9 @@ class Partitions {
   Result<int64_t> append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
                                 record::EndTransactionMarker marker, int transaction_version);
   // What became of records up to `end_offset` that were appended in that epoch; none while replicas are waited for.
-  std::optional<ErrorCode> check_replicated(const PartitionId& id, int32_t leader_epoch, int64_t end_offset);
+  std::optional<ErrorCode> check_replicated(const TopicIdPartition& id, int32_t leader_epoch, int64_t end_offset);
   // The same for acks=1: none while they wait for the flush that flush.messages or flush.ms ask for.
-  std::optional<ErrorCode> check_flushed(const PartitionId& id, int32_t leader_epoch, int64_t end_offset);
+  std::optional<ErrorCode> check_flushed(const TopicIdPartition& id, int32_t leader_epoch, int64_t end_offset);
 
   // --- what changed a partition's log, or what is known of its replicas
   // A leader's log grew: the high watermark moves as far as the in-sync replicas allow, and who waits gets a look.
@@ -170,7 +171,7 @@ class Partitions {
   // The partition has another leader or leader epoch, or no log any more.
   std::function<void(Partition& partition)> on_new_leader;
   // It is deleted, or this broker keeps it no longer.
-  std::function<void(const PartitionId& id)> on_removed;
+  std::function<void(const TopicIdPartition& id)> on_removed;
   // The leader wants another ISR: the controller must be asked.
   std::function<void(Partition& partition, partition::AlterPartition wanted)> on_isr_wanted;
   // A log directory went offline: the controller should hear of it soon.
@@ -197,7 +198,7 @@ class Partitions {
   void resume_work();
   void purge_before_creating(const std::vector<log::TopicPartition>& names);
   void sync_renamed();
-  void remove(const PartitionId& id);
+  void remove(const TopicIdPartition& id);
   void delete_folders(Partition& partition);
   Result<void> delete_folder(Partition& partition, LogDirectories::Directory& directory);
   // old: the partition was in the metadata before this process came up, so its records may lie somewhere.
@@ -270,8 +271,8 @@ class Partitions {
   LogRecovery recovery_;
   NewFolders new_folders_;
   WriteBack write_back_;
-  std::map<PartitionId, std::unique_ptr<Partition>> partitions_;
-  std::unordered_map<PartitionId, Partition*> by_id_;  // a follower's every fetch looks up all that it follows
+  std::map<TopicIdPartition, std::unique_ptr<Partition>> partitions_;
+  std::unordered_map<TopicIdPartition, Partition*> by_id_;  // a follower's every fetch looks up all that it follows
   std::vector<std::unique_ptr<log::Log>> retired_logs_;
   std::map<TopicId, std::string> deleted_;  // and their names
   // What is left to do until all is as the image says, each of it short, and whom to tell then.

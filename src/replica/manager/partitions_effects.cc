@@ -56,7 +56,8 @@ Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer
   return append_own(partition, batch);
 }
 
-std::optional<ErrorCode> Partitions::check_replicated(const PartitionId& id, int32_t leader_epoch, int64_t end_offset) {
+std::optional<ErrorCode> Partitions::check_replicated(const TopicIdPartition& id, int32_t leader_epoch,
+                                                      int64_t end_offset) {
   const Partition* partition = hosted(id);
   // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
   if (!partition || partition->check_leader(-1) != ErrorCode::NONE || leader_epoch < partition->state().leads_since())
@@ -65,7 +66,8 @@ std::optional<ErrorCode> Partitions::check_replicated(const PartitionId& id, int
   return partition->state().check_replicated(end_offset);
 }
 
-std::optional<ErrorCode> Partitions::check_flushed(const PartitionId& id, int32_t leader_epoch, int64_t end_offset) {
+std::optional<ErrorCode> Partitions::check_flushed(const TopicIdPartition& id, int32_t leader_epoch,
+                                                   int64_t end_offset) {
   const Partition* partition = hosted(id);
   if (!partition || !partition->leads() || leader_epoch < partition->state().leads_since())
     return ErrorCode::NOT_LEADER_OR_FOLLOWER;

@@ -29,7 +29,7 @@ class Scrub {
 
   Context& context_;
   Partitions& partitions_;
-  PartitionId at_;  // the pass goes on with this partition, or with the one behind it
+  TopicIdPartition at_;  // the pass goes on with this partition, or with the one behind it
   int64_t bytes_per_second_ = 0;
   bool stopped_ = false;
 };

@@ -15,7 +15,7 @@ namespace {
 constexpr uint64_t checked_at_once = 4 << 20;
 // So many times as long as a piece took is waited before the next one.
 constexpr int pause_factor = 4;
-constexpr std::chrono::milliseconds pause_most{1000};
+constexpr std::chrono::milliseconds max_pause{1000};
 
 }  // namespace
 
@@ -27,7 +27,7 @@ void Verification::start() {
   next();
 }
 
-void Verification::add(const PartitionId& id) {
+void Verification::add(const TopicIdPartition& id) {
   waiting_.insert(id);
   if (!busy_) next();
 }
@@ -35,7 +35,7 @@ void Verification::add(const PartitionId& id) {
 void Verification::next() {
   busy_ = false;
   while (running_ && !waiting_.empty()) {
-    const PartitionId id = *waiting_.begin();
+    const TopicIdPartition id = *waiting_.begin();
     auto* partition = partitions_.hosted(id);
     auto begun = partition && !partition->offline() ? partition->log()->begin_verify(checked_at_once) : std::nullopt;
     if (!begun) {
@@ -61,7 +61,7 @@ void Verification::finish(const LogId& log, log::VerifyTask& task, Duration took
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
     partitions_.note_damage(*partition);
   }
-  context_.deadlines.add(context_.now().monotonic + std::min<Duration>(pause_factor * took, pause_most),
+  context_.deadlines.add(context_.now().monotonic + std::min<Duration>(pause_factor * took, max_pause),
                          [this] { next(); });
 }
 

@@ -25,7 +25,7 @@ class Verification {
   // The partitions whose logs are open now.
   void start();
   // One more, whose log was opened since or is under suspicion.
-  void add(const PartitionId& id);
+  void add(const TopicIdPartition& id);
   void stop() { running_ = false; }
 
  private:
@@ -34,7 +34,7 @@ class Verification {
 
   Context& context_;
   Partitions& partitions_;
-  std::set<PartitionId> waiting_;
+  std::set<TopicIdPartition> waiting_;
   bool running_ = false;
   bool busy_ = false;  // with a piece, or with the pause after it
 };

@@ -9,7 +9,7 @@
 
 namespace castellan::partition {
 
-void LeaderSession::set(const FollowedKey& key, const FetchPosition& position) {
+void LeaderSession::set(const TopicIdPartition& key, const FetchPosition& position) {
   const auto [entry, is_new] = positions_.try_emplace(key, position);
   if (!is_new && entry->second == position) return;
   if (position.offset > entry->second.offset) last_served_[key] = requests_;
@@ -18,14 +18,14 @@ void LeaderSession::set(const FollowedKey& key, const FetchPosition& position) {
   forgotten_.erase(key);
 }
 
-void LeaderSession::remove(const FollowedKey& key) {
+void LeaderSession::remove(const TopicIdPartition& key) {
   if (positions_.erase(key) == 0) return;
   last_served_.erase(key);
   changed_.erase(key);
   forgotten_.insert(key);
 }
 
-const FetchPosition* LeaderSession::position(const FollowedKey& key) const {
+const FetchPosition* LeaderSession::position(const TopicIdPartition& key) const {
   const auto found = positions_.find(key);
   return found == positions_.end() ? nullptr : &found->second;
 }
@@ -35,11 +35,11 @@ void LeaderSession::fill(wire::FetchRequest& request) {
   const bool anew = next_epoch_ == epoch_of_a_new_session;
   request.session_id = session_id_;  // of a session that is given up, so that the leader drops it
   request.session_epoch = next_epoch_;
-  const auto name = [&request](const FollowedKey& key, const FetchPosition& position) {
-    if (request.topics.empty() || request.topics.back().topic_id != key.topic)
-      request.topics.emplace_back().topic_id = key.topic;
+  const auto name = [&request](const TopicIdPartition& key, const FetchPosition& position) {
+    if (request.topics.empty() || request.topics.back().topic_id != key.topic.value)
+      request.topics.emplace_back().topic_id = key.topic.value;
     auto& to = request.topics.back().partitions.emplace_back();
-    to.partition = key.partition;
+    to.partition = key.index;
     to.current_leader_epoch = position.leader_epoch;
     to.fetch_offset = position.offset;
     to.last_fetched_epoch = position.last_fetched_epoch;
@@ -50,7 +50,7 @@ void LeaderSession::fill(wire::FetchRequest& request) {
   ++requests_;
   if (anew) {
     // The leader fills its response in this order, and without a session it cannot rotate the partitions itself.
-    std::vector<std::pair<uint64_t, FollowedKey>> order;
+    std::vector<std::pair<uint64_t, TopicIdPartition>> order;
     order.reserve(positions_.size());
     for (const auto& [key, position] : positions_) {
       const auto served = last_served_.find(key);
@@ -61,10 +61,10 @@ void LeaderSession::fill(wire::FetchRequest& request) {
   } else {
     for (const auto& key : changed_) name(key, positions_.at(key));
     for (const auto& key : forgotten_) {
-      if (request.forgotten_topics_data.empty() || request.forgotten_topics_data.back().topic_id != key.topic) {
-        request.forgotten_topics_data.emplace_back().topic_id = key.topic;
+      if (request.forgotten_topics_data.empty() || request.forgotten_topics_data.back().topic_id != key.topic.value) {
+        request.forgotten_topics_data.emplace_back().topic_id = key.topic.value;
       }
-      request.forgotten_topics_data.back().partitions.push_back(key.partition);
+      request.forgotten_topics_data.back().partitions.push_back(key.index);
     }
   }
   changed_.clear();
@@ -90,6 +90,6 @@ bool LeaderSession::on_answer(ErrorCode error, int32_t session_id) {
   return true;
 }
 
-void LeaderSession::on_no_answer() { next_epoch_ = epoch_of_a_new_session; }
+void LeaderSession::on_no_response() { next_epoch_ = epoch_of_a_new_session; }
 
 }  // namespace castellan::partition

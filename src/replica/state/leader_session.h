@@ -6,7 +6,7 @@
 //
 //   session.set(key, position);  session.remove(other);
 //   session.fill(request);                       // what has changed since the last one
-//   session.on_answer(error, session_id) / on_no_answer();
+//   session.on_answer(error, session_id) / on_no_response();
 //
 // One request at a time. Pure; one thread.
 
@@ -16,6 +16,7 @@
 #include <set>
 
 #include "common/base/error_code.h"
+#include "common/base/topic_partition.h"
 #include "common/base/uuid.h"
 
 namespace castellan::wire {
@@ -23,13 +24,6 @@ struct FetchRequest;
 }
 
 namespace castellan::partition {
-
-struct FollowedKey {
-  Uuid topic;
-  int32_t partition = 0;
-
-  friend auto operator<=>(const FollowedKey&, const FollowedKey&) = default;
-};
 
 // What is asked for: where the follower's log ends, and what the leader needs to see whether the two logs part
 // (KIP-595).
@@ -46,30 +40,32 @@ struct FetchPosition {
 
 class LeaderSession {
  public:
-  void set(const FollowedKey& key, const FetchPosition& position);
-  void remove(const FollowedKey& key);
-  const FetchPosition* position(const FollowedKey& key) const;
+  void set(const TopicIdPartition& key, const FetchPosition& position);
+  void remove(const TopicIdPartition& key);
+  const FetchPosition* position(const TopicIdPartition& key) const;
   // What the request at hand asks for there; nothing when that has changed since: its answer is of no use then.
-  const FetchPosition* asked(const FollowedKey& key) const { return changed_.contains(key) ? nullptr : position(key); }
-  const std::map<FollowedKey, FetchPosition>& positions() const { return positions_; }
+  const FetchPosition* asked(const TopicIdPartition& key) const {
+    return changed_.contains(key) ? nullptr : position(key);
+  }
+  const std::map<TopicIdPartition, FetchPosition>& positions() const { return positions_; }
   bool empty() const { return positions_.empty(); }
 
   // Session id and epoch, and the partitions to name in this request.
   void fill(wire::FetchRequest& request);
   // False when the leader does not know the session (any more): the next request begins a new one.
   bool on_answer(ErrorCode error, int32_t session_id);
-  void on_no_answer();
+  void on_no_response();
   // The next request begins a new session, whose first response has every partition.
   void restart() { restarts_ = true; }
 
  private:
   static constexpr int32_t epoch_of_a_new_session = 0;
 
-  std::map<FollowedKey, FetchPosition> positions_;
-  std::map<FollowedKey, uint64_t> last_served_;  // the number of the last request that brought records
+  std::map<TopicIdPartition, FetchPosition> positions_;
+  std::map<TopicIdPartition, uint64_t> last_served_;  // the number of the last request that brought records
   uint64_t requests_ = 0;
-  std::set<FollowedKey> changed_;    // since the last request
-  std::set<FollowedKey> forgotten_;  // the leader still has them
+  std::set<TopicIdPartition> changed_;    // since the last request
+  std::set<TopicIdPartition> forgotten_;  // the leader still has them
   bool restarts_ = false;
   int32_t session_id_ = 0;
   int32_t next_epoch_ = epoch_of_a_new_session;

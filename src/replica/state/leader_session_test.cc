@@ -10,8 +10,8 @@
 namespace castellan::partition {
 namespace leader_session_test {
 
-const FollowedKey first{Uuid{1, 1}, 0};
-const FollowedKey second{Uuid{1, 1}, 1};
+const TopicIdPartition first{TopicId{Uuid{1, 1}}, 0};
+const TopicIdPartition second{TopicId{Uuid{1, 1}}, 1};
 
 std::string named(const wire::FetchRequest& request) {
   std::string all = std::to_string(request.session_id) + "/" + std::to_string(request.session_epoch);
@@ -57,7 +57,7 @@ TEST(LeaderSession, begins_anew_when_the_leader_has_forgotten_it_and_after_silen
   EXPECT_EQ(next(session), "0/0 0@5");
   EXPECT_TRUE(session.on_answer(ErrorCode::NONE, 45));
   next(session);
-  session.on_no_answer();
+  session.on_no_response();
   EXPECT_EQ(next(session), "45/0 0@5") << "the leader is told which session to drop";
 }
 

@@ -157,7 +157,7 @@ void ListenerSecurity::announce() const {
       spdlog::info("listener {} is open to everybody: whoever reaches it {}", name,
                    security::has_authorizer(*config_) ? "has the rights of User:ANONYMOUS" : "may do anything");
     } else if (std::ranges::any_of(listener.offer->mechanisms,
-                                   [](const auto& one) { return one.acceptor.believes_everybody; })) {
+                                   [](const auto& one) { return one.acceptor.is_unsecured; })) {
       spdlog::warn(
           "listener {} is open to everybody, under any name: OAUTHBEARER without sasl.server.callback.handler.class "
           "takes unsigned tokens",

@@ -7,7 +7,7 @@
 //   security.secure(listener_options);
 //   TRY_VOID(security.load(logged, metrics));   // before any connection; reads stores, asks issuers
 //
-// Any thread. Outlives the listeners and channels that it has secured, and their greeters.
+// Any thread. Outlives the listeners and channels that it has secured, and their handshake pools.
 
 #pragma once
 

@@ -41,7 +41,7 @@ struct PageService::Visit {
     return {.client_id = fmt::format("page-{}", service.parts_.config->node_id),
             .post = post,
             .make_transport = std::move(transport),
-            .greeters = &service.logins_,
+            .handshake_pool = &service.logins_,
             .lost_after = std::chrono::milliseconds(500)};
   }
 

@@ -13,7 +13,7 @@
 
 #include "metadata/quorum/metadata_node.h"
 #include "system/io/transport.h"
-#include "system/net/greeters.h"
+#include "system/net/handshake_pool.h"
 #include "system/net/http_listener.h"
 
 namespace castellan::page {
@@ -55,7 +55,7 @@ class PageService {
 
   Parts parts_;
   net::Reactor reactor_;
-  net::Greeters logins_{2};
+  net::HandshakePool logins_{2};
   std::unique_ptr<Visit> visit_;  // while somebody looks
   std::jthread thread_;
 };

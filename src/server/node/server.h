@@ -25,7 +25,7 @@
 #include "system/io/reserved_files.h"
 #include "common/metrics/registry.h"
 #include "system/net/address_rates.h"
-#include "system/net/greeters.h"
+#include "system/net/handshake_pool.h"
 #include "system/net/listener.h"
 #include "system/net/reactor.h"
 #include "system/net/tcp_channel.h"
@@ -105,10 +105,10 @@ class Server : public io::Loop {
   WorkerThread reader_thread_{"reader"};  // its cold reads
   WorkerThread recovery_thread_{"recovery"};  // its recoveries, repairs and scrub
   // Apart: a crowd of clients must not hold up a voter, nor a slow Kerberos server or issuer anybody who comes here.
-  net::Greeters client_greeters_{std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U)};
-  net::Greeters node_greeters_{2};  // the controller's listeners, and that between brokers where clients have another
-  net::Greeters quorum_logins_{4};  // this node's own, at controllers
-  net::Greeters broker_logins_{4};
+  net::HandshakePool client_handshakes_{std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U)};
+  net::HandshakePool node_handshakes_{2};  // the controller's listeners, and that between brokers where clients have another
+  net::HandshakePool quorum_logins_{4};  // this node's own, at controllers
+  net::HandshakePool broker_logins_{4};
 
   // In the order in which they need each other; destroyed in reverse.
   std::unique_ptr<net::TcpChannel> quorum_channel_;

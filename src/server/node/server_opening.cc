@@ -63,7 +63,7 @@ Result<void> Server::bind_listeners() {
       options.address_rates = &controller_address_rates_;
       options.limits.descriptors = descriptor_shares().controllers;
     }
-    options.greeters = &reactor == &reactor_ && !options.privileged ? &client_greeters_ : &node_greeters_;
+    options.handshake_pool = &reactor == &reactor_ && !options.privileged ? &client_handshakes_ : &node_handshakes_;
     security_->secure(options);
     return net::Listener::open(reactor, std::move(options), sink);
   };
@@ -172,7 +172,7 @@ Result<void> Server::open() {
   quorum_channel_ = std::make_unique<net::TcpChannel>(
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("raft-client-{}", config_->node_id),
                                               .post = [this](std::function<void()> work) { raft_.post(std::move(work)); },
-                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_});
+                                              .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_});
   // Snapshots can wait for room, and are large.
   metadata_files_ = std::make_unique<io::ReservedFiles>(
       *files_, io::ReservedFiles::Options{.path = io::join(config_->metadata_log_dir, "castellan.reserve"),
@@ -222,7 +222,7 @@ void Server::open_heartbeat_keeper() {
   heartbeat_channel_ = std::make_unique<net::TcpChannel>(
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id),
                                               .post = [](const std::function<void()>& work) { work(); },
-                                              .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_,
+                                              .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_,
                                               .watched = {heartbeat_key, [this] { reactor_.post([this] { broker_->on_controller_disconnected(); }); }}});
   const Duration interval = config_->milliseconds("broker.heartbeat.interval.ms");
   const auto send = [this](const io::ControllerRequest& heartbeat) {
@@ -243,12 +243,12 @@ Result<void> Server::open_broker() {
   };
   broker_channel_ = std::make_unique<net::TcpChannel>(
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = as_turn("a response of the controller"),
-                                       .make_transport = security_->towards_controllers(), .greeters = &quorum_logins_,
+                                       .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_,
                                        .watched = {heartbeat_key, [this] { reactor_.defer([this] { broker_->on_controller_disconnected(); }); }}});
   replica_channel_ = std::make_unique<net::TcpChannel>(
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
                                        .connections_max = 32,  // eight for fetches, the others for coordinator::Peers
-                                       .make_transport = security_->towards_brokers(), .greeters = &broker_logins_});
+                                       .make_transport = security_->towards_brokers(), .handshake_pool = &broker_logins_});
   controller_ = std::make_unique<ActiveController>(*metadata_, *this, *broker_channel_, [this](const io::Endpoint& leader) { broker_channel_->keep_only(leader); }, *clock_,
                                                    ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
                                                                             .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});

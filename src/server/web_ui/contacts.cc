@@ -12,7 +12,7 @@ namespace castellan::page {
 namespace {
 
 constexpr std::chrono::milliseconds silent_after{900};
-constexpr std::chrono::seconds probe_patience{5}, pause_after_failure{1};
+constexpr std::chrono::seconds probe_timeout{5}, pause_after_failure{1};
 
 Standing silence_of(const io::Endpoint& address) {
   return {Reach::silent, fmt::format("{} does not answer", address_text(address.host, address.port))};
@@ -61,7 +61,7 @@ void Contacts::probe(const ContactPtr& contact, MonotonicTime now) {
     for (const auto& api : offered->api_keys) contact->versions[api.api_key] = api.max_version;
     send_next(contact);
   };
-  channel_.send(contact->address, Versions::info().key, 0, {}, probe_patience, on_answer);
+  channel_.send(contact->address, Versions::info().key, 0, {}, probe_timeout, on_answer);
 }
 
 void Contacts::lose(Contact& contact, Standing standing) {
@@ -94,7 +94,7 @@ Result<void> Contacts::send(const ContactPtr& contact, const std::shared_ptr<Que
   const auto offered = contact->versions.find(question->api_key);
   if (offered == contact->versions.end())
     return fail(ErrorCode::UNSUPPORTED_VERSION, "it does not serve {}", api->name);
-  const int16_t version = std::min(offered->second, question->terms.version_most);
+  const int16_t version = std::min(offered->second, question->terms.highest_version);
   wire::Writer writer;
   TRY_VOID(wire::encode_message(*api->request, question->request.get(), version, writer));
   contact->under_way = question;

@@ -4,7 +4,7 @@
 // The nodes behind one listener: whether each answers, and questions to those that do.
 //
 //   contacts.tick(addresses, now);
-//   contacts.ask<wire::ListGroupsResponse>(node, request, {.version_most = 5}, [](auto answer) { ... });
+//   contacts.ask<wire::ListGroupsResponse>(node, request, {.highest_version = 5}, [](auto answer) { ... });
 //
 // Each tick sends each node an ApiVersions, unless one is under way. A node gets one question at a time, so its clients
 // are served in between. Questions to a node that is, or turns out to be, silent or gone fail then and there, also from
@@ -36,7 +36,7 @@ struct Standing {
 class Contacts {
  public:
   struct Terms {
-    int16_t version_most = 0;
+    int16_t highest_version = 0;
     Duration patience = std::chrono::seconds(5);
   };
 

@@ -131,8 +131,8 @@ void GroupSurvey::ask_list(NodeId broker) {
 }
 
 template <class Response, class Request>
-void GroupSurvey::ask_members(NodeId broker, Request request, int16_t version_most) {
-  ask<Response>(broker, std::move(request), {version_most}, [this, broker](const Response& answer) {
+void GroupSurvey::ask_members(NodeId broker, Request request, int16_t highest_version) {
+  ask<Response>(broker, std::move(request), {highest_version}, [this, broker](const Response& answer) {
     for (const auto& described : answer.groups) {
       Group* group = listed_by(broker, described.group_id);
       if (!group || is_refused(broker, "members", described.error_code)) continue;

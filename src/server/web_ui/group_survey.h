@@ -79,7 +79,7 @@ class GroupSurvey {
   void ask_list(NodeId broker);
   void ask_about(NodeId broker, const std::string& type, const Names& names);
   template <class Response, class Request>
-  void ask_members(NodeId broker, Request request, int16_t version_most);
+  void ask_members(NodeId broker, Request request, int16_t highest_version);
   template <class Response, class Request>
   void ask_offsets(NodeId broker, const Names& names, Contacts::Terms terms);
   void ask_ends();

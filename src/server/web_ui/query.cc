@@ -52,8 +52,8 @@ Result<Query> Query::parse(std::string_view text) {
       query.from[name.substr(from_prefix.size())] = *row;
     }
   }
-  if (query.open.size() > open_most)
-    return fail(ErrorCode::INVALID_REQUEST, "open is given {} times: {} at most", query.open.size(), open_most);
+  if (query.open.size() > max_open)
+    return fail(ErrorCode::INVALID_REQUEST, "open is given {} times: {} at most", query.open.size(), max_open);
   return query;
 }
 

@@ -15,7 +15,7 @@
 namespace castellan::page {
 
 struct Query {
-  static constexpr size_t open_most = 10;
+  static constexpr size_t max_open = 10;
 
   std::string topics, groups;          // what their names contain, in upper case
   std::set<std::string> open;          // the keys of rows whose details are wanted

@@ -14,11 +14,11 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t window_rows = 25, text_bytes_most = 300, notes_most = 10;
+constexpr size_t window_rows = 25, max_text_bytes = 300, max_notes = 10;
 
 std::string clipped(const std::string& text) {
-  if (text.size() <= text_bytes_most) return text;
-  size_t end = text_bytes_most;
+  if (text.size() <= max_text_bytes) return text;
+  size_t end = max_text_bytes;
   while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // not within a character
   return text.substr(0, end) + "…";
 }
@@ -172,7 +172,7 @@ Json groups_json(const Groups& found, const Query& query, MonotonicTime now) {
   groups["age_ms"] = (now - found.begun) / std::chrono::milliseconds(1);
   Json& notes = groups["notes"] = Json::array();
   for (const auto& note : found.notes) {
-    if (notes.size() < notes_most) notes.push_back(clipped(note));
+    if (notes.size() < max_notes) notes.push_back(clipped(note));
   }
   return groups;
 }

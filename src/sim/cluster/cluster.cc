@@ -28,8 +28,8 @@ const image::ImagePtr& Cluster::image() const {
   return image_;
 }
 
-std::vector<PartitionName> Cluster::partitions() const {
-  std::vector<PartitionName> names;
+std::vector<TopicPartition> Cluster::partitions() const {
+  std::vector<TopicPartition> names;
   const image::Topics& topics = image()->topics;
   for (const auto& [name, id] : topics.ids) {
     for (const auto& [index, partition] : topics.topic(id)->partitions) names.push_back({name, index});
@@ -37,7 +37,7 @@ std::vector<PartitionName> Cluster::partitions() const {
   return names;
 }
 
-log::Log* Cluster::log_of(int id, const PartitionName& name) {
+log::Log* Cluster::log_of(int id, const TopicPartition& name) {
   const image::Topic* topic = image()->topics.by_name(name.topic);
   store::Partition* replica = topic ? broker(id).replica(topic->id, name.index) : nullptr;
   return replica && !replica->offline() ? replica->log() : nullptr;
@@ -49,7 +49,7 @@ std::string Cluster::unhealthy_because() {
     if (!machine->ready())
       return fmt::format("broker {} is not ready: {}", machine->id(), machine->process().broker().not_ready_because());
   }
-  for (const PartitionName& name : partitions()) {
+  for (const TopicPartition& name : partitions()) {
     const image::Partition& partition = metadata(name);
     const TopicId topic = image()->topics.by_name(name.topic)->id;
     for (const NodeId id : partition.replicas()) {

@@ -5,19 +5,12 @@
 
 #pragma once
 
+#include "common/base/topic_partition.h"
 #include "metadata/image/image.h"
 #include "sim/cluster/machines.h"
 #include "sim/replicas/workload.h"
 
 namespace castellan::sim::cluster {
-
-struct PartitionName {
-  std::string topic;
-  int32_t index = 0;
-
-  std::string text() const { return fmt::format("{}-{}", topic, index); }
-  friend auto operator<=>(const PartitionName&, const PartitionName&) = default;
-};
 
 class Cluster final : public MetadataSource {
  public:
@@ -27,13 +20,13 @@ class Cluster final : public MetadataSource {
   void start_all();
   // The newest that a controller has published. A reference into it is good until simulated time goes on.
   const image::ImagePtr& image() const override;
-  std::vector<PartitionName> partitions() const;
-  const image::Partition& metadata(const PartitionName& name) const {
+  std::vector<TopicPartition> partitions() const;
+  const image::Partition& metadata(const TopicPartition& name) const {
     return *image()->topics.partition(name.topic, name.index);
   }
   BrokerMachine& broker(int id) { return *brokers.at(static_cast<size_t>(id - 1)); }
   // Null if that replica is not online.
-  log::Log* log_of(int broker, const PartitionName& name);
+  log::Log* log_of(int broker, const TopicPartition& name);
   // What keeps the cluster from being healthy; empty if every broker is ready and every replica online and in sync.
   std::string unhealthy_because();
 

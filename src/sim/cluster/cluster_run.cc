@@ -78,7 +78,7 @@ struct ClusterRun {
       for (const NodeId id : nodes) text += fmt::format(" {}", id);
       return text;
     };
-    for (const PartitionName& name : cluster.partitions()) {
+    for (const TopicPartition& name : cluster.partitions()) {
       const image::Partition& now = cluster.metadata(name);
       if (std::exchange(traced_epochs[name], now.partition_epoch() + 1) == now.partition_epoch() + 1) continue;
       environment.trace("partition {}: leader {} in epoch {}, ISR{}, ELR{}, replicas{}", name.text(), now.leader(),
@@ -88,7 +88,7 @@ struct ClusterRun {
 
   void count_totals(Outcome& outcome) {
     Coverage& coverage = environment.coverage;
-    for (const PartitionName& name : cluster.partitions())
+    for (const TopicPartition& name : cluster.partitions())
       coverage.count(Feature::leader_epochs, static_cast<uint64_t>(cluster.metadata(name).leader_epoch().value));
     for (const auto& controller : cluster.controllers) {
       outcome.lives += controller->life();
@@ -108,7 +108,7 @@ struct ClusterRun {
   Workloads workloads{environment, cluster, Prng(seed ^ 0x9b05688c2b3e6c1fULL)};
   Storm storm{environment, cluster, workloads};
   Watchdog watchdog{environment, cluster, storm};
-  std::map<PartitionName, int32_t> traced_epochs;
+  std::map<TopicPartition, int32_t> traced_epochs;
 };
 
 // A run in which a CHECK has failed cannot be destroyed. Reachable, so that a leak checker does not report it.

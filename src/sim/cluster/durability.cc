@@ -12,7 +12,7 @@ void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachi
   if (environment.plan.damages_records()) return broker.lose_power();
   io::MemoryFileSystem& files = broker.disk().memory();
   std::map<std::string, std::vector<BatchPosition>> synced;  // by folder
-  for (const PartitionName& name : cluster.partitions()) {
+  for (const TopicPartition& name : cluster.partitions()) {
     const log::Log* log = cluster.log_of(broker.id(), name);
     if (!log || log->failed() || log->config().cleanup_compact) continue;
     auto& batches = synced[log->directory()] = find_batches(files, log->directory());

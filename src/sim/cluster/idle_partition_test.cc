@@ -43,7 +43,7 @@ class IdlePartition : public testing::Test {
   }
 
   const spdlog::level::level_enum level = spdlog::get_level();
-  const PartitionName name{std::string(events_topic), 0};
+  const TopicPartition name{std::string(events_topic), 0};
   Environment environment{1, two_replicas(), nullptr};
   Cluster cluster{environment};
   Workloads workloads{environment, cluster, Prng(1)};
@@ -68,10 +68,10 @@ TEST_F(IdlePartition, a_follower_whose_empty_log_has_moved_fetches_the_next_reco
 
 // No record can come while it is out of the ISR, and a fetch session omits a partition without news.
 TEST_F(IdlePartition, a_leader_that_resigns_in_an_epoch_without_records_joins_the_isr_again) {
-  const PartitionName table{std::string(table_topic), 0};  // retention would be news
+  const TopicPartition table{std::string(table_topic), 0};  // retention would be news
   BrokerMachine& preferred = cluster.broker(cluster.metadata(table).replicas()[0].value);
   // It leads every partition, so that its first fetch from the other broker begins a session.
-  for (const PartitionName& each : cluster.partitions()) {
+  for (const TopicPartition& each : cluster.partitions()) {
     ASSERT_TRUE(environment.run_until(
         [&] {
           if (!workloads.admin.idle()) return false;

@@ -53,7 +53,7 @@ class Recovery {
     });
   }
 
-  ReplicaFiles files_of(NodeId broker, const PartitionName& name) {
+  ReplicaFiles files_of(NodeId broker, const TopicPartition& name) {
     return read_replica(cluster_.broker(broker.value).disk().memory(), *cluster_.log_of(broker.value, name));
   }
 
@@ -78,7 +78,7 @@ class Recovery {
     transactions->add_reader();
     await(environment_, "progress", [&]() -> std::string {
       for (const int32_t index : {0, 1}) {
-        const PartitionName name{ClientSide::topic, index};
+        const TopicPartition name{ClientSide::topic, index};
         const NodeId leader = cluster_.metadata(name).leader();
         const log::Log* log = leader == no_node ? nullptr : cluster_.log_of(leader.value, name);
         if (!log || !transactions->read_up_to(index, log->log_end_offset()))
@@ -92,7 +92,7 @@ class Recovery {
   }
 
   std::string difference() {
-    for (const PartitionName& name : cluster_.partitions()) {
+    for (const TopicPartition& name : cluster_.partitions()) {
       const image::PartitionState partition = cluster_.metadata(name).state();
       const bool compacted = cluster_.log_of(partition.leader.value, name)->config().cleanup_compact;
       const ReplicaFiles leader = files_of(partition.leader, name);
@@ -111,7 +111,7 @@ class Recovery {
   }
 
   void check_records() {
-    for (const PartitionName& name : cluster_.partitions()) {
+    for (const TopicPartition& name : cluster_.partitions()) {
       if (name.topic != events_topic && name.topic != table_topic) continue;
       for (const NodeId id : cluster_.metadata(name).state().replicas) {
         const ReplicaFiles files = files_of(id, name);
@@ -130,7 +130,7 @@ class Recovery {
 
   std::string pending_cleanup() {
     if (std::string text = leftovers(); !text.empty()) return text;
-    for (const PartitionName& name : cluster_.partitions()) {
+    for (const TopicPartition& name : cluster_.partitions()) {
       for (const NodeId id : cluster_.metadata(name).state().replicas) {
         const std::string text = name.topic == events_topic  ? pending_retention(*cluster_.log_of(id.value, name), name)
                                  : name.topic == table_topic ? pending_compaction(files_of(id, name))
@@ -141,7 +141,7 @@ class Recovery {
     return {};
   }
 
-  std::string pending_retention(const log::Log& log, const PartitionName& name) {
+  std::string pending_retention(const log::Log& log, const TopicPartition& name) {
     const Plan& plan = environment_.plan;
     const auto segments = log.segments();
     const int64_t deleted = workloads_.ledger(name.topic, name.index).deleted_up_to();
@@ -167,7 +167,7 @@ class Recovery {
   // A stray folder is kept on purpose.
   std::string leftover(BrokerMachine& broker) {
     std::set<std::string> assigned;
-    for (const PartitionName& name : cluster_.partitions()) {
+    for (const TopicPartition& name : cluster_.partitions()) {
       if (const log::Log* log = cluster_.log_of(broker.id(), name)) assigned.insert(log->directory());
     }
     io::FileSystem& files = broker.disk().memory();

@@ -25,7 +25,7 @@ void Storm::step(Prng random) {
     for (auto left = random_.between(0, total - 1); left >= weights[kind]; ++kind) left -= weights[kind];
     const auto disturbance = static_cast<Disturbance>(kind);
     const auto partitions = cluster_.partitions();
-    const PartitionName& partition = partitions[random_.below(partitions.size())];
+    const TopicPartition& partition = partitions[random_.below(partitions.size())];
     const auto replicas = cluster_.metadata(partition).replicas();
     BrokerMachine& victim = cluster_.broker(replicas[random_.below(replicas.size())].value);
     if (environment_.trace)
@@ -36,7 +36,7 @@ void Storm::step(Prng random) {
   environment_.run_for(up_to(random_.chance(0.4) ? 100 : 1800));
 }
 
-bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition) {
+bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition) {
   using enum Disturbance;
   switch (disturbance) {
     case kill:
@@ -136,7 +136,7 @@ void Storm::partition_network(const BrokerMachine& victim) {
 }
 
 // An administrator's requests reach code that no client does, and they would seldom meet a disk fault by chance.
-void Storm::administer_meanwhile(const BrokerMachine& victim, const PartitionName& partition) {
+void Storm::administer_meanwhile(const BrokerMachine& victim, const TopicPartition& partition) {
   using enum Disturbance;
   for (const Disturbance kind : {reassignment, election, move, delete_records, topic_churn, config_change}) {
     if (environment_.plan.has(kind) && random_.chance(0.5) && administer(kind, victim, partition))
@@ -144,7 +144,7 @@ void Storm::administer_meanwhile(const BrokerMachine& victim, const PartitionNam
   }
 }
 
-bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, const PartitionName& partition) {
+bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, const TopicPartition& partition) {
   Admin& admin = workloads_.admin;
   switch (disturbance) {
     case Disturbance::reassignment:
@@ -156,7 +156,7 @@ bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, con
     case Disturbance::election: admin.elect_preferred_leaders(); return true;
     case Disturbance::move:
       // As a tool that balances the disks: many moves within a few seconds.
-      for (const PartitionName& each : cluster_.partitions()) {
+      for (const TopicPartition& each : cluster_.partitions()) {
         for (auto moves = random_.between(each == partition ? 1 : 0, 4); moves > 0; --moves)
           later(up_to(2000), [&admin, id = victim.id(), each] { admin.move(id, each.topic, each.index); });
       }

@@ -23,27 +23,27 @@ class Storm {
   // Ends every disturbance.
   void calm();
   // Of a partition in which a bit was flipped.
-  bool was_damaged(const PartitionName& name) const { return damaged_.contains(name); }
+  bool was_damaged(const TopicPartition& name) const { return damaged_.contains(name); }
 
  private:
   // False if that is not possible now.
-  bool begin(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition);
+  bool begin(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition);
   bool disturb_process(Disturbance disturbance, BrokerMachine& victim);
   bool disturb_controllers(Disturbance disturbance);
   void partition_network(const BrokerMachine& victim);
-  bool administer(Disturbance disturbance, const BrokerMachine& victim, const PartitionName& partition);
-  void administer_meanwhile(const BrokerMachine& victim, const PartitionName& partition);
+  bool administer(Disturbance disturbance, const BrokerMachine& victim, const TopicPartition& partition);
+  void administer_meanwhile(const BrokerMachine& victim, const TopicPartition& partition);
   // Not after the calm has begun.
   void later(Duration delay, std::function<void()> work);
   Duration up_to(int64_t milliseconds);
   void restart(BrokerMachine& victim, bool cleanly);
 
   // --- storm_disk.cc
-  bool disturb_disk(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition);
+  bool disturb_disk(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition);
   void fill_disk(BrokerMachine& victim, const std::string& directory);
   void free_pages(DataDisk::Faults& faults, int pages_left);
-  bool flip_bits(const PartitionName& partition, bool while_running);
-  void flip_bit(BrokerMachine& victim, const PartitionName& partition, int64_t committed_end);
+  bool flip_bits(const TopicPartition& partition, bool while_running);
+  void flip_bit(BrokerMachine& victim, const TopicPartition& partition, int64_t committed_end);
   // Whether `victim` may lose what it has not synced. If so, the other brokers keep their records until it is back.
   bool risk_unsynced_records(BrokerMachine& victim);
   bool has_risk();
@@ -58,9 +58,9 @@ class Storm {
     std::optional<BrokerEpoch> epoch;  // it has to register again
   };
   std::optional<Risk> risk_;
-  std::map<PartitionName, std::set<int64_t>> damaged_;  // base offsets of batches
-  std::map<PartitionName, int> damaged_replica_;        // of a compacted partition
-  std::set<PartitionName> reassigned_;
+  std::map<TopicPartition, std::set<int64_t>> damaged_;  // base offsets of batches
+  std::map<TopicPartition, int> damaged_replica_;        // of a compacted partition
+  std::set<TopicPartition> reassigned_;
 };
 
 }  // namespace castellan::sim::cluster

@@ -28,7 +28,7 @@ bool Storm::risk_unsynced_records(BrokerMachine& victim) {
   return true;
 }
 
-bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const PartitionName& partition) {
+bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition) {
   const auto directories = environment_.plan.directories();
   const log::Log* log = cluster_.log_of(victim.id(), partition);
   const std::string directory =
@@ -91,7 +91,7 @@ void Storm::free_pages(DataDisk::Faults& faults, int pages_left) {
 }
 
 // On one replica or on several.
-bool Storm::flip_bits(const PartitionName& partition, bool while_running) {
+bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
   if (reassigned_.contains(partition)) return false;
   const auto replicas = cluster_.metadata(partition).state().replicas;
   int64_t committed_end = INT64_MAX;
@@ -121,7 +121,7 @@ bool Storm::flip_bits(const PartitionName& partition, bool while_running) {
 
 // In a batch that all replicas have and that no other replica has damaged. A committed batch follows it: damage at the
 // end of a log cannot be told from a torn write. The bit is one that the checksum or the magic byte covers.
-void Storm::flip_bit(BrokerMachine& victim, const PartitionName& partition, int64_t committed_end) {
+void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int64_t committed_end) {
   io::MemoryFileSystem& files = victim.disk().memory();
   std::set<int64_t>& damaged = damaged_[partition];
   for (const std::string& directory : environment_.plan.directories()) {

@@ -46,7 +46,7 @@ void Watchdog::check_retention(BrokerMachine& broker) {
   const std::chrono::milliseconds retention_delay_max{environment_.plan.slow_timers ? 4500 : 1500};
   const MonotonicTime now = environment_.schedule.now();
   for (const int32_t index : {0, 1}) {
-    const PartitionName name{std::string(events_topic), index};
+    const TopicPartition name{std::string(events_topic), index};
     const log::Log* log = cluster_.log_of(broker.id(), name);
     Expired& expired = expired_[{broker.id(), index}];
     const auto oldest = log ? log->segments().front() : log::SegmentInfo{.active = true};
@@ -70,7 +70,7 @@ void Watchdog::check_recovered_logs(BrokerMachine& broker) {
   if (!broker.ready() || broker.disk().is_full() || broker.disk().is_failing() || broker.may_fail) return;
   if (broker.disk().changes_until_kill) return;  // the check opens files
   if (std::exchange(checked_life_[broker.id()], broker.life()) == broker.life()) return;
-  for (const PartitionName& name : cluster_.partitions()) {
+  for (const TopicPartition& name : cluster_.partitions()) {
     log::Log* log = cluster_.log_of(broker.id(), name);
     if (!log || log->failed() || storm_.was_damaged(name)) continue;
     const ReplicaFiles files = read_replica(broker.disk().memory(), *log);

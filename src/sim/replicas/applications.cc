@@ -19,7 +19,7 @@ using std::chrono::milliseconds;
 
 constexpr int16_t produce_version = 13;
 constexpr int16_t fetch_version = 17;
-constexpr milliseconds answer_patience{1500};
+constexpr milliseconds response_timeout{1500};
 
 }  // namespace
 
@@ -123,7 +123,7 @@ void Applications::send(Writing& writing) {
                     .api_version = produce_version,
                     .body = *wire::encode_to_bytes(request, produce_version),
                     .listener = "PLAINTEXT"},
-                   answer_patience, nullptr,
+                   response_timeout, nullptr,
                    [this, &writing](const Result<Bytes>& answer) { on_written(writing, answer); });
 }
 
@@ -167,7 +167,7 @@ void Applications::read(Reading& reading) {
                     .api_version = fetch_version,
                     .body = *wire::encode_to_bytes(request, fetch_version),
                     .listener = "PLAINTEXT"},
-                   answer_patience, nullptr,
+                   response_timeout, nullptr,
                    [this, &reading](const Result<Bytes>& answer) { on_read(reading, answer); });
 }
 

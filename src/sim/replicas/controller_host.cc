@@ -39,7 +39,7 @@ void ControllerHost::take(const controller::ControllerResult& result) {
   }
   if (image_ && image_->last_offset == tip_.last_offset) return;
   image_ = std::make_shared<image::Image>(tip_);
-  answer_followers();
+  respond_to_followers();
 }
 
 void ControllerHost::tick() {
@@ -63,7 +63,7 @@ controller::Reply ControllerHost::decide(const controller::Request& request, con
 void ControllerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
   if (request.api_key == metadata_key) {
     followers_.push_back({load_big_endian<int64_t>(request.body.data()), std::move(reply)});
-    return answer_followers();
+    return respond_to_followers();
   }
   const auto* api = wire::find_api(request.api_key);
   if (holds_isr_changes_ && api->key == wire::ApiKey::ALTER_PARTITION) {
@@ -91,7 +91,7 @@ void ControllerHost::release_isr_changes() {
   for (auto& [request, reply] : std::exchange(held_, {})) deliver(std::move(request), std::move(reply));
 }
 
-void ControllerHost::answer_followers() {
+void ControllerHost::respond_to_followers() {
   for (auto& follower : std::exchange(followers_, {})) {
     if (follower.has >= image_->last_offset.value) followers_.push_back(std::move(follower));
     else schedule_.after(commit, [reply = std::move(follower.reply)] { reply(Bytes{}); });

@@ -55,7 +55,7 @@ class ControllerHost final : public Host, public MetadataSource {
   controller::Reply decide(const controller::Request& request, const std::string& principal);
   void take(const controller::ControllerResult& result);
   void tick();
-  void answer_followers();
+  void respond_to_followers();
   Now now() const { return {schedule_.now(), {1'700'000'000'000 + schedule_.now().nanoseconds / 1'000'000}}; }
 
   Schedule& schedule_;

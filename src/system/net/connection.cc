@@ -8,7 +8,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/check.h"
-#include "system/net/greeters.h"
+#include "system/net/handshake_pool.h"
 #include "system/net/greeting.h"
 #include "system/net/reactor_core.h"
 
@@ -257,7 +257,7 @@ void Connection::close(const std::string& reason) {
   if (!reason.empty()) listener_->complain(fmt::format("closed {} of listener {}: {}", info_.text, info_.listener, reason));
   auto self = shared_from_this();  // the list may hold the last pointer
   listener_->remove(*this);
-  if (aside_ && listener_->options.greeters->withdraw(this)) aside_ = false;
+  if (aside_ && listener_->options.handshake_pool->withdraw(this)) aside_ = false;
   // A greeter still has the descriptor: its number must not become another connection's.
   if (error_code ignored; aside_) socket_.shutdown(asio::ip::tcp::socket::shutdown_both, ignored);
   else close_socket();

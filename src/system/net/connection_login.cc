@@ -6,14 +6,14 @@
 #include <sys/ioctl.h>
 
 #include "system/net/connection.h"
-#include "system/net/greeters.h"
+#include "system/net/handshake_pool.h"
 #include "system/net/reactor_core.h"
 
 namespace castellan::net {
 
 namespace {
 constexpr size_t handshake_bytes = 64 << 10;  // what OpenSSL holds in the middle of one
-constexpr std::chrono::seconds last_word_patience{1};
+constexpr std::chrono::seconds final_request_timeout{1};
 }  // namespace
 
 void Connection::start() {
@@ -26,8 +26,8 @@ void Connection::start() {
 }
 
 void Connection::aside(bool takes_time, std::function<void()> step, std::function<void()> then) {
-  Greeters* greeters = listener_->options.greeters;
-  if (!takes_time || !greeters) {
+  HandshakePool* handshake_pool = listener_->options.handshake_pool;
+  if (!takes_time || !handshake_pool) {
     step();
     return then();
   }
@@ -37,7 +37,7 @@ void Connection::aside(bool takes_time, std::function<void()> step, std::functio
     if (self->state_ == State::closed) return self->close_socket();
     then();
   };
-  greeters->run(listener_->reactor, this, std::move(step), std::move(back), std::exchange(was_aside_, true));
+  handshake_pool->run(listener_->reactor, this, std::move(step), std::move(back), std::exchange(was_aside_, true));
 }
 
 void Connection::greet() {
@@ -67,7 +67,7 @@ void Connection::greet() {
 
 void Connection::weigh(size_t frame_bytes) {
   if (stranger_)
-    listener_->strangers.weigh(
+    listener_->unauthenticated.weigh(
         *this, frame_bytes + (listener_->options.make_transport ? handshake_bytes + greeting_bytes_ : 0));
 }
 
@@ -75,7 +75,7 @@ void Connection::know(const io::Identity& identity) {
   info_.principal = identity.principal;
   info_.by_token = identity.by_token;
   if (listener_->metrics) (stranger_ ? listener_->metrics->authenticated : listener_->metrics->reauthenticated).add();
-  listener_->strangers.remove(*this);
+  listener_->unauthenticated.remove(*this);
   stranger_ = false;
 }
 
@@ -113,7 +113,7 @@ void Connection::refuse(io::Authenticator::Step step) {
     self->linger_when_written_ = true;
     self->respond(wire::OutputChain(answer));
   });
-  listener_->reactor.after(delay + last_word_patience, [weak = weak_from_this()] {
+  listener_->reactor.after(delay + final_request_timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->close({});
   });
 }

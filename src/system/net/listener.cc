@@ -115,7 +115,7 @@ void Listener::Core::admit(tcp::socket socket) {
   if (socket.native_handle() >= options.limits.descriptors) {
     complain(fmt::format("listener {}: the process has too many files and connections open; closed {}. Raise the limit (ulimit -n, LimitNOFILE)", options.name, info.text));
     if (metrics) metrics->refused.add();
-    strangers.close_oldest("it has not authenticated, and its descriptor is needed");
+    unauthenticated.close_oldest("it has not authenticated, and its descriptor is needed");
     if (options.make_room && now() >= room_wanted_next) {
       room_wanted_next = now() + std::chrono::seconds(1);
       options.make_room();
@@ -172,7 +172,7 @@ void Listener::Core::touch(Connection& connection) {
 }
 
 void Listener::Core::remove(Connection& connection) {
-  strangers.remove(connection);
+  unauthenticated.remove(connection);
   auto& per_address = options.group->per_address;
   if (auto found = per_address.find(connection.info().remote_host); found != per_address.end() && --found->second == 0) {
     per_address.erase(found);
@@ -184,17 +184,17 @@ void Listener::Core::remove(Connection& connection) {
 }
 
 void Listener::Core::add_stranger(Connection& connection) {
-  strangers.add(connection, now() + options.login_limit);
+  unauthenticated.add(connection, now() + options.login_limit);
   arm_stranger_timer();
 }
 
 void Listener::Core::arm_stranger_timer() {
-  if (strangers.next_deadline() == MonotonicTime::never() || std::exchange(stranger_timer_armed, true)) return;
-  reactor.after(strangers.next_deadline() - now(), [weak = weak_from_this()] {
+  if (unauthenticated.next_deadline() == MonotonicTime::never() || std::exchange(stranger_timer_armed, true)) return;
+  reactor.after(unauthenticated.next_deadline() - now(), [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     self->stranger_timer_armed = false;
-    self->strangers.close_late(self->now());
+    self->unauthenticated.close_late(self->now());
     self->arm_stranger_timer();
   });
 }

@@ -43,7 +43,7 @@ struct ConnectionLimits {
 };
 
 class AddressRates;
-class Greeters;
+class HandshakePool;
 class ListenerGroup;
 
 struct ListenerOptions {
@@ -51,7 +51,7 @@ struct ListenerOptions {
   config::SecurityProtocol protocol = config::SecurityProtocol::PLAINTEXT;
   io::TransportFactory make_transport;  // none: plaintext; a protocol with TLS must have one
   io::AuthenticatorFactory make_authenticator;  // a protocol with SASL must have one
-  Greeters* greeters = nullptr;                 // for their steps that take time; none: the reactor
+  HandshakePool* handshake_pool = nullptr;                 // for their steps that take time; none: the reactor
   Duration login_limit = std::chrono::seconds(30);  // from the accept until it is known who the client is
   Duration failed_login_delay = std::chrono::milliseconds(100);
   uint32_t max_login_bytes = 524288;  // of a frame until then

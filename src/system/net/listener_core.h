@@ -15,7 +15,7 @@
 #include "system/net/listener.h"
 #include "system/net/listener_group.h"
 #include "system/net/listener_metrics.h"
-#include "system/net/strangers.h"
+#include "system/net/unauthenticated_connections.h"
 
 namespace castellan::net {
 
@@ -49,7 +49,7 @@ struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   boost::asio::steady_timer retry_timer;
   std::list<std::shared_ptr<Connection>> connections;  // the longest silent first
   std::optional<boost::asio::ip::tcp::socket> next;    // accepted, and waits until the limits let it in; others wait behind it, unaccepted
-  Strangers strangers;
+  UnauthenticatedConnections unauthenticated;
   bool stranger_timer_armed = false;
   size_t held_off = 0;
   Complaints complaints;

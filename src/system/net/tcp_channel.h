@@ -30,7 +30,7 @@
 
 namespace castellan::net {
 
-class Greeters;
+class HandshakePool;
 
 struct TcpChannelOptions {
   std::string client_id;
@@ -38,7 +38,7 @@ struct TcpChannelOptions {
   std::function<void(std::function<void()>)> post;
   size_t connections_max = 8;  // to one endpoint
   io::ClientTransportFactory make_transport;  // none: plaintext
-  Greeters* greeters = nullptr;               // for the steps of its handshake that take time; none: the reactor
+  HandshakePool* handshake_pool = nullptr;               // for the steps of its handshake that take time; none: the reactor
   // A node that does not accept a connection within so long, after one to it has ended, is gone; longer where it is far away (system/net/distance.h).
   Duration lost_after = std::chrono::milliseconds(20);
   // The numeric addresses of a host name. Called on the reactor's thread, calls back there. None: the system's resolver.

@@ -5,14 +5,14 @@
 
 #include <spdlog/spdlog.h>
 
-#include "system/net/greeters.h"
+#include "system/net/handshake_pool.h"
 #include "system/net/tcp_channel_core.h"
 
 namespace castellan::net {
 
 void Link::greet() {
-  Greeters* greeters = channel_->options.greeters;
-  if (!greeters || !transport_->handshake_takes_time()) return greeted(transport_->handshake().outcome);
+  HandshakePool* handshake_pool = channel_->options.handshake_pool;
+  if (!handshake_pool || !transport_->handshake_takes_time()) return greeted(transport_->handshake().outcome);
   aside_ = true;
   const auto outcome = std::make_shared<io::Transport::Outcome>();
   auto back = [self = shared_from_this(), outcome] {
@@ -21,7 +21,7 @@ void Link::greet() {
     if (*outcome == io::Transport::Outcome::failed) self->warn(self->transport_->error());
     self->close_socket();
   };
-  greeters->run(
+  handshake_pool->run(
       channel_->reactor, this, [this, outcome] { *outcome = transport_->handshake().outcome; }, std::move(back), true);
 }
 

@@ -57,8 +57,8 @@ std::optional<std::string_view> InputLines::next() {
   const std::string_view line(buffer_.data() + begin_, stop - begin_);
   after_return_ = next_return_ < next_line_feed_;
   if (std::exchange(begin_, std::min(stop + 1, end_)) >= ascii_from_ || wire::is_utf8(as_bytes(line))) return line;
-  mended_ = wire::replace_bad_utf8(as_bytes(line));
-  return mended_;
+  repaired_ = wire::replace_bad_utf8(as_bytes(line));
+  return repaired_;
 }
 
 }  // namespace castellan::cli::records

@@ -36,7 +36,7 @@ class InputLines {
   size_t ascii_from_ = 0;
   bool after_return_ = false;
   bool ended_ = false;
-  std::string mended_;
+  std::string repaired_;
 };
 
 }  // namespace castellan::cli::records

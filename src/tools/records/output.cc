@@ -12,7 +12,7 @@ namespace castellan::cli::records {
 
 namespace {
 
-constexpr int write_patience_ms = 100;
+constexpr int write_timeout_ms = 100;
 
 void set_alarm(int64_t every_ms) {
   const timeval time{.tv_sec = 0, .tv_usec = every_ms * 1000};
@@ -32,13 +32,13 @@ bool Output::flush() {
   constexpr int turns_after_interruption = 10;
   std::string_view rest = text_;
   for (int turns = 0; !rest.empty() && turns < turns_after_interruption; turns += interrupted() ? 1 : 0) {
-    set_alarm(write_patience_ms);
+    set_alarm(write_timeout_ms);
     const ssize_t written = ::write(STDOUT_FILENO, rest.data(), rest.size());
     const int error = written < 0 ? errno : 0;
     set_alarm(0);
     if (error == EAGAIN) {
       pollfd out{.fd = STDOUT_FILENO, .events = POLLOUT};
-      ::poll(&out, 1, write_patience_ms);
+      ::poll(&out, 1, write_timeout_ms);
     } else if (error != 0 && error != EINTR) {
       break;
     }

@@ -113,18 +113,18 @@ class Verifier {
       request.replica_id = debugging_replica;
       request.max_wait_ms = consumer_.settings().fetch_wait_ms;
       request.min_bytes = 1;
-      ++unanswered_;
+      ++without_response_;
       link->ask(request, {.versions = {11, 12}, .patience = Milliseconds(request.max_wait_ms)},
                 [this, from = broker](const Reply& reply) { take(from, reply); });
     }
     // A round that got nowhere is not repeated at once.
     const MonotonicTime not_before = monotonic_now() + Milliseconds(std::exchange(moved_, false) ? 0 : 50);
     return consumer_.await("fetching",
-                           [&] { return interrupted() || (unanswered_ == 0 && monotonic_now() >= not_before); });
+                           [&] { return interrupted() || (without_response_ == 0 && monotonic_now() >= not_before); });
   }
 
   void take(int32_t broker, const Reply& reply) {
-    --unanswered_;
+    --without_response_;
     const auto* response = reply.as<wire::FetchResponse>();
     if (response == nullptr) return;
     for (const auto& topic : response->responses) {
@@ -169,7 +169,7 @@ class Verifier {
   Environment& environment_;
   Consumer consumer_;
   std::map<TopicPartition, Compared> partitions_;
-  int unanswered_ = 0;
+  int without_response_ = 0;
   bool moved_ = false;
 };
 

@@ -216,7 +216,7 @@ Result<Acceptor> oauth_acceptor(const Setup& setup) {
   TRY(auto rules, is_signed ? rules_for_signed(setup) : rules_for_unsigned(setup.module));
   Acceptor acceptor{
       .begin = [shared = std::make_shared<TokenRules>(rules)] { return std::make_unique<OAuthExchange>(shared); },
-      .believes_everybody = !is_signed};
+      .is_unsecured = !is_signed};
   if (is_signed) acceptor.keep_up = [keys = rules.keys] { return keys->keep_up(); };
   return acceptor;
 }

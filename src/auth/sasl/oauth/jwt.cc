@@ -101,14 +101,14 @@ Bytes ecdsa_from_der(BytesView der, int width) {
 }  // namespace
 
 Result<Json> parse_object(std::string_view text) {
-  constexpr int depth_most = 32;
+  constexpr int max_depth = 32;
   int depth = 0;
   bool in_string = false;
-  for (size_t at = 0; at < text.size() && depth <= depth_most; at += text[at] == '\\' ? 2 : 1) {
+  for (size_t at = 0; at < text.size() && depth <= max_depth; at += text[at] == '\\' ? 2 : 1) {
     in_string ^= text[at] == '"';
     if (!in_string) depth += (text[at] == '[' || text[at] == '{') - (text[at] == ']' || text[at] == '}');
   }
-  Json object = depth > depth_most ? Json() : Json::parse(text, nullptr, false);
+  Json object = depth > max_depth ? Json() : Json::parse(text, nullptr, false);
   if (!object.is_object()) return fail(login_failed, "it is no JSON object");
   return object;
 }

@@ -39,7 +39,8 @@ void assign_when_due(Edit& edit) {
   set_targets(edit, assign(edit.group(), edit.metadata));
 }
 
-Result<void> advance(Edit& edit, const Beat& beat, const Profile& before, const Profile& profile) {
+Result<void> advance(Edit& edit, const MemberHeartbeat& beat, const MemberMetadata& before,
+                     const MemberMetadata& profile) {
   const ModernGroup& group = edit.group();
   const bool other_topics = profile.topics != before.topics;
   const bool other_expression = profile.expression != before.expression;
@@ -60,11 +61,11 @@ Result<void> advance(Edit& edit, const Beat& beat, const Profile& before, const 
   return {};
 }
 
-Result<wire::ConsumerGroupHeartbeatResponse> heartbeat(Edit& edit, Beat beat,
+Result<wire::ConsumerGroupHeartbeatResponse> heartbeat(Edit& edit, MemberHeartbeat beat,
                                                        const wire::ConsumerGroupHeartbeatRequest& request) {
   if (request.topic_partitions) beat.owned = from_topics(*request.topic_partitions);
   TRY(const MemberPointer before, admit(edit, beat));
-  Profile profile = beat.applied_to(before->profile);
+  MemberMetadata profile = beat.applied_to(before->profile);
   if (request.subscribed_topic_names) profile.topics = sorted_set(*request.subscribed_topic_names);
   if (request.subscribed_topic_regex) profile.expression = *request.subscribed_topic_regex;
   if (request.server_assignor) profile.assignor = request.server_assignor;
@@ -72,7 +73,7 @@ Result<wire::ConsumerGroupHeartbeatResponse> heartbeat(Edit& edit, Beat beat,
   TRY_VOID(advance(edit, beat, before->profile, profile));
   const bool said_all = beat.rebalance_timeout_ms != -1 && beat.owned &&
                         (request.subscribed_topic_names || request.subscribed_topic_regex);
-  return answer_with_partitions<wire::ConsumerGroupHeartbeatResponse>(edit, beat, *before, said_all);
+  return respond_with_partitions<wire::ConsumerGroupHeartbeatResponse>(edit, beat, *before, said_all);
 }
 
 }  // namespace castellan::group::consumer

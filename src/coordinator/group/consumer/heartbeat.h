@@ -15,11 +15,12 @@ namespace castellan::group::consumer {
 Result<void> check(const wire::ConsumerGroupHeartbeatRequest& request, const Configuration& configuration);
 
 // The errors of admit and reconcile; INVALID_REGULAR_EXPRESSION.
-Result<wire::ConsumerGroupHeartbeatResponse> heartbeat(Edit& edit, Beat beat,
+Result<wire::ConsumerGroupHeartbeatResponse> heartbeat(Edit& edit, MemberHeartbeat beat,
                                                        const wire::ConsumerGroupHeartbeatRequest& request);
 
 // Gives an admitted member of either protocol its new profile, and all that follows from it.
-Result<void> advance(Edit& edit, const Beat& beat, const Profile& before, const Profile& profile);
+Result<void> advance(Edit& edit, const MemberHeartbeat& beat, const MemberMetadata& before,
+                     const MemberMetadata& profile);
 void assign_when_due(Edit& edit);
 
 // The one that most members ask for, else the first that is configured.

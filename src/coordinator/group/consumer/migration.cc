@@ -49,7 +49,7 @@ Bytes embedded_assignment(const Member& member, const Metadata& metadata) {
   return runtime::encode_behind(version, wire::ConsumerProtocolAssignment::info(), &message, version);
 }
 
-void subscribe(Profile& profile, const wire::ConsumerProtocolSubscription& subscription) {
+void subscribe(MemberMetadata& profile, const wire::ConsumerProtocolSubscription& subscription) {
   if (subscription.rack_id && !subscription.rack_id->empty()) profile.rack_id = subscription.rack_id;
   profile.topics = sorted_set(subscription.topics);
   profile.expression.clear();
@@ -70,7 +70,7 @@ bool has_common_protocol(const ModernGroup& group, const std::vector<Protocol>& 
 
 Result<void> upgrade_member(Edit& edit, const ClassicGroup& classic, const ClassicMember& member) {
   constexpr ErrorCode refused = ErrorCode::GROUP_ID_NOT_FOUND;
-  Progress progress{classic.generation(), classic.generation(), MemberState::STABLE, {}, {}};
+  CurrentAssignment progress{classic.generation(), classic.generation(), MemberState::STABLE, {}, {}};
   if (!member.assignment.empty()) {
     TRY(const auto assignment, read_embedded<wire::ConsumerProtocolAssignment>(member.assignment, refused));
     if (assignment.user_data && !assignment.user_data->empty())
@@ -85,12 +85,12 @@ Result<void> upgrade_member(Edit& edit, const ClassicGroup& classic, const Class
   const Bytes* chosen = member.metadata(classic.protocol().value_or(""));
   TRY(const auto subscription,
       read_embedded<wire::ConsumerProtocolSubscription>(chosen ? *chosen : member.protocols.front().metadata, refused));
-  Profile profile;
+  MemberMetadata profile;
   profile.instance_id = member.instance_id;
   profile.client_id = member.client_id;
   profile.client_host = member.client_host;
   profile.rebalance_timeout_ms = member.rebalance_timeout_ms;
-  profile.classic = Profile::Classic{member.session_timeout_ms, member.protocols};
+  profile.classic = MemberMetadata::Classic{member.session_timeout_ms, member.protocols};
   subscribe(profile, subscription);
   edit.set_profile(member.id, profile);
   edit.set_target(member.id, progress.assigned);
@@ -139,7 +139,7 @@ std::optional<ClassicGroup> downgraded(const Edit& edit) {
     return std::nullopt;
   std::vector<ClassicMember> members;
   for (const auto& [id, member] : group.members) {
-    const Profile& profile = member->profile;
+    const MemberMetadata& profile = member->profile;
     members.push_back({id, profile.instance_id, profile.client_id, profile.client_host, profile.rebalance_timeout_ms,
                        profile.classic->session_timeout_ms, profile.classic->protocols,
                        embedded_assignment(*member, edit.metadata), std::nullopt, std::nullopt});
@@ -152,7 +152,7 @@ std::optional<ClassicGroup> downgraded(const Edit& edit) {
   return with(with(std::nullopt).select_protocol());
 }
 
-Result<void> check_classic_join(const Edit& edit, const Beat& beat, const wire::JoinGroupRequest& request) {
+Result<void> check_classic_join(const Edit& edit, const MemberHeartbeat& beat, const wire::JoinGroupRequest& request) {
   if (!edit.configuration.may_upgrade && !edit.configuration.may_downgrade)
     return fail(ErrorCode::INCONSISTENT_GROUP_PROTOCOL, "group.consumer.migration.policy is disabled.");
   TRY_VOID(check_room(edit, beat));
@@ -161,13 +161,13 @@ Result<void> check_classic_join(const Edit& edit, const Beat& beat, const wire::
   return {};
 }
 
-Result<wire::JoinGroupResponse> classic_join(Edit& edit, Beat beat, const wire::JoinGroupRequest& request) {
+Result<wire::JoinGroupResponse> classic_join(Edit& edit, MemberHeartbeat beat, const wire::JoinGroupRequest& request) {
   TRY(const MemberPointer before, admit(edit, beat));
   TRY(const auto subscription, read_embedded<wire::ConsumerProtocolSubscription>(
                                    request.protocols.front().metadata, ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
   beat.owned = from_named_topics(subscription.owned_partitions, edit.metadata);
-  Profile profile = beat.applied_to(before->profile);
-  profile.classic = Profile::Classic{request.session_timeout_ms, request.protocols};
+  MemberMetadata profile = beat.applied_to(before->profile);
+  profile.classic = MemberMetadata::Classic{request.session_timeout_ms, request.protocols};
   subscribe(profile, subscription);
   TRY_VOID(advance(edit, beat, before->profile, profile));
   wire::JoinGroupResponse response;
@@ -200,7 +200,7 @@ ErrorCode classic_heartbeat(Edit& edit, const wire::HeartbeatRequest& request) {
     refresh_epoch(edit, false);
     assign_when_due(edit);
   }
-  const Progress& progress = (*member)->progress;
+  const CurrentAssignment& progress = (*member)->progress;
   const bool can_move = progress.epoch < group.assignment_epoch || progress.state == MemberState::UNREVOKED ||
                         (progress.state == MemberState::UNRELEASED && !waits_for_others(group, request.member_id));
   return can_move ? ErrorCode::REBALANCE_IN_PROGRESS : ErrorCode::NONE;

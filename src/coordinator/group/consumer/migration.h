@@ -18,8 +18,8 @@ Result<void> upgrade(Edit& edit, const ClassicGroup& classic);
 std::optional<ClassicGroup> downgraded(const Edit& edit);
 
 // Whether the member could join: INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED.
-Result<void> check_classic_join(const Edit& edit, const Beat& beat, const wire::JoinGroupRequest& request);
-Result<wire::JoinGroupResponse> classic_join(Edit& edit, Beat beat, const wire::JoinGroupRequest& request);
+Result<void> check_classic_join(const Edit& edit, const MemberHeartbeat& beat, const wire::JoinGroupRequest& request);
+Result<wire::JoinGroupResponse> classic_join(Edit& edit, MemberHeartbeat beat, const wire::JoinGroupRequest& request);
 // These two answer REBALANCE_IN_PROGRESS to a member that is to join again.
 Result<wire::SyncGroupResponse> classic_sync(const Edit& edit, const wire::SyncGroupRequest& request);
 ErrorCode classic_heartbeat(Edit& edit, const wire::HeartbeatRequest& request);

@@ -27,10 +27,10 @@ void add_assignable(const ModernGroup& group, const Metadata& metadata, const st
 
 // Those with the fewest members first: they have the least choice.
 std::vector<Pool> pools_of(const ModernGroup& group, const Metadata& metadata) {
-  const auto by_subscription = [](const Profile* a, const Profile* b) {
+  const auto by_subscription = [](const MemberMetadata* a, const MemberMetadata* b) {
     return std::tie(a->expression, a->topics) < std::tie(b->expression, b->topics);
   };
-  std::map<const Profile*, std::vector<size_t>, decltype(by_subscription)> alike;
+  std::map<const MemberMetadata*, std::vector<size_t>, decltype(by_subscription)> alike;
   size_t place = 0;
   for (const auto& [id, member] : group.members) alike[&member->profile].push_back(place++);
 
@@ -139,13 +139,13 @@ class Leveller {
 
 void even_out(std::span<Pool> pools, size_t member_count) {
   // A move in one pool can call for one in another. What is left after so many rounds is little, and stays valid.
-  constexpr int rounds_most = 16;
+  constexpr int max_rounds = 16;
   std::vector<size_t> loads(member_count);
   for (const Pool& pool : pools)
     for (const auto& [member, units] : pool.held) loads[member] += units.size();
   for (Pool& pool : pools) Leveller(pool, loads).hand_out();
   bool moved = true;
-  for (int round = 0; moved && round < rounds_most; ++round) {
+  for (int round = 0; moved && round < max_rounds; ++round) {
     moved = false;
     for (Pool& pool : pools) moved |= Leveller(pool, loads).level();
   }

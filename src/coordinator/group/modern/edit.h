@@ -38,13 +38,13 @@ class Edit : public Surroundings {
     records_.push_back({key_of(group_, part, name), std::move(value)});
   }
   void set_header(const GroupHeader& header) { write(GroupPart::HEADER, "", header_value(group_, header)); }
-  void set_profile(const std::string& id, const Profile& profile) {
+  void set_profile(const std::string& id, const MemberMetadata& profile) {
     write(GroupPart::PROFILE, id, profile_value(group_, profile));
   }
   void set_target(const std::string& id, const Assignment& target) {
     write(GroupPart::TARGET, id, target_value(group_, target));
   }
-  void set_progress(const std::string& id, const Progress& progress) {
+  void set_progress(const std::string& id, const CurrentAssignment& progress) {
     write(GroupPart::PROGRESS, id, progress_value(group_, progress));
   }
   // The targets are those of the group's epoch.

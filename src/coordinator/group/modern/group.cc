@@ -16,7 +16,7 @@ void count(PersistentMap<Key, int32_t>& counts, const Key& key, int32_t by) {
   if (counted == 0) counts.erase(key);
 }
 
-void count(ModernGroup::Index& index, const std::string& id, const Profile& profile, int32_t by) {
+void count(ModernGroup::Index& index, const std::string& id, const MemberMetadata& profile, int32_t by) {
   for (const std::string& topic : profile.topics) count(index.topics, topic, by);
   if (!profile.expression.empty()) count(index.expressions, profile.expression, by);
   if (profile.assignor) count(index.assignors, *profile.assignor, by);
@@ -27,7 +27,7 @@ void count(ModernGroup::Index& index, const std::string& id, const Profile& prof
   else if (holder && *holder == id) index.instances.erase(*profile.instance_id);
 }
 
-void count(ModernGroup::Index& index, const Progress& progress, int32_t by) {
+void count(ModernGroup::Index& index, const CurrentAssignment& progress, int32_t by) {
   for (const Assignment* units : {&progress.assigned, &progress.revoking})
     for (const Unit& unit : *units)
       if (unit.role == Role::ACTIVE) count(index.holders, unit, by);
@@ -64,7 +64,7 @@ const Assignment& ModernGroup::target(const std::string& member_id) const {
   return found ? **found : none;
 }
 
-std::vector<std::string> ModernGroup::topics_of(const Profile& profile) const {
+std::vector<std::string> ModernGroup::topics_of(const MemberMetadata& profile) const {
   const auto* matched = matches.find(profile.expression);
   if (!matched) return profile.topics;
   std::vector<std::string> topics;

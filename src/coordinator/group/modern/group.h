@@ -106,7 +106,7 @@ struct ModernGroup {
   Result<MemberPointer> identify(const std::string& member_id, const std::optional<std::string>& instance_id) const;
   const Assignment& target(const std::string& member_id) const;
   // Sorted.
-  std::vector<std::string> topics_of(const Profile& profile) const;
+  std::vector<std::string> topics_of(const MemberMetadata& profile) const;
   bool is_subscribed_to(const std::string& topic) const;
   // As ListGroups names it.
   std::string_view state() const;

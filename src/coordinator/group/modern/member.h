@@ -23,7 +23,7 @@ inline constexpr int32_t away_epoch = -2;  // a static member that means to come
 
 using KeyValues = std::map<std::string, std::string>;
 
-struct Profile {
+struct MemberMetadata {
   struct Classic {
     int32_t session_timeout_ms = 0;
     std::vector<wire::JoinGroupRequest::JoinGroupRequestProtocol> protocols;  // not empty
@@ -50,7 +50,7 @@ struct Profile {
   std::optional<std::pair<std::string, uint16_t>> endpoint;
   KeyValues tags;
 
-  friend bool operator==(const Profile&, const Profile&) = default;
+  friend bool operator==(const MemberMetadata&, const MemberMetadata&) = default;
 };
 
 // Numbers on disk; in streams groups one more.
@@ -61,7 +61,7 @@ enum class MemberState : int8_t {
   UNKNOWN = 127,   // written by a later release
 };
 
-struct Progress {
+struct CurrentAssignment {
   int32_t epoch = 0;
   int32_t previous_epoch = -1;
   MemberState state = MemberState::STABLE;
@@ -74,12 +74,12 @@ struct Progress {
     const Unit* found = find_unit(assigned, unit);
     return found ? found : find_unit(revoking, unit);
   }
-  friend bool operator==(const Progress&, const Progress&) = default;
+  friend bool operator==(const CurrentAssignment&, const CurrentAssignment&) = default;
 };
 
 struct Member {
-  Profile profile;
-  Progress progress;
+  MemberMetadata profile;
+  CurrentAssignment progress;
 
   friend bool operator==(const Member&, const Member&) = default;
 };
@@ -101,7 +101,7 @@ void to_pairs(const KeyValues& pairs, std::vector<Entry>& entries) {
 
 // Fills those fields of a record or a description that its type has.
 template <class Message>
-void put_profile(const Profile& profile, Message& to) {
+void put_profile(const MemberMetadata& profile, Message& to) {
   to.rack_id = profile.rack_id;
   to.client_id = profile.client_id;
   to.client_host = profile.client_host;

@@ -14,7 +14,7 @@ bool is_blank(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c <= ' '; });
 }
 
-Result<void> check_epoch(const Progress& known, const Beat& beat) {
+Result<void> check_epoch(const CurrentAssignment& known, const MemberHeartbeat& beat) {
   if (beat.is_classic || beat.epoch == known.epoch) return {};
   // The answer that brought the new epoch may be lost.
   if (beat.epoch < known.epoch && beat.epoch == known.previous_epoch && beat.owned &&
@@ -35,7 +35,7 @@ void drop_unused_matches(Edit& edit, const std::string& expression) {
     edit.write(GroupPart::MATCHES, expression, std::nullopt);
 }
 
-Result<MemberPointer> take_over(Edit& edit, const Beat& beat, const std::string& holder) {
+Result<MemberPointer> take_over(Edit& edit, const MemberHeartbeat& beat, const std::string& holder) {
   Member member = *edit.group().member(holder);
   if (!beat.is_classic && !member.profile.classic && member.progress.epoch != away_epoch)
     return fail(ErrorCode::UNRELEASED_INSTANCE_ID,
@@ -72,7 +72,7 @@ bool waits_for_share_state(const ModernGroup& group) {
 
 }  // namespace
 
-Profile Beat::applied_to(Profile profile) const {
+MemberMetadata MemberHeartbeat::applied_to(MemberMetadata profile) const {
   if (instance_id) profile.instance_id = instance_id;
   if (rack_id) profile.rack_id = rack_id;
   if (rebalance_timeout_ms != -1) profile.rebalance_timeout_ms = rebalance_timeout_ms;
@@ -81,7 +81,7 @@ Profile Beat::applied_to(Profile profile) const {
   return profile;
 }
 
-Result<void> check_beat(GroupType type, const std::string& group_id, const Beat& beat) {
+Result<void> check_beat(GroupType type, const std::string& group_id, const MemberHeartbeat& beat) {
   constexpr ErrorCode invalid = ErrorCode::INVALID_REQUEST;
   if (is_blank(beat.member_id)) return fail(invalid, "MemberId is empty.");
   if (is_blank(group_id)) return fail(invalid, "GroupId is empty.");
@@ -94,7 +94,7 @@ Result<void> check_beat(GroupType type, const std::string& group_id, const Beat&
   return {};
 }
 
-Result<void> check_room(const Edit& edit, const Beat& beat) {
+Result<void> check_room(const Edit& edit, const MemberHeartbeat& beat) {
   const ModernGroup& group = edit.group();
   if (std::cmp_less(group.members.size(), edit.protocol().size_max) || group.members.contains(beat.member_id))
     return {};
@@ -103,7 +103,7 @@ Result<void> check_room(const Edit& edit, const Beat& beat) {
               type_name(group.type), edit.protocol().size_max);
 }
 
-Result<MemberPointer> admit(Edit& edit, const Beat& beat) {
+Result<MemberPointer> admit(Edit& edit, const MemberHeartbeat& beat) {
   const ModernGroup& group = edit.group();
   if (beat.joins() || group.type != GroupType::STREAMS) {
     TRY_VOID(check_room(edit, beat));
@@ -119,7 +119,7 @@ Result<MemberPointer> admit(Edit& edit, const Beat& beat) {
   return std::make_shared<const Member>();
 }
 
-void update_profile(Edit& edit, const std::string& id, const Profile& profile) {
+void update_profile(Edit& edit, const std::string& id, const MemberMetadata& profile) {
   const MemberPointer before = edit.group().member(id);
   if (before && before->profile == profile) return;
   edit.set_profile(id, profile);
@@ -127,7 +127,7 @@ void update_profile(Edit& edit, const std::string& id, const Profile& profile) {
 }
 
 void set_away(Edit& edit, const std::string& id) {
-  Progress progress = edit.group().member(id)->progress;
+  CurrentAssignment progress = edit.group().member(id)->progress;
   progress.epoch = away_epoch;
   progress.revoking.clear();
   for (Unit& unit : progress.assigned) unit.epoch = 0;  // who comes back begins there
@@ -140,7 +140,7 @@ void drop_member(Edit& edit, const std::string& id) {
   drop_unused_matches(edit, member->profile.expression);
 }
 
-void close_ranks(Edit& edit) {
+void on_members_removed(Edit& edit) {
   // A topology needs the same topics whoever runs it.
   if (edit.group().type == GroupType::STREAMS) edit.next_epoch(edit.group().header);
   else refresh_epoch(edit, true);
@@ -177,7 +177,7 @@ void set_targets(Edit& edit, const std::vector<Assignment>& targets) {
   edit.set_assigned(edit.now.wall.milliseconds);
 }
 
-int32_t heartbeat_interval_ms(const Edit& edit, const Beat& beat, const Member& before) {
+int32_t heartbeat_interval_ms(const Edit& edit, const MemberHeartbeat& beat, const Member& before) {
   const ModernGroup& group = edit.group();
   const int64_t configured = edit.setting(edit.protocol().heartbeat_interval_ms);
   // A millisecond for each member: a group in a hurry sends a thousand heartbeats a second at most.
@@ -186,7 +186,7 @@ int32_t heartbeat_interval_ms(const Edit& edit, const Beat& beat, const Member& 
   int64_t wanted = configured;
   if (beat.joins()) {
     // A join tells a client its ordinary pace, unless it is new to a group that has to make room for it.
-    if (waits_for_member && before.progress == Progress{}) wanted = soon;
+    if (waits_for_member && before.progress == CurrentAssignment{}) wanted = soon;
   } else if (waits_for_member || waits_for_share_state(group)) {
     wanted = soon;
   } else if (group.header.epoch > group.assignment_epoch) {

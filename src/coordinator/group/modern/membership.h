@@ -12,7 +12,7 @@
 namespace castellan::group {
 
 // What every heartbeat says. None, -1: as before.
-struct Beat {
+struct MemberHeartbeat {
   std::string member_id;
   int32_t epoch = joining_epoch;
   std::optional<std::string> instance_id;
@@ -25,12 +25,12 @@ struct Beat {
   security::Rights rights;
 
   bool joins() const { return epoch == joining_epoch; }
-  Profile applied_to(Profile profile) const;
+  MemberMetadata applied_to(MemberMetadata profile) const;
 };
 
 template <class Heartbeat>
-Beat beat_of(const Heartbeat& request) {
-  Beat beat;
+MemberHeartbeat beat_of(const Heartbeat& request) {
+  MemberHeartbeat beat;
   beat.member_id = request.member_id;
   beat.epoch = request.member_epoch;
   beat.rack_id = request.rack_id;
@@ -42,20 +42,20 @@ Beat beat_of(const Heartbeat& request) {
 }
 
 // What needs no group: INVALID_REQUEST.
-Result<void> check_beat(GroupType type, const std::string& group_id, const Beat& beat);
+Result<void> check_beat(GroupType type, const std::string& group_id, const MemberHeartbeat& beat);
 // GROUP_MAX_SIZE_REACHED.
-Result<void> check_room(const Edit& edit, const Beat& beat);
+Result<void> check_room(const Edit& edit, const MemberHeartbeat& beat);
 // The member as it was, a blank one when it is new. One that joins for a known instance takes over all that it had.
 // The errors of check_room and identify; FENCED_MEMBER_EPOCH, UNRELEASED_INSTANCE_ID.
-Result<MemberPointer> admit(Edit& edit, const Beat& beat);
+Result<MemberPointer> admit(Edit& edit, const MemberHeartbeat& beat);
 // No record when it is the same.
-void update_profile(Edit& edit, const std::string& id, const Profile& profile);
+void update_profile(Edit& edit, const std::string& id, const MemberMetadata& profile);
 
 // A static member keeps what is assigned to it until its session ends.
 void set_away(Edit& edit, const std::string& id);
 void drop_member(Edit& edit, const std::string& id);
 // Once after members were dropped.
-void close_ranks(Edit& edit);
+void on_members_removed(Edit& edit);
 
 // Of the topics that the group needs now.
 int64_t metadata_hash(const Edit& edit);
@@ -68,11 +68,11 @@ void set_targets(Edit& edit, const std::vector<Assignment>& targets);
 
 // When the member is to come again: sooner than configured while it waits for the coordinator or for another member.
 // `before` is what admit gave.
-int32_t heartbeat_interval_ms(const Edit& edit, const Beat& beat, const Member& before);
+int32_t heartbeat_interval_ms(const Edit& edit, const MemberHeartbeat& beat, const Member& before);
 
 // The answer of a consumer or share group. A member that has said all anew may have lost an answer.
 template <class Response>
-Response answer_with_partitions(const Edit& edit, const Beat& beat, const Member& before, bool said_all) {
+Response respond_with_partitions(const Edit& edit, const MemberHeartbeat& beat, const Member& before, bool said_all) {
   const MemberPointer member = edit.group().member(beat.member_id);
   Response response;
   response.member_id = beat.member_id;

@@ -223,18 +223,18 @@ TEST_F(Migration, EndsWhenAClassicMemberTakesTheLastInstance) {
 
 TEST_F(ShareGroup, PartitionsAreAssignedOnceTheyHaveState) {
   settle();
-  answer_share_changes(h, Error{COORDINATOR_NOT_AVAILABLE});
+  respond_to_share_changes(h, Error{COORDINATOR_NOT_AVAILABLE});
   settle();
   EXPECT_TRUE(a.owned.empty());
   ASSERT_EQ(h.share_changes.size(), 1u);
   EXPECT_EQ(h.share_changes[0].topics.at({1, 2}).at(0).start_offset, -1);
-  answer_share_changes(h);
+  respond_to_share_changes(h);
   h.topics.set("t", 5, {1, 2});
   settle();
   EXPECT_EQ(united(a.owned, b.owned).size(), 4u);
   EXPECT_EQ(h.share_changes.at(0).topics.at({1, 2}).at(4).start_offset, 0);
   h.shard.step(h.now, TopicsDeleted{{{"t", {1, 2}}}});
-  answer_share_changes(h);
+  respond_to_share_changes(h);
   EXPECT_TRUE(group_in(h)->shared_topics.empty());
 }
 
@@ -246,11 +246,11 @@ TEST_F(ShareGroup, IsDeletedOnlyAfterItsState) {
   a.leave();
   const Token first = h.send(DeleteGroup{"g"}, 2);
   const Token second = h.send(DeleteGroup{"g"}, 2);
-  answer_share_changes(h);  // the initialization
-  answer_share_changes(h, Error{COORDINATOR_NOT_AVAILABLE});
+  respond_to_share_changes(h);  // the initialization
+  respond_to_share_changes(h, Error{COORDINATOR_NOT_AVAILABLE});
   EXPECT_EQ(result(first), COORDINATOR_NOT_AVAILABLE);
   ASSERT_NE(group_in(h), nullptr);
-  answer_share_changes(h);
+  respond_to_share_changes(h);
   EXPECT_EQ(result(second), NONE);
   EXPECT_EQ(group_in(h), nullptr);
 }
@@ -258,7 +258,7 @@ TEST_F(ShareGroup, IsDeletedOnlyAfterItsState) {
 TEST_F(ShareGroup, AnAlterationIsAnsweredWhateverBecomesOfIt) {
   const wire::AlterShareGroupOffsetsRequest request{"g", {{"t", {{0, 7}, {-1, 7}}}}};
   Token token = h.send(request, 0);
-  answer_share_changes(h, Error{FENCED_STATE_EPOCH});
+  respond_to_share_changes(h, Error{FENCED_STATE_EPOCH});
   const auto partitions = h.reply<wire::AlterShareGroupOffsetsResponse>(token).responses.at(0).partitions;
   EXPECT_EQ(Harness::error(partitions.at(0).error_code), FENCED_STATE_EPOCH);
   EXPECT_EQ(Harness::error(partitions.at(1).error_code), UNKNOWN_TOPIC_OR_PARTITION);
@@ -272,7 +272,7 @@ using enum streams::StatusCode;
 
 void expect_status(TestMember& member, streams::StatusCode code) {
   EXPECT_EQ(member.beat(), NONE);
-  EXPECT_EQ(member.streams_answer.status->at(0).status_code, static_cast<int8_t>(code));
+  EXPECT_EQ(member.streams_response.status->at(0).status_code, static_cast<int8_t>(code));
 }
 
 TEST_F(StreamsGroup, TellsWhatItsTopicsLack) {
@@ -285,7 +285,7 @@ TEST_F(StreamsGroup, TellsWhatItsTopicsLack) {
   expect_status(a, MISSING_SOURCE_TOPICS);
   h.topics.set("u", 2);
   expect_status(a, MISSING_INTERNAL_TOPICS);
-  EXPECT_EQ(a.streams_answer.missing_topics.at(0).partitions, 2);
+  EXPECT_EQ(a.streams_response.missing_topics.at(0).partitions, 2);
   h.topics.set("moved", 3);
   expect_status(a, INCORRECTLY_PARTITIONED_TOPICS);
   EXPECT_EQ(group_in(h)->state(), "NotReady");
@@ -318,7 +318,7 @@ TEST_F(StreamsGroup, StandbysAreInAnotherProcessAndTakeOver) {
   settle();
   EXPECT_EQ(a.partitions(), (Partitions{0, 1}));
   EXPECT_EQ(b.partitions(Role::STANDBY), a.partitions());
-  EXPECT_EQ(b.streams_answer.partitions_by_user_endpoint->at(0).standby_partitions.at(0).partitions, b.partitions());
+  EXPECT_EQ(b.streams_response.partitions_by_user_endpoint->at(0).standby_partitions.at(0).partitions, b.partitions());
   EXPECT_EQ(h.commit_offset("g", "a", 2, 1), NONE);
   EXPECT_EQ(h.commit_offset("g", "b", 2, 1), STALE_MEMBER_EPOCH);
   a.leave();

@@ -50,7 +50,7 @@ class Course {
         member.topics = prng_.chance(0.5) ? std::vector<std::string>{"t", "u"} : std::vector<std::string>{"t"};
         break;
       case 5: member.expression = std::array{"", "u|log", "nothing"}[prng_.below(3)]; break;
-      case 6: answer_share_changes(h_, prng_.chance(0.3) ? std::optional(Error{}) : std::nullopt); break;
+      case 6: respond_to_share_changes(h_, prng_.chance(0.3) ? std::optional(Error{}) : std::nullopt); break;
       case 7: fail_append(); break;
       case 8:
         member.leave(member.instance ? away_epoch : leaving_epoch);
@@ -87,7 +87,7 @@ class Course {
   void check_that_it_settles() {
     for (int round = 0; round < 20; ++round) {
       for (TestMember& member : members_) member.beat();
-      answer_share_changes(h_);
+      respond_to_share_changes(h_);
       h_.advance(5'000);
     }
     ASSERT_EQ(group_in(h_)->state(), "Stable");

@@ -8,17 +8,17 @@ namespace castellan::group {
 namespace {
 
 // Who does not say what it owns has not let go.
-bool still_owns(const Beat& beat, const Assignment& units) {
+bool still_owns(const MemberHeartbeat& beat, const Assignment& units) {
   return std::ranges::any_of(units, [&](const Unit& unit) { return !beat.owned || find_unit(*beat.owned, unit); });
 }
 
-bool is_with_another(const ModernGroup& group, const Progress& own, const Unit& unit) {
+bool is_with_another(const ModernGroup& group, const CurrentAssignment& own, const Unit& unit) {
   const int32_t* holders = group.index.holders.find(unit);
   return holders && *holders > (own.held(unit) ? 1 : 0);
 }
 
 // Targets may be older than the subscription.
-Assignment subscribed_part(const Edit& edit, const Profile& profile, Assignment units) {
+Assignment subscribed_part(const Edit& edit, const MemberMetadata& profile, Assignment units) {
   if (edit.group().type == GroupType::STREAMS) return units;
   const auto* matched = edit.group().matches.find(profile.expression);
   std::erase_if(units, [&](const Unit& unit) {
@@ -47,9 +47,10 @@ bool has_in_any_role(const Assignment& units, const Unit& unit) {
          find_unit(units, unit.as(Role::WARMUP));
 }
 
-Progress step_towards(const ModernGroup& group, const Member& member, const Assignment& target, const Beat& beat) {
-  const Progress& current = member.progress;
-  Progress next{group.assignment_epoch, current.previous_epoch, MemberState::STABLE, {}, {}};
+CurrentAssignment step_towards(const ModernGroup& group, const Member& member, const Assignment& target,
+                               const MemberHeartbeat& beat) {
+  const CurrentAssignment& current = member.progress;
+  CurrentAssignment next{group.assignment_epoch, current.previous_epoch, MemberState::STABLE, {}, {}};
   for (const Unit& unit : current.assigned) {
     // A copy that is to get another role stays until it does, so that its state stays open.
     const bool stays = unit.role == Role::ACTIVE ? find_unit(target, unit) != nullptr : has_in_any_role(target, unit);
@@ -85,16 +86,16 @@ Progress step_towards(const ModernGroup& group, const Member& member, const Assi
 
 }  // namespace
 
-Result<void> reconcile(Edit& edit, const Beat& beat, bool resubscribed) {
+Result<void> reconcile(Edit& edit, const MemberHeartbeat& beat, bool resubscribed) {
   const ModernGroup& group = edit.group();
   const MemberPointer member = group.member(beat.member_id);
-  const Progress& current = member->progress;
+  const CurrentAssignment& current = member->progress;
   if (!resubscribed && current.has_reached(group.assignment_epoch)) return {};
   if (current.state == MemberState::UNKNOWN && (!beat.owned || !beat.owned->empty()))
     return fail(ErrorCode::FENCED_MEMBER_EPOCH,
                 "Member {} is in a state of a later release. It has to give up all that it owns and join again.",
                 beat.member_id);
-  Progress next;
+  CurrentAssignment next;
   if (still_owns(beat, current.revoking)) {
     if (!resubscribed) return {};
     next = current;

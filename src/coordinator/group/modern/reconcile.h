@@ -16,7 +16,7 @@ namespace castellan::group {
 
 // Writes the member's progress when there is any. With `resubscribed` it loses at once what it no longer asks for.
 // FENCED_MEMBER_EPOCH for a member in an unknown state that owns something.
-Result<void> reconcile(Edit& edit, const Beat& beat, bool resubscribed);
+Result<void> reconcile(Edit& edit, const MemberHeartbeat& beat, bool resubscribed);
 
 // Whether a part of the member's target is with another member.
 bool waits_for_others(const ModernGroup& group, const std::string& member_id);

@@ -53,14 +53,14 @@ constexpr KnownRecord known_records[] = {
 };
 
 template <class Value>
-Value with_profile(const Profile& profile) {
+Value with_profile(const MemberMetadata& profile) {
   Value value;
   put_profile(profile, value);
   return value;
 }
 
 template <class Value>
-Value with_progress(const Progress& progress) {
+Value with_progress(const CurrentAssignment& progress) {
   Value value;
   value.member_epoch = progress.epoch;
   value.previous_member_epoch = progress.previous_epoch;
@@ -107,7 +107,7 @@ Bytes assignment_epoch_value(int32_t epoch, int64_t timestamp) {
   return value_of(wire::ConsumerGroupTargetAssignmentMetadataValue{epoch, timestamp, {}});  // the three are alike
 }
 
-Bytes profile_value(const ModernGroup& group, const Profile& profile) {
+Bytes profile_value(const ModernGroup& group, const MemberMetadata& profile) {
   if (group.type == GroupType::SHARE) return value_of(with_profile<wire::ShareGroupMemberMetadataValue>(profile));
   if (group.type == GroupType::STREAMS) return value_of(with_profile<wire::StreamsGroupMemberMetadataValue>(profile));
   auto value = with_profile<wire::ConsumerGroupMemberMetadataValue>(profile);
@@ -133,7 +133,7 @@ Bytes target_value(const ModernGroup& group, const Assignment& target) {
   return value_of(value);
 }
 
-Bytes progress_value(const ModernGroup& group, const Progress& progress) {
+Bytes progress_value(const ModernGroup& group, const CurrentAssignment& progress) {
   if (group.type == GroupType::SHARE)
     return value_of(with_progress<wire::ShareGroupCurrentMemberAssignmentValue>(progress));
   if (group.type == GroupType::CONSUMER) {

@@ -42,9 +42,9 @@ Result<void> replay(ModernGroup& group, GroupPart part, const std::string& name,
 Bytes key_of(const ModernGroup& group, GroupPart part, const std::string& name = {});
 Bytes header_value(const ModernGroup& group, const GroupHeader& header);
 Bytes assignment_epoch_value(int32_t epoch, int64_t timestamp);
-Bytes profile_value(const ModernGroup& group, const Profile& profile);
+Bytes profile_value(const ModernGroup& group, const MemberMetadata& profile);
 Bytes target_value(const ModernGroup& group, const Assignment& target);
-Bytes progress_value(const ModernGroup& group, const Progress& progress);
+Bytes progress_value(const ModernGroup& group, const CurrentAssignment& progress);
 Bytes shared_topics_value(const SharedTopics& topics);
 
 template <class Value>

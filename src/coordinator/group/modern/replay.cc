@@ -39,8 +39,8 @@ GroupHeader header_in(const Value& value) {
 }
 
 template <class Value>
-Profile profile_in(const Value& value) {
-  Profile profile;
+MemberMetadata profile_in(const Value& value) {
+  MemberMetadata profile;
   profile.rack_id = value.rack_id;
   profile.client_id = value.client_id;
   profile.client_host = value.client_host;
@@ -60,7 +60,7 @@ Profile profile_in(const Value& value) {
     profile.expression = value.subscribed_topic_regex.value_or("");
     profile.assignor = value.server_assignor;
     if (const auto& classic = value.classic_member_metadata; classic && !classic->supported_protocols.empty()) {
-      profile.classic = Profile::Classic{classic->session_timeout_ms, {}};
+      profile.classic = MemberMetadata::Classic{classic->session_timeout_ms, {}};
       for (const auto& protocol : classic->supported_protocols)
         profile.classic->protocols.push_back({protocol.name, protocol.metadata, {}});
     }
@@ -76,9 +76,9 @@ Assignment target_in(const Value& value) {
 }
 
 template <class Value>
-Progress progress_in(const Value& value) {
+CurrentAssignment progress_in(const Value& value) {
   constexpr bool has_tasks = requires { value.active_tasks; };
-  Progress progress;
+  CurrentAssignment progress;
   progress.epoch = value.member_epoch;
   progress.previous_epoch = value.previous_member_epoch;
   const int state = value.state - (has_tasks ? 1 : 0);
@@ -126,14 +126,16 @@ Result<void> read_by_type(GroupType type, BytesView bytes, const Use& use) {
   return type == GroupType::SHARE ? read_value<OfShare>(bytes, use) : read_value<OfStreams>(bytes, use);
 }
 
-void replace_in_member(ModernGroup& group, const std::string& id, Profile profile) {
+void replace_in_member(ModernGroup& group, const std::string& id, MemberMetadata profile) {
   const MemberPointer known = group.member(id);
-  group.set_member(id, std::make_shared<Member>(Member{std::move(profile), known ? known->progress : Progress{}}));
+  group.set_member(id,
+                   std::make_shared<Member>(Member{std::move(profile), known ? known->progress : CurrentAssignment{}}));
 }
 
-void replace_in_member(ModernGroup& group, const std::string& id, Progress progress) {
+void replace_in_member(ModernGroup& group, const std::string& id, CurrentAssignment progress) {
   const MemberPointer known = group.member(id);
-  group.set_member(id, std::make_shared<Member>(Member{known ? known->profile : Profile{}, std::move(progress)}));
+  group.set_member(id,
+                   std::make_shared<Member>(Member{known ? known->profile : MemberMetadata{}, std::move(progress)}));
 }
 
 void replay_tombstone(ModernGroup& group, GroupPart part, const std::string& name) {
@@ -147,7 +149,7 @@ void replay_tombstone(ModernGroup& group, GroupPart part, const std::string& nam
     case GroupPart::TARGET: group.targets.erase(name); break;
     case GroupPart::PROGRESS:
       if (group.member(name))
-        replace_in_member(group, name, Progress{leaving_epoch, leaving_epoch, MemberState::STABLE, {}, {}});
+        replace_in_member(group, name, CurrentAssignment{leaving_epoch, leaving_epoch, MemberState::STABLE, {}, {}});
       break;
     case GroupPart::MATCHES: group.set_matches(name, std::nullopt); break;
     case GroupPart::PARTITION_METADATA: group.has_partition_metadata = false; break;

@@ -40,7 +40,7 @@ struct TestMember {
   int32_t epoch = joining_epoch;
   int32_t interval_ms = 0;
   Assignment owned;
-  StreamsAnswer streams_answer;
+  StreamsAnswer streams_response;
 
   ErrorCode beat() { return receive(send()); }
   ErrorCode leave(int32_t how = leaving_epoch) {
@@ -76,7 +76,7 @@ struct TestMember {
   ErrorCode receive(Token token) {
     if (type == GroupType::SHARE) return take(h.reply<wire::ShareGroupHeartbeatResponse>(token));
     if (type == GroupType::CONSUMER) return take(h.reply<wire::ConsumerGroupHeartbeatResponse>(token));
-    return take(streams_answer = h.reply<StreamsAnswer>(token));
+    return take(streams_response = h.reply<StreamsAnswer>(token));
   }
 
   template <class Answer>
@@ -96,7 +96,7 @@ struct TestMember {
 };
 
 // Answers what was asked of the share coordinators so far.
-inline void answer_share_changes(testing::Harness& h, const std::optional<Error>& failure = {}) {
+inline void respond_to_share_changes(testing::Harness& h, const std::optional<Error>& failure = {}) {
   for (ShareStateChange& change : std::exchange(h.share_changes, {})) {
     change.topics.begin()->second.begin()->second.failure = failure;
     h.shard.step(h.now, change);

@@ -39,19 +39,19 @@ Result<void> check(const wire::ShareGroupHeartbeatRequest& request) {
   return {};
 }
 
-Result<wire::ShareGroupHeartbeatResponse> heartbeat(Edit& edit, Beat beat,
+Result<wire::ShareGroupHeartbeatResponse> heartbeat(Edit& edit, MemberHeartbeat beat,
                                                     const wire::ShareGroupHeartbeatRequest& request) {
   beat.owned.emplace();
   TRY(const MemberPointer before, admit(edit, beat));
-  Profile profile = beat.applied_to(before->profile);
+  MemberMetadata profile = beat.applied_to(before->profile);
   if (request.subscribed_topic_names) profile.topics = sorted_set(*request.subscribed_topic_names);
   const bool resubscribed = profile.topics != before->profile.topics;
   update_profile(edit, beat.member_id, profile);
   refresh_epoch(edit, resubscribed || has_unassigned(edit));
   if (is_assignment_due(edit)) set_targets(edit, assign_simple(edit.group(), edit.metadata));
   TRY_VOID(reconcile(edit, beat, resubscribed));
-  return answer_with_partitions<wire::ShareGroupHeartbeatResponse>(edit, beat, *before,
-                                                                   request.subscribed_topic_names.has_value());
+  return respond_with_partitions<wire::ShareGroupHeartbeatResponse>(edit, beat, *before,
+                                                                    request.subscribed_topic_names.has_value());
 }
 
 }  // namespace castellan::group::share

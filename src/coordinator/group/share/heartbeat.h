@@ -16,7 +16,7 @@ namespace castellan::group::share {
 Result<void> check(const wire::ShareGroupHeartbeatRequest& request);
 
 // The errors of admit.
-Result<wire::ShareGroupHeartbeatResponse> heartbeat(Edit& edit, Beat beat,
+Result<wire::ShareGroupHeartbeatResponse> heartbeat(Edit& edit, MemberHeartbeat beat,
                                                     const wire::ShareGroupHeartbeatRequest& request);
 
 }  // namespace castellan::group::share

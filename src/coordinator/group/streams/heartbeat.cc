@@ -24,8 +24,8 @@ void add_status(StreamsAnswer& answer, StatusCode code, const std::string& detai
   answer.status->push_back({static_cast<int8_t>(code), shortened(detail), {}});
 }
 
-Profile profile_after(const Beat& beat, const Heartbeat& request, const Profile& before) {
-  Profile profile = beat.applied_to(before);
+MemberMetadata profile_after(const MemberHeartbeat& beat, const Heartbeat& request, const MemberMetadata& before) {
+  MemberMetadata profile = beat.applied_to(before);
   if (request.topology) profile.topology_epoch = request.topology->epoch;
   if (request.process_id) profile.process_id = *request.process_id;
   if (request.client_tags) profile.tags = from_pairs(*request.client_tags);
@@ -35,8 +35,8 @@ Profile profile_after(const Beat& beat, const Heartbeat& request, const Profile&
 }
 
 // A static member may come back from another host without a rebalance.
-bool calls_for_epoch(const Beat& beat, const Profile& before, const Profile& after) {
-  const auto placement = [](const Profile& profile) {
+bool calls_for_epoch(const MemberHeartbeat& beat, const MemberMetadata& before, const MemberMetadata& after) {
+  const auto placement = [](const MemberMetadata& profile) {
     return std::tie(profile.topology_epoch, profile.rack_id, profile.tags, profile.process_id);
   };
   return beat.instance_id ? placement(before) != placement(after) : before != after;
@@ -181,7 +181,7 @@ void tell_tasks(Edit& edit, const Heartbeat& request, const Member& before, Stre
     answer.partitions_by_user_endpoint = endpoints_of(edit);
 }
 
-void tell_troubles(const Edit& edit, const Profile& profile, int16_t version, StreamsAnswer& answer) {
+void tell_troubles(const Edit& edit, const MemberMetadata& profile, int16_t version, StreamsAnswer& answer) {
   const ModernGroup::Soft& soft = edit.group().soft;
   if (const auto& obstacle = soft.configured->obstacle) add_status(answer, obstacle->first, obstacle->second);
   answer.missing_topics = soft.configured->missing;
@@ -227,7 +227,7 @@ Result<void> check(const Heartbeat& request) {
   return {};
 }
 
-Result<StreamsAnswer> heartbeat(Edit& edit, Beat beat, const Heartbeat& request, int16_t version) {
+Result<StreamsAnswer> heartbeat(Edit& edit, MemberHeartbeat beat, const Heartbeat& request, int16_t version) {
   const ModernGroup& group = edit.group();
   const bool is_new_group = !group.topology;
   if (group.members.empty())
@@ -236,7 +236,7 @@ Result<StreamsAnswer> heartbeat(Edit& edit, Beat beat, const Heartbeat& request,
   if (request.active_tasks)
     beat.owned = from_tasks(*request.active_tasks, *request.standby_tasks, *request.warmup_tasks);
   TRY(const MemberPointer before, admit(edit, beat));
-  const Profile profile = profile_after(beat, request, before->profile);
+  const MemberMetadata profile = profile_after(beat, request, before->profile);
   update_profile(edit, beat.member_id, profile);
   TRY_VOID(take_topology(edit, request));
   TRY_VOID(refresh_topology(edit, calls_for_epoch(beat, before->profile, profile)));

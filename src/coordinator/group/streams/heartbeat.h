@@ -14,7 +14,7 @@ namespace castellan::group::streams {
 Result<void> check(const wire::StreamsGroupHeartbeatRequest& request);
 
 // The errors of admit, configure and reconcile; INVALID_REQUEST for another topology, or tasks that it has not.
-Result<StreamsAnswer> heartbeat(Edit& edit, Beat beat, const wire::StreamsGroupHeartbeatRequest& request,
+Result<StreamsAnswer> heartbeat(Edit& edit, MemberHeartbeat beat, const wire::StreamsGroupHeartbeatRequest& request,
                                 int16_t version);
 
 }  // namespace castellan::group::streams

@@ -15,8 +15,8 @@ namespace {
 
 constexpr ErrorCode invalid_topology = ErrorCode::STREAMS_INVALID_TOPOLOGY;
 // Both far beyond any application: a small request could otherwise ask for much work.
-constexpr int64_t tasks_most = 200'000;
-constexpr size_t look_ups_most = 2'000'000;
+constexpr int64_t max_tasks = 200'000;
+constexpr size_t max_look_ups = 2'000'000;
 
 std::string some_of(const std::vector<std::string>& names) {
   const size_t shown = std::min<size_t>(names.size(), 3);
@@ -90,7 +90,7 @@ class Sizing {
     }
     for (const auto& topic : fixed_) fixed_sizes_.insert(size_of(topic.first));
     for (auto open = order_; !open.empty();) {
-      if (look_ups_ > look_ups_most ||
+      if (look_ups_ > max_look_ups ||
           std::erase_if(open, [&](const Subtopology* writer) { return size_sinks(*writer); }) == 0)
         return fail(invalid_topology, "No way leads from a source topic to subtopology {}, or too long a one.",
                     open.front()->subtopology_id);
@@ -164,8 +164,8 @@ class Sizing {
         decided_[changelog.name] = count;
       }
     }
-    if (all > tasks_most)
-      return fail(invalid_topology, "The topology has {} tasks; a group can have {}.", all, tasks_most);
+    if (all > max_tasks)
+      return fail(invalid_topology, "The topology has {} tasks; a group can have {}.", all, max_tasks);
     return tasks;
   }
 

@@ -1,47 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "broker/share_fetch/queues.h"
+#include "broker/share_fetch/share_partition_manager.h"
 
 #include "replica/manager/context.h"
 #include "replica/manager/partition.h"
 
 namespace castellan::delivery {
 
-Queues::Queues(Surroundings surroundings)
+SharePartitionManager::SharePartitionManager(Surroundings surroundings)
     : surroundings_(surroundings),
       sessions_(static_cast<size_t>(surroundings.context.server().values.integer("group.share.max.share.sessions"))),
       seen_(surroundings.context.metadata) {}
 
-Result<QueuePtr> Queues::open(const std::string& group, const share::Place& place) {
+Result<SharePartitionLeaderPtr> SharePartitionManager::open(const std::string& group, const TopicIdPartition& place) {
   TRY(const store::Partition* partition, surroundings_.led(place));
-  QueuePtr& queue = by_group_[group][place];
+  SharePartitionLeaderPtr& queue = by_group_[group][place];
   if (!queue) {
     const auto forget = [this, group, place] {
       auto& queues = by_group_[group];
       queues.erase(place);
       if (queues.empty()) by_group_.erase(group);
     };
-    queue = std::make_shared<Queue>(surroundings_, share::Key{group, place.first, place.second},
-                                    partition->leader_epoch(), forget);
+    queue = std::make_shared<SharePartitionLeader>(surroundings_, share::Key{group, place.topic, place.index},
+                                                   partition->leader_epoch(), forget);
     queue->load();
   }
   queue->set_wanted(true);
   return queue;
 }
 
-void Queues::acknowledge(const share::Session& session, const share::Place& place,
-                         std::vector<share::Acknowledgement> acknowledgements, Queue::Done done) {
+void SharePartitionManager::acknowledge(const share::Session& session, const TopicIdPartition& place,
+                                        std::vector<share::Acknowledgement> acknowledgements,
+                                        SharePartitionLeader::Done done) {
   if (acknowledgements.empty()) return done(surroundings_.check_exists(place));
   if (const auto led = surroundings_.led(place); !led) return done(unexpected(led.error()));
   const auto group = by_group_.find(session.group);
   if (group == by_group_.end() || !group->second.contains(place))
     return done(fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "The group has not fetched this partition from here."));
-  const QueuePtr queue = group->second.at(place);
+  const SharePartitionLeaderPtr queue = group->second.at(place);
   queue->acknowledge(session.member, std::move(acknowledgements), std::move(done));
 }
 
-void Queues::end_session(const share::SessionPtr& session) {
+void SharePartitionManager::end_session(const share::SessionPtr& session) {
   if (!sessions_.end(session) || !by_group_.contains(session->group)) return;
   const auto queues = by_group_.at(session->group);  // one that closes leaves the original
   for (const auto& [place, queue] : queues) {
@@ -50,14 +51,14 @@ void Queues::end_session(const share::SessionPtr& session) {
   }
 }
 
-void Queues::on_closed(uint64_t connection) {
+void SharePartitionManager::on_closed(uint64_t connection) {
   for (const auto& session : sessions_.of_connection(connection)) {
     surroundings_.metrics.session_evictions.add();
     end_session(session);
   }
 }
 
-void Queues::on_image() {
+void SharePartitionManager::on_image() {
   const auto before = std::exchange(seen_, surroundings_.context.metadata);
   if (before->topics.by_id.same_version(seen_->topics.by_id) &&
       before->configs.resources.same_version(seen_->configs.resources) && before->features == seen_->features)
@@ -70,7 +71,7 @@ void Queues::on_image() {
   for (const auto& session : sessions_.all()) end_session(session);
 }
 
-void Queues::update_metrics() {
+void SharePartitionManager::update_metrics() {
   const auto sessions = sessions_.all();
   size_t partitions = 0;
   for (const auto& session : sessions) partitions += session->partitions.size();

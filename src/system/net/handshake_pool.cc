@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "system/net/greeters.h"
+#include "system/net/handshake_pool.h"
 
 #include <pthread.h>
 
 namespace castellan::net {
 
-Greeters::~Greeters() {
+HandshakePool::~HandshakePool() {
   {
     const std::lock_guard lock(mutex_);
     ending_ = true;
@@ -16,18 +16,18 @@ Greeters::~Greeters() {
   for (std::thread& thread : threads_) thread.join();
 }
 
-void Greeters::run(Reactor& reactor, const void* owner, std::function<void()> step, std::function<void()> then,
-                   bool begun) {
+void HandshakePool::run(Reactor& reactor, const void* owner, std::function<void()> step, std::function<void()> then,
+                        bool begun) {
   {
     const std::lock_guard lock(mutex_);
     (begun ? begun_ : new_).push_back({&reactor, owner, std::move(step), std::move(then)});
-    if (threads_.size() < std::min(threads_most_, busy_ + begun_.size() + new_.size()))
+    if (threads_.size() < std::min(max_threads_, busy_ + begun_.size() + new_.size()))
       threads_.emplace_back([this] { work(); });
   }
   wanted_.notify_one();
 }
 
-bool Greeters::withdraw(const void* owner) {
+bool HandshakePool::withdraw(const void* owner) {
   const std::lock_guard lock(mutex_);
   for (auto* queue : {&begun_, &new_}) {
     const auto found = std::ranges::find(*queue, owner, &Task::owner);
@@ -38,12 +38,12 @@ bool Greeters::withdraw(const void* owner) {
   return false;
 }
 
-bool Greeters::is_busy() {
+bool HandshakePool::is_busy() {
   const std::lock_guard lock(mutex_);
   return busy_ > 0;
 }
 
-void Greeters::work() {
+void HandshakePool::work() {
   // More than any login has steps. Who sends byte by byte has endless ones, and must not keep newcomers out.
   constexpr size_t begun_in_a_row = 8;
   pthread_setname_np(pthread_self(), "greeter");

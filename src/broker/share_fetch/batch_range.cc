@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "broker/share_fetch/stretch.h"
+#include "broker/share_fetch/batch_range.h"
 
 #include "log/segment_scan.h"
 #include "protocol/record/old_format.h"
@@ -22,7 +22,7 @@ bool is_aborted(const record::BatchView& batch, std::span<const log::AbortedTran
 }
 
 Result<void> find_batches(const share::SharePartition& partition, int64_t offset, int64_t wanted,
-                          std::span<const log::AbortedTransaction> aborted, Stretch& stretch) {
+                          std::span<const log::AbortedTransaction> aborted, BatchRange& stretch) {
   const log::FetchData& data = stretch.data;
   log::SegmentScanner scanner(*data.file, data.position, data.position + data.length, data.segment_base_offset,
                               data.segment_base_offset, INT64_MAX, log::ScanDepth::headers);
@@ -44,8 +44,9 @@ Result<void> find_batches(const share::SharePartition& partition, int64_t offset
 
 }  // namespace
 
-Result<Stretch> read_stretch(log::Log& log, const share::SharePartition& partition, const StretchLimits& limits) {
-  Stretch stretch;
+Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& partition,
+                                    const BatchRangeLimits& limits) {
+  BatchRange stretch;
   const int64_t end = limits.read_committed ? log.last_stable_offset() : log.high_watermark();
   const int64_t offset = partition.next_offset().value_or(end);
   if (offset >= end) return stretch;
@@ -69,7 +70,7 @@ Result<Stretch> read_stretch(log::Log& log, const share::SharePartition& partiti
   return stretch;
 }
 
-Result<wire::Records> Stretch::records_of(std::span<const share::Acquired> acquired) const {
+Result<wire::Records> BatchRange::records_of(std::span<const share::Acquired> acquired) const {
   const auto holding = [&](int64_t offset) {
     return static_cast<size_t>(std::ranges::lower_bound(batches, offset, {}, &share::LogBatch::last_offset) -
                                batches.begin());

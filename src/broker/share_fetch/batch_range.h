@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The stretch of a log that a share fetch may acquire from: where its batches lie, and which offsets they have.
+// The range of a log that a share fetch may acquire from: where its batches lie, and which offsets they have.
 //
 // On the log's thread, inside store::look_up_without_waiting: what is cold is asked for, the records too.
 
@@ -13,7 +13,7 @@
 
 namespace castellan::delivery {
 
-struct Stretch {
+struct BatchRange {
   log::FetchData data;  // may reach beyond the batches
   std::vector<share::LogBatch> batches;
   std::vector<uint64_t> positions;  // of each batch, and behind the last
@@ -25,7 +25,7 @@ struct Stretch {
   Result<wire::Records> records_of(std::span<const share::Acquired> acquired) const;
 };
 
-struct StretchLimits {
+struct BatchRangeLimits {
   int64_t records = 0;
   uint32_t bytes = 0;
   bool one_batch_at_least = false;
@@ -33,6 +33,7 @@ struct StretchLimits {
 };
 
 // Errors are the log's.
-Result<Stretch> read_stretch(log::Log& log, const share::SharePartition& partition, const StretchLimits& limits);
+Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& partition,
+                                    const BatchRangeLimits& limits);
 
 }  // namespace castellan::delivery

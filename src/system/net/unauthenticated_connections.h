@@ -17,7 +17,7 @@ namespace castellan::net {
 
 class Connection;
 
-class Strangers {
+class UnauthenticatedConnections {
  public:
   void add(Connection& connection, MonotonicTime deadline);
   void remove(const Connection& connection);

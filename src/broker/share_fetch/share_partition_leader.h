@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A share partition in its shell: reads its state from the share coordinator, writes its changes there, ends its locks
-// in time, sends its dead letters, and wakes the fetches that wait for it.
+// The leader's side of a share partition (the I/O of Apache Kafka's SharePartition). It reads its state from the share
+// coordinator, writes its changes there, ends its locks in time, sends its dead letters, and wakes the fetches that
+// wait for it.
 //
-//   loading --> serving --> closed          closed is for good; the next fetch makes a new queue
+//   loading --> serving --> closed          closed is final; the next fetch creates another
 //
-// Owner: Queues, and what it has under way. One loop.
+// Owner: SharePartitionManager, and its requests in flight. One loop.
 
 #pragma once
 
@@ -16,12 +17,13 @@
 
 namespace castellan::delivery {
 
-class Queue : public std::enable_shared_from_this<Queue> {
+class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionLeader> {
  public:
   using Done = std::function<void(const Result<void>&)>;
 
   // `on_closed` is called once, before the waiting fetches hear of it.
-  Queue(Surroundings& surroundings, share::Key key, int32_t leader_epoch, std::function<void()> on_closed);
+  SharePartitionLeader(Surroundings& surroundings, share::Key key, int32_t leader_epoch,
+                       std::function<void()> on_closed);
   void load();
 
   // Null unless it is serving.
@@ -46,7 +48,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   store::WaitingList waiting;
 
  private:
-  share::Place place() const { return {key_.topic, key_.partition}; }
+  TopicIdPartition place() const { return {key_.topic, key_.partition}; }
   void on_read(Result<share::State> state);
   Result<int64_t> reset_offset() const;
   void serve(const share::State& state, bool keeps_start);
@@ -70,6 +72,6 @@ class Queue : public std::enable_shared_from_this<Queue> {
   bool wanted_ = true;
 };
 
-using QueuePtr = std::shared_ptr<Queue>;
+using SharePartitionLeaderPtr = std::shared_ptr<SharePartitionLeader>;
 
 }  // namespace castellan::delivery

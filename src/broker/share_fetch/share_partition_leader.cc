@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "broker/share_fetch/queue.h"
+#include "broker/share_fetch/share_partition_leader.h"
 
 #include "broker/share_fetch/dead_letter_post.h"
 #include "coordinator/service/share_persister.h"
@@ -29,20 +29,21 @@ Error told_of(Error error) {
 
 }  // namespace
 
-Queue::Queue(Surroundings& surroundings, share::Key key, int32_t leader_epoch, std::function<void()> on_closed)
+SharePartitionLeader::SharePartitionLeader(Surroundings& surroundings, share::Key key, int32_t leader_epoch,
+                                           std::function<void()> on_closed)
     : surroundings_(surroundings),
       key_(std::move(key)),
       leader_epoch_(leader_epoch),
       on_closed_(std::move(on_closed)),
       settings_(surroundings.settings_of(key_.group)) {}
 
-void Queue::load() {
+void SharePartitionLeader::load() {
   surroundings_.persister.read(key_, leader_epoch_, [self = shared_from_this()](Result<share::State> state) {
     self->on_read(std::move(state));
   });
 }
 
-void Queue::on_read(Result<share::State> state) {
+void SharePartitionLeader::on_read(Result<share::State> state) {
   if (!state) {
     Error error = told_of(state.error());
     // The Java client throws at a fetch with that code, and tries again at this one.
@@ -62,7 +63,7 @@ void Queue::on_read(Result<share::State> state) {
       });
 }
 
-Result<int64_t> Queue::reset_offset() const {
+Result<int64_t> SharePartitionLeader::reset_offset() const {
   TRY(store::Partition* const partition, surroundings_.led(place()));
   log::Log& log = *partition->log();
   if (settings_.reset == share::Settings::Reset::earliest) return log.log_start_offset();
@@ -72,7 +73,7 @@ Result<int64_t> Queue::reset_offset() const {
   return found ? found->offset : log.high_watermark();
 }
 
-void Queue::serve(const share::State& state, bool keeps_start) {
+void SharePartitionLeader::serve(const share::State& state, bool keeps_start) {
   partition_.emplace(state, settings_);
   if (keeps_start) partition_->keep_start_offset();
   post_dead_letters();
@@ -80,19 +81,21 @@ void Queue::serve(const share::State& state, bool keeps_start) {
   waiting.look();
 }
 
-void Queue::on_log_start(int64_t offset) {
+void SharePartitionLeader::on_log_start(int64_t offset) {
   if (offset <= partition_->start_offset()) return;
   partition_->on_log_start(offset);
   settle();
 }
 
-std::vector<share::Acquired> Queue::acquire(const share::Demand& demand, std::span<const share::LogBatch> batches) {
+std::vector<share::Acquired> SharePartitionLeader::acquire(const share::Demand& demand,
+                                                           std::span<const share::LogBatch> batches) {
   auto acquired = partition_->acquire(surroundings_.context.now().monotonic, demand, batches);
   settle();
   return acquired;
 }
 
-void Queue::acknowledge(std::string_view member, std::vector<share::Acknowledgement> acknowledgements, Done done) {
+void SharePartitionLeader::acknowledge(std::string_view member, std::vector<share::Acknowledgement> acknowledgements,
+                                       Done done) {
   if (!partition()) return done(fail(ErrorCode::INVALID_RECORD_STATE, "No records are acquired from this leader yet."));
   const auto waits = partition_->acknowledge(surroundings_.context.now().monotonic, member, acknowledgements);
   if (!waits) return done(unexpected(waits.error()));
@@ -109,13 +112,13 @@ void Queue::acknowledge(std::string_view member, std::vector<share::Acknowledgem
   settle();
 }
 
-void Queue::release(std::string_view member) {
+void SharePartitionLeader::release(std::string_view member) {
   if (!partition()) return;
   partition_->release(member);
   settle();
 }
 
-void Queue::on_image() {
+void SharePartitionLeader::on_image() {
   const auto led = surroundings_.led(place());
   if (!led) return close(led.error());
   if ((*led)->leader_epoch() - 1 > std::exchange(leader_epoch_, (*led)->leader_epoch()))
@@ -124,12 +127,12 @@ void Queue::on_image() {
   if (partition_) partition_->configure(settings_);
 }
 
-void Queue::set_wanted(bool wanted) {
+void SharePartitionLeader::set_wanted(bool wanted) {
   wanted_ = wanted;
   if (!wanted) settle();
 }
 
-void Queue::settle() {
+void SharePartitionLeader::settle() {
   if (!partition()) return;
   if (auto state = partition_->take_write()) {
     in_this_write_ = std::exchange(in_next_write_, {});
@@ -149,7 +152,7 @@ void Queue::settle() {
   });
 }
 
-void Queue::on_written(const Result<share::State>& written) {
+void SharePartitionLeader::on_written(const Result<share::State>& written) {
   const auto answered = std::exchange(in_this_write_, {});
   partition_->on_written(written.has_value());
   Result<void> result;
@@ -169,7 +172,7 @@ void Queue::on_written(const Result<share::State>& written) {
   for (const Done& done : answered) done(result);
 }
 
-void Queue::post_dead_letters() {
+void SharePartitionLeader::post_dead_letters() {
   if (posting_ || !partition()) return;
   const auto letters = partition_->dead_letters();
   if (letters.empty()) return;
@@ -183,7 +186,7 @@ void Queue::post_dead_letters() {
   });
 }
 
-void Queue::close(Error error) {
+void SharePartitionLeader::close(Error error) {
   if (*error_) return;
   const auto self = shared_from_this();
   *error_ = std::move(error);

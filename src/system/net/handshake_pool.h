@@ -4,7 +4,7 @@
 // Threads for the steps of handshakes and logins, which compute for milliseconds or ask other servers. They are made
 // when they are needed: a node without security has none.
 //
-//   greeters.run(reactor, this, [&] { step = transport.handshake(); }, [self] { self->go_on(); }, begun);
+//   pool.run(reactor, this, [&] { step = transport.handshake(); }, [self] { self->go_on(); }, begun);
 //
 // Any thread. Destroy it after the reactors have stopped, and before they are destroyed: it waits for the steps that
 // run, and drops the others.
@@ -21,10 +21,10 @@
 
 namespace castellan::net {
 
-class Greeters {
+class HandshakePool {
  public:
-  explicit Greeters(size_t threads_most) : threads_most_(threads_most) {}
-  ~Greeters();
+  explicit HandshakePool(size_t max_threads) : max_threads_(max_threads) {}
+  ~HandshakePool();
 
   // `then` runs and is destroyed on the reactor, so it is what owns the things of `step`. `begun`: it goes on with a
   // handshake, and comes before those that would begin one; else all of a crowd would be half done, and none served.
@@ -41,7 +41,7 @@ class Greeters {
     const void* owner;
     std::function<void()> step, then;
   };
-  const size_t threads_most_;
+  const size_t max_threads_;
   std::mutex mutex_;
   std::condition_variable wanted_;
   std::deque<Task> begun_, new_;

@@ -2,14 +2,15 @@
 // Castellan authors
 
 // Delivery to share groups from the partitions that this broker leads (doc/internals/protocols/share-groups.md): the
-// members' sessions, and a queue for each share partition that they fetch. A group's queues go with its last session
-// here, so offsets that were altered while the group was empty are read anew.
+// members' sessions, and a SharePartitionLeader for each share partition that they fetch. Those of a group go with its
+// last session here, so offsets that were altered while the group was empty are read again. Apache Kafka's class has
+// the same name.
 //
 // Owner: broker/. One loop.
 
 #pragma once
 
-#include "broker/share_fetch/queue.h"
+#include "broker/share_fetch/share_partition_leader.h"
 
 namespace castellan::image {
 struct Image;
@@ -17,10 +18,10 @@ struct Image;
 
 namespace castellan::delivery {
 
-class Queues {
+class SharePartitionManager {
  public:
-  explicit Queues(Surroundings surroundings);
-  Queues(const Queues&) = delete;
+  explicit SharePartitionManager(Surroundings surroundings);
+  SharePartitionManager(const SharePartitionManager&) = delete;
 
   Surroundings& surroundings() { return surroundings_; }
   share::Sessions& sessions() { return sessions_; }
@@ -28,10 +29,10 @@ class Queues {
   void end_session(const share::SessionPtr& session);
 
   // The queue begins to load if it is new. Errors are those of Surroundings::led.
-  Result<QueuePtr> open(const std::string& group, const share::Place& place);
+  Result<SharePartitionLeaderPtr> open(const std::string& group, const TopicIdPartition& place);
   // `done` is called once, now or later.
-  void acknowledge(const share::Session& session, const share::Place& place,
-                   std::vector<share::Acknowledgement> acknowledgements, Queue::Done done);
+  void acknowledge(const share::Session& session, const TopicIdPartition& place,
+                   std::vector<share::Acknowledgement> acknowledgements, SharePartitionLeader::Done done);
 
   void on_closed(uint64_t connection);
   // The partitions are as the context's image says.
@@ -41,7 +42,7 @@ class Queues {
  private:
   Surroundings surroundings_;
   share::Sessions sessions_;
-  std::map<std::string, std::map<share::Place, QueuePtr>> by_group_;  // none is closed
+  std::map<std::string, std::map<TopicIdPartition, SharePartitionLeaderPtr>> by_group_;  // none is closed
   std::shared_ptr<const image::Image> seen_;
 };
 
