@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_cluster.h"
+#include "log/checkpoints.h"
 #include "log/segment.h"
 
 namespace castellan::broker {
@@ -35,7 +36,9 @@ struct CrashedFollower : TestCluster {
   std::unique_ptr<io::File> open(int32_t broker, int64_t base) {
     return *disk(broker).open(segment(base), io::OpenMode::read_write);
   }
-  void lose_second_batch_of(int64_t base) { TestBroker::must(open(2, base)->truncate(*open(2, base)->size() / 2)); }
+  void lose_second_batch_of(int64_t base, int32_t broker = 2) {
+    TestBroker::must(open(broker, base)->truncate(*open(broker, base)->size() / 2));
+  }
   void damage_leaders_second_batch_of(int64_t base) {
     TestBroker::must(open(1, base)->write_at(*open(1, base)->size() - 1, Bytes{0xff}));
   }
@@ -75,6 +78,32 @@ TEST(BoundaryChecks, it_keeps_what_follows_the_gap_when_the_leader_is_damaged_in
   }
 }
 
+TEST(BoundaryChecks, it_keeps_what_follows_the_gap_when_the_leader_has_a_gap_in_it) {
+  for (const std::string policy : {"delete", "compact"}) {
+    CrashedFollower cluster(policy);
+    cluster.crash_follower([&] {
+      cluster.lose_second_batch_of(2);
+      cluster.cut_off(1);
+    });
+    cluster.restart(1, [&] { cluster.lose_second_batch_of(6, 1); });
+    cluster.reconnect(1);
+    cluster.expect_whole();
+  }
+}
+
+TEST(BoundaryChecks, a_restart_after_the_recovery_point_has_passed_the_gap_finds_it_again) {
+  CrashedFollower cluster("compact");
+  cluster.cut_off(1);
+  cluster.crash_follower([&] { cluster.lose_second_batch_of(2); });
+  cluster.restart(2, [&] {
+    TestBroker::must(
+        log::write_checkpoint(cluster.disk(2), "/data/recovery-point-offset-checkpoint", {{{"t", 0}, 10}}));
+  });
+  cluster.reconnect(1);
+  cluster.expect_whole();
+  EXPECT_FALSE(cluster.disk(2).exists("/data/t-0/" + log::segment_file_name(4, log::unconfirmed_suffix)));
+}
+
 TEST(BoundaryChecks, it_truncates_nothing_while_the_leader_does_not_respond) {
   CrashedFollower cluster;
   cluster.cut_off(1);
@@ -93,7 +122,7 @@ TEST(BoundaryChecks, an_epoch_that_begins_with_a_segment_and_is_the_leaders_too_
     TestBroker::must(cluster.disk(2).remove("/data/t-0/leader-epoch-checkpoint"));
     cluster.cut_off(1);
   });
-  ASSERT_FALSE(cluster.partition(2, "t").unconfirmed_boundaries.empty());
+  ASSERT_FALSE(cluster.partition(2, "t").log()->unconfirmed_boundaries().empty());
   cluster.at(2).partitions().on_truncated = [](auto& /*partition*/) { ADD_FAILURE() << "it truncates"; };
   cluster.reconnect(1);
   cluster.expect_whole();

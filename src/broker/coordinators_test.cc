@@ -75,6 +75,17 @@ TEST_F(Coordinators, ALogWithoutBatchesBeforeItsEndIsServed) {
   EXPECT_EQ(answer_of(2), served);
 }
 
+TEST_F(Coordinators, ALogWithLostOffsetsIsNotServed) {
+  append(batch_of({"a"}));
+  constexpr int64_t far = int64_t{1} << 32;
+  log::Log& log = *partition(2, topic).log();
+  TestBroker::must(log.append_as_follower(batch_of({"b"}, {.base_offset = far}), at(2).now().wall));
+  log.check_boundary({1, far}, true);
+  at(2).partitions().after_fetch(partition(2, topic), far + 1);
+  elect(topic, 2, {2});
+  EXPECT_EQ(answer_of(2), NOT_COORDINATOR);
+}
+
 TEST_F(Coordinators, PeersAnswerOrItIsSaidWhyNot) {
   EXPECT_EQ(ask_peer<wire::EndTxnResponse>(NodeId{1}, wire::EndTxnRequest{"id"}), served);
   EXPECT_EQ(ask_peer<wire::EndTxnResponse>(NodeId{2}, wire::EndTxnRequest{"id"}), NOT_COORDINATOR);

@@ -9,6 +9,7 @@
 #include "broker/test_requests.h"
 #include "log/partition_folder.h"
 #include "log/partition_metadata.h"
+#include "log/segment.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_request.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_response.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
@@ -271,6 +272,23 @@ TEST_F(DirectoryMoves, leave_a_marked_copy_unused_while_the_original_may_be_in_a
   restart_after_kill();
   EXPECT_EQ(values(), (Values{"a", "b"}));
   EXPECT_FALSE(disk_->exists(mark));
+}
+
+TEST_F(DirectoryMoves, wait_while_offsets_are_missing_that_another_replica_may_have) {
+  begin({{"internal.segment.bytes", "100"}});
+  put("c");
+  const std::string second = from_ + "/t-0/" + log::segment_file_name(1, log::log_suffix);
+  ASSERT_TRUE((*disk_->open(second, io::OpenMode::read_write))->truncate(0));
+  wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = partition().id().topic.value};
+  change.replicas = std::vector{1, 2};
+  change.directories.emplace({directory_unassigned.value, directory_unassigned.value});
+  test_->apply(change, 1);
+  restart_after_kill();
+  EXPECT_EQ(move("t", to_), ErrorCode::NONE);
+  test_->pass(std::chrono::seconds(10));
+  EXPECT_EQ(partition().directory(), from_);
+  partition().log()->dismiss_gap(second);
+  wait_until_moved();
 }
 
 TEST_F(DirectoryMoves, are_refused_by_what_is_wrong) {

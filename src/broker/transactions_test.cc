@@ -151,6 +151,27 @@ TEST(Transactions, OneEndsThoughItsTopicIsDeleted) {
   EXPECT_EQ(node.described().transaction_state, "CompleteCommit");
 }
 
+TEST(Transactions, AShardThatIsLoadedAgainInItsEpochWritesEachMarkerOnce) {
+  Transacting node;
+  const auto lead = [&](int32_t leader) {
+    node.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = node.topic.value, .leader = leader}, 1);
+    node.publish();
+  };
+  node.add();
+  ASSERT_EQ(node.write(node.records(0), 11), NONE);
+  lead(-1);
+  ASSERT_EQ(node.end(4), NONE);
+  for (int i = 0; i < 20; ++i) node.pass(std::chrono::milliseconds(50));
+  auto& partitions = node.broker->partitions();
+  for (const bool leads : {false, true})
+    partitions.on_leadership(*partitions.find("__transaction_state", 0).partition, leads);
+  node.pass(std::chrono::milliseconds(1));
+  lead(1);
+  for (int i = 0; i < 100; ++i) node.pass(std::chrono::milliseconds(10));
+  EXPECT_EQ(node.described().transaction_state, "CompleteCommit");
+  EXPECT_EQ(partitions.find("t", 0).partition->log()->log_end_offset(), 2);
+}
+
 TEST(Transactions, OffsetsAreVerifiedLikeRecords) {
   Transacting node;
   const auto commit = [&](int16_t version, int32_t partition = 0) {

@@ -77,7 +77,7 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
   for (const auto& entry : left) {
     const auto offset = parse_segment_file_name(entry.name);
     if (!offset || entry.is_directory) continue;
-    const bool is_index = has_suffix(entry.name, index_suffix) || has_suffix(entry.name, time_index_suffix) || has_suffix(entry.name, transaction_index_suffix);
+    const bool is_index = has_suffix(entry.name, index_suffix) || has_suffix(entry.name, time_index_suffix);
     if (is_index && !files.exists(io::join(directory, segment_file_name(*offset, log_suffix)))) {
       notices.push_back({Notice::Level::warning, fmt::format("{} has no segment and is removed", io::join(directory, entry.name))});
       TRY_VOID(files.remove(io::join(directory, entry.name)));

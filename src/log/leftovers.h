@@ -15,6 +15,7 @@
 
 namespace castellan::log {
 
+// A transaction index without a segment stays: the repair of a lost segment needs it.
 Result<void> remove_leftovers(io::FileSystem& files, const std::string& directory, std::vector<Notice>& notices);
 
 }  // namespace castellan::log

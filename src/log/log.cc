@@ -135,7 +135,7 @@ Result<AppendResult> Log::append_batches(BytesView bytes, WallTime now) {
   // Old messages have neither epochs nor producers, and a compressed one tells only the last of its offsets.
   const auto is_old = [bytes](const BatchPlace& batch) { return record::is_old(record::BatchView(bytes.subspan(batch.position))); };
   TRY_VOID(maybe_roll(bytes.size(), is_old(batches_.front()) ? log_end_offset_ : result.first_offset, result.last_offset, result.max_timestamp, now));
-  // The new segment begins after a gap that compaction has left. If the append fails, the log ends there, as it would after a restart.
+  // The new segment may begin after a gap of more offsets than a segment can have. If the append fails, the log ends there, as it would after a restart.
   log_end_offset_ = std::max(log_end_offset_, active().base_offset());
   std::optional<LeaderEpochCache> epochs_before;
   auto appended = [&]() -> Result<void> {

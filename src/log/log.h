@@ -235,10 +235,14 @@ class Log {
 
   // --- damage
   const std::vector<DamagedRange>& damaged_ranges() const { return damaged_; }
-  // Where the recovery has found segments that may not fit together, in order. Nothing is dropped: only another replica can tell.
-  std::vector<SegmentBoundary> take_unconfirmed_boundaries() { return std::exchange(unconfirmed_, {}); }
-  // The offsets that are missing there count as damage, also in a compacted log.
-  void report_gap(const SegmentBoundary& boundary);
+  // Where a recovery has found segments that may not fit together, in order. Nothing is dropped: only another replica can tell. Every open
+  // finds them again, until one of the next two is called.
+  const std::vector<SegmentBoundary>& unconfirmed_boundaries() const { return unconfirmed_; }
+  void confirm_boundaries();
+  // The offsets that are missing at them count as damage from now on, also in a compacted log.
+  void report_unconfirmed_gaps();
+  // A reader has passed from one segment's end to the next one's beginning. Missing offsets count as damage unless compaction explains them.
+  void check_boundary(const SegmentBoundary& boundary, bool is_lost = false);
   // The next piece, about max_bytes, that this process has neither written nor checked; nothing when all is checked (log/verify.h).
   std::optional<VerifyTask> begin_verify(uint64_t max_bytes);
   // The next piece of a pass over all segments, checked before or not. Nothing at the end of the pass; the next call starts another.
@@ -307,6 +311,11 @@ class Log {
   void add_damage(SegmentMap::const_iterator segment, const BadBytes& bad);
   // The last batch of a sealed segment ends at `next_offset`. `is_lost`: compaction does not explain it, by other evidence.
   void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset, bool is_lost = false);
+  // Without space or a descriptor the mark is left out, and only this process knows.
+  void set_mark(int64_t next_base, std::string_view suffix);
+  void remove_mark(int64_t next_base, std::string_view suffix);
+  void mark_gap(int64_t next_base);
+  void remove_stale_gap_marks();
   void notice(Notice::Level level, std::string text) { notices_.push_back({level, std::move(text)}); }
   std::string path(std::string_view name) const { return io::join(directory_, name); }
 
@@ -331,6 +340,7 @@ class Log {
   std::optional<std::pair<int64_t, Bytes>> unwritten_snapshot_;
   std::optional<PendingSwap> swap_;
   std::set<int64_t> reported_gaps_;  // by their end offsets
+  std::set<int64_t> marked_gaps_;    // likewise: compaction does not explain them
   bool repairs_gaps_ = false;
   bool was_compacted_ = false;       // batches inside a segment do not follow one another
   // Where the scrub goes on. The position counts only in that very segment.

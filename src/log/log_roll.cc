@@ -49,7 +49,9 @@ Result<void> Log::maybe_roll(size_t incoming, int64_t first_offset, int64_t last
     TRY(due, segment.indexes_full(config_.segment_index_bytes));
   }
   if (!due) return {};
-  return roll_at(std::max(first_offset, log_end_offset_), now);
+  // Also where the batches begin after a gap that compaction has left: a gap between two segments stands for a loss.
+  const bool fits = last_offset - log_end_offset_ <= INT32_MAX;
+  return roll_at(fits ? log_end_offset_ : std::max(first_offset, log_end_offset_), now);
 }
 
 Result<void> Log::roll(WallTime now) {

@@ -67,6 +67,8 @@ Result<bool> Log::truncate_to(int64_t offset) {
     return planted(Fault::sequences_survive_cut) ? Result<void>{} : load_producers({});
   };
   TRY_VOID(or_fail(cut()));
+  remove_stale_gap_marks();
+  for (; !unconfirmed_.empty() && unconfirmed_.back().next_base > end; unconfirmed_.pop_back()) remove_mark(unconfirmed_.back().next_base, unconfirmed_suffix);
   set_high_watermark(high_watermark_);
   return true;
 }
@@ -100,6 +102,8 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   TRY_VOID(or_fail(cut()));
   producers_.clear();
   damaged_.clear();
+  confirm_boundaries();
+  remove_stale_gap_marks();
   log_start_offset_ = log_end_offset_ = high_watermark_ = offset;
   return {};
 }

@@ -5,46 +5,17 @@
 
 #include <gtest/gtest.h>
 
-#include "log/log_testing.h"
+#include "log/lost_files_testing.h"
 #include "log/repair.h"
 #include "log/salvage.h"
 #include "log/segment.h"
+#include "protocol/record/builder.h"
 #include "protocol/record/control.h"
 
 namespace castellan::log {
 namespace lost_files_test {
 
 using Operation = io::MemoryFileSystem::Operation;
-
-class LostFiles : public LogTest {
- protected:
-  LostFiles() {
-    bench_.config.segment_bytes = 200;  // two batches
-    bench_.config.is_partition = true;
-  }
-  // Offsets 0 to 5 in three segments, flushed and not closed.
-  void fill() {
-    const auto log = bench_.open();
-    for (int i = 0; i < 6; ++i) bench_.append(*log, 1);
-    ASSERT_EQ(log->segments().size(), 3U);
-    ASSERT_TRUE(log->flush());
-  }
-  void remove(int64_t base, std::initializer_list<std::string_view> suffixes) {
-    for (const auto suffix : suffixes) ASSERT_TRUE(bench_.files.remove(bench_.path(segment_file_name(base, suffix))));
-  }
-  void flip_last_byte_of(int64_t base) {
-    const auto file = *bench_.files.open(bench_.path(segment_file_name(base, log_suffix)), io::OpenMode::read_write);
-    Bytes byte(1);
-    ASSERT_TRUE(file->read_at(*file->size() - 1, byte));
-    byte[0] ^= 1;
-    ASSERT_TRUE(file->write_at(*file->size() - 1, byte));
-  }
-  static std::string errors_of(Log& log) {
-    std::string text;
-    for (const Notice& notice : log.take_notices()) text += notice.level == Notice::Level::error ? notice.text : "";
-    return text;
-  }
-};
 
 TEST_F(LostFiles, offsets_go_on_where_the_other_files_tell_the_end) {
   fill();
@@ -108,6 +79,35 @@ TEST_F(LostFiles, a_repair_that_brings_a_producers_last_batch_back_brings_its_se
   EXPECT_NE(bench_.open()->producers().find(7), nullptr);
 }
 
+TEST_F(LostFiles, a_lost_segment_of_a_compacted_log_is_damage_at_every_start_until_it_is_dismissed) {
+  bench_.config.cleanup_compact = true;
+  fill();
+  remove(2, {log_suffix});
+  bench_.options.recovery_point = 6;
+  for (int start = 0; start < 2; ++start) ASSERT_EQ(bench_.open()->damaged_ranges().size(), 1U) << start;
+  bench_.open()->dismiss_gap(bench_.path(segment_file_name(2, log_suffix)));
+  EXPECT_TRUE(bench_.open()->damaged_ranges().empty());
+}
+
+TEST_F(LostFiles, the_segments_of_a_copy_of_a_compacted_log_meet) {
+  const auto log = bench_.open();
+  for (int64_t offset = 0; offset < 60; offset += 10) {
+    record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 0});
+    builder.append(1000, as_bytes("key"), as_bytes("value"));
+    ASSERT_TRUE(log->append_as_follower(builder.finish(), WallTime{1000}));
+  }
+  ASSERT_EQ(log->segments().size(), 3U);
+  EXPECT_TRUE(bench_.open()->unconfirmed_boundaries().empty());
+}
+
+TEST_F(LostFiles, salvage_gives_up_a_gap_and_only_when_it_is_told_to) {
+  fill();
+  remove(2, {log_suffix});
+  const std::string folder = bench_.open()->directory();
+  for (const bool apply : {false, true}) ASSERT_EQ(salvage(bench_.files, folder, bench_.options, apply)->size(), 1U);
+  EXPECT_TRUE(bench_.open()->damaged_ranges().empty());
+}
+
 TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) {
   fill();
   remove(4, {log_suffix});
@@ -133,6 +133,7 @@ TEST_F(LostFiles, a_later_epoch_replaces_one_without_records_at_the_same_offset)
 
 // The real file system says so when the descriptor that it got is above the partitions' share.
 TEST_F(LostFiles, an_append_that_fails_after_a_roll_beyond_a_gap_leaves_the_end_in_the_new_segment) {
+  constexpr int64_t far = int64_t{1} << 32;
   const auto log = bench_.open();
   bench_.append(*log, 1);
   const auto batch_at = [](int64_t offset) {
@@ -143,11 +144,11 @@ TEST_F(LostFiles, an_append_that_fails_after_a_roll_beyond_a_gap_leaves_the_end_
   bench_.files.fail_when([](Operation operation, const std::string& path) {
     return operation == Operation::write && path.ends_with(log_suffix) ? std::optional(ENOSPC) : std::nullopt;
   });
-  EXPECT_FALSE(log->append_as_follower(batch_at(20), WallTime{1000}));
+  EXPECT_FALSE(log->append_as_follower(batch_at(far), WallTime{1000}));
   bench_.files.fail_when(nullptr);
-  EXPECT_EQ(log->log_end_offset(), 20);
+  EXPECT_EQ(log->log_end_offset(), far);
   EXPECT_FALSE(log->append_as_follower(batch_at(1), WallTime{1000}));
-  EXPECT_TRUE(log->append_as_follower(batch_at(20), WallTime{1000}));
+  EXPECT_TRUE(log->append_as_follower(batch_at(far), WallTime{1000}));
 }
 
 TEST_F(LostFiles, a_roll_whose_file_was_made_before_the_open_failed_leaves_no_segment) {

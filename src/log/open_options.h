@@ -53,6 +53,8 @@ struct OpenOptions {
   bool only_replica = false;
   // Other replicas may have what is missing between two segments, so that counts as damage unless the log is compacted.
   bool repairs_gaps = false;
+  // This process has had the log open, so no power cut has come between its segments.
+  bool is_reopened = false;
   // The folder is known to have held records.
   bool had_records = false;
   // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point

@@ -18,6 +18,7 @@ Result<void> Recovery::run() {
   TRY_VOID(open_segments());
   TRY_VOID(load_epochs());
   TRY_VOID(check_for_lost_files());
+  for (const int64_t base : transaction_indexes_) TRY_VOID(check_transaction_index(base));
   log_.damaged_ = options_.known_damage;
   log_.repairs_gaps_ = options_.repairs_gaps;
   if (options_.clean_shutdown) {
@@ -47,18 +48,21 @@ Result<void> Recovery::open_segments() {
     }
     const auto offset = parse_segment_file_name(entry.name);
     if (!offset || entry.is_directory) continue;
-    if (entry.name == segment_file_name(*offset, transaction_index_suffix)) TRY_VOID(check_transaction_index(*offset));
+    if (entry.name == segment_file_name(*offset, transaction_index_suffix)) transaction_indexes_.push_back(*offset);
     if (entry.name == segment_file_name(*offset, rescan_suffix)) {
       rescan_marks_.push_back(log_.path(entry.name));
       options_.clean_shutdown = false;
       scan_from_ = std::min(scan_from_, *offset);
     }
+    if (entry.name == segment_file_name(*offset, unconfirmed_suffix)) unconfirmed_.insert(*offset);
+    if (entry.name == segment_file_name(*offset, gap_suffix)) log_.marked_gaps_.insert(*offset);
     if (entry.name != segment_file_name(*offset, log_suffix)) continue;
     TRY(log_.segments_[*offset], Segment::open(log_.files_, log_.directory_, *offset, false, options_.now.milliseconds));
   }
   if (log_.segments_.empty()) {
     if (options_.had_records)
       log_.notice(Notice::Level::error, fmt::format("{} has held records, but none of its segment files is there any more", log_.directory_));
+    for (const int64_t base : std::exchange(transaction_indexes_, {})) TRY_VOID(check_transaction_index(base));
     TRY_VOID(add_segment(options_.log_start_offset));
   }
   log_.set_segment_limits();
@@ -80,6 +84,7 @@ Result<void> Recovery::check_for_lost_files() {
 // An empty segment is what a repair fills. At the front it also keeps the log start, or this replica's followers would delete those records too.
 Result<void> Recovery::add_lost_segments(int64_t known_start) {
   const int64_t first_base = log_.segments_.begin()->first;
+  std::vector<int64_t> lost;
   for (const int64_t base : evidence_.orphans) {
     const auto after = log_.segments_.upper_bound(base);
     if (after == log_.segments_.end() || (base < first_base && known_start == first_base)) continue;
@@ -88,14 +93,15 @@ Result<void> Recovery::add_lost_segments(int64_t known_start) {
       if (end_before > base) continue;  // a compacted segment covers it
     }
     TRY_VOID(add_segment(base));
-    lost_segments_.insert(base);
+    lost.push_back(base);
   }
   if (known_start < log_.segments_.begin()->first) {
     constexpr int64_t max_batch_offsets = 1 << 20;  // DeleteRecords may have left the log start inside a batch
     const int64_t base = std::max<int64_t>(known_start - max_batch_offsets, 0);
     TRY_VOID(add_segment(base));
-    lost_segments_.insert(base);
+    lost.push_back(base);
   }
+  for (const int64_t base : lost) log_.mark_gap(log_.segments_.upper_bound(base)->first);
   if (known_start < first_base) options_.log_start_offset = known_start;
   log_.set_segment_limits();
   return {};
@@ -103,7 +109,12 @@ Result<void> Recovery::add_lost_segments(int64_t known_start) {
 
 // Only a scan can rebuild it.
 Result<void> Recovery::check_transaction_index(int64_t base) {
-  const auto read = TransactionIndex::read(log_.files_, log_.path(segment_file_name(base, transaction_index_suffix)));
+  const std::string path = log_.path(segment_file_name(base, transaction_index_suffix));
+  if (!log_.segments_.contains(base)) {
+    log_.notice(Notice::Level::warning, fmt::format("{} has no segment and is removed", path));
+    return log_.files_.remove(path);
+  }
+  const auto read = TransactionIndex::read(log_.files_, path);
   if (read) return {};
   if (read.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(read.error());
   log_.notice(Notice::Level::warning, read.error().message + "; it is made anew from the log");
@@ -192,11 +203,32 @@ Result<void> Recovery::place_positions() {
   log_.set_segment_limits();
   log_.last_flush_ms_ = options_.now.milliseconds;
   for (size_t i = 0; i < bad_.size(); ++i) log_.add_damage(log_.segments_.find(damage_[i]), bad_[i]);
+  TRY_VOID(load_marked_boundaries());
   for (auto segment = log_.segments_.begin(); segment != log_.segments_.end(); ++segment) {
-    if (segment->second->size() == 0) log_.check_for_gap(segment, segment->first, lost_segments_.contains(segment->first));
+    if (segment->second->size() == 0) log_.check_for_gap(segment, segment->first);
     else if (const auto end = scanned_ends_.find(segment->first); end != scanned_ends_.end()) log_.check_for_gap(segment, end->second);
   }
   std::erase_if(log_.damaged_, [this](const DamagedRange& range) { return range.first_offset > log_.log_end_offset_; });
+  return {};
+}
+
+Result<void> Recovery::load_marked_boundaries() {
+  const auto boundary_before = [this](int64_t next_base) -> Result<std::optional<SegmentBoundary>> {
+    const auto next = log_.segments_.find(next_base);
+    if (next == log_.segments_.end() || next == log_.segments_.begin() || next_base <= log_.log_start_offset_) return std::nullopt;
+    TRY(const int64_t end, std::prev(next)->second->read_next_offset());
+    return SegmentBoundary{std::min(end, next_base), next_base};
+  };
+  for (const int64_t next_base : std::set(log_.marked_gaps_)) {
+    TRY(const auto boundary, boundary_before(next_base));
+    if (boundary) log_.check_boundary(*boundary, true);
+  }
+  log_.remove_stale_gap_marks();
+  for (const int64_t next_base : unconfirmed_) {
+    TRY(const auto boundary, boundary_before(next_base));
+    if (boundary) log_.unconfirmed_.push_back(*boundary);
+    else log_.remove_mark(next_base, unconfirmed_suffix);
+  }
   return {};
 }
 

@@ -37,6 +37,7 @@ class Recovery {
   void note_epoch(const record::BatchView& batch);
   void drop_epochs_that_are_not_there(const record::BatchView& batch);
   Result<void> place_positions();
+  Result<void> load_marked_boundaries();
   Result<void> go_on_at_known_end();
 
   // --- recovery_scan.cc
@@ -47,7 +48,7 @@ class Recovery {
   Result<void> scan_unsynced();
   Result<void> check_cancelled() const;
   Result<void> store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned,
-                             const std::vector<BadBytes>& bad) const;
+                             const std::vector<BadBytes>& bad, int64_t scanned_end) const;
   Result<void> scan(Log::SegmentMap::iterator at);
   bool file_confirms_epoch_start(const record::BatchView& batch) const;
   void note_unconfirmed(SegmentBoundary boundary);
@@ -66,8 +67,9 @@ class Recovery {
   OpenOptions options_;
   FolderEvidence evidence_;
   std::vector<std::string> rescan_marks_;
-  std::set<int64_t> lost_segments_;  // empty ones stand in their place
-  std::optional<int64_t> filled_;    // where the log ended before it was continued at known_end
+  std::vector<int64_t> transaction_indexes_;  // by base offset
+  std::set<int64_t> unconfirmed_;             // boundaries, by the base offsets of the segments behind them
+  std::optional<int64_t> filled_;             // where the log ended before it was continued at known_end
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;

@@ -92,14 +92,17 @@ Result<void> Recovery::check_cancelled() const {
   return {};
 }
 
-// A marker may lie in damaged bytes, and then only the old index knows that its transaction was aborted.
+// A marker may lie in damaged bytes or in a sealed segment's lost end, and then only the old index knows that its
+// transaction was aborted.
 Result<void> Recovery::store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned,
-                                     const std::vector<BadBytes>& bad) const {
+                                     const std::vector<BadBytes>& bad, int64_t scanned_end) const {
   const auto old = segment.aborted();
   if (!old && old.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(old.error());
-  if (old && !bad.empty()) {
-    const int64_t end_offset = segment.limit_offset() == INT64_MAX ? options_.recovery_point : segment.limit_offset();
+  const bool is_sealed = segment.limit_offset() != INT64_MAX;
+  if (old && (!bad.empty() || is_sealed)) {
+    const int64_t end_offset = is_sealed ? segment.limit_offset() : options_.recovery_point;
     const auto is_lost = [&](const AbortedTransaction& entry) {
+      if (is_sealed && entry.last_offset >= scanned_end && entry.last_offset < end_offset) return true;
       return std::ranges::any_of(bad, [&](const BadBytes& range) {
         return entry.last_offset >= range.next_offset &&
                entry.last_offset < (range.good_follows ? range.resumed_offset : end_offset);
@@ -137,7 +140,7 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     log_.was_compacted_ |= batch->base_offset() > next_offset && scanner.bad().empty();
     next_offset = batch->next_offset();
   }
-  TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad()));
+  TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad(), next_offset));
   if (!is_last) TRY_VOID(segment.seal());
   if (!is_last && !rescan_marks_.empty()) {
     TRY_VOID(log_.take_producer_snapshot(std::next(at)->first));
@@ -174,7 +177,9 @@ bool Recovery::file_confirms_epoch_start(const record::BatchView& batch) const {
 
 void Recovery::note_unconfirmed(SegmentBoundary boundary) {
   const int64_t synced_end = std::max({options_.recovery_point, options_.compacted_end, options_.log_start_offset});
-  if (boundary.next_base > synced_end) log_.unconfirmed_.push_back(boundary);
+  if (boundary.next_base <= synced_end || !log_.config_.is_partition || options_.only_replica || options_.is_reopened)
+    return;
+  if (unconfirmed_.insert(boundary.next_base).second) log_.set_mark(boundary.next_base, unconfirmed_suffix);
 }
 
 // The end of the last segment is known: bad bytes there are a tear or damage.

@@ -8,6 +8,7 @@
 #include "log/segment.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/control.h"
+#include "protocol/record/reader.h"
 
 namespace castellan::log {
 
@@ -29,6 +30,13 @@ std::vector<DamagedRange> ranges_of(const std::vector<BadBytes>& bad, const std:
                       .reason = bytes.reason});
   }
   return ranges;
+}
+
+bool is_abort_marker(const record::BatchView& batch) {
+  if (!batch.is_control()) return false;
+  record::RecordReader reader(batch);
+  record::Record record;
+  return reader.next(record).value_or(false) && record::parse_control_key(record.key) == record::ControlType::abort;
 }
 
 }  // namespace
@@ -60,6 +68,8 @@ Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range,
   TRY(const auto* aborted, segment.aborted());
   task->aborted_ = *aborted;
   task->may_have_gaps_ = config_.cleanup_compact || was_compacted_;
+  task->may_lack_tombstones_ =
+      config_.cleanup_compact && now.milliseconds - task->modified_ms_ >= config_.delete_retention_ms;
   task->has_open_transaction_ = producers_.first_undecided_offset().value_or(INT64_MAX) < task->end_offset_;
   for (const AbortedTransaction& entry : *aborted) {
     if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
@@ -151,6 +161,7 @@ Result<void> RepairTask::end_range() {
   }
   skipped_ = 0;
   took_any_ = false;
+  taken_bytes_ = 0;
   if (++range_ < ranges_.size()) next_offset_ = ranges_[range_].first_offset;
   return {};
 }
@@ -164,6 +175,17 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
     return fail(ErrorCode::INVALID_RECORD,
                 "the batch of offsets {} to {} and epoch {} does not fit offsets {} to {} of {}", batch.base_offset(),
                 batch.last_offset(), batch.leader_epoch(), next_offset_, range.end_offset - 1, source_path_);
+  }
+  taken_bytes_ += batch.is_control() ? 0 : batch.size();
+  if (may_lack_tombstones_ && !range.is_gap() && taken_bytes_ > range.length) {
+    return fail(ErrorCode::INVALID_RECORD,
+                "the leader has compacted offsets {} to {} less than {} had, and deleted records might come back",
+                range.first_offset, range.end_offset - 1, source_path_);
+  }
+  // The transaction index may have been lost with the batches.
+  if (range.is_gap() && is_abort_marker(batch)) {
+    has_unindexed_abort_ |=
+        std::ranges::find(aborted_, batch.base_offset(), &AbortedTransaction::last_offset) == aborted_.end();
   }
   TRY_VOID(copy_kept_bytes());
   TRY_VOID(write(batch.bytes()));
@@ -194,7 +216,32 @@ Result<void> RepairTask::restore_abort_markers(int64_t end) {
   return {};
 }
 
+// Damage in a compacted segment reaches over the gaps around its batch, where the other replica may still have records.
+Result<std::optional<record::BatchView>> RepairTask::find_original(BytesView batches) const {
+  const DamagedRange& range = ranges_[range_];
+  if (!may_have_gaps_ || took_any_ || skipped_ > 0 || range.length < record::batch_header_size) return std::nullopt;
+  Bytes header(record::batch_header_size);
+  TRY_VOID(source_->read_at(range.position, header));
+  const record::BatchView damaged{BytesView(header)};
+  std::vector<record::BatchView> same_checksum;
+  std::optional<record::BatchView> same_offset;
+  record::BatchScanner scanner(batches);
+  for (auto batch = scanner.next(); batch && *batch; batch = scanner.next()) {
+    const record::BatchView& one = **batch;
+    if (one.size() != range.length || one.next_offset() > range.end_offset || !one.crc_valid()) continue;
+    if (one.crc() == damaged.crc()) same_checksum.push_back(one);
+    if (one.base_offset() == damaged.base_offset()) same_offset = one;
+  }
+  // Either field may be the damaged one, and batches with equal records have equal checksums.
+  return same_checksum.size() == 1 ? same_checksum.front() : same_offset;
+}
+
 Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
+  TRY(const auto original, find_original(batches));
+  if (original) {
+    TRY_VOID(take(*original, compare_epochs));
+    return end_range();
+  }
   const int64_t end = ranges_[range_].end_offset;
   record::BatchScanner scanner(batches);
   for (bool first = true; *wanted() < end; first = false) {
@@ -205,6 +252,10 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
     if (!batch || !*batch) return {};
     // The other replica has lost these offsets too.
     if ((*batch)->base_offset() >= end && !may_have_gaps_ && !ranges_[range_].is_gap()) return keep();
+    // Or some of them. What a salvage puts in their place has no records of a client.
+    const bool has_records = (*batch)->records_count() > 0 && !(*batch)->is_control();
+    if (!may_have_gaps_ && !ranges_[range_].is_gap() && has_records)
+      skipped_ += std::max<int64_t>((*batch)->base_offset() - *wanted(), 0);
     TRY_VOID(restore_abort_markers(std::min((*batch)->base_offset(), end)));
     if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
     TRY_VOID(take(**batch, compare_epochs));
@@ -249,8 +300,8 @@ Result<void> RepairTask::install() {
     return io::join(directory_, segment_file_name(base_offset_, suffix));
   };
   // But a scan that misses a commit marker would reopen a transaction that the log knows to have ended.
-  if ((has_transactions_ && has_open_transaction_) ||
-      ((has_transactions_ || has_unknown_sequences_) && !lacks_offsets_))
+  const bool is_whole = (has_transactions_ || has_unknown_sequences_) && !lacks_offsets_;
+  if (is_whole || has_unindexed_abort_ || (has_transactions_ && has_open_transaction_))
     TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
   // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.
   for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files_->remove(path_of(suffix)));

@@ -34,7 +34,8 @@ class RepairTask {
   // False when the range lacks nothing (its bytes held no offset, or deleted ones): add() takes no batches then.
   bool needs_batches() const { return *wanted() < ranges_[range_].end_offset; }
   // Batches of another replica from wanted() on; those behind the range are ignored. CORRUPT_MESSAGE when the first
-  // one is damaged too. INVALID_RECORD when they do not fit this log's offsets or, with `compare_epochs`, its epochs.
+  // one is damaged too. INVALID_RECORD when they do not fit this log's offsets or, with `compare_epochs`, its epochs,
+  // or when they would bring back records that this replica has compacted away.
   Result<void> add(BytesView batches, bool compare_epochs);
   // wanted() cannot be had: the damaged bytes stay. It moves on by growing steps, since later batches may be intact.
   Result<void> keep();
@@ -67,6 +68,8 @@ class RepairTask {
   Result<void> copy_kept_bytes();
   Result<void> write(BytesView bytes);
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
+  // The batch among `batches` that the damaged bytes were, if they were one.
+  Result<std::optional<record::BatchView>> find_original(BytesView batches) const;
   Result<void> restore_abort_markers(int64_t end);
   Result<void> end_range();
 
@@ -97,6 +100,9 @@ class RepairTask {
   bool took_any_ = false;    // of that range
   bool improved_ = false;
   bool has_transactions_ = false;
+  bool has_unindexed_abort_ = false;
+  bool may_lack_tombstones_ = false;    // or markers: the cleaner has had the time to remove later ones
+  uint64_t taken_bytes_ = 0;            // of that range, without markers
   bool has_unknown_sequences_ = false;  // a producer's last batch is among those that were taken
   bool lacks_offsets_ = false;          // compaction has removed them, or they were given up
   bool has_open_transaction_ = false;   // by the log, since before this segment's end

@@ -71,6 +71,7 @@ Result<int> Log::delete_old_segments(WallTime now, bool disk_full) {
   TRY_VOID(advance_log_start(new_start));
   TRY_VOID(or_fail(remove_segments(segments_.begin(), end, now, false)));
   std::erase_if(damaged_, [new_start](const DamagedRange& range) { return range.end_offset <= new_start; });
+  remove_stale_gap_marks();
   TRY_VOID(write_epochs_if_possible());
   return count;
 }

@@ -98,29 +98,6 @@ Result<void> Log::finish_verify(VerifyTask& task) {
   return {};
 }
 
-void Log::check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset, bool is_lost) {
-  const auto next = std::next(segment);
-  if (next == segments_.end() || std::max(next_offset, log_start_offset_) >= next->first || (!is_lost && (config_.cleanup_compact || was_compacted_))) return;
-  if (!config_.is_partition || !reported_gaps_.insert(next->first).second) return;
-  const Segment& bytes = *segment->second;
-  DamagedRange gap{.first_offset = next_offset, .end_offset = next->first, .file = bytes.path(), .position = bytes.size(), .reason = "the file ends before them"};
-  const auto is_known = [&](const DamagedRange& range) { return range.file == gap.file && range.end_offset == gap.end_offset; };
-  if (std::ranges::any_of(damaged_, is_known)) return;
-  notice(Notice::Level::error, fmt::format("offsets {} to {} are missing behind the end of {}", next_offset, next->first - 1, gap.file));
-  if (repairs_gaps_ || is_lost) damaged_.insert(std::ranges::upper_bound(damaged_, next_offset, {}, &DamagedRange::first_offset), std::move(gap));
-}
-
-void Log::report_gap(const SegmentBoundary& boundary) {
-  const auto next = segments_.find(boundary.next_base);
-  if (next == segments_.end() || next == segments_.begin()) return;
-  reported_gaps_.erase(boundary.next_base);
-  check_for_gap(std::prev(next), boundary.end_offset, true);
-}
-
-void Log::dismiss_gap(const std::string& file) {
-  std::erase_if(damaged_, [&](const DamagedRange& range) { return range.is_gap() && range.file == file; });
-}
-
 void Log::set_config(const LogConfig& config) {
   config_ = config;
   was_compacted_ |= config.cleanup_compact;

@@ -87,7 +87,11 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
   if (!partition) return;
   Load& load = loading_.at(index);
   const int64_t end = partition->log()->log_end_offset();
-  if (auto taken = take_in(slice, end, context_.now().wall, load.next_offset, *loading_shard(index)); !taken) {
+  auto taken = take_in(slice, end, context_.now().wall, load.next_offset, *loading_shard(index));
+  // Reads pass over missing offsets. A group would seem to have committed nothing.
+  if (taken && load.next_offset >= end && !partition->damage().empty())
+    taken = fail(ErrorCode::CORRUPT_MESSAGE, "{}", partition->damage().front().text());
+  if (!taken) {
     if (!slice && slice.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
       // The disk's error either ends this leadership, or is a lack of descriptors that passes.
       partitions_.on_storage_error(*partition, slice.error());

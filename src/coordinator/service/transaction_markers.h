@@ -16,28 +16,30 @@ namespace castellan::coordinator {
 
 class MarkerSender {
  public:
-  // `shard` is the partition of __transaction_state that sends. Never called from inside send.
+  // `shard` is the partition of __transaction_state that sends. `load` tells its instances apart: one that is recovered
+  // is loaded again in the same epoch, and sends its markers again. Never called from inside send.
   struct Listener {
-    std::function<bool(int32_t shard, int32_t coordinator_epoch)> is_current;
+    std::function<bool(int32_t shard, uint64_t load)> is_current;
     std::function<void(int32_t shard, transaction::MarkersWritten written)> on_written;
   };
 
   MarkerSender(store::Context& context, Peers& peers, Listener listener);
 
-  void send(int32_t shard, transaction::SendMarkers markers) { route({std::move(markers), shard}); }
+  void send(int32_t shard, uint64_t load, transaction::SendMarkers markers) {
+    route({std::move(markers), shard, load});
+  }
 
  private:
   struct Delivery : transaction::SendMarkers {
     int32_t shard = 0;
+    uint64_t load = 0;
     int failures = 0;
 
     int64_t key() const { return producer.id; }
   };
   using Errors = std::map<TopicPartition, ErrorCode>;
 
-  bool is_current(const Delivery& delivery) const {
-    return listener_.is_current(delivery.shard, delivery.marker.coordinator_epoch);
-  }
+  bool is_current(const Delivery& delivery) const { return listener_.is_current(delivery.shard, delivery.load); }
   void route(Delivery delivery);
   void ask(NodeId broker, std::vector<Delivery> deliveries);
   void on_answer(Delivery delivery, const Errors& errors);

@@ -18,11 +18,8 @@ Transactions::Transactions(store::Context& context, store::Partitions& partition
                .waits_for_commit = true}),
       next_producer_id_(std::move(next_producer_id)),
       markers_(context, peers,
-               {.is_current =
-                    [this](int32_t partition, int32_t epoch) {
-                      const auto* shard = shards_.active(partition);
-                      return shard && shard->coordinator_epoch() == epoch;
-                    },
+               {.is_current = [this](int32_t partition,
+                                     uint64_t load) { return shards_.active(partition) && loads_[partition] == load; },
                 .on_written = std::bind_front(&Transactions::step, this)}) {}
 
 void Transactions::configure() {
@@ -58,6 +55,7 @@ void Transactions::step(int32_t partition, transaction::Input input) {
 
 void Transactions::on_event(runtime::Event event) {
   const auto make = [this](const runtime::BecameLeader& leader) {
+    ++loads_[leader.partition];
     return std::make_unique<transaction::Shard>(configuration_, leader.leader_epoch);
   };
   shards_.step(context_.now(), event, make, std::bind_front(&Transactions::collect, this));
@@ -79,7 +77,7 @@ bool Transactions::perform_actions() {
     } else if (const auto* reply = std::get_if<transaction::Reply>(&action)) {
       answer(reply->token, reply->answer);
     } else if (auto* markers = std::get_if<transaction::SendMarkers>(&action)) {
-      markers_.send(partition, std::move(*markers));
+      markers_.send(partition, loads_[partition], std::move(*markers));
     } else if (auto* needs = std::get_if<transaction::NeedsProducerId>(&action)) {
       next_producer_id_([this, request = std::move(needs->request)](const Result<int64_t>& id) mutable {
         if (!id) return answer(request.token, {id.error().code});

@@ -39,6 +39,7 @@ class Transactions : public Runtime {
   NextProducerId next_producer_id_;
   transaction::Configuration configuration_;
   runtime::Shards<transaction::Shard> shards_;
+  std::map<int32_t, uint64_t> loads_;  // how often each shard was created
   MarkerSender markers_;
   std::vector<std::pair<int32_t, transaction::Action>> actions_;  // with the partition whose they are
   std::map<runtime::Token, Reply> waiting_;

@@ -30,13 +30,12 @@ auto BoundaryChecks::while_running(const CheckPtr& check, Step step) {
 bool BoundaryChecks::start(store::Partition& partition) {
   if (checks_.contains(partition.id())) return true;
   const log::Log& log = *partition.log();
-  auto& boundaries = partition.unconfirmed_boundaries;
-  std::erase_if(boundaries, [&](const log::SegmentBoundary& boundary) {
-    return boundary.next_base <= log.log_start_offset() || boundary.next_base > log.log_end_offset();
-  });
+  const auto& boundaries = log.unconfirmed_boundaries();
   if (boundaries.empty()) return false;
+  // A leader may be adding a replica to the ISR that has fetched before.
   const auto& metadata = partition.metadata();
-  if (image::contains(metadata.isr(), context_.node_id) || image::contains(metadata.elr(), context_.node_id)) {
+  if (partition.has_served || image::contains(metadata.isr(), context_.node_id) ||
+      image::contains(metadata.elr(), context_.node_id)) {
     keep_log(partition);
     return false;
   }
@@ -53,9 +52,9 @@ bool BoundaryChecks::start(store::Partition& partition) {
 }
 
 void BoundaryChecks::keep_log(store::Partition& partition) {
-  const auto boundaries = std::exchange(partition.unconfirmed_boundaries, {});
-  if (boundaries.empty() || partition.metadata().replicas().size() < 2) return;
-  for (const log::SegmentBoundary& boundary : boundaries) partition.log()->report_gap(boundary);
+  if (partition.log()->unconfirmed_boundaries().empty()) return;
+  if (partition.metadata().replicas().size() < 2) partition.log()->confirm_boundaries();
+  else partition.log()->report_unconfirmed_gaps();
   partitions_.note_damage(partition);
 }
 
@@ -72,7 +71,7 @@ void BoundaryChecks::fetch_later(const CheckPtr& check) {
 void BoundaryChecks::on_response(const CheckPtr& check, store::Partition& partition,
                                  const Result<LeaderClient::PartitionData>& data) {
   if (!data) {
-    if (data.error().code == ErrorCode::CORRUPT_MESSAGE) return finish(check, partition, Outcome::leader_damaged);
+    if (data.error().code == ErrorCode::CORRUPT_MESSAGE) return finish(check, partition, Outcome::leader_incomplete);
     if (data.error().code == ErrorCode::OFFSET_OUT_OF_RANGE) return skip_to_leaders_start(check, partition);
     return fetch_later(check);
   }
@@ -80,8 +79,11 @@ void BoundaryChecks::on_response(const CheckPtr& check, store::Partition& partit
   const Outcome outcome = compare(*check, partition, *data);
   if (outcome != Outcome::continues) return finish(check, partition, outcome);
   check->empty_responses = check->offset == asked ? check->empty_responses + 1 : 0;
-  if (check->offset >= data->high_watermark || check->empty_responses == max_empty_responses) {
-    check->differs_from = check->differs_from.value_or(check->offset);
+  const bool nothing_comes = check->empty_responses >= max_empty_responses && partition.log()->config().cleanup_compact;
+  if (nothing_comes || (check->offset >= data->high_watermark && check->differs_from))
+    return finish(check, partition, Outcome::leader_incomplete);
+  if (check->offset >= data->high_watermark) {
+    check->differs_from = check->offset;  // the rest is not committed, and cannot be compared
     return finish(check, partition, Outcome::compared);
   }
   if (check->offset == asked) fetch_later(check);
@@ -105,13 +107,20 @@ void BoundaryChecks::skip_to_leaders_start(const CheckPtr& check, store::Partiti
 BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Partition& partition,
                                                 const LeaderClient::PartitionData& data) {
   const log::Log& log = *partition.log();
-  const auto& boundaries = partition.unconfirmed_boundaries;
+  const auto& boundaries = log.unconfirmed_boundaries();
+  if (boundaries.empty()) return Outcome::compared;
   const int64_t last_boundary = boundaries.back().next_base;
   for (record::BatchScanner scanner(data.records.view);;) {
     const auto next = scanner.next();
-    if (!next || (*next && !(*next)->crc_valid())) return Outcome::leader_damaged;
+    if (!next || (*next && !(*next)->crc_valid())) return Outcome::leader_incomplete;
     if (!*next) return Outcome::continues;
     const record::BatchView& batch = **next;
+    // Reads pass over missing offsets. Only those that this replica lacks too are no loss.
+    const int64_t skipped_end = std::min(batch.base_offset(), log.log_end_offset());
+    const auto lacks_them_too = [&](const log::SegmentBoundary& boundary) {
+      return boundary.end_offset <= check.offset && skipped_end <= boundary.next_base;
+    };
+    check.leader_has_gap |= skipped_end > check.offset && std::ranges::none_of(boundaries, lacks_them_too);
     if (batch.base_offset() >= log.log_end_offset()) return Outcome::compared;
     const auto gap = std::ranges::find_if(boundaries, [&](const log::SegmentBoundary& boundary) {
       return std::max(boundary.end_offset, batch.base_offset()) < std::min(boundary.next_base, batch.next_offset());
@@ -121,6 +130,7 @@ BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Parti
       check.differs_from = check.differs_from.value_or(std::max(gap->end_offset, log.log_start_offset()));
     } else if (first <= last_boundary && log.leader_epochs().epoch_for_offset(first) != batch.leader_epoch()) {
       check.differs_from = check.differs_from.value_or(first);
+      check.has_stale_batches = true;
       return Outcome::compared;
     }
     check.offset = std::max(check.offset, batch.next_offset());
@@ -130,16 +140,23 @@ BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Parti
   }
 }
 
+void BoundaryChecks::truncate(store::Partition& partition, int64_t offset) {
+  spdlog::warn("{} may be incomplete from offset {} on: it is fetched again from broker {}", partition.name(), offset,
+               partition.leader());
+  if (const auto truncated = partitions_.truncate(partition, offset); !truncated)
+    partitions_.on_storage_error(partition, truncated.error());
+  else if (!partition.offline()) partition.log()->confirm_boundaries();
+  partitions_.update_resignation(partition);
+}
+
 void BoundaryChecks::finish(const CheckPtr& check, store::Partition& partition, Outcome outcome) {
   checks_.erase(partition.id());
-  if (outcome == Outcome::leader_damaged) {
+  if (outcome == Outcome::leader_incomplete || (check->leader_has_gap && !check->has_stale_batches)) {
     keep_log(partition);
-  } else if (partition.unconfirmed_boundaries.clear(); check->differs_from) {
-    spdlog::warn("{} may be incomplete from offset {} on: it is fetched again from broker {}", partition.name(),
-                 *check->differs_from, partition.leader());
-    if (const auto truncated = partitions_.truncate(partition, *check->differs_from); !truncated)
-      partitions_.on_storage_error(partition, truncated.error());
-    partitions_.update_resignation(partition);
+  } else if (!check->differs_from) {
+    partition.log()->confirm_boundaries();
+  } else {
+    truncate(partition, *check->differs_from);
   }
   on_ended(partition);
 }

@@ -6,7 +6,7 @@
 //
 //   they agree with its offsets and epochs                      the log stays as it is
 //   it lacks some, and the leader has all that follows them     it truncates, and fetches again
-//   it lacks some, and the leader is damaged further on         it keeps what follows; a repair fills the gap
+//   it lacks some, and the leader may lack later ones           it keeps what follows; a repair fills the gap
 //   it has batches of another epoch                             it truncates
 //
 // No request names an offset at or above the high watermark that the last response told, so the leader does not take
@@ -49,9 +49,11 @@ class BoundaryChecks {
     int64_t offset = 0;  // of the next request
     int32_t last_epoch = -1;
     std::optional<int64_t> differs_from;
+    bool has_stale_batches = false;
+    bool leader_has_gap = false;
     int empty_responses = 0;  // in a row
   };
-  enum class Outcome : uint8_t { continues, compared, leader_damaged };
+  enum class Outcome : uint8_t { continues, compared, leader_incomplete };
   using CheckPtr = std::shared_ptr<Check>;
 
   // Calls `step` with the partition, unless the check has ended.
@@ -62,6 +64,7 @@ class BoundaryChecks {
   void on_response(const CheckPtr& check, store::Partition& partition, const Result<LeaderClient::PartitionData>& data);
   void skip_to_leaders_start(const CheckPtr& check, store::Partition& partition);
   static Outcome compare(Check& check, const store::Partition& partition, const LeaderClient::PartitionData& data);
+  void truncate(store::Partition& partition, int64_t offset);
   void finish(const CheckPtr& check, store::Partition& partition, Outcome outcome);
 
   store::Context& context_;

@@ -57,8 +57,7 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   auto* log = partition.log();
   // A tombstone that went during a move would never reach the copy, which has the key already.
   if (partition.moving || !partition.repair.expired()) return std::nullopt;
-  // It would hide what a repair is to fetch.
-  if (std::ranges::any_of(partition.damage(), &log::DamagedRange::is_gap)) return std::nullopt;
+  if (partition.may_have_gap()) return std::nullopt;
   if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
     return std::nullopt;
   auto* directory = partitions_.directories().by_path(partition.directory());

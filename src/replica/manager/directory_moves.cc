@@ -92,9 +92,17 @@ bool DirectoryMoves::is_throttled(const Move& move) {
   return move.stage == Move::Stage::future && rate_.per_second(context_.now().monotonic) > static_cast<double>(limit);
 }
 
-Result<void> DirectoryMoves::copy(Partition& /*partition*/, Move& move) {
+Result<void> DirectoryMoves::copy(Partition& partition, Move& move) {
   const auto again = [next = then(move, &DirectoryMoves::copy)] { next({}); };
-  if (is_throttled(move)) {
+  if (partition.may_have_gap()) {
+    if (!partition.health.repair_tried.empty()) {
+      return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
+                  "offsets are missing that no replica has supplied; run castellan salvage on it first");
+    }
+    if (!std::exchange(move.waits_for_repair, true))
+      spdlog::warn("{} moves when it has been compared with another replica", partition.name());
+  }
+  if (partition.may_have_gap() || is_throttled(move)) {
     context_.deadlines.add(context_.now().monotonic + pace, again);
     return {};
   }
@@ -121,11 +129,17 @@ Result<void> DirectoryMoves::copy(Partition& /*partition*/, Move& move) {
 
 Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
   log::Log& from = *partition.log();
+  if (partition.may_have_gap()) return true;
   // What has been deleted meanwhile is not copied.
   if (move.log->log_end_offset() < from.log_start_offset())
     TRY_VOID(move.log->truncate_fully_and_start_at(from.log_start_offset()));
   if (move.log->log_end_offset() >= from.log_end_offset()) return false;
   TRY(const auto data, from.read(move.log->log_end_offset(), slice_bytes, from.log_end_offset(), true));
+  if (data.segment_base_offset > move.log->log_end_offset()) {
+    from.check_boundary({move.log->log_end_offset(), data.segment_base_offset});
+    partitions_.note_damage(partition);
+    if (partition.may_have_gap()) return true;
+  }
   TRY(const Bytes bytes, data.load());
   record::BatchView first{BytesView(bytes)};
   // The log may start in the middle of a batch.

@@ -54,6 +54,7 @@ class DirectoryMoves {
     std::string future_folder;
     std::unique_ptr<log::Log> log;
     Stage stage = Stage::future;
+    bool waits_for_repair = false;
     int64_t truncated_to = INT64_MAX;  // the original, while the copy was closed
     int64_t stored_log_start = -1;     // in the checkpoint of `directory`
   };

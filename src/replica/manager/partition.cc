@@ -46,6 +46,10 @@ void Partition::set_log(std::unique_ptr<log::Log> log, std::string directory) {
   state_.open(log_->log_end_offset(), log_->high_watermark());
 }
 
+bool Partition::may_have_gap() const {
+  return log_ && (!log_->unconfirmed_boundaries().empty() || std::ranges::any_of(damage(), &log::DamagedRange::is_gap));
+}
+
 void Partition::set_offline(std::string reason) {
   log_.reset();
   offline_reason_ = std::move(reason);

@@ -80,6 +80,8 @@ class Partition {
   }
   // Damage that a reader can still meet.
   std::span<const log::DamagedRange> damage() const;
+  // Offsets may be missing between two segments. A compaction or a move would hide that from the repair.
+  bool may_have_gap() const;
   NodeId leader() const { return state_.leader(); }
   // Of the last record of the metadata; the ISR as the leader knows it is state().isr().
   const image::Partition& metadata() const { return metadata_; }
@@ -132,8 +134,6 @@ class Partition {
   bool moving = false;
   // Damaged ranges of the log that have been counted.
   size_t damage_noted = 0;
-  // Of the recovery after a crash, until the replica leads or has been compared with its leader.
-  std::vector<log::SegmentBoundary> unconfirmed_boundaries;
   // This process has led it, or fetched it.
   bool has_served = false;
   // The last leader epoch in which a fetch has shown that this log does not diverge from the leader's.

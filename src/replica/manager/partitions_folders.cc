@@ -36,8 +36,6 @@ void Partitions::place(Partition& partition, LogDirectories::Directory& director
 void Partitions::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
   place(partition, directory);
   partition.set_log(std::move(log), directory.path);
-  if (!partition.has_served && partition.unconfirmed_boundaries.empty())
-    partition.unconfirmed_boundaries = partition.log()->take_unconfirmed_boundaries();
   collect_removals(partition);
   note_damage(partition);
   lower_checkpoints(partition);

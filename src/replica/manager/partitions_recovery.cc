@@ -58,7 +58,8 @@ void Partitions::recover(Partition& partition) {
 
 Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
   log::Log& log = *partition.log();
-  if (!log.is_swapping() && (partition.moving || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
+  const bool syncs = log.is_swapping() && offset < log.log_end_offset();
+  if (!syncs && (partition.moving || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
     TRY_VOID(truncate_with_epochs(log, offset));
     after_truncation(partition);
     return {};
@@ -67,7 +68,7 @@ Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
                          [offset](Reopening& reopening) {
                            const auto truncated = truncate_with_epochs(*reopening.log, offset);
                            if (!truncated) spdlog::error("{}", truncated.error().message);
-                           return truncated.has_value();
+                           return truncated && !reopening.log->is_swapping();  // an open completes the swap
                          });
   return {};
 }

@@ -55,7 +55,12 @@ Result<void> Partitions::drop_incomplete_copies(Partition& partition, DirectoryI
     // The original was renamed, so the copy had taken over. Or the original is in a directory that is offline.
     const bool some_away = std::ranges::any_of(directories_.all(), [](const auto& one) { return !one->online(); });
     if (some_away) std::erase_if(found, [&](const auto* directory) { return directory->id != assigned; });
-    return found.size() == 1 ? context_.files.remove(mark_in(found.front())) : Result<void>{};
+    if (found.size() != 1) return {};
+    spdlog::warn(
+        "{} is the copy of a move, and its original is gone. If that was removed from log.dirs, the last records may "
+        "be missing",
+        found.front()->state->folder_path(name));
+    return context_.files.remove(mark_in(found.front()));
   }
   for (auto* directory : std::exchange(found, {})) {
     if (!is_copy(directory)) {
