@@ -235,6 +235,13 @@ void Broker::on_controller_disconnected() {
   if (lease_->end()) lifecycle_->hurry();
 }
 
+// A new controller may fence this broker at once. Its first heartbeat should not wait for a backoff either.
+void Broker::on_controller_changed() {
+  if (stopped_) return;
+  lease_->end();
+  lifecycle_->hurry();
+}
+
 void Broker::tick() {
   if (stopped_) return;
   run_timer(now().monotonic);

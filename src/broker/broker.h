@@ -125,6 +125,8 @@ class Broker {
   void on_closed(uint64_t connection);
   // A connection that has carried heartbeats has ended. That controller may fence this broker before its session times out.
   void on_controller_disconnected();
+  // The quorum has another leader, or none that this node knows.
+  void on_controller_changed();
   void tick();
   // The gauges as they are now.
   void update_metrics();

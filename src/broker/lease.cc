@@ -21,7 +21,9 @@ constexpr std::chrono::milliseconds lease_check_interval{250};
 }  // namespace
 
 Duration Lease::follower_timeout() const {
-  return broker_.server().milliseconds("replica.fetch.wait.max.ms") + std::chrono::seconds(1);
+  const auto& server = broker_.server();
+  const Duration of_followers = std::min<Duration>(longest_fetch_wait_, server.milliseconds("replica.lag.time.max.ms"));
+  return std::max<Duration>(of_followers, server.milliseconds("replica.fetch.wait.max.ms")) + std::chrono::seconds(1);
 }
 
 // Followers cannot be blamed for the time in which this process did not read their requests.

@@ -44,6 +44,8 @@ class Lease {
   bool is_isolated(const store::Partition& partition, Now now) {
     return !is_held(now) && is_isolated_without_lease(partition, now);
   }
+  // A follower's Fetch asks to wait this long, by its own replica.fetch.wait.max.ms.
+  void note_fetch_wait(Duration wait) { longest_fetch_wait_ = std::max(longest_fetch_wait_, wait); }
   // Requests that wait while there is no lease. They are checked regularly, and when the lease returns.
   store::WaitingList waiting;
 
@@ -94,6 +96,8 @@ class Lease {
   MonotonicTime timer_due_ = MonotonicTime::never();
   std::optional<MonotonicTime> lost_at_;  // as check() saw it
   bool warned_ = false;
+  bool warned_of_settings_ = false;
+  Duration longest_fetch_wait_{};
   MonotonicTime observing_since_;  // the process has run without a lease and without a pause
   MonotonicTime resumed_at_{INT64_MIN};
 };

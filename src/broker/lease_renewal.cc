@@ -117,8 +117,18 @@ void Lease::request_settings() {
   resource.configuration_keys = {std::string(session_timeout_key), std::string(quorum_fetch_timeout_key)};
   channel.ask<wire::DescribeConfigsResponse>(request, versions.last, [this, key, own](const auto& response) {
     if (settings_requested_ != key) return;
-    if (response) return use_settings(with_described(own, *response));
-    settings_requested_ = {no_node, 0};
+    if (!response) {
+      settings_requested_ = {no_node, 0};
+      return;
+    }
+    const auto is_refused = [](const auto& result) { return result.error_code != 0; };
+    if (std::ranges::any_of(response->results, is_refused) && !std::exchange(warned_of_settings_, true)) {
+      spdlog::warn(
+          "the controller does not tell broker {} its {}. The lease assumes this broker's own value, so acks=1 records "
+          "can be lost if the controllers' is shorter. Allow the broker DescribeConfigs on the cluster",
+          broker_.node_id(), session_timeout_key);
+    }
+    use_settings(with_described(own, *response));
   });
 }
 

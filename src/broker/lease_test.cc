@@ -155,6 +155,25 @@ TEST_F(LeaseTest, a_broken_connection_ends_it_and_records_wait_for_its_return) {
   EXPECT_EQ(error(request), ErrorCode::NONE);
 }
 
+TEST_F(LeaseTest, another_controller_ends_it_and_gets_a_heartbeat_at_once) {
+  cluster_.at(1).on_controller_changed();
+  EXPECT_FALSE(held());
+  cluster_.pass(0ms);
+  EXPECT_TRUE(held());
+}
+
+TEST_F(LeaseTest, a_follower_whose_fetches_wait_longer_than_the_leaders_has_not_stopped) {
+  auto body = fetch("t", 0, 0, 1, 5000);
+  body.replica_id = 2;
+  cluster_.at(1).handle(std::make_shared<TestRequest>(wire::FetchRequest::info(), &body, 12));
+  silence_controller();
+  cluster_.cut_off(2);
+  run(4s);
+  EXPECT_EQ(leader_in_metadata("t"), 1);
+  run(3s);
+  EXPECT_EQ(leader_in_metadata("t"), -1);
+}
+
 TEST_F(LeaseTest, a_failed_heartbeat_ends_it) {
   cluster_.cut_off(1);
   run(2s);

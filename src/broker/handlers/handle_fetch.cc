@@ -8,6 +8,7 @@
 #include "broker/charge.h"
 #include "broker/fetch.h"
 #include "broker/handlers/handlers.h"
+#include "broker/lease.h"
 #include "broker/metadata_view.h"
 #include "broker/metrics.h"
 #include "replica/state/fetch_session.h"
@@ -245,6 +246,7 @@ void handle_fetch(Broker& broker, RequestPtr request, wire::FetchRequest& body) 
   FetchLimits limits;
   limits.version = version;
   limits.replica_id = version >= 15 ? body.replica_state.replica_id : body.replica_id;
+  if (limits.replica_id >= 0) broker.lease().note_fetch_wait(std::chrono::milliseconds(body.max_wait_ms));
   limits.replica_epoch = version >= 15 ? body.replica_state.replica_epoch : -1;
   if (limits.replica_id < 0 && broker.static_server().selects_replicas_by_rack()) {
     limits.rack = body.rack_id;

@@ -252,7 +252,10 @@ Result<void> Server::open_broker() {
   controller_ = std::make_unique<ActiveController>(*metadata_, *this, *broker_channel_, [this](const io::Endpoint& leader) { broker_channel_->keep_only(leader); }, *clock_,
                                                    ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
                                                                             .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});
-  metadata_->on_view_changed([this](const quorum::QuorumView& view) { controller_->on_view(view); });
+  metadata_->on_view_changed([this, changes = uint64_t{0}](const quorum::QuorumView& view) mutable {
+    controller_->on_view(view);
+    if (std::exchange(changes, view.leader_changes) != view.leader_changes) reactor_.post([this] { broker_->on_controller_changed(); });
+  });
   open_heartbeat_keeper();
   Prng prng(entropy_->next());
   broker::Options options;
