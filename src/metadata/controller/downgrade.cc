@@ -5,7 +5,9 @@
 
 #include <algorithm>
 
+#include "common/base/upper_case.h"
 #include "common/config/alter.h"
+#include "common/config/security_settings.h"
 #include "metadata/controller/feature_support.h"
 #include "metadata/image/snapshot.h"
 
@@ -87,8 +89,36 @@ void remove_delegation_tokens(Downgrade& downgrade) {
   downgrade.lose("DelegationTokenRecord", "delegation tokens", names, "Their clients can no longer log in.");
 }
 
-void remove_scram_credentials(Downgrade& downgrade) {
-  if (planted(Fault::downgrade_keeps_credentials)) return;
+// Whether nodes log in with SCRAM on a listener: this node does, or the listener has no other mechanism.
+bool nodes_use_scram(const config::ServerConfig& server, const std::string& listener, std::string_view mechanism_key) {
+  const auto protocol = server.protocol_of_listener.find(listener);
+  if (protocol == server.protocol_of_listener.end()) return false;
+  if (!config::security_protocol_name(protocol->second).starts_with("SASL")) return false;
+  const auto is_scram = [](std::string_view mechanism) { return mechanism.starts_with("SCRAM-"); };
+  if (is_scram(server.values.text(mechanism_key))) return true;
+  const auto settings = config::SecuritySettings::of(server.given, listener);
+  return settings && std::ranges::all_of(settings->list("sasl.enabled.mechanisms"), is_scram);
+}
+
+// A quorum whose voters cannot log in elects no leader, so no upgrade could undo the downgrade. The controller knows
+// only its own settings.
+Result<void> check_nodes_need_no_scram(const config::ServerConfig& server) {
+  const auto check = [&](const std::string& listener, std::string_view mechanism_key) -> Result<void> {
+    if (!nodes_use_scram(server, listener, mechanism_key)) return {};
+    return fail(ErrorCode::INVALID_UPDATE_VERSION,
+                "Nodes log in to each other with SCRAM on listener {}, and removing the credentials would lock them "
+                "out. Change {} and the listener's sasl.enabled.mechanisms on every node first, or downgrade no lower "
+                "than 3.5-IV2.",
+                listener, mechanism_key);
+  };
+  TRY_VOID(check(upper_case(server.controller_listener_names.front()), "sasl.mechanism.controller.protocol"));
+  if (!server.is_broker) return {};
+  return check(server.inter_broker_listener_name, "sasl.mechanism.inter.broker.protocol");
+}
+
+Result<void> remove_scram_credentials(Downgrade& downgrade) {
+  if (downgrade.context.image.scram.empty() || planted(Fault::downgrade_keeps_credentials)) return {};
+  TRY_VOID(check_nodes_need_no_scram(*downgrade.context.settings.server));
   NameList names;
   for (const auto& [user, credential] : downgrade.context.image.scram) {
     names.add("{} (SCRAM-SHA-{})", user.name, user.mechanism == 1 ? 256 : 512);
@@ -99,6 +129,7 @@ void remove_scram_credentials(Downgrade& downgrade) {
   }
   downgrade.lose("UserScramCredentialRecord", "SCRAM credentials", names,
                  "These users can no longer log in. Nodes that log in to each other with SCRAM lose contact.");
+  return {};
 }
 
 }  // namespace
@@ -125,7 +156,7 @@ Result<void> plan_downgrade(Downgrade& downgrade) {
   if (downgrade.drops(&MetadataVersion::controller_registration_supported))
     TRY_VOID(remove_controller_registrations(downgrade));
   if (downgrade.drops(&MetadataVersion::delegation_tokens_supported)) remove_delegation_tokens(downgrade);
-  if (downgrade.drops(&MetadataVersion::scram_supported)) remove_scram_credentials(downgrade);
+  if (downgrade.drops(&MetadataVersion::scram_supported)) TRY_VOID(remove_scram_credentials(downgrade));
   return {};
 }
 

@@ -2,10 +2,11 @@
 // Castellan authors
 
 // ACLs whose host is a network, which need metadata.version 4.4-IV1. A downgrade may take rights away. It never grants
-// one.
+// one, and it never takes away the right that nodes need.
 
 #include "common/base/trimmed.h"
 #include "common/base/upper_case.h"
+#include "metadata/authorizer/authorizer.h"
 #include "metadata/controller/downgrade.h"
 
 namespace castellan::controller {
@@ -52,6 +53,35 @@ void add_acl_name(NameList& names, const image::AclEntry& acl) {
             acl.resource_name);
 }
 
+bool allows_cluster_action(const image::AclEntry& acl) {
+  const auto operation = static_cast<AclOperation>(acl.operation);
+  return acl.resource_type == static_cast<int8_t>(AclResourceType::CLUSTER) &&
+         acl.permission_type == static_cast<int8_t>(security::AclPermission::ALLOW) &&
+         (operation == AclOperation::CLUSTER_ACTION || operation == AclOperation::ALL);
+}
+
+// A broker without CLUSTER_ACTION stops at once. Any principal that has the right may be a node's.
+Result<void> check_nodes_keep_cluster_action(const Context& context) {
+  const auto authorizer = security::Authorizer::configured(*context.settings.server);
+  if (!authorizer) return {};
+  std::set<std::string_view> keeping;
+  for (const auto& [id, acl] : context.image.acls) {
+    if (!is_for_network(acl) && allows_cluster_action(acl)) keeping.insert(acl.principal);
+  }
+  if (keeping.contains("User:*")) return {};
+  NameList needed;
+  for (const auto& [id, acl] : context.image.acls) {
+    if (allows_cluster_action(acl) && !keeping.contains(acl.principal) && !authorizer->is_super_user(acl.principal))
+      add_acl_name(needed, acl);
+  }
+  if (needed.empty()) return {};
+  return fail(ErrorCode::INVALID_UPDATE_VERSION,
+              "These ACLs have a network as their host, and removing them would stop the nodes that have ClusterAction "
+              "from them: {}. Add ACLs without a network for these principals, or remove them with kafka-acls.sh "
+              "first.",
+              needed.text());
+}
+
 }  // namespace
 
 Result<void> remove_network_acls(Downgrade& downgrade) {
@@ -81,6 +111,7 @@ Result<void> remove_network_acls(Downgrade& downgrade) {
                 "a network to each resource, or remove them with kafka-acls.sh first.",
                 last.text());
   }
+  TRY_VOID(check_nodes_keep_cluster_action(downgrade.context));
   std::string consequence = "These principals lose these rights.";
   if (is_about_cluster) consequence += " A node that has its rights on the cluster from one of them loses contact.";
   // The controller does not know the brokers' files.

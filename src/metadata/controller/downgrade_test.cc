@@ -169,6 +169,61 @@ TEST(Downgrade, never_opens_a_resource_to_everyone) {
   }
 }
 
+TEST(Downgrade, never_takes_cluster_action_from_a_principal) {
+  const auto allow = [](Cluster& cluster, const std::string& principal, const std::string& host,
+                        AclOperation operation) {
+    cluster.put(wire::AccessControlEntryRecord{.id = Uuid{7, static_cast<uint64_t>(cluster.image.last_offset.value)},
+                                               .resource_type = static_cast<int8_t>(AclResourceType::CLUSTER),
+                                               .resource_name = "kafka-cluster",
+                                               .pattern_type = static_cast<int8_t>(LITERAL),
+                                               .principal = principal,
+                                               .host = host,
+                                               .operation = static_cast<int8_t>(operation),
+                                               .permission_type = static_cast<int8_t>(security::AclPermission::ALLOW)});
+  };
+  for (const auto& [operation, keeping] :
+       {std::pair{AclOperation::CLUSTER_ACTION, "User:node"}, std::pair{AclOperation::ALL, "User:*"}}) {
+    Cluster cluster({{"metadata.version", 33}},
+                    {{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+                     {"super.users", "User:root"}});
+    allow(cluster, "User:node", "10.0.0.0/8", operation);
+    allow(cluster, "User:node", "*", AclOperation::DESCRIBE);
+    allow(cluster, "User:root", "10.0.0.0/8", operation);
+    allow(cluster, "User:reader", "10.0.0.0/8", AclOperation::DESCRIBE);
+    EXPECT_FALSE(cluster.lower_to(31));
+    EXPECT_TRUE(cluster.says("from them: User:node from 10.0.0.0/8"));
+    EXPECT_TRUE(cluster.says("kafka-cluster). Add ACLs without a network"));
+    allow(cluster, keeping, "10.0.0.1", AclOperation::CLUSTER_ACTION);
+    EXPECT_TRUE(cluster.lower_to(31)) << cluster.message;
+  }
+}
+
+TEST(Downgrade, never_removes_the_credentials_that_nodes_log_in_with) {
+  const std::string protocols = "listener.security.protocol.map";
+  const std::string of_controllers = "sasl.mechanism.controller.protocol",
+                    of_brokers = "sasl.mechanism.inter.broker.protocol";
+  const std::string enabled = "listener.name.controller.sasl.enabled.mechanisms";
+  const std::string sasl = "CONTROLLER:SASL_PLAINTEXT", both = "PLAIN,SCRAM-SHA-256";
+  for (const auto& [settings, refused_key] : std::vector<std::pair<config::ConfigMap, std::string>>{
+           {{{protocols, sasl}, {enabled, both}, {of_controllers, "SCRAM-SHA-256"}}, of_controllers},
+           {{{protocols, sasl}, {enabled, "SCRAM-SHA-512"}}, of_controllers},
+           {{{protocols, sasl}, {enabled, both}, {of_controllers, "PLAIN"}}, ""},
+           {{{of_controllers, "SCRAM-SHA-256"}}, ""},
+           {{{"process.roles", "broker,controller"},
+             {"listeners", "INTERNAL://h:1,CONTROLLER://h:2"},
+             {protocols, "INTERNAL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"},
+             {"inter.broker.listener.name", "INTERNAL"},
+             {"sasl.enabled.mechanisms", both},
+             {of_brokers, "SCRAM-SHA-256"}},
+            of_brokers}}) {
+    Cluster cluster({{"metadata.version", 33}}, settings);
+    cluster.add_user("node");
+    EXPECT_TRUE(cluster.lower_to(11));
+    EXPECT_EQ(cluster.lower_to(10), refused_key.empty()) << cluster.message;
+    EXPECT_TRUE(cluster.says(refused_key));
+  }
+}
+
 TEST(Downgrade, is_refused_for_a_broker_with_several_log_directories) {
   Cluster cluster;
   auto registration = Cluster::registration_of(5);
