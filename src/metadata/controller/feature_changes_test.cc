@@ -52,6 +52,18 @@ TEST_F(DisablingElr, lets_the_first_eligible_replica_that_returns_lead_alone) {
   EXPECT_EQ(ids(partition("t").isr()), Ids{2});
 }
 
+TEST_F(DisablingElr, and_enabling_it_again_still_lets_the_first_that_returns_lead) {
+  fence(2);
+  fence(1);
+  disable();
+  ASSERT_TRUE(update({{elr, 1}}, upgrade));
+  restart(2, true);
+  unfence(2);
+  EXPECT_EQ(partition("t").leader(), NodeId{2});
+  EXPECT_EQ(ids(partition("t").isr()), Ids{2});
+  EXPECT_EQ(ids(partition("t").elr()), Ids{1});
+}
+
 TEST_F(DisablingElr, does_not_elect_a_replica_that_crashed_while_another_is_eligible) {
   fence(2);
   fence(1);

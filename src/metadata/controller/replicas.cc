@@ -131,7 +131,11 @@ void append_broker_restarted(const Context& context, NodeId broker, bool clean, 
   } else {
     std::vector<PartitionKey> partitions = partitions_with_isr_member(context, broker);
     // A partition without a leader has taken no records since the clean shutdown, so the broker may lead it as before.
-    if (clean && !context.elr_enabled()) std::erase_if(partitions, [&](const PartitionKey& key) { return context.image.topics.partition(key)->leader() == no_node; });
+    // The ELR says the same of the last member of an ISR, but it does not count while other fenced brokers are in the ISR.
+    std::erase_if(partitions, [&](const PartitionKey& key) {
+      const image::Partition& partition = *context.image.topics.partition(key);
+      return clean && partition.leader() == no_node && (!context.elr_enabled() || partition.isr().size() > 1);
+    });
     append_leader_and_isr_changes(context, partitions, {.removed = broker}, records);
   }
 }
