@@ -54,12 +54,16 @@ Result<void> add_requested_level(image::FeatureLevels& levels, const std::string
   return fail(ErrorCode::INVALID_REQUEST, "Feature {} was specified more than once.", name);
 }
 
-// --feature NAME=LEVEL, or --feature NAME --version LEVEL.
+// --feature NAME=LEVEL, or pairs of --feature NAME --version LEVEL.
 Result<void> add_named_features(const Parsed& parsed, image::FeatureLevels& levels) {
-  const auto version = parsed.value("--version");
-  if (version && parsed.values("--feature").size() != 1)
-    return fail(ErrorCode::INVALID_REQUEST, "--version {} needs exactly one --feature.", *version);
-  for (const std::string& text : parsed.values("--feature")) {
+  const auto &features = parsed.values("--feature"), &versions = parsed.values("--version");
+  if (!versions.empty() && versions.size() != features.size())
+    return fail(ErrorCode::INVALID_REQUEST,
+                "Each --version needs exactly one --feature, but there are {} and {}. Or write --feature NAME=LEVEL.",
+                versions.size(), features.size());
+  for (size_t i = 0; i < features.size(); ++i) {
+    const std::string& text = features[i];
+    const std::string* version = versions.empty() ? nullptr : &versions[i];
     TRY(const auto feature, parse_feature_level(version && !text.contains('=') ? text + "=" + *version : text));
     if (version) {
       TRY(const auto other, parse_feature_level(feature.first + "=" + *version));
@@ -114,7 +118,7 @@ CommandLine features_command_line() {
   const Option unsafe{"--unsafe", "", flag, false, 0, "Make the change even if it loses metadata."};
   const Option force = alias_option("--force", flag, "The same as --unsafe.");
   const Option version =
-      alias_option("--version", value, "The level of the one feature that --feature names without a level.");
+      alias_option("--version", repeated, "The level of a --feature that has none; one for each --feature.");
   const auto stands_for_command = [](std::string_view name) {
     return alias_option(name, flag, "May stand in the place of the command.");
   };
@@ -144,11 +148,6 @@ CommandLine features_command_line() {
 
 Parsed parse_features_arguments(std::span<const std::string> arguments, const io::FileSystem& files) {
   const CommandLine line = features_command_line();
-  const auto version = std::ranges::find(arguments, "--version");
-  const bool lacks_level =
-      version != arguments.end() && (version + 1 == arguments.end() || version[1].starts_with("--"));
-  if (lacks_level && std::ranges::count(arguments, "--feature") == 0)
-    return ends_with_message(0, fmt::format("{}\n", kafka_version));
   std::vector<std::string> rest;
   const CommandSpelling* first = nullptr;
   bool has_command_flag = false;
@@ -165,6 +164,12 @@ Parsed parse_features_arguments(std::span<const std::string> arguments, const io
       return ends_with_message(
           1, line.error_text(fmt::format("{} and {} disagree: give one of them", first->word, spelling->word)));
   }
+  const auto version = std::ranges::find(arguments, "--version");
+  const bool lacks_level =
+      version != arguments.end() && (version + 1 == arguments.end() || version[1].starts_with("--"));
+  // Beside a change it is a mistake, and exit code 0 would say that the change was made.
+  if (lacks_level && (first == nullptr || first->command == "describe"))
+    return ends_with_message(0, fmt::format("{}\n", kafka_version));
   if (!has_command_flag) return line.parse(command_first(arguments, connection_options()), files);
   rest.emplace(rest.begin(), first->command);
   return line.parse(rest, files);

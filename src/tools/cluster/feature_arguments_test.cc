@@ -46,6 +46,9 @@ TEST(FeatureArguments, a_flag_stands_for_its_command) {
   EXPECT_EQ(asked({"--feature", "group.version=0", "downgrade", "--downgrade", "--force"}), "downgrade group=0");
   EXPECT_EQ(asked({"--command-config", "upgrade", "--downgrade", "--feature", "group.version=0"}), "downgrade group=0");
   EXPECT_EQ(asked({"upgrade", "--feature", "group.version", "--version", "1"}), "upgrade group=1");
+  EXPECT_EQ(asked({"upgrade", "--feature", "share.version", "--version", "2", "--feature", "group.version", "--version",
+                   "1"}),
+            "upgrade group=1 share=2");
 }
 
 TEST(FeatureArguments, aliases_make_no_abbreviation_ambiguous) {
@@ -55,6 +58,7 @@ TEST(FeatureArguments, aliases_make_no_abbreviation_ambiguous) {
 TEST(FeatureArguments, version_without_a_level_prints_the_version) {
   EXPECT_EQ(parse({"--bootstrap-server", "h:1", "--version"}).exit_code, 0);
   EXPECT_EQ(asked({"--version"}), "4.4.0\n");
+  EXPECT_EQ(parse({"upgrade", "--release-version", "4.0", "--version"}).exit_code, 1);
 }
 
 TEST(FeatureArguments, spellings_that_disagree_are_refused) {
@@ -65,6 +69,7 @@ TEST(FeatureArguments, spellings_that_disagree_are_refused) {
            {{"--downgrade-all", "--release-version", "4.0"}, "Can not specify --downgrade-all with"},
            {{"upgrade", "--feature", "group.version=1", "--version", "2"}, "and --version 2 disagree"},
            {{"upgrade", "--version", "2"}, "needs exactly one --feature"},
+           {{"upgrade", "--feature", "share.version", "--version", "2", "--version", "1"}, "there are 2 and 1"},
            {{"--upgrade", "--force"}, "unrecognized arguments: '--force'"},
            {{"--upgrade"}, "at least one feature to upgrade"}}) {
     EXPECT_TRUE(asked(arguments).contains(words)) << asked(arguments);
