@@ -276,7 +276,7 @@ void MetadataLoop::release_replies() {
 
 void MetadataLoop::on_control_records(Offset base, Offset end, uint64_t generation, int16_t kraft_version, std::vector<NodeId> voters) {
   voters_ = std::move(voters);
-  kraft_version_ = kraft_version;
+  const bool is_raised = std::exchange(kraft_version_, kraft_version) < kraft_version;
   change_view([&](QuorumView& view) { view.kraft_version = kraft_version; });
   if (!leading_) return;
   leading_->generation = generation;
@@ -302,6 +302,7 @@ void MetadataLoop::on_control_records(Offset base, Offset end, uint64_t generati
   CHECK(tip_end() == base, "the quorum's records stand at {}, the tip ends at {}", base, tip_end());
   auto replay = std::make_shared<image::Replay>(tip());
   steps_.push_back({.end = end, .replay = std::move(replay), .epoch = leading_->epoch, .works = {}});
+  if (is_raised) steps_.back().level_change = LevelChange::raised;
   if (dropped) controller_->rolled_back(tip().tip(), now().monotonic);
   // A cluster whose very first records were dropped would be without a metadata.version for ever. A transaction whose end was dropped is aborted.
   if ((first_again || tip().in_transaction()) && !write_first_records()) return;

@@ -96,6 +96,24 @@ TEST(LevelChange, an_upgrade_is_followed_by_a_snapshot_and_deletes_nothing) {
   EXPECT_TRUE(cluster.has_first_segment());
 }
 
+TEST(LevelChange, an_upgrade_of_kraft_version_is_followed_by_a_snapshot) {
+  for (const bool is_replayed : {false, true}) {
+    Cluster cluster(33, "", 5, true);
+    const int64_t before = cluster.node.node().image()->last_offset.value + 1;
+    if (is_replayed) cluster.node.snapshot_writer().occupy_for(seconds(30));
+    wire::UpdateFeaturesRequest upgrade;
+    upgrade.feature_updates.push_back({.feature = "kraft.version", .max_version_level = 1, .upgrade_type = 1});
+    ASSERT_TRUE(cluster.node.call(upgrade.info().key, 2, *wire::encode_to_bytes(upgrade, 2)));
+    if (is_replayed) {
+      cluster.node.kill();
+      cluster.start();
+    }
+    cluster.world.run_for(seconds(1));
+    ASSERT_FALSE(cluster.snapshots().empty());
+    EXPECT_GT(cluster.snapshots().back().end_offset, before);
+  }
+}
+
 TEST(LevelChange, after_a_downgrade_the_log_starts_at_a_snapshot) {
   Cluster cluster(29);
   ASSERT_TRUE(cluster.set_level(25));

@@ -10,6 +10,14 @@
 #include "protocol/record/reader.h"
 
 namespace castellan::quorum {
+namespace {
+
+bool has_kraft_version(const record::BatchView& control_batch) {
+  const auto records = raft::decode_control_batch(control_batch);
+  return records && records->kraft_version;
+}
+
+}  // namespace
 
 MetadataLoop::MetadataLoop(Surroundings surroundings, const Options& options, RaftLoop& raft, std::optional<raft::SnapshotId> snapshot,
                            std::vector<image::MetadataRecord> bootstrap_records)
@@ -103,6 +111,7 @@ void MetadataLoop::apply_batches(BytesView bytes) {
       if (batch->is_control()) {
         TRY_VOID(apply_control_batch(*batch));
         if (failed_) return {};
+        if (!committed_replay_->stable().empty() && has_kraft_version(*batch)) level_change = LevelChange::raised;
       } else {
         committed_replay_->set_provenance(Epoch{batch->leader_epoch()}, WallTime{batch->max_timestamp()});
         record::RecordReader reader(*batch);
@@ -177,6 +186,10 @@ Result<void> MetadataLoop::load_snapshot(raft::SnapshotId id) {
 void MetadataLoop::on_snapshot_needed(raft::SnapshotId id) {
   if (!std::exchange(reading_, false) || active() || failed_) return;
   if (auto loaded = load_snapshot(id); !loaded) return fail_node(loaded.error().message);
+  if (failed_) return;
+  // A node that missed a downgrade never reads its records, so this line stands for "the downgrade is complete".
+  print_(1, fmt::format("node {} has skipped to metadata snapshot {}, at metadata.version {}", config_->node_id, id,
+                        committed_replay_->stable().features.version_or_minimum().name()));
   maybe_activate();
   request_batches();
 }

@@ -73,6 +73,18 @@ class FeatureLevels(unittest.TestCase):
             self.assertEqual([writer.errors for writer in writers], errors_at_start)
             self.assertEqual([line for node in cluster.nodes for line in node.last_errors()], [])
 
+    def test_a_node_that_missed_a_downgrade_logs_the_level_of_its_snapshot(self):
+        with Quorum(["castellan"]) as quorum:
+            [controller] = quorum.controllers
+            quorum.broker.stop()
+            tool = [castellan_binary(), "features", "--bootstrap-controller", quorum.bootstrap_controllers]
+            subprocess.run(
+                [*tool, "downgrade", "--feature", "metadata.version=32"], capture_output=True, timeout=60, check=True
+            )
+            wait_until(lambda: "the downgrade is complete" in controller.log_text(), 30, "the old segments are gone")
+            quorum.broker.start()
+            self.assertRegex(quorum.broker.log_text(), r"has skipped to metadata snapshot .*metadata.version 4.4-IV1")
+
     def test_the_commands_of_the_upgrade_guide(self):
         commands = re.findall(
             r"^ {4,}kafka-([a-z-]+)\.sh (.*)$", (ROOT / "doc/operations/upgrade.md").read_text(), re.M
