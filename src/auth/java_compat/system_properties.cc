@@ -54,7 +54,8 @@ std::optional<std::string> system_property(std::string_view name) {
                                "KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "_JAVA_OPTIONS"}) {
     const char* text = std::getenv(variable);
     for (std::string_view argument : arguments_of(text ? text : "")) {
-      if (words::skip(argument, "-D") && words::skip(argument, name) && words::skip(argument, "=")) value = argument;
+      if (!words::skip(argument, "-D") || !words::skip(argument, name)) continue;
+      if (argument.empty() || words::skip(argument, "=")) value = argument;  // -Dname alone is -Dname=
     }
   }
   return value ? value : set_by_the_jvm(name);
