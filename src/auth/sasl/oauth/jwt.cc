@@ -76,8 +76,11 @@ bool begin_signature(EVP_MD_CTX* work, std::string_view algorithm, EVP_PKEY* key
   const int curve_bits = algorithm == "512" ? 521 : 8 * EVP_MD_get_size(digest);  // each has one curve
   if (!rsa && EVP_PKEY_get_bits(key) != curve_bits) return false;
   EVP_PKEY_CTX* padding = nullptr;
+  // RFC 7518, section 3.5 prescribes the length of the salt. Other lengths are accepted, but not written.
+  const int salt_length = begin == EVP_DigestSignInit ? RSA_PSS_SALTLEN_DIGEST : RSA_PSS_SALTLEN_AUTO;
   return begin(work, &padding, digest, nullptr, key) == 1 &&
-         (!pss || EVP_PKEY_CTX_set_rsa_padding(padding, RSA_PKCS1_PSS_PADDING) > 0);
+         (!pss || (EVP_PKEY_CTX_set_rsa_padding(padding, RSA_PKCS1_PSS_PADDING) > 0 &&
+                   EVP_PKEY_CTX_set_rsa_pss_saltlen(padding, salt_length) > 0));
 }
 
 // A token has the two numbers of an ECDSA signature side by side; OpenSSL has them in DER.
