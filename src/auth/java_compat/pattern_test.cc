@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "auth/java_compat/testing.h"
+
 namespace castellan::jvm {
 namespace pattern_test {
 
@@ -62,6 +64,57 @@ TEST(Pattern, what_cannot_have_javas_meaning_is_refused) {
            "\\0", "\\p{L", "a\\", "\\ud83d\\u0041", std::string(100, '[')}) {
     EXPECT_TRUE(matching(expression, "").contains("is no regular expression")) << expression;
   }
+}
+
+TEST(Pattern, matches_the_whole_text) {
+  for (const auto& [expression, match, mismatch] : Rows3{
+           {"b", "b", "abc"},
+           {"a|ab", "ab", "abc"},
+           {"a.*?", "abc", "ba"},
+           {"a$", "a", "a\n"},
+           {"", "", "a"},
+           {".", "ä", "\n"},
+           {R"(\w)", "a", "ä"},
+           {"(?!root).*", "alice", "root"},
+           {R"((.)\1)", "aa", "ab"},
+           {R"((?<c>.)\k<c>)", "aa", "ab"},
+           {"a*+b|a*+a", "aab", "aa"},
+       }) {
+    const auto pattern = Pattern::compile(expression).value();
+    EXPECT_TRUE(pattern.matches(match).value()) << expression;
+    EXPECT_FALSE(pattern.matches(mismatch).value()) << expression;
+  }
+}
+
+TEST(Pattern, replacements_have_javas_syntax) {
+  const auto pattern = Pattern::compile("(?<first>a)(x)?(b)").value();
+  for (const auto& [replacement, first, all] : Rows3{
+           {"", "-ab", "-"},
+           {"$3$1", "ba-ab", "ba-ba"},
+           {"<$0>", "<ab>-ab", "<ab>-<ab>"},
+           {"<$2>", "<>-ab", "<>-<>"},
+           {"${first}", "a-ab", "a-a"},
+           {"$12", "a2-ab", "a2-a2"},
+           {R"(\$1)", "$1-ab", "$1-$1"},
+           {R"(\\\n)", R"(\n-ab)", R"(\n-\n)"},
+       }) {
+    EXPECT_EQ(outcome(pattern.replace("ab-ab", replacement, false)), first) << replacement;
+    EXPECT_EQ(outcome(pattern.replace("ab-ab", replacement, true)), all) << replacement;
+  }
+  for (const char* replacement : {"$", "${other}", "${first"})
+    EXPECT_TRUE(fails_with(pattern.replace("ab", replacement, true), ErrorCode::INVALID_CONFIG, replacement));
+}
+
+TEST(Pattern, too_much_backtracking_is_an_error_and_not_a_mismatch) {
+  const auto result = Pattern::compile("(a+)+")->matches(std::string(40, 'a') + '!');
+  EXPECT_TRUE(fails_with(result, ErrorCode::INVALID_CONFIG, "cannot be applied"));
+}
+
+TEST(Pattern, case_conversion_covers_other_alphabets) {
+  EXPECT_EQ(outcome(in_case("ÄЖi\n$1", 'L')), "äжi\n$1");
+  EXPECT_EQ(outcome(in_case("äжi\n$1", 'U')), "ÄЖI\n$1");
+  EXPECT_EQ(outcome(in_case("aB", '\0')), "aB");
+  EXPECT_EQ(outcome(in_case("", 'L')), "");
 }
 
 }  // namespace pattern_test
