@@ -41,7 +41,7 @@ bool is_ours(const config::Key& key) { return key.name.starts_with("castellan.")
 
 void print_keys(std::ostream& out, config::Scope scope) {
   const bool broker = scope == config::Scope::broker;
-  out << "| Key | Status | Type | Default | Valid values |" << (broker ? " Update mode |" : "") << " Description |\n|---|---|---|---|---|" << (broker ? "---|" : "") << "---|\n";
+  out << "| Key | Type | Default | Valid values |" << (broker ? " Update mode |" : "") << " Description | Status |\n|---|---|---|---|---|" << (broker ? "---|" : "") << "---|\n";
   for (const config::Key& key : config::keys_of(scope)) {
     if (key.internal && !is_ours(key)) continue;
     std::string value = key.required ? "*required*" : !key.default_text ? "" : *key.default_text ? fmt::format("`{}`", key.default_text) : "*empty*";
@@ -51,8 +51,8 @@ void print_keys(std::ostream& out, config::Scope scope) {
     } else if (scope == config::Scope::group) {
       if (auto name = config::broker_key_of_group_key(key.name)) behind = fmt::format(" Broker: `{}`.", *name);
     }
-    out << fmt::format("| `{}` | {} | {} | {} | {} |{} {}{} |\n", key.name, key_status(key), config::type_name(key.type), value, escape(config::limit_text(key)),
-                       broker ? fmt::format(" {} |", config::dynamic_name(key.dynamic)) : "", escape(key.documentation), behind);
+    out << fmt::format("| `{}` | {} | {} | {} |{} {}{} | {} |\n", key.name, config::type_name(key.type), value, escape(config::limit_text(key)),
+                       broker ? fmt::format(" {} |", config::dynamic_name(key.dynamic)) : "", escape(key.documentation), behind, key_status(key));
   }
   out << "\n";
 }

@@ -57,7 +57,7 @@ TEST(Tools, help_version_and_mistakes) {
 
 TEST(Tools, the_configuration_page_has_every_key) {
   std::string page = run_as("castellan", {"config-doc"}).out;
-  for (std::string_view words : {"| `num.io.threads` | ignored | int | `8` | [1,...] | cluster-wide |", "`share.isolation.level`", "Broker: `log.retention.ms`", "*required*"}) {
+  for (std::string_view words : {"| `num.io.threads` | int | `8` | [1,...] | cluster-wide |", "| ignored |\n", "`share.isolation.level`", "Broker: `log.retention.ms`", "*required*"}) {
     EXPECT_NE(page.find(words), std::string::npos) << words;
   }
 }

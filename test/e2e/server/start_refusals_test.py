@@ -55,7 +55,7 @@ class Refusals(unittest.TestCase):
 
     def test_each_broker_setting_that_the_reference_marks_as_refused_is_refused(self):
         page = (ROOT / "doc/reference/configuration.md").read_text().split("## Topics")[0]
-        refused = re.findall(r"(?m)^\| `([\w.]+)` \| refused \| (\w+)", page)
+        refused = re.findall(r"(?m)^\| `([\w.]+)` \| (\w+) \|.*\| refused \|$", page)
         self.assertGreater(len(refused), 10)
         for key, kind in refused:
             with self.subTest(key):
