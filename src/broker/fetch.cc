@@ -134,6 +134,9 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
     result.throttled = true;
     return data;
   }
+  // A follower that copied the gap would later seem to confirm that those offsets never had records.
+  const auto lacks_offset = [&](const log::DamagedRange& range) { return range.is_gap() && range.first_offset <= target.offset && target.offset < range.end_offset; };
+  if (from_follower && !limits.compares && std::ranges::any_of(partition.damage(), lacks_offset)) return refuse(ErrorCode::CORRUPT_MESSAGE);
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
   if (!read && io::is_too_many_open_files(read.error())) {

@@ -29,11 +29,16 @@ class CompactedRepair : public LostFiles {
     for (const Bytes& batch : batches) all.insert(all.end(), batch.begin(), batch.end());
     return all;
   }
-  // The first segment has offsets 0 and 3, of which 3 is damaged.
-  std::unique_ptr<RepairTask> begin() {
+  // The first segment has offsets 0, 3 and 4, of which 3 is damaged.
+  std::unique_ptr<RepairTask> begin(bool file_ends_there = false) {
+    bench_.config.segment_bytes = 250;
     log_ = bench_.open();
-    for (const int64_t offset : {0, 3, 4}) EXPECT_TRUE(log_->append_as_follower(batch_at(offset), WallTime{1000}));
-    flip_last_byte_of(0);
+    for (const int64_t offset : {0, 3, 4, 5}) EXPECT_TRUE(log_->append_as_follower(batch_at(offset), WallTime{1000}));
+    const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+    EXPECT_TRUE(file->write_at(2 * batch_at(0).size() - 1, Bytes{0xff}));
+    if (file_ends_there) {
+      EXPECT_TRUE(file->truncate(2 * batch_at(0).size()));
+    }
     log_ = bench_.open();
     auto task = *log_->begin_repair(log_->damaged_ranges().at(0), WallTime{INT64_MAX / 2});
     EXPECT_TRUE(task->scan());
@@ -46,7 +51,17 @@ class CompactedRepair : public LostFiles {
 TEST_F(CompactedRepair, takes_only_the_damaged_batch_from_a_leader_that_has_compacted_less) {
   const auto task = begin();
   ASSERT_TRUE(task->add(joined({batch_at(1), batch_at(2), batch_at(3)}), true) && task->finish() && task->install());
-  EXPECT_EQ(bench_.read_all(*bench_.open()), (std::vector{batch_at(0), batch_at(3), batch_at(4)}));
+  EXPECT_EQ(bench_.read_all(*bench_.open()), (std::vector{batch_at(0), batch_at(3), batch_at(4), batch_at(5)}));
+}
+
+TEST_F(CompactedRepair, takes_what_followed_a_damaged_batch_at_the_end_of_the_file) {
+  const auto task = begin(true);
+  ASSERT_TRUE(task->add(joined({batch_at(3), batch_at(4)}), true) && task->finish() && task->install());
+  EXPECT_EQ(bench_.read_all(*bench_.open()), (std::vector{batch_at(0), batch_at(3), batch_at(4), batch_at(5)}));
+}
+
+TEST_F(CompactedRepair, takes_a_batch_that_a_delete_horizon_has_made_larger) {
+  EXPECT_TRUE(begin()->add(batch_at(3, "value", {.delete_horizon = int64_t{1} << 40}), true));
 }
 
 TEST_F(CompactedRepair, waits_while_the_leaders_batches_are_larger_than_the_damage) {

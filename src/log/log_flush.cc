@@ -85,7 +85,7 @@ Result<void> Log::flush() {
 
 OpenOptions Log::recovery_options(WallTime now) const {
   return {.recovery_point = recovery_point_, .log_start_offset = log_start_offset_, .high_watermark = high_watermark_, .now = now,
-          .repairs_gaps = repairs_gaps_, .is_reopened = true, .rewrite_unsynced = *sync_failed_};
+          .repairs_gaps = repairs_gaps_ && !was_compacted_, .is_reopened = true, .rewrite_unsynced = *sync_failed_};
 }
 
 FetchData Log::take_filled_piece() {

@@ -166,6 +166,11 @@ Result<void> RepairTask::end_range() {
   return {};
 }
 
+// The file may have gone on, or the bytes stand for offsets that an earlier repair has skipped.
+bool RepairTask::may_have_lost_bytes(const DamagedRange& range) const {
+  return range.position + range.length == source_size_ || range.length <= record::batch_header_size;
+}
+
 Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epochs) {
   const DamagedRange& range = ranges_[range_];
   // The same epoch at the same offset is the same batch on every replica.
@@ -176,14 +181,16 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
                 "the batch of offsets {} to {} and epoch {} does not fit offsets {} to {} of {}", batch.base_offset(),
                 batch.last_offset(), batch.leader_epoch(), next_offset_, range.end_offset - 1, source_path_);
   }
-  taken_bytes_ += batch.is_control() ? 0 : batch.size();
-  if (may_lack_tombstones_ && !range.is_gap() && taken_bytes_ > range.length) {
+  // A delete horizon makes each timestamp delta up to nine bytes longer.
+  const uint64_t growth = batch.delete_horizon() ? 9 * static_cast<uint64_t>(batch.records_count()) : 0;
+  if (!batch.is_control()) taken_bytes_ += batch.size() - std::min<uint64_t>(growth, batch.size());
+  if (may_lack_tombstones_ && !may_have_lost_bytes(range) && taken_bytes_ > range.length) {
     return fail(ErrorCode::INVALID_RECORD,
                 "the leader has compacted offsets {} to {} less than {} had, and deleted records might come back",
                 range.first_offset, range.end_offset - 1, source_path_);
   }
   // The transaction index may have been lost with the batches.
-  if (range.is_gap() && is_abort_marker(batch)) {
+  if (may_have_lost_bytes(range) && is_abort_marker(batch)) {
     has_unindexed_abort_ |=
         std::ranges::find(aborted_, batch.base_offset(), &AbortedTransaction::last_offset) == aborted_.end();
   }
@@ -219,7 +226,7 @@ Result<void> RepairTask::restore_abort_markers(int64_t end) {
 // Damage in a compacted segment reaches over the gaps around its batch, where the other replica may still have records.
 Result<std::optional<record::BatchView>> RepairTask::find_original(BytesView batches) const {
   const DamagedRange& range = ranges_[range_];
-  if (!may_have_gaps_ || took_any_ || skipped_ > 0 || range.length < record::batch_header_size) return std::nullopt;
+  if (!may_have_gaps_ || took_any_ || skipped_ > 0 || may_have_lost_bytes(range)) return std::nullopt;
   Bytes header(record::batch_header_size);
   TRY_VOID(source_->read_at(range.position, header));
   const record::BatchView damaged{BytesView(header)};

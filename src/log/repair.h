@@ -67,6 +67,7 @@ class RepairTask {
   Result<void> copy_up_to(uint64_t position);
   Result<void> copy_kept_bytes();
   Result<void> write(BytesView bytes);
+  bool may_have_lost_bytes(const DamagedRange& range) const;
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
   // The batch among `batches` that the damaged bytes were, if they were one.
   Result<std::optional<record::BatchView>> find_original(BytesView batches) const;

@@ -36,7 +36,12 @@ std::string salvaged_bytes_path(const DamagedRange& range) {
 Result<std::vector<DamagedRange>> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options,
                                           bool apply) {
   TRY(auto log, open_and_verify(files, folder, options));
+  if (apply) log->report_unconfirmed_gaps();
   std::vector<DamagedRange> damage = log->damaged_ranges();
+  for (const auto& [end, next_base] : log->unconfirmed_boundaries()) {
+    if (end < next_base && std::ranges::find(damage, next_base, &DamagedRange::end_offset) == damage.end())
+      damage.push_back({end, next_base, folder, 0, 0, "the segment before them ends early"});
+  }
   std::vector<std::unique_ptr<RepairTask>> tasks;
   for (const DamagedRange& range : apply ? damage : std::vector<DamagedRange>{}) {
     TRY_VOID(keep_bytes(files, range));

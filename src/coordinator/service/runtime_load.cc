@@ -89,8 +89,11 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
   const int64_t end = partition->log()->log_end_offset();
   auto taken = take_in(slice, end, context_.now().wall, load.next_offset, *loading_shard(index));
   // Reads pass over missing offsets. A group would seem to have committed nothing.
-  if (taken && load.next_offset >= end && !partition->damage().empty())
-    taken = fail(ErrorCode::CORRUPT_MESSAGE, "{}", partition->damage().front().text());
+  const auto damage = partition->damage();
+  const auto lost =
+      std::ranges::find_if(damage, [](const auto& range) { return range.first_offset < range.end_offset; });
+  if (taken && load.next_offset >= end && lost != damage.end())
+    taken = fail(ErrorCode::CORRUPT_MESSAGE, "{}", lost->text());
   if (!taken) {
     if (!slice && slice.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
       // The disk's error either ends this leadership, or is a lack of descriptors that passes.

@@ -21,7 +21,7 @@ Result<void> check_error_code(int16_t code) {
   return error == ErrorCode::NONE ? Result<void>{} : fail(error, "the leader responds with {}", error_name(error));
 }
 
-Result<LeaderClient::PartitionData> only_partition(Result<wire::FetchResponse> response) {
+Result<LeaderClient::PartitionData> only_partition(Result<wire::FetchResponse>& response) {
   if (!response) return unexpected(response.error());
   TRY_VOID(check_error_code(response->error_code));
   if (response->responses.size() != 1 || response->responses[0].partitions.size() != 1)
@@ -95,7 +95,7 @@ void LeaderClient::fetch_at(const store::Partition& partition, int64_t offset, i
   once.fill(request);
   request.session_epoch = -1;
   fetch(partition.leader(), std::move(request),
-        [done = std::move(done)](Result<wire::FetchResponse> response) { done(only_partition(std::move(response))); });
+        [done = std::move(done)](Result<wire::FetchResponse> response) { done(only_partition(response)); });
 }
 
 void LeaderClient::list_offset(const store::Partition& partition, Position position,
