@@ -48,7 +48,6 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::compaction_ends_on_shortage: return plan.has(descriptor_limit) && plan.segment_bytes <= 2048 && plan.ending == Ending::none;
     case Fault::failed_flush_not_retried: return shortage && plan.flushes;
     case Fault::failed_sync_trusted: return plan.has(failed_sync) && plan.ending == Ending::power;
-    case Fault::completion_reenters: return plan.has(move) && plan.flushes;
     case Fault::repair_truncates_first:
     case Fault::damaged_replica_leads: return plan.damages_records();
     case Fault::empty_epoch_kept: return plan.ending == Ending::kill && (plan.has(stop) || plan.has(election)) && !plan.flushes;
@@ -85,7 +84,7 @@ TEST(PlantedFaults, are_all_on_their_page) {
   std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/internals/planted-faults.md");
   std::set<std::string> rows, expected;
   for (std::string line; std::getline(file, line);) {
-    if (!line.starts_with("| ") || line.starts_with("| Name ")) continue;
+    if (!line.starts_with("| ") || std::isupper(static_cast<unsigned char>(line[2]))) continue;  // a heading, or another table
     rows.emplace(line, 0, line.find(" | ", line.find(" | ") + 1));  // without what found it
   }
   for (const PlantedFault& fault : planted_faults()) expected.insert(fmt::format("| {} | {}", fault.name, fault.sentence));

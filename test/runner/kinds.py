@@ -74,8 +74,7 @@ def script(name: str, command: Sequence[str | Path], timeout_s: float = 900, idl
 def soak(simulator: Path, profile: str) -> Job:
     """The simulator beside the tests that wait; with SOAK_SECONDS for so long, with seeds of the day.
 
-    Seeds that nobody has seen still find something, about one in 20,000 (doc/internals/simulator.md): so they are not for every
-    run of the tests yet.
+    New seeds can still find something (doc/internals/simulator.md), so they are not for every run of the tests.
     """
     command: list[str | Path] = [simulator, "run", "--profile", profile, "--jobs", str(os.cpu_count() or 1), "--seeds"]
     if seconds := os.environ.get("SOAK_SECONDS"):

@@ -61,7 +61,9 @@ void Flusher::on_truncated(Partition& partition) {
 
 void Flusher::release(const TopicIdPartition& id) {
   auto* partition = partitions_.hosted(id);
-  if (!partition || partition->flush.holds == 0 || --partition->flush.holds > 0 || partition->offline()) return;
+  if (!partition || partition->flush.holds == 0) return;
+  --partition->flush.holds;
+  if (partition->flush.holds > 0 || partition->offline()) return;
   if (partition->awaits_flush()) return start(*partition);
   if (!partition->flush.again && !partition->log()->has_unsynced_sealed_segment()) return;
   partition->flush.failed = false;

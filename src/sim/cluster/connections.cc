@@ -78,7 +78,9 @@ class Connections::Request final : public broker::Request {
     if (produce_) owner_.produces_.erase(*produce_);
     if (owner_.closed_) return;
     reply(std::move(response));
+    ++owner_.responding_;
     connection_->on_response();
+    --owner_.responding_;
   }
 
   Connections& owner_;
@@ -100,6 +102,8 @@ void Connections::receive(quorum::MetadataRequest request, quorum::MetadataNode:
 }
 
 void Connections::Connection::hand_over() {
+  if (owner_.responding_ > 0)
+    owner_.environment_.report.violate("no re-entry", "a request is handled inside the code that sends a response");
   auto [request, reply] = std::move(received_.front());
   received_.pop_front();
   working_ = true;

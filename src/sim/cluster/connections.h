@@ -41,6 +41,7 @@ class Connections {
   std::map<std::string, ConnectionPtr> by_client_id_;
   std::list<MonotonicTime> produces_;
   uint64_t last_number_ = 0;
+  int responding_ = 0;
   bool closed_ = false;
 };
 

@@ -72,7 +72,7 @@ void diff_nodes(const std::string& path, const OptionalNode& before, const Optio
     for (std::string& name : (*node)->names()) names.insert(std::move(name));
   }
   for (const std::string& name : names) {
-    const std::string below = path + "/" + name;
+    const std::string below = fmt::format("{}/{}", path, name);
     const bool named = !pattern.empty() && pattern.front() == name;
     const bool matches = pattern.empty() || (is_glob(pattern.front()) && glob_matches(pattern.front(), name));
     if (!named && (!matches || below == "/image/provenance" || below == "/image/topics/byId")) continue;

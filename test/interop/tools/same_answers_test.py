@@ -2,7 +2,7 @@
 # Castellan authors
 """Apache Kafka's tools give the same answers on Apache Kafka's brokers whichever controller they live on.
 
-Two clusters, first one with Apache Kafka's controller, then one with ours, get the commands of test/interop/tools/commands in
+Two clusters, first one with Apache Kafka's controller, then one with ours, get the commands of commands/ in
 the same order, with all brokers and with one that is stopped, killed, unregistered and back (lib/twins.py).
 
 ALL_COMMANDS=1 runs every file, COMMANDS=topics,configs picks some. Else it is those of QUICK, and the answers under
