@@ -51,6 +51,8 @@ TEST(Run, seeds_with_changes_of_levels_that_failed_stay_clean) {
   for (const uint64_t seed : {uint64_t{191}, uint64_t{1569}}) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::extended})), "") << replay_command({.seed = seed, .profile = Profile::extended});
   }
+  // The leader resigned just as a change of level asked for a snapshot, which was refused and never asked for again.
+  EXPECT_EQ(text(run_seed({.seed = 7106079})), "");
 }
 
 TEST(Run, long_seeds_that_failed_stay_clean) {

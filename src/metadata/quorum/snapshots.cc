@@ -89,6 +89,8 @@ void MetadataLoop::on_snapshot_refused(raft::SnapshotId id, const std::string& r
   snapshotting_ = false;
   snapshot_image_.reset();
   print_(0, fmt::format("no metadata snapshot {}: {}", id, reason));
+  // A change of level may have asked for it. A node that has just lost its leader refuses, and the next leader writes a record.
+  if (!snapshot_requested_at_) snapshot_requested_at_ = id.offset + 1;
   maybe_take_requested_snapshot();
 }
 
