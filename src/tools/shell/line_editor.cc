@@ -12,6 +12,8 @@
 #include "tools/exceptions.h"
 #include "tools/shell/columns.h"
 
+#include "common/base/check.h"
+
 namespace castellan::cli {
 
 namespace {
