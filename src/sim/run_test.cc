@@ -53,6 +53,8 @@ TEST(Run, seeds_with_changes_of_levels_that_failed_stay_clean) {
   }
   // The leader resigned just as a change of level asked for a snapshot, which was refused and never asked for again.
   EXPECT_EQ(text(run_seed({.seed = 7106079})), "");
+  // The checker took the log of a node that started on a disk with read errors for empty.
+  EXPECT_EQ(text(run_seed({.seed = 7218936})), "");
 }
 
 TEST(Run, long_seeds_that_failed_stay_clean) {

@@ -42,15 +42,16 @@ void LogMirror::synced(int64_t segment_base) {
 }
 
 void LogMirror::reload(const io::FileSystem& files, const std::string& folder) {
+  std::map<int64_t, Result<Bytes>> segments;
+  for (const auto& entry : files.list(folder).value_or(std::vector<io::DirectoryEntry>{})) {
+    if (entry.name.ends_with(".log")) segments.emplace(std::stoll(entry.name), files.read_file(io::join(folder, entry.name), uint64_t{1} << 30));
+  }
+  // A disk whose reads fail still has its records.
+  if (!std::ranges::all_of(segments, [](const auto& segment) { return segment.second.has_value(); })) return;
   restart_at(0);
-  const auto listed = files.list(folder);
-  if (listed) {
-    for (const auto& entry : *listed) {
-      if (!entry.name.ends_with(".log")) continue;
-      if (entries_.empty()) start_ = std::stoll(entry.name);
-      const auto bytes = files.read_file(io::join(folder, entry.name), uint64_t{1} << 30);
-      if (bytes) take_good(*bytes);
-    }
+  for (const auto& [base, bytes] : segments) {
+    if (entries_.empty()) start_ = base;
+    take_good(*bytes);
   }
   durable_end_ = end();
 }
