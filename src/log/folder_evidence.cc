@@ -41,6 +41,7 @@ Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::st
     in_change |= suffix.ends_with(swap_suffix) || suffix.ends_with(cleaned_suffix);
     if (suffix == time_index_suffix && last_segment != offset)
       evidence.orphans.push_back(*offset);  // sorted after .log
+    if (suffix == ".log.swap" || suffix == ".log.deleted") evidence.replaced.insert(*offset);
     if (suffix.ends_with(deleted_suffix)) evidence.has_deleted_files = true;
     else if (suffix == snapshot_suffix) evidence.end_offset = *offset;
     else if (suffix == index_suffix || suffix == time_index_suffix) last_indexed = offset;

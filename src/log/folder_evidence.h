@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct FolderEvidence {
   bool has_stale_epochs = false;
   // Base offsets of indexes without a segment. Empty where a deletion or a compaction may explain them.
   std::vector<int64_t> orphans;
+  // Base offsets of segments that the cleaner has just written, perhaps before its checkpoint says so.
+  std::set<int64_t> replaced;
 };
 
 Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder);

@@ -108,6 +108,15 @@ TEST_F(LostFiles, salvage_gives_up_a_gap_and_only_when_it_is_told_to) {
   EXPECT_TRUE(bench_.open()->damaged_ranges().empty());
 }
 
+TEST_F(LostFiles, a_gap_behind_a_segment_that_was_compacted_just_before_a_crash_is_no_loss) {
+  bench_.config.cleanup_compact = true;
+  fill();
+  const std::string first = bench_.path(segment_file_name(0, log_suffix));
+  const auto file = *bench_.files.open(first, io::OpenMode::read_write);
+  ASSERT_TRUE(file->truncate(*file->size() / 2) && bench_.files.open(first + ".deleted", io::OpenMode::create));
+  EXPECT_TRUE(bench_.open()->unconfirmed_boundaries().empty());
+}
+
 TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) {
   fill();
   remove(4, {log_suffix});

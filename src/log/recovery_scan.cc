@@ -154,7 +154,8 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     // Bad bytes are repaired where they are (log/repair.h).
     const bool ends_in_damage = !scanner.bad().empty() && !scanner.bad().back().good_follows;
     if (!ends_in_damage) scanned_ends_[at->first] = next_offset;
-    if (next_offset != next_base && !ends_in_damage) note_unconfirmed({next_offset, next_base});
+    const bool just_compacted = log_.config_.cleanup_compact && evidence_.replaced.contains(at->first);
+    if (next_offset != next_base && !ends_in_damage && !just_compacted) note_unconfirmed({next_offset, next_base});
     if (next_offset < next_base && scanner.bad().empty() && !log_.config_.cleanup_compact &&
         next_base > options_.recovery_point)
       log_.notice(
