@@ -145,3 +145,43 @@ groups:
           summary: "The certificate {{ $labels.subject }} on {{ $labels.instance }} expires within 14 days."
           description: "Renew it in the store of listener {{ $labels.listener }}."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/certificate-expiry.md
+
+      - alert: CastellanDiskFilling
+        expr: castellan_log_directory_free_bytes / castellan_log_directory_capacity_bytes < 0.1
+          or castellan_log_directory_free_bytes / castellan_log_directory_capacity_bytes < 0.4
+          and predict_linear(castellan_log_directory_free_bytes[1h], 6 * 3600) < 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is running out of space."
+          description: "Grow the file system, shorten the retention, or move replicas."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/full-disk.md
+
+      - alert: CastellanCleanerStuck
+        expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
+          or kafka_log_logcleanermanager_time_since_last_run_ms > 3600 * 1000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log cleaner on {{ $labels.instance }} makes no progress."
+          description: "Compacted topics grow. The broker's log names the partition and the error."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/cleaner-stuck.md
+
+      - alert: CastellanEventLoopStalled
+        expr: max_over_time(castellan_event_loop_longest_turn_seconds[10m]) > 1
+          or increase(castellan_event_loop_stalls_total[10m]) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "The event loop {{ $labels.loop }} on {{ $labels.instance }} stalls."
+          description: "Its clients wait meanwhile. The node's log names the work that took the time."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/event-loop-stalled.md
+
+      - alert: CastellanConsumerLagGrowing
+        expr: max by (job, consumergroup, topic) (kafka_consumergroup_lag_sum) > 1000
+          and max by (job, consumergroup, topic) (deriv(kafka_consumergroup_lag_sum[15m])) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group {{ $labels.consumergroup }} falls behind in {{ $labels.topic }}."
+          description: "Its lag is {{ $value }} records. Its consumers are down or too slow."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/consumer-lag.md

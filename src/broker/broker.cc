@@ -9,6 +9,7 @@
 #include "broker/lease.h"
 #include "broker/lifecycle.h"
 #include "broker/metrics.h"
+#include "broker/metrics_sample.h"
 #include "broker/own_request.h"
 #include "broker/producer_ids.h"
 #include "broker/quotas.h"
@@ -256,12 +257,13 @@ void Broker::run_timer(MonotonicTime due_by) {
   context_.loop.defer([this, due_by] { run_timer(due_by); });
 }
 
-void Broker::update_metrics() {
+void Broker::update_metrics(std::function<void(MetricsSample)> done) {
   client_metrics_->expire(now().monotonic);
   quotas_->update_metrics();
   queues_->update_metrics();
-  metrics_->update(*this);
+  replication_->update_metrics();
   groups_->update_metrics();
+  sample_metrics(*this, *compaction_, std::move(done));
 }
 
 std::string Broker::not_ready_because() const { return stopped_ ? "the broker has stopped" : lifecycle_->not_ready_because(); }

@@ -59,7 +59,8 @@ namespace castellan::broker {
 
 class Lease;
 class Lifecycle;
-struct Metrics;
+class Metrics;
+struct MetricsSample;
 class ProducerIds;
 class Quotas;
 class TopicCreation;
@@ -128,8 +129,8 @@ class Broker {
   // The quorum has another leader, or none that this node knows.
   void on_controller_changed();
   void tick();
-  // The gauges as they are now.
-  void update_metrics();
+  // Updates the gauges in the registry, and collects the rest in slices (broker/metrics_sample.h).
+  void update_metrics(std::function<void(MetricsSample)> done);
   // Why this broker should not be sent clients, in words; empty when it is unfenced and up to date.
   std::string not_ready_because() const;
   // Leaders move away, then everything is written down and closed; `done` is called once, also when the controller does

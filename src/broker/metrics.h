@@ -1,51 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What a broker counts, under the names that doc/reference/metrics.md gives. Events are counted where they happen; what can be read off
-// the partitions at any time (how many, how many are offline) is set when somebody is about to read the page.
+// Counts a broker's traffic, in total and by topic: Apache Kafka's BrokerTopicStats. What can be read off the partitions at
+// any time is in broker/metrics_sample.h.
 //
-// Owner: Broker. Its loop.
+// Owner: Broker. Any thread; no lock and no lookup.
 
 #pragma once
 
+#include "broker/fetch.h"
 #include "common/metrics/registry.h"
 
 namespace castellan::broker {
 
-class Broker;
-
-struct Metrics {
+class Metrics {
+ public:
   explicit Metrics(metrics::Registry& registry);
 
-  // Kafka's BrokerTopicMetrics, over all topics.
-  metrics::Counter& messages_in;
-  metrics::Counter& bytes_in;
-  metrics::Counter& bytes_out;
-  metrics::Counter& produce_requests;  // a partition each, as Kafka counts them
-  metrics::Counter& fetch_requests;
-  metrics::Counter& failed_produce_requests;
-  metrics::Counter& failed_fetch_requests;
-
-  // Reads the gauges off the broker.
-  void update(Broker& broker);
+  // `partition` is null where this broker has none. Only the total is counted then.
+  void count_appended(const store::Partition& partition, int64_t records, int64_t bytes);
+  void count_produce(const store::Partition* partition, int16_t error, size_t bytes);
+  void count_bytes_out(const store::Partition* partition, size_t bytes);
+  // Right after locate().
+  void count_fetch(std::span<const FetchTarget> targets);
+  // Uses only the partitions that have records or an error, which have just been located.
+  void count_fetched(std::span<const FetchTarget> targets, const FetchResult& result, bool from_follower);
 
  private:
-  metrics::Gauge& state_;
-  metrics::Gauge& partitions_;
-  metrics::Gauge& leaders_;
-  metrics::Gauge& offline_replicas_;
-  metrics::Gauge& under_min_isr_;
-  metrics::Gauge& under_replicated_;
-  metrics::Gauge& at_min_isr_;
-  metrics::Gauge& reassigning_;
-  metrics::Gauge& late_transactions_;
-  metrics::Gauge& offline_directories_;
-  metrics::Gauge& damaged_partitions_;
-  metrics::Gauge& lease_held_;
-  metrics::Gauge& isolated_partitions_;
-  metrics::Gauge& fetch_sessions_;
-  metrics::Gauge& log_bytes_;
-  metrics::Gauge& applied_offset_;
+  using Kind = store::TopicMetrics::Kind;
+  void add(const store::Partition* partition, Kind kind, uint64_t amount = 1);
+
+  std::array<metrics::Counter*, Kind::kinds> totals_{};
 };
+
+const metrics::CounterDefinition& definition_of(store::TopicMetrics::Kind kind);
 
 }  // namespace castellan::broker

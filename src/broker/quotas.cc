@@ -2,6 +2,7 @@
 // Castellan authors
 
 #include "broker/quotas.h"
+#include "common/metrics/table.h"
 
 #include <mutex>
 
@@ -42,15 +43,13 @@ Quotas::Quotas(const io::Clock& clock, const config::ServerConfig& config, metri
                     std::chrono::seconds(config.values.integer("quota.window.size.seconds"))),
       page_(std::make_shared<Page>()) {
   for (const Kind kind : {produce, fetch, time})
-    throttled_[kind] = &registry.counter("castellan_quota_throttled_total", "Requests whose client was made to wait.",
-                                         {{"quota", quota_keys[kind]}});
+    throttled_[kind] = &registry.counter(metric::castellan_quota_throttled_total, {{"quota", quota_keys[kind]}});
   registry.on_read([page = page_](metrics::Readings& to) {
     const std::lock_guard lock(page->mutex);
     for (const auto& row : page->rows) {
-      to.gauge("castellan_quota_rate", "What clients use of their quota, in its unit.", row.rate, row.labels);
-      to.gauge("castellan_quota_limit", "The quota of these clients.", row.limit, row.labels);
-      to.counter("castellan_quota_throttle_seconds_total", "How long these clients were made to wait.",
-                 row.waited_seconds, row.labels);
+      to.gauge(metric::castellan_quota_rate, row.rate, row.labels);
+      to.gauge(metric::castellan_quota_limit, row.limit, row.labels);
+      to.counter(metric::castellan_quota_throttle_seconds_total, row.waited_seconds, row.labels);
     }
   });
 }

@@ -35,6 +35,7 @@ void send_throttled(Request& request, BytesView body, int32_t milliseconds) {
 }  // namespace
 
 void reply_message(Request& request, const wire::MessageInfo& info, const void* response) {
+  if (&info == request.start().api->response) request.count_errors(response);
   const auto& start = request.start();
   if (const int32_t wait = request.charge ? throttle(request) : 0; wait > 0 && start.version_supported) {
     wire::Writer writer;
@@ -47,6 +48,7 @@ void reply_message(Request& request, const wire::MessageInfo& info, const void* 
 }
 
 void reply_encoded(Request& request, BytesView body) {
+  request.count_errors(body);
   const int32_t wait = throttle(request, throttle_of(*request.start().api, request.version(), body));
   if (wait > 0) return send_throttled(request, body, wait);
   send_encoded(request, body);

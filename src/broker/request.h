@@ -43,6 +43,9 @@ class Request {
 
   // A quota is exceeded: behind the answer, nothing more is taken from this connection before so long is over.
   virtual void mute(Duration) {}
+  // For the metrics, before send: the API's response message, or its encoded body.
+  virtual void count_errors(const void* /*response*/) {}
+  virtual void count_errors(BytesView /*body*/) {}
   virtual void send(wire::OutputChain frame) = 0;           // size, header and body
   virtual void send_nothing() = 0;
   virtual void close(const std::string& reason) = 0;

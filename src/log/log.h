@@ -231,6 +231,7 @@ class Log {
   const std::string& directory() const { return directory_; }
   const std::optional<Error>& failed() const { return failed_; }  // set: a change could neither be ended nor undone, and nothing is written any more
   uint64_t size() const;
+  size_t segment_count() const { return segments_.size(); }
   std::vector<SegmentInfo> segments() const;
 
   // --- damage

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/base/crc32c.h"
+#include "common/metrics/table.h"
 #include "protocol/record/compression.h"
 #include "protocol/wire/messages/get_telemetry_subscriptions_request.h"
 #include "protocol/wire/messages/get_telemetry_subscriptions_response.h"
@@ -28,16 +29,12 @@ int32_t subscription_id_of(const Requested& requested, Uuid instance) {
 
 ClientMetrics::ClientMetrics(metrics::Registry& registry, int32_t push_bytes_max)
     : push_bytes_max_(push_bytes_max),
-      instance_count_(registry.gauge("kafka_server_client_metrics_instance_count", "Client instances known here.")),
-      unknown_subscriptions_(registry.counter("kafka_server_client_metrics_unknown_subscription_request_total",
-                                              "Pushes for a subscription that is not the client's.")),
-      throttled_(registry.counter("kafka_server_client_metrics_throttle_total",
-                                  "Telemetry requests that came before their interval was over.")),
-      accepted_(registry.counter("kafka_server_client_metrics_plugin_export_total", "Pushes of metrics accepted.")),
-      unreadable_(registry.counter("kafka_server_client_metrics_plugin_error_total",
-                                   "Pushes of metrics that could not be decompressed.")),
-      accepted_bytes_(
-          registry.counter("castellan_client_metrics_bytes_total", "Bytes of the accepted pushes, decompressed.")) {}
+      instance_count_(registry.gauge(metric::kafka_server_client_metrics_instance_count)),
+      unknown_subscriptions_(registry.counter(metric::kafka_server_client_metrics_unknown_subscription_request_total)),
+      throttled_(registry.counter(metric::kafka_server_client_metrics_throttle_total)),
+      accepted_(registry.counter(metric::kafka_server_client_metrics_plugin_export_total)),
+      unreadable_(registry.counter(metric::kafka_server_client_metrics_plugin_error_total)),
+      accepted_bytes_(registry.counter(metric::castellan_client_metrics_bytes_total)) {}
 
 std::vector<std::string> ClientMetrics::subscribe(SubscriptionSettings settings) {
   if (settings == subscriptions_.settings()) return {};

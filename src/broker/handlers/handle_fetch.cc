@@ -143,12 +143,9 @@ class WaitingFetch : public store::Waiting {
 
   void finish(FetchResult result) {
     if (request_->charge && held_back(result)) return;
-    broker_.metrics().fetch_requests.add(result.partitions.size());
-    (limits_.replica_id >= 0 ? broker_.replication().metrics().bytes_out : broker_.metrics().bytes_out).add(static_cast<uint64_t>(result.bytes));
+    broker_.metrics().count_fetched(targets_, result, limits_.replica_id >= 0);
+    if (limits_.replica_id >= 0) broker_.replication().metrics().bytes_out.add(static_cast<uint64_t>(result.bytes));
     if (limits_.replica_id >= 0) count_for_follower(result);
-    uint64_t failed = 0;
-    for (const auto& data : result.partitions) failed += data.error_code != 0;
-    if (failed > 0) broker_.metrics().failed_fetch_requests.add(failed);
     std::vector<partition::FetchResult> told;
     told.reserve(result.partitions.size());
     for (const auto& data : result.partitions) {
@@ -257,6 +254,7 @@ void handle_fetch(Broker& broker, RequestPtr request, wire::FetchRequest& body) 
   limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, broker.server().values.integer("fetch.max.bytes"));
   if (request->charge) limits.max_bytes = std::min(limits.max_bytes, request->charge->bytes_at_once());
   auto targets = targets_of(broker, context);
+  broker.metrics().count_fetch(targets);
   if (context.is_follower) note_follower(broker, targets, limits);
   // Who asks for more than an answer may hold is not kept waiting for it.
   const int64_t min_bytes = std::min<int64_t>(body.min_bytes, limits.max_bytes);

@@ -188,8 +188,7 @@ void append(Broker& broker, Request& request, int16_t acks, wire::Records& recor
   if (appended->duplicate) {
     broker.partitions().flusher().flush_if_due(partition);
   } else {
-    broker.metrics().messages_in.add(static_cast<uint64_t>(appended->last_offset - appended->first_offset + 1));
-    broker.metrics().bytes_in.add(static_cast<uint64_t>(appended->bytes));
+    broker.metrics().count_appended(partition, appended->last_offset - appended->first_offset + 1, appended->bytes);
     broker.partitions().after_append(partition);
   }
   if (acks == 0) return;
@@ -329,6 +328,14 @@ void find_again(Broker& broker, Outcome& outcome) {
   outcome.required_offset = -1;
 }
 
+// For the topic's metrics: also the partition of records that were refused before the append.
+const Partition* partition_named_by(Broker& broker, const wire::ProduceResponse& response, const Outcome& outcome) {
+  if (outcome.partition) return outcome.partition;
+  const auto& topic = response.responses[outcome.topic];
+  const int32_t index = outcome.response.index;
+  return (topic.name.empty() ? broker.partitions().find(TopicId{topic.topic_id}, index) : broker.partitions().find(topic.name, index)).partition;
+}
+
 // A request for many partitions takes several turns of the loop; `first` is where this one continues. Not so in a
 // transaction: no marker may come between its verification and the append.
 void append_from(size_t first, Broker& broker, RequestPtr request, wire::ProduceRequest& body, Resolved resolved, const coordinator::Verdicts* verdicts) {
@@ -346,16 +353,13 @@ void append_from(size_t first, Broker& broker, RequestPtr request, wire::Produce
     }
     auto& outcome = outcomes[i];
     if (first > 0) find_again(broker, outcome);
-    if (!outcome.partition) continue;
-    append(broker, *request, body.acks, *records[i], verdicts, outcome);
-    if (outcome.required_offset >= 0 && may_acknowledge(broker, outcome)) outcome.required_offset = -1;
+    if (outcome.partition) append(broker, *request, body.acks, *records[i], verdicts, outcome);
+    broker.metrics().count_produce(partition_named_by(broker, response, outcome), outcome.response.error_code, records[i]->view.size());
+    if (outcome.partition && outcome.required_offset >= 0 && may_acknowledge(broker, outcome)) outcome.required_offset = -1;
   }
   for (size_t i = 0; i < first; ++i)
     if (outcomes[i].required_offset >= 0) find_again(broker, outcomes[i]);
   const bool waits = std::ranges::any_of(outcomes, [](const Outcome& outcome) { return outcome.required_offset >= 0; });
-  broker.metrics().produce_requests.add(outcomes.size());
-  const auto failed = std::ranges::count_if(outcomes, [](const Outcome& outcome) { return outcome.response.error_code != 0; });
-  if (failed > 0) broker.metrics().failed_produce_requests.add(static_cast<uint64_t>(failed));
 
   if (body.acks == 0) return end_unacknowledged(*request, response, outcomes);
   if (!waits) return answer(broker, *request, response, outcomes);

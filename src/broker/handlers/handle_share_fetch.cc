@@ -15,6 +15,7 @@
 #include "protocol/wire/messages/share_acknowledge_response.h"
 #include "protocol/wire/messages/share_fetch_request.h"
 #include "protocol/wire/messages/share_fetch_response.h"
+#include "replica/manager/partitions.h"
 
 namespace castellan::broker {
 
@@ -135,7 +136,7 @@ void reply_to_share_fetch(Broker& broker, Request& request, const share::Session
   for (auto& [place, error, acquired, records] : fetched) {
     auto& data = partitions[place];
     if (error) data = with_share_error(*error, std::move(data));
-    broker.metrics().bytes_out.add(records.size());
+    broker.metrics().count_bytes_out(broker.partitions().hosted(place), records.size());
     if (request.charge) request.charge->add_bytes(records.size());
     data.records = std::move(records);
     for (const auto& [first, last, count] : acquired)

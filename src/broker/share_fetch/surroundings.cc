@@ -3,41 +3,33 @@
 
 #include "broker/share_fetch/surroundings.h"
 
+#include "common/metrics/table.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
 
 namespace castellan::delivery {
 
 Metrics::Metrics(metrics::Registry& registry)
-    : sessions(registry.gauge("kafka_server_sharesessioncache_sharesessionscount", "Share sessions.")),
-      session_partitions(
-          registry.gauge("kafka_server_sharesessioncache_sharepartitionscount", "Partitions in share sessions.")),
-      session_evictions(registry.counter("kafka_server_sharesessioncache_sharesessionevictions_total",
-                                         "Share sessions that ended with their connection.")),
-      in_flight(registry.gauge("kafka_server_sharepartitionmetrics_inflightmessagecount",
-                               "Records in the windows of share partitions.")),
-      lock_timeouts(registry.counter("kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total",
-                                     "Records whose lock ran out.")),
-      fetches(registry.counter("kafka_server_brokertopicmetrics_totalsharefetchrequests_total",
-                               "Partitions fetched by share groups.")),
-      failed_fetches(registry.counter("kafka_server_brokertopicmetrics_failedsharefetchrequests_total",
-                                      "Partitions whose share fetch failed.")),
-      acknowledgements(registry.counter("kafka_server_brokertopicmetrics_totalshareacknowledgementrequests_total",
-                                        "Partitions with acknowledgements.")),
+    : sessions(registry.gauge(metric::kafka_server_sharesessioncache_sharesessionscount)),
+      session_partitions(registry.gauge(metric::kafka_server_sharesessioncache_sharepartitionscount)),
+      session_evictions(registry.counter(metric::kafka_server_sharesessioncache_sharesessionevictions_total)),
+      in_flight(registry.gauge(metric::kafka_server_sharepartitionmetrics_inflightmessagecount)),
+      lock_timeouts(registry.counter(metric::kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total)),
+      fetches(registry.counter(metric::kafka_server_brokertopicmetrics_totalsharefetchrequests_total)),
+      failed_fetches(registry.counter(metric::kafka_server_brokertopicmetrics_failedsharefetchrequests_total)),
+      acknowledgements(
+          registry.counter(metric::kafka_server_brokertopicmetrics_totalshareacknowledgementrequests_total)),
       failed_acknowledgements(
-          registry.counter("kafka_server_brokertopicmetrics_failedshareacknowledgementrequests_total",
-                           "Partitions whose acknowledgements failed.")),
-      dead_letters(
-          registry.counter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total", "Dead letters written.")),
-      dead_letter_requests(registry.counter("kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total",
-                                            "Requests to dead-letter topics.")),
+          registry.counter(metric::kafka_server_brokertopicmetrics_failedshareacknowledgementrequests_total)),
+      dead_letters(registry.counter(metric::kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total)),
+      dead_letter_requests(
+          registry.counter(metric::kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total)),
       failed_dead_letter_requests(
-          registry.counter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
-                           "Times that dead letters were given up.")) {
+          registry.counter(metric::kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total)) {
   size_t type = 0;
   for (const char* name : {"Accept", "Release", "Reject", "Renew"}) {
-    acknowledged[++type] = &registry.counter("kafka_server_sharegroupmetrics_recordacknowledgements_total",
-                                             "Records acknowledged.", {{"ackType", name}});
+    acknowledged[++type] =
+        &registry.counter(metric::kafka_server_sharegroupmetrics_recordacknowledgements_total, {{"ackType", name}});
   }
 }
 

@@ -89,6 +89,7 @@ class Coordinator {
   // What is committed of a group, null when there is none. NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS.
   Result<GroupPointer> committed_group(const std::string& id) const;
   Census take_census();
+  const runtime::Shards<Shard>::ByPartition& active_shards() const { return shards_.active(); }
 
   // For groups that an earlier release kept in another partition; strays.cc.
   void set_node_id(NodeId id) { node_id_ = id; }

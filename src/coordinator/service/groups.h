@@ -14,6 +14,7 @@
 #include "common/config/server_config.h"
 #include "coordinator/group/coordinator.h"
 #include "coordinator/service/former_coordinators.h"
+#include "coordinator/service/group_lag.h"
 #include "coordinator/service/runtime.h"
 
 namespace castellan::metrics {
@@ -40,7 +41,9 @@ class Groups : public Runtime {
   // For what is only read, and answered at once.
   const group::Coordinator& coordinator() const { return *coordinator_; }
   FormerCoordinators& former_coordinators() { return former_coordinators_; }
-  void update_metrics();  // group_metrics.cc
+  // group_metrics.cc
+  void update_metrics();
+  void collect_lag(GroupLag::Done done);
 
  private:
   void step(group::CoordinatorInput input);
@@ -55,6 +58,7 @@ class Groups : public Runtime {
   SharePersister& persister_;
   metrics::Registry& registry_;
   FormerCoordinators former_coordinators_{context_, peers_};
+  GroupLag lag_{context_, partitions_, peers_};
   config::ServerConfigPtr settings_;  // that the coordinator has
   std::unique_ptr<group::Coordinator> coordinator_;
   std::map<group::Token, Reply> waiting_;

@@ -3,6 +3,7 @@
 
 #include "coordinator/service/share_states.h"
 
+#include "common/metrics/table.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
 #include "replica/manager/topic_names.h"
@@ -16,7 +17,7 @@ ShareStates::ShareStates(store::Context& context, store::Partitions& partitions,
                .compression_key = "share.coordinator.state.topic.compression.codec",
                .waits_for_commit = true}),
       registry_(registry),
-      writes_(registry.counter("kafka_server_share_coordinator_metrics_write_total", "Writes of share state.")) {
+      writes_(registry.counter(metric::kafka_server_share_coordinator_metrics_write_total)) {
   const auto& values = context.static_server().values;
   const auto milliseconds = [&](std::string_view key) { return std::chrono::milliseconds(values.integer(key)); };
   configuration_.updates_per_snapshot =
@@ -90,7 +91,7 @@ void ShareStates::prune(int32_t index, int64_t offset) {
   partitions_.store_log_start(*partition, [](const Result<void>&) {});  // records that come back do no harm
   partition->waiting.look();
   registry_
-      .gauge("kafka_server_share_coordinator_metrics_last_pruned_offset", "Where the share state was last pruned.",
+      .gauge(metric::kafka_server_share_coordinator_metrics_last_pruned_offset,
              {{"topic", partition->topic()}, {"partition", std::to_string(index)}})
       .set(static_cast<double>(offset));
 }

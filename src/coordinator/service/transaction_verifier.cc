@@ -4,6 +4,7 @@
 #include "coordinator/service/transaction_verifier.h"
 
 #include "common/base/planted_fault.h"
+#include "common/metrics/table.h"
 #include "coordinator/service/runtime.h"
 #include "protocol/wire/messages/add_partitions_to_txn_request.h"
 #include "protocol/wire/messages/add_partitions_to_txn_response.h"
@@ -44,8 +45,7 @@ TransactionVerifier::TransactionVerifier(store::Context& context, store::Partiti
       partitions_(partitions),
       peers_(peers),
       transactions_(transactions),
-      failures_(registry.counter("kafka_server_addpartitionstotxnmanager_verificationfailurerate_total",
-                                 "Partitions that did not take records because their transaction was not confirmed.")),
+      failures_(registry.counter(metric::kafka_server_addpartitionstotxnmanager_verificationfailurerate_total)),
       outbox_(context.loop, std::bind_front(&TransactionVerifier::ask, this)) {}
 
 bool TransactionVerifier::is_open(const Partition& partition, transaction::Producer producer) {

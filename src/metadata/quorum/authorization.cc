@@ -4,6 +4,7 @@
 #include "metadata/quorum/authorization.h"
 
 #include "common/metrics/registry.h"
+#include "common/metrics/table.h"
 #include "metadata/authorizer/authorizer.h"
 
 namespace castellan::quorum {
@@ -11,9 +12,8 @@ namespace castellan::quorum {
 Authorization::Authorization(const Options& options, const io::Clock& clock) {
   metrics::Counter* denials = nullptr;
   if (options.metrics) {
-    denials = &options.metrics->counter("castellan_authorization_denials_total",
-                                        "Operations that the authorizer has refused.");
-    acls_ = &options.metrics->gauge("castellan_acls", "ACLs in force on this node.");
+    denials = &options.metrics->counter(metric::castellan_authorization_denials_total);
+    acls_ = &options.metrics->gauge(metric::castellan_acls);
   }
   current_ = security::Authorizer::configured(
       *options.config, [this, denials, &clock, print = options.print](std::string line) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/metrics/table.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 
 namespace castellan::quorum {
@@ -18,17 +19,13 @@ double milliseconds(Duration time) { return std::chrono::duration<double, std::m
 
 ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heartbeat_timeout)
     : heartbeat_timeout_(heartbeat_timeout),
-      unclean_elections_(registry.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
-                                          "Elections of a leader that may lack what was acknowledged.")),
-      elections_from_elr_(registry.counter("kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total",
-                                           "Elections of a leader that was out of sync and has everything (KIP-966).")),
-      late_heartbeats_(
-          registry.counter("kafka_controller_kafkacontroller_timedoutbrokerheartbeatcount",
-                           "Heartbeats that waited for the controller for more than half of their interval.")),
-      queue_time_(registry.histogram("kafka_controller_controllereventmanager_eventqueuetimems",
-                                     "Milliseconds that a request waited for the controller.", queue_bounds_ms)),
-      processing_time_(registry.histogram("kafka_controller_controllereventmanager_eventqueueprocessingtimems",
-                                          "Milliseconds that the controller took to decide a request.",
+      unclean_elections_(registry.counter(metric::kafka_controller_controllerstats_uncleanleaderelections_total)),
+      elections_from_elr_(
+          registry.counter(metric::kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total)),
+      late_heartbeats_(registry.counter(metric::kafka_controller_kafkacontroller_timedoutbrokerheartbeatcount)),
+      queue_time_(
+          registry.histogram(metric::kafka_controller_controllereventmanager_eventqueuetimems, queue_bounds_ms)),
+      processing_time_(registry.histogram(metric::kafka_controller_controllereventmanager_eventqueueprocessingtimems,
                                           queue_bounds_ms)) {}
 
 void ControllerMetrics::count_election(const image::Image& before, const image::MetadataRecord& record) {

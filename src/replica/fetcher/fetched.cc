@@ -83,6 +83,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     if (diverges && (partition.health.cannot_write || partition.health.incomplete)) session_.restart();
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
+    partition.fetch_lag.store(followed.lag, std::memory_order_relaxed);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     if (throttle_.holds_back(partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
     else if (!partition.checkpoints_pending.expired() || partition.flush.failed) fetch_again(partition);

@@ -18,7 +18,13 @@
 namespace castellan::store {
 
 void Compaction::start() {
-  if (context_.static_server().values.boolean("log.cleaner.enable")) look_later();
+  if (!context_.static_server().values.boolean("log.cleaner.enable")) return;
+  last_run_ = context_.now().monotonic;
+  look_later();
+}
+
+Duration Compaction::time_since_last_run() const {
+  return last_run_ ? context_.now().monotonic - *last_run_ : Duration::zero();
 }
 
 void Compaction::stop() {
@@ -73,12 +79,15 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
 
 void Compaction::choose() {
   std::vector<std::tuple<bool, double, TopicIdPartition>> due;
+  double max_dirty_ratio = 0;
   for (const auto& [id, partition] : partitions_.all()) {
     const auto found = candidate(*partition);
+    if (found && *found) max_dirty_ratio = std::max(max_dirty_ratio, (*found)->dirty_ratio());
     if (found && !*found) on_failed(*partition, found->error());
     else if (found && (*found)->due(partition->log()->config()))
       due.emplace_back(!(*found)->lag_exceeded, -(*found)->dirty_ratio(), id);
   }
+  context_.metrics.max_dirty_percent.set(100 * max_dirty_ratio);
   std::ranges::sort(due);
   for (const auto& one : due) due_.push_back(std::get<TopicIdPartition>(one));
   cleaned_any_ = false;
@@ -86,6 +95,7 @@ void Compaction::choose() {
 }
 
 void Compaction::clean_next() {
+  last_run_ = context_.now().monotonic;
   while (!stopped_ && !due_.empty()) {
     auto* partition = partitions_.hosted(due_.front());
     due_.pop_front();
@@ -204,6 +214,10 @@ void Compaction::finish_swap(const LogId& log, const log::CleanStats& stats, con
   failures_.erase(log.partition);
   cleaned_any_ = true;
   if (*cancelled_) return;  // a truncation has come between
+  context_.metrics.compactions.add();
+  context_.metrics.clean_seconds.set(std::chrono::duration<double>(time_since_last_run()).count());
+  context_.metrics.recopy_percent.set(100.0 * static_cast<double>(stats.bytes_written) /
+                                      static_cast<double>(std::max<uint64_t>(stats.bytes_read, 1)));
   spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition->name(),
                stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_written, stats.bytes_read);
   partitions_.directories().by_path(partition->directory())->state->cleaned[partition->topic_partition()] =

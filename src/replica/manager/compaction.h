@@ -42,6 +42,10 @@ class Compaction {
   // A task that runs on it is cancelled.
   void try_again(const TopicIdPartition& id);
 
+  // Since it last chose a log or found none. Zero when it has not started.
+  Duration time_since_last_run() const;
+  bool has_failed(const TopicIdPartition& id) const { return uncleanable_.contains(id) || failures_.contains(id); }
+
  private:
   void look();
   void look_later();
@@ -65,6 +69,7 @@ class Compaction {
   Partitions& partitions_;
   Maintenance& maintenance_;
   bool stopped_ = false;
+  std::optional<MonotonicTime> last_run_;
   std::deque<TopicIdPartition> due_;  // the dirtiest first
   bool cleaned_any_ = false;          // since the last look
   TopicIdPartition cleaning_;

@@ -89,9 +89,12 @@ void Flusher::start(Partition& partition, bool in_background) {
   auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
   context_.workers.run([this, &loop = context_.loop, &files = context_.files, id, task, new_folder, in_background,
                         folder = partition.log()->directory(), lease = partition.folder_lease]() mutable {
+    const MonotonicTime begun = context_.clock.monotonic();
     auto result = task->run();
     if (result && new_folder) result = log::sync_partition_folder(files, folder);
     if (result && new_folder) result = files.sync_directory(io::parent(folder));
+    context_.metrics.flush_ms.observe(
+        std::chrono::duration<double, std::milli>(context_.clock.monotonic() - begun).count());
     loop.post([this, id, task = std::move(task), result, in_background, lease = std::move(lease)]() mutable {
       lease.reset();
       background_busy_ &= !in_background;

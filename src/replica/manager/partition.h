@@ -21,6 +21,7 @@
 #include "metadata/image/partition.h"
 #include "protocol/record/validate.h"
 #include "replica/manager/replica_health.h"
+#include "replica/manager/topic_metrics.h"
 #include "replica/manager/waiting.h"
 #include "replica/state/partition_state.h"
 
@@ -139,6 +140,10 @@ class Partition {
   // The last leader epoch in which a fetch has shown that this log does not diverge from the leader's.
   int32_t matches_leader_in_epoch = -1;
   ReplicaHealth health;
+  // Set by Partitions when it creates the partition. Any thread.
+  std::shared_ptr<TopicMetrics> topic_metrics;
+  // Of a follower: the records that it lacked after its last fetch. Any thread.
+  std::atomic<int64_t> fetch_lag{0};
   FlushState flush;
   // Lives while checkpoints on disk claim more than the log has after a truncation. A follower does not fetch
   // meanwhile.

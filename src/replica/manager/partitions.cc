@@ -237,6 +237,7 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   if (fresh) {
     slot = std::make_unique<Partition>(id, topic.name, context_.node_id,
                                        context_.server().milliseconds("replica.lag.time.max.ms"));
+    slot->topic_metrics = context_.metrics.of_topic(topic.id);
     by_id_.emplace(id, slot.get());
     apply_config(*slot);
     open_or_create(*slot, metadata, old);

@@ -19,6 +19,7 @@ namespace {
 void send(net::Request& request, const wire::EnvelopeResponse& response) {
   auto frame = wire::encode_response(request.start(), response);
   if (!frame) return request.close(frame.error().message);
+  request.count_errors(&response);
   request.respond(std::move(*frame));
 }
 

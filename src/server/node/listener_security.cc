@@ -11,6 +11,7 @@
 #include "auth/tls/renewal.h"
 #include "auth/tls/tls_transport.h"
 #include "common/base/upper_case.h"
+#include "common/metrics/table.h"
 #include "metadata/authorizer/authorizer.h"
 #include "metadata/authorizer/tokens.h"
 #include "server/node/listener_stores.h"
@@ -240,8 +241,7 @@ void ListenerSecurity::read_certificates(metrics::Readings& readings) const {
     add("truststore", context->trusted);
   }
   for (const auto& [labels, end] : ends) {
-    readings.gauge("castellan_certificate_valid_seconds",
-                   "How long a certificate is still good; negative when it has expired.",
+    readings.gauge(metric::castellan_certificate_valid_seconds,
                    static_cast<double>(end.milliseconds - clock_.wall().milliseconds) / 1000, labels);
   }
 }

@@ -27,6 +27,8 @@ class NetRequest : public broker::Request {
   bool by_token() const override { return request_.info().by_token; }
   uint64_t connection() const override { return request_.info().number; }
   void mute(Duration time) override { request_.mute(time); }
+  void count_errors(const void* response) override { request_.count_errors(response); }
+  void count_errors(BytesView body) override { request_.count_errors(body); }
   void send(wire::OutputChain frame) override {
     if (charge) request_.count_network_time([counted = charge](Duration time) { counted->add_time(time); });
     request_.respond(std::move(frame));

@@ -38,7 +38,6 @@ void Observability::start(Parts parts) {
   started_wall_ = now.wall;
   raft_usage_ = usage_of_this_thread();
   parts_->registry.on_read([this](metrics::Readings& to) {
-    read_process(to);
     read_metadata(to);
     read_quorum(to);
   });
@@ -90,18 +89,6 @@ void Observability::answer_ready(net::HttpListener::Answer answer) {
                 std::string text;
                 for (const auto& line : missing) text += fmt::format("not ready: {}\n", line);
                 answer({.status = 503, .body = std::move(text)});
-              });
-}
-
-void Observability::answer_metrics(net::HttpListener::Answer answer) {
-  with_broker([](broker::Broker& broker) { broker.update_metrics(); },
-              [this, answer = std::move(answer)] {
-                parts_->metadata->report([this, answer](quorum::QuorumReport report) {
-                  parts_->reactor.post([this, answer, report = std::move(report)] {
-                    report_ = report;
-                    answer({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = parts_->registry.text()});
-                  });
-                });
               });
 }
 

@@ -19,6 +19,7 @@
 #include <memory>
 
 #include "common/config/server_config.h"
+#include "server/node/worker_thread.h"
 #include "system/io/clock.h"
 #include "common/metrics/registry.h"
 #include "system/net/http_listener.h"
@@ -62,7 +63,12 @@ class Observability {
  private:
   void handle(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void answer_ready(net::HttpListener::Answer answer);
+  // scrape.cc
+  struct Scrape;
   void answer_metrics(net::HttpListener::Answer answer);
+  void start_scrape();
+  void scrape_quorum(const std::shared_ptr<Scrape>& scrape);  // any thread
+  void finish_scrape(Scrape scrape);                          // on the metrics thread
   // Runs `ask` on the broker's loop and then `done` here; at once when there is no broker.
   void with_broker(std::function<void(broker::Broker&)> ask, std::function<void()> done);
   void read_process(metrics::Readings& to) const;
@@ -86,6 +92,9 @@ class Observability {
   std::optional<quorum::QuorumReport> report_;  // of the page in the making
   Usage raft_usage_;                            // at the last page
   std::atomic<bool> stopping_{false};
+  std::vector<net::HttpListener::Answer> this_scrape_, next_scrape_;
+  bool has_scraped_ = false;
+  WorkerThread metrics_thread_{"metrics"};  // from the first scrape on
 };
 
 }  // namespace castellan::node

@@ -20,6 +20,8 @@
 
 #include "broker/broker.h"
 #include "broker/quotas.h"
+#include "server/node/event_loop_metrics.h"
+#include "server/node/raft_channel_metrics.h"
 #include "system/io/clock.h"
 #include "system/io/file.h"
 #include "system/io/reserved_files.h"
@@ -86,6 +88,7 @@ class Server : public io::Loop {
   std::unique_ptr<io::FileSystem> partition_files_;  // leaves descriptors to the metadata log
   std::unique_ptr<io::Clock> clock_;
   std::unique_ptr<io::Entropy> entropy_;
+  EventLoopMetrics loop_metrics_{*clock_};
   ClaimedDirectories directories_;
   std::unique_ptr<ListenerSecurity> security_;
 
@@ -112,6 +115,7 @@ class Server : public io::Loop {
 
   // In the order in which they need each other; destroyed in reverse.
   std::unique_ptr<net::TcpChannel> quorum_channel_;
+  std::unique_ptr<CountedRaftChannel> counted_quorum_channel_;
   net::TcpConnector connector_{quorum_reactor_};
   std::unique_ptr<quorum::MetadataNode> metadata_;
   std::unique_ptr<net::TcpChannel> broker_channel_;   // to the active controller

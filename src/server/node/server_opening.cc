@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "common/metrics/table.h"
 #include "metadata/image/image.h"
 #include "system/io/posix/posix_file_system.h"
 #include "system/net/listener_group.h"
@@ -20,12 +21,14 @@
 namespace castellan::node {
 
 constexpr auto heartbeat_key = static_cast<int16_t>(wire::ApiKey::BROKER_HEARTBEAT);
+constexpr double fsync_bounds[] = {0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10};
 
 Server::Server(const config::ServerConfig& config, config::ConfigMap unresolved)
     : config_(std::make_shared<config::ServerConfig>(config)),
       unresolved_(std::move(unresolved)),
-      files_(io::make_posix_file_system()),
-      partition_files_(io::make_posix_file_system(descriptor_shares().partitions)),
+      files_(io::make_posix_file_system(INT_MAX, &metrics_.histogram(metric::castellan_fsync_seconds, fsync_bounds, {{"log", "metadata"}}))),
+      partition_files_(io::make_posix_file_system(descriptor_shares().partitions,
+                                                  &metrics_.histogram(metric::castellan_fsync_seconds, fsync_bounds, {{"log", "partitions"}}))),
       clock_(io::make_system_clock()),
       entropy_(io::make_system_entropy()) {}
 
@@ -173,13 +176,14 @@ Result<void> Server::open() {
       quorum_reactor_, net::TcpChannelOptions{.client_id = fmt::format("raft-client-{}", config_->node_id),
                                               .post = [this](std::function<void()> work) { raft_.post(std::move(work)); },
                                               .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_});
+  counted_quorum_channel_ = std::make_unique<CountedRaftChannel>(*quorum_channel_, metrics_);
   // Snapshots can wait for room, and are large.
   metadata_files_ = std::make_unique<io::ReservedFiles>(
       *files_, io::ReservedFiles::Options{.path = io::join(config_->metadata_log_dir, "castellan.reserve"),
                                           .may_use = [](const std::string& path) { return !path.ends_with(".part"); }});
   quorum::Surroundings surroundings{.files = *metadata_files_,
                                     .clock = *clock_,
-                                    .channel = quorum_channel_.get(),
+                                    .channel = counted_quorum_channel_.get(),
                                     .raft = raft_,
                                     .metadata = metadata_thread_.mailbox(),
                                     .log_sync = sync_thread_.mailbox(),
@@ -206,16 +210,9 @@ Result<void> Server::open() {
 }
 
 void Server::export_turns() {
-  metrics_.on_read([this](metrics::Readings& to) {
-    const auto read = [&to](const char* name, const net::Turns& turns) {
-      to.gauge("castellan_event_loop_longest_turn_seconds", "Longest turn of an event loop in the last one to two minutes.",
-               std::chrono::duration<double>(turns.longest()).count(), {{"loop", name}});
-      to.counter("castellan_event_loop_stalls_total", "Turns of an event loop that took more than 100 ms.",
-                 static_cast<double>(turns.stalls()), {{"loop", name}});
-    };
-    if (broker_) read("broker", reactor_.turns());
-    read("quorum", quorum_reactor_.turns());
-  });
+  if (broker_) loop_metrics_.add("broker", EventLoopMetrics::Role::broker, reactor_.turns());
+  loop_metrics_.add("quorum", EventLoopMetrics::Role::quorum, quorum_reactor_.turns());
+  metrics_.on_read([this](metrics::Readings& to) { loop_metrics_.read(to); });
 }
 
 void Server::open_heartbeat_keeper() {

@@ -150,12 +150,13 @@ void Connection::hand_over() {
   if (!start) return close(start.error().message);
   state_ = State::working;
   api_ = start->api;
-  received_ = last_active_;
+  times_ = {.received = last_active_, .started = now()};
   answer_bytes_ = 0;
   if (listener_->metrics) listener_->metrics->bytes_in.add(size);
   listener_->reactor.turns().run(
       [&] { listener_->sink.on_request(Request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position())); },
       [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
+  if (state_ == State::working) times_.handled = now();
 }
 
 void Connection::wait_for_input() {
@@ -175,6 +176,7 @@ void Connection::serve_posted() {
 void Connection::respond(wire::OutputChain response) {
   if (state_ == State::closed || state_ == State::lingering) return;
   CHECK(state_ == State::working, "{}: an answer without a request", info_.text);
+  times_.responded = now();
   answer_bytes_ = response.size();
   out_.load(std::move(response));
   state_ = State::writing;
@@ -184,6 +186,7 @@ void Connection::respond(wire::OutputChain response) {
 void Connection::respond_nothing() {
   if (state_ == State::closed || state_ == State::lingering) return;
   CHECK(state_ == State::working, "{}: an answer without a request", info_.text);
+  times_.responded = now();
   written();
 }
 
@@ -216,7 +219,7 @@ void Connection::written() {
   if (api_) report_network_time();  // that of a login goes to the request behind it
   if (listener_->metrics) {
     listener_->metrics->bytes_out.add(answer_bytes_);
-    if (api_) listener_->metrics->answered(*api_, listener_->now() - received_);
+    if (api_) listener_->metrics->answered(*api_, times_, now(), muted_until_);
   }
   state_ = State::reading;
   if (linger_when_written_) return linger();
@@ -298,6 +301,14 @@ void Request::mute(Duration time) {
 void Request::count_network_time(std::function<void(Duration)> count) {
   CHECK(connection_, "a request was answered twice");
   connection_->count_network_time(std::move(count));
+}
+
+void Request::count_errors(const void* response) {
+  if (auto* metrics = connection_->metrics()) metrics->count_errors(*start_.api, start_.version_supported ? start_.version : 0, response);
+}
+
+void Request::count_errors(BytesView body) {
+  if (auto* metrics = connection_->metrics()) metrics->count_errors(*start_.api, start_.version_supported ? start_.version : 0, body);
 }
 
 void Request::respond(wire::OutputChain response) {

@@ -49,6 +49,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   const ConnectionInfo& info() const { return info_; }
   // It waits for its client; or it is muted, and its client has gone.
   bool may_be_idle();
+  ListenerMetrics* metrics() const { return listener_->metrics.get(); }  // may be null
   MonotonicTime last_active() const { return last_active_; }
   MonotonicTime now() const { return listener_->now(); }
 
@@ -123,7 +124,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   std::function<void(Duration)> count_network_time_;       // of the request in work; mostly none
   // For the metrics: what is in work, and since when.
   const wire::ApiInfo* api_ = nullptr;
-  MonotonicTime received_;
+  RequestTimes times_;
   size_t answer_bytes_ = 0;
   std::list<std::shared_ptr<Connection>>::iterator place_;  // in the listener's list, the longest silent first
 };

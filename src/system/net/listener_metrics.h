@@ -1,25 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What a listener counts: connections, bytes, requests and how long each took until its answer was out, by API. Bumped on the
-// reactor, without a lock; an API's own metrics are made when its first request comes.
+// What a listener counts: connections, bytes, and by API the requests, their error codes and the parts of their time. Any
+// thread, without a lock; an API's own metrics are made when its first request comes.
 //
 // Internal to net/. Owner: its listener.
 
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <string>
 
+#include "common/base/bytes.h"
 #include "common/base/time.h"
 #include "common/metrics/registry.h"
 #include "protocol/wire/api.h"
 
 namespace castellan::net {
 
+// The moments that divide the time of a request.
+struct RequestTimes {
+  MonotonicTime received;                          // the whole frame was read
+  MonotonicTime started;                           // its handler was called
+  MonotonicTime handled = MonotonicTime::never();  // the handler returned without a response
+  MonotonicTime responded;
+};
+
 class ListenerMetrics {
  public:
   ListenerMetrics(metrics::Registry& registry, const std::string& listener);
+  ~ListenerMetrics();
 
   metrics::Counter& accepted;
   metrics::Counter& bytes_in;
@@ -28,19 +39,19 @@ class ListenerMetrics {
   metrics::Gauge& connections;
   metrics::Counter &authenticated, &not_authenticated, &reauthenticated, &not_reauthenticated, &expired;
 
-  // `took`: from the whole request to the whole answer, the time that it waited on purpose included.
-  void answered(const wire::ApiInfo& api, Duration took);
+  // The whole response is out at `sent`.
+  void answered(const wire::ApiInfo& api, const RequestTimes& times, MonotonicTime sent, MonotonicTime muted_until);
+  // `response` is the API's response message. A body that cannot be decoded counts nothing.
+  void count_errors(const wire::ApiInfo& api, int16_t version, const void* response);
+  void count_errors(const wire::ApiInfo& api, int16_t version, BytesView body);
 
  private:
-  struct OfApi {
-    metrics::Counter* requests = nullptr;
-    metrics::Histogram* milliseconds = nullptr;
-  };
+  struct OfApi;
   OfApi& of(const wire::ApiInfo& api);
 
   metrics::Registry& registry_;
   std::string listener_;
-  std::array<OfApi, 128> by_api_{};
+  std::array<std::atomic<OfApi*>, 128> by_api_{};  // owned
 };
 
 }  // namespace castellan::net

@@ -66,6 +66,10 @@ class Request {
   // outside of on_request: the handshake before it, reading, writing. See RequestSink::wants_network_time.
   void count_network_time(std::function<void(Duration)> count);
 
+  // For the metrics, before respond: the API's response message, or its encoded body. Any thread.
+  void count_errors(const void* response);
+  void count_errors(BytesView body);
+
   // Closes the connection at some later time, unless it has ended or has a request in work then.
   std::function<void()> closer() const;
 

@@ -68,6 +68,7 @@ void Turns::end_turn() {
   }
 
   const Duration took = last_reading_ - turn_begun_;
+  busy_.store(busy() + took, std::memory_order_relaxed);
   const int64_t number = minute_of(last_reading_);
   Minute& minute = minutes_[static_cast<size_t>(number) % minutes_.size()];
   if (minute.number.load(std::memory_order_relaxed) != number ||

@@ -10,7 +10,7 @@
 //   turns.run([&] { handle(request); }, [&] { return fmt::format("a {} request", name); });
 //   turns.defer([&] { complete(request); });
 //
-// Owner: Reactor. Thread: the loop's; longest() and stalls() from any.
+// Owner: Reactor. Thread: the loop's; longest(), stalls() and busy() from any.
 
 #pragma once
 
@@ -62,6 +62,8 @@ class Turns {
   // Of this minute and the previous one.
   Duration longest() const;
   uint64_t stalls() const { return stalls_.load(std::memory_order_relaxed); }
+  // The sum of all turns that have ended.
+  Duration busy() const { return busy_.load(std::memory_order_relaxed); }
 
  private:
   struct Minute {
@@ -85,6 +87,7 @@ class Turns {
   std::string slowest_;
   std::array<Minute, 2> minutes_;
   std::atomic<uint64_t> stalls_{0};
+  std::atomic<Duration> busy_{};
 };
 
 }  // namespace castellan::net

@@ -46,3 +46,34 @@ tests:
           - {labels: '{alertname="CastellanDamagedPartitions"}', value: 1}
           - {labels: '{alertname="CastellanDescriptorsRunOut"}', value: 1}
           - {labels: '{alertname="CastellanCertificateExpires"}', value: 1}
+  # Each alert has an instance that stays healthy, and one for each of its conditions.
+  - interval: 1m
+    input_series:
+      - {series: 'castellan_log_directory_capacity_bytes{instance="steady"}', values: 1000x60}
+      - {series: 'castellan_log_directory_free_bytes{instance="steady"}', values: 300x60}
+      - {series: 'castellan_log_directory_capacity_bytes{instance="low"}', values: 1000x60}
+      - {series: 'castellan_log_directory_free_bytes{instance="low"}', values: 50x60}
+      - {series: 'castellan_log_directory_capacity_bytes{instance="filling"}', values: 1000x60}
+      - {series: 'castellan_log_directory_free_bytes{instance="filling"}', values: 390-2x60}
+      - {series: 'kafka_log_logcleanermanager_uncleanable_partitions_count{instance="steady"}', values: 0x60}
+      - {series: 'kafka_log_logcleanermanager_time_since_last_run_ms{instance="steady"}', values: 15000x60}
+      - {series: 'kafka_log_logcleanermanager_uncleanable_partitions_count{instance="failed"}', values: 1x60}
+      - {series: 'kafka_log_logcleanermanager_time_since_last_run_ms{instance="slow"}', values: 3000000+60000x60}
+      - {series: 'castellan_event_loop_longest_turn_seconds{instance="steady"}', values: 0.2x60}
+      - {series: 'castellan_event_loop_stalls_total{instance="steady"}', values: 50x60}
+      - {series: 'castellan_event_loop_longest_turn_seconds{instance="long"}', values: 0x55 4 0x4}
+      - {series: 'castellan_event_loop_stalls_total{instance="often"}', values: 0+2x60}
+      - {series: 'kafka_consumergroup_lag_sum{consumergroup="steady"}', values: 5000x60}
+      - {series: 'kafka_consumergroup_lag_sum{consumergroup="catching up"}', values: 90000-100x60}
+      - {series: 'kafka_consumergroup_lag_sum{consumergroup="behind"}', values: 0+100x60}
+    promql_expr_test:
+      - expr: count by (alertname, instance, consumergroup) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="CastellanDiskFilling",instance="low"}', value: 1}
+          - {labels: '{alertname="CastellanDiskFilling",instance="filling"}', value: 1}
+          - {labels: '{alertname="CastellanCleanerStuck",instance="failed"}', value: 1}
+          - {labels: '{alertname="CastellanCleanerStuck",instance="slow"}', value: 1}
+          - {labels: '{alertname="CastellanEventLoopStalled",instance="long"}', value: 1}
+          - {labels: '{alertname="CastellanEventLoopStalled",instance="often"}', value: 1}
+          - {labels: '{alertname="CastellanConsumerLagGrowing",consumergroup="behind"}', value: 1}

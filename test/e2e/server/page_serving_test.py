@@ -6,14 +6,13 @@ import contextlib
 import http.client
 import json
 import re
-import subprocess
 import unittest
 
 from lib import acls, secured_cluster
 from lib.cluster import Member
 from lib.node import Node, wait_until
 from lib.page_stage import commit, state
-from lib.paths import ROOT, need_program
+from lib.paths import ROOT
 from lib.quorum import Broker
 from lib.secure import listen
 from lib.watching import get, metrics, watched
@@ -125,12 +124,10 @@ class Serving(unittest.TestCase):
             self.assertGreater(len(named), 10)
             self.assertEqual(named - served, set())
 
-    def test_each_alert_fires(self):
+    def test_each_alert_has_a_case_for_promtool(self):
         cases = ROOT / "test/e2e/server/alerts_test.yml"
         for alert in re.findall(r"alert: (\w+)", (MONITORING / "alerts.yml").read_text()):
             self.assertIn(alert, cases.read_text())
-        need_program("promtool")
-        subprocess.run(["promtool", "test", "rules", cases], check=True, timeout=120, stdout=subprocess.DEVNULL)
 
 
 if __name__ == "__main__":

@@ -16,6 +16,7 @@
 #include <filesystem>
 
 #include "common/base/check.h"
+#include "common/metrics/metric.h"
 #include "system/io/cached_reads.h"
 
 namespace castellan::io {
@@ -46,9 +47,16 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags) {
   return Descriptor(fd);
 }
 
+int timed_sync(int (*sync)(int), int fd, metrics::Histogram* seconds) {
+  const auto begun = std::chrono::steady_clock::now();
+  const int result = sync(fd);
+  if (seconds && result == 0) seconds->observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count());
+  return result;
+}
+
 class PosixFile final : public File {
  public:
-  PosixFile(Descriptor fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+  PosixFile(Descriptor fd, std::string path, metrics::Histogram* sync_seconds) : fd_(std::move(fd)), path_(std::move(path)), sync_seconds_(sync_seconds) {}
 
   Result<size_t> read_at(uint64_t position, std::span<uint8_t> buffer) const override {
     size_t done = 0;
@@ -117,7 +125,7 @@ class PosixFile final : public File {
   }
 
   Result<void> sync() override {
-    if (::fdatasync(fd_.get()) != 0) return failed("sync", path_);
+    if (timed_sync(::fdatasync, fd_.get(), sync_seconds_) != 0) return failed("sync", path_);
     return {};
   }
 
@@ -144,6 +152,7 @@ class PosixFile final : public File {
  private:
   Descriptor fd_;
   std::string path_;
+  metrics::Histogram* sync_seconds_;
 };
 
 class PosixLock final : public FileLock {
@@ -156,7 +165,7 @@ class PosixLock final : public FileLock {
 
 class PosixFileSystem final : public FileSystem {
  public:
-  explicit PosixFileSystem(int descriptors) : descriptors_(descriptors) {}
+  PosixFileSystem(int descriptors, metrics::Histogram* sync_seconds) : descriptors_(descriptors), sync_seconds_(sync_seconds) {}
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
     int flags = O_RDWR;
@@ -168,7 +177,7 @@ class PosixFileSystem final : public FileSystem {
     }
     TRY(auto fd, open_descriptor(path, flags));
     if (fd.get() >= descriptors_) return failed("open", path, EMFILE);
-    return std::make_unique<PosixFile>(std::move(fd), path);
+    return std::make_unique<PosixFile>(std::move(fd), path, sync_seconds_);
   }
 
   bool exists(const std::string& path) const override { return ::access(path.c_str(), F_OK) == 0; }
@@ -222,7 +231,7 @@ class PosixFileSystem final : public FileSystem {
 
   Result<void> sync_directory(const std::string& path) override {
     TRY(const auto fd, open_descriptor(path, O_RDONLY | O_DIRECTORY));
-    if (::fsync(fd.get()) != 0) return failed("sync", path);
+    if (timed_sync(::fsync, fd.get(), sync_seconds_) != 0) return failed("sync", path);
     return {};
   }
 
@@ -265,6 +274,7 @@ class PosixFileSystem final : public FileSystem {
 
  private:
   const int descriptors_;
+  metrics::Histogram* sync_seconds_;
 };
 
 class SystemClock final : public Clock {
@@ -292,7 +302,9 @@ class SystemEntropy final : public Entropy {
 
 }  // namespace
 
-std::unique_ptr<FileSystem> make_posix_file_system(int descriptors) { return std::make_unique<PosixFileSystem>(descriptors); }
+std::unique_ptr<FileSystem> make_posix_file_system(int descriptors, metrics::Histogram* sync_seconds) {
+  return std::make_unique<PosixFileSystem>(descriptors, sync_seconds);
+}
 std::unique_ptr<Clock> make_system_clock() { return std::make_unique<SystemClock>(); }
 std::unique_ptr<Entropy> make_system_entropy() { return std::make_unique<SystemEntropy>(); }
 

@@ -11,10 +11,15 @@
 #include "system/io/clock.h"
 #include "system/io/file.h"
 
+namespace castellan::metrics {
+class Histogram;
+}
+
 namespace castellan::io {
 
 // It opens no file whose descriptor would be `descriptors` or above, as if that were the process's limit: who uses another one finds some left.
-std::unique_ptr<FileSystem> make_posix_file_system(int descriptors = INT_MAX);
+// `sync_seconds` observes each sync of a file or directory, and outlives the files.
+std::unique_ptr<FileSystem> make_posix_file_system(int descriptors = INT_MAX, metrics::Histogram* sync_seconds = nullptr);
 std::unique_ptr<Clock> make_system_clock();
 std::unique_ptr<Entropy> make_system_entropy();
 

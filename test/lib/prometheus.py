@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""A real Prometheus on the loopback interface.
+
+with Prometheus({node.http_port: {"label": "value"}}) as prometheus:
+    prometheus.query("up")
+"""
+
+import json
+import shutil
+import subprocess
+import tempfile
+import urllib.parse
+import urllib.request
+from pathlib import Path
+
+from lib.node import wait_until
+from lib.paths import INTEROP, skip
+from lib.ports import free_ports
+
+
+def program(name: str) -> str:
+    """prometheus or promtool. Debian's package is only unpacked, because installing it starts a public server."""
+    folder = INTEROP / "prometheus"
+    if not shutil.which(name) and not folder.exists():
+        INTEROP.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=INTEROP) as work:
+            unpack = "apt-get download prometheus && dpkg -x prometheus_*.deb root"
+            result = subprocess.run(unpack, shell=True, cwd=work, capture_output=True, text=True, timeout=300)
+            if result.returncode:
+                skip(f"needs Debian's package prometheus: {result.stderr.strip()}")
+            Path(work, "root").rename(folder)
+    return shutil.which(name) or str(folder / "usr/bin" / name)
+
+
+class Prometheus:
+    def __init__(self, targets: dict[int, dict[str, str]]) -> None:
+        """Scrapes each port as the job "castellan", and adds the port's labels."""
+        command = [program("prometheus")]
+        self.folder = tempfile.TemporaryDirectory(prefix="castellan-prometheus-")
+        self.address = f"127.0.0.1:{free_ports(1)[0]}"
+        static = [{"targets": [f"127.0.0.1:{port}"], "labels": labels} for port, labels in targets.items()]
+        job = {"job_name": "castellan", "scrape_interval": "2s", "static_configs": static}
+        Path(self.folder.name, "config.yml").write_text(json.dumps({"scrape_configs": [job]}))
+        command += ["--config.file=config.yml", "--storage.tsdb.path=data", f"--web.listen-address={self.address}"]
+        self.process = subprocess.Popen(command, cwd=self.folder.name, stderr=subprocess.DEVNULL)
+
+    def __enter__(self) -> "Prometheus":
+        def ready() -> bool:
+            try:
+                return bool(self.query("vector(1)"))
+            except OSError:
+                return False
+
+        try:
+            wait_until(ready, 60, "Prometheus serves queries")
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.process.kill()
+        self.process.wait()
+        self.folder.cleanup()
+
+    def query(self, expression: str) -> list[float]:
+        """The value of each series of the result."""
+        url = f"http://{self.address}/api/v1/query?{urllib.parse.urlencode({'query': expression})}"
+        with urllib.request.urlopen(url, timeout=30) as response:
+            return [float(series["value"][1]) for series in json.load(response)["data"]["result"]]
