@@ -29,8 +29,6 @@ bool take_text(BytesView& bytes, std::string& text) {
   return true;
 }
 
-bool is_known(int16_t type) { return type >= 0 && type <= 23 && type != 9 && type != 18; }
-
 // Keys all have the old, non-flexible form: the group, and for some types one more string, for offsets a partition.
 Result<ParsedKey> parse_key(RecordType type, BytesView bytes) {
   ParsedKey key;
@@ -113,7 +111,7 @@ Result<void> load_modern(std::map<std::string, GroupPointer>& groups, RecordKind
 Result<void> Shard::load(const LoadedRecord& record, WallTime now) {
   if (record.key.size() < 2) return fail(ErrorCode::CORRUPT_MESSAGE, "record {} of the group coordinator has no key", record.offset);
   const auto number = load_big_endian<int16_t>(record.key.data());
-  if (!is_known(number)) return {};
+  if (!is_group_record(number)) return {};
   const auto type = static_cast<RecordType>(number);
   TRY(const ParsedKey key, parse_key(type, record.key.subspan(2)));
   auto& groups = state_.groups_for_loading();

@@ -27,29 +27,33 @@ namespace {
 
 struct KnownRecord {
   RecordType number;
-  RecordKind kind;
+  std::optional<RecordKind> kind;  // none: of offsets or of a classic group
 };
 
 constexpr KnownRecord known_records[] = {
-    {RecordType::CONSUMER_GROUP_METADATA, {GroupType::CONSUMER, GroupPart::HEADER}},
-    {RecordType::CONSUMER_GROUP_TARGET_ASSIGNMENT_METADATA, {GroupType::CONSUMER, GroupPart::ASSIGNMENT_EPOCH}},
-    {RecordType::CONSUMER_GROUP_MEMBER_METADATA, {GroupType::CONSUMER, GroupPart::PROFILE}},
-    {RecordType::CONSUMER_GROUP_TARGET_ASSIGNMENT_MEMBER, {GroupType::CONSUMER, GroupPart::TARGET}},
-    {RecordType::CONSUMER_GROUP_CURRENT_MEMBER_ASSIGNMENT, {GroupType::CONSUMER, GroupPart::PROGRESS}},
-    {RecordType::CONSUMER_GROUP_REGULAR_EXPRESSION, {GroupType::CONSUMER, GroupPart::MATCHES}},
-    {RecordType::CONSUMER_GROUP_PARTITION_METADATA, {GroupType::CONSUMER, GroupPart::PARTITION_METADATA}},
-    {RecordType::SHARE_GROUP_METADATA, {GroupType::SHARE, GroupPart::HEADER}},
-    {RecordType::SHARE_GROUP_TARGET_ASSIGNMENT_METADATA, {GroupType::SHARE, GroupPart::ASSIGNMENT_EPOCH}},
-    {RecordType::SHARE_GROUP_MEMBER_METADATA, {GroupType::SHARE, GroupPart::PROFILE}},
-    {RecordType::SHARE_GROUP_TARGET_ASSIGNMENT_MEMBER, {GroupType::SHARE, GroupPart::TARGET}},
-    {RecordType::SHARE_GROUP_CURRENT_MEMBER_ASSIGNMENT, {GroupType::SHARE, GroupPart::PROGRESS}},
-    {RecordType::SHARE_GROUP_STATE_PARTITION_METADATA, {GroupType::SHARE, GroupPart::SHARED_TOPICS}},
-    {RecordType::STREAMS_GROUP_METADATA, {GroupType::STREAMS, GroupPart::HEADER}},
-    {RecordType::STREAMS_GROUP_TARGET_ASSIGNMENT_METADATA, {GroupType::STREAMS, GroupPart::ASSIGNMENT_EPOCH}},
-    {RecordType::STREAMS_GROUP_MEMBER_METADATA, {GroupType::STREAMS, GroupPart::PROFILE}},
-    {RecordType::STREAMS_GROUP_TARGET_ASSIGNMENT_MEMBER, {GroupType::STREAMS, GroupPart::TARGET}},
-    {RecordType::STREAMS_GROUP_CURRENT_MEMBER_ASSIGNMENT, {GroupType::STREAMS, GroupPart::PROGRESS}},
-    {RecordType::STREAMS_GROUP_TOPOLOGY, {GroupType::STREAMS, GroupPart::TOPOLOGY}},
+    {RecordType::LEGACY_OFFSET_COMMIT, std::nullopt},
+    {RecordType::OFFSET_COMMIT, std::nullopt},
+    {RecordType::GROUP_METADATA, std::nullopt},
+    {RecordType::CONSUMER_GROUP_METADATA, RecordKind{GroupType::CONSUMER, GroupPart::HEADER}},
+    {RecordType::CONSUMER_GROUP_TARGET_ASSIGNMENT_METADATA,
+     RecordKind{GroupType::CONSUMER, GroupPart::ASSIGNMENT_EPOCH}},
+    {RecordType::CONSUMER_GROUP_MEMBER_METADATA, RecordKind{GroupType::CONSUMER, GroupPart::PROFILE}},
+    {RecordType::CONSUMER_GROUP_TARGET_ASSIGNMENT_MEMBER, RecordKind{GroupType::CONSUMER, GroupPart::TARGET}},
+    {RecordType::CONSUMER_GROUP_CURRENT_MEMBER_ASSIGNMENT, RecordKind{GroupType::CONSUMER, GroupPart::PROGRESS}},
+    {RecordType::CONSUMER_GROUP_REGULAR_EXPRESSION, RecordKind{GroupType::CONSUMER, GroupPart::MATCHES}},
+    {RecordType::CONSUMER_GROUP_PARTITION_METADATA, RecordKind{GroupType::CONSUMER, GroupPart::PARTITION_METADATA}},
+    {RecordType::SHARE_GROUP_METADATA, RecordKind{GroupType::SHARE, GroupPart::HEADER}},
+    {RecordType::SHARE_GROUP_TARGET_ASSIGNMENT_METADATA, RecordKind{GroupType::SHARE, GroupPart::ASSIGNMENT_EPOCH}},
+    {RecordType::SHARE_GROUP_MEMBER_METADATA, RecordKind{GroupType::SHARE, GroupPart::PROFILE}},
+    {RecordType::SHARE_GROUP_TARGET_ASSIGNMENT_MEMBER, RecordKind{GroupType::SHARE, GroupPart::TARGET}},
+    {RecordType::SHARE_GROUP_CURRENT_MEMBER_ASSIGNMENT, RecordKind{GroupType::SHARE, GroupPart::PROGRESS}},
+    {RecordType::SHARE_GROUP_STATE_PARTITION_METADATA, RecordKind{GroupType::SHARE, GroupPart::SHARED_TOPICS}},
+    {RecordType::STREAMS_GROUP_METADATA, RecordKind{GroupType::STREAMS, GroupPart::HEADER}},
+    {RecordType::STREAMS_GROUP_TARGET_ASSIGNMENT_METADATA, RecordKind{GroupType::STREAMS, GroupPart::ASSIGNMENT_EPOCH}},
+    {RecordType::STREAMS_GROUP_MEMBER_METADATA, RecordKind{GroupType::STREAMS, GroupPart::PROFILE}},
+    {RecordType::STREAMS_GROUP_TARGET_ASSIGNMENT_MEMBER, RecordKind{GroupType::STREAMS, GroupPart::TARGET}},
+    {RecordType::STREAMS_GROUP_CURRENT_MEMBER_ASSIGNMENT, RecordKind{GroupType::STREAMS, GroupPart::PROGRESS}},
+    {RecordType::STREAMS_GROUP_TOPOLOGY, RecordKind{GroupType::STREAMS, GroupPart::TOPOLOGY}},
 };
 
 template <class Value>
@@ -73,19 +77,23 @@ Value with_progress(const CurrentAssignment& progress) {
 
 std::optional<RecordKind> kind_of(int16_t record_type) {
   const auto* found = std::ranges::find(known_records, static_cast<RecordType>(record_type), &KnownRecord::number);
-  return found == std::end(known_records) ? std::nullopt : std::optional(found->kind);
+  return found == std::end(known_records) ? std::nullopt : found->kind;
+}
+
+bool is_group_record(int16_t record_type) {
+  return std::ranges::count(known_records, static_cast<RecordType>(record_type), &KnownRecord::number) > 0;
 }
 
 Bytes key_of(const ModernGroup& group, GroupPart part, const std::string& name) {
-  const auto* found = std::ranges::find(known_records, RecordKind{group.type, part}, &KnownRecord::kind);
+  const auto* found = std::ranges::find(known_records, std::optional(RecordKind{group.type, part}), &KnownRecord::kind);
   CHECK(found != std::end(known_records), "a {} group has no part {}", type_name(group.type), static_cast<int>(part));
   const auto encode = [&](auto key) {  // there are only two layouts
     key.group_id = group.id;
     if constexpr (requires { key.member_id; }) key.member_id = name;
     return runtime::encode_behind(static_cast<int16_t>(found->number), key.info(), &key, 0);
   };
-  return found->kind.has_name() ? encode(wire::ConsumerGroupMemberMetadataKey{})
-                                : encode(wire::ConsumerGroupMetadataKey{});
+  return found->kind->has_name() ? encode(wire::ConsumerGroupMemberMetadataKey{})
+                                 : encode(wire::ConsumerGroupMetadataKey{});
 }
 
 Bytes header_value(const ModernGroup& group, const GroupHeader& header) {

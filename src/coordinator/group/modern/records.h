@@ -34,6 +34,8 @@ struct RecordKind {
 
 // None for offsets, classic groups and what is unknown.
 std::optional<RecordKind> kind_of(int16_t record_type);
+// Whether the coordinator loads records of this type. It skips the others, which a later release has written.
+bool is_group_record(int16_t record_type);
 
 // The one way in which a group changes, whether the record is read or being written. Takes records in any order that
 // compaction can leave. No value: a tombstone. CORRUPT_MESSAGE.
