@@ -5,6 +5,7 @@
 castellan_library(base LINK fmt::fmt)
 castellan_library(metrics LINK fmt::fmt)
 castellan_library(config)
+castellan_library(logging LINK spdlog::spdlog)
 
 # The messages: schemac turns schema/*.msg into one header each and into tables, compiled in a handful of files.
 castellan_library(schemac LINK fmt::fmt EXCLUDE main.cc)

@@ -152,7 +152,7 @@ class Broker {
   // Good in this turn of the loop, and until the request is answered.
   Rights rights(const Request& request) {
     if (!authorizer_) return {};
-    return {authorizer_.get(), request.principal(), request.client_host(), &recent_answers_, request.connection()};
+    return Rights(authorizer_.get(), request.principal(), request.client_host(), &recent_answers_, request.connection()).for_api(request.start().api->name);
   }
   NodeId node_id() const { return context_.node_id; }
   const Options& options() const { return options_; }

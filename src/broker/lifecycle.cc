@@ -33,6 +33,7 @@ void Lifecycle::retry() { again_in(std::min<Duration>(retry_first * (1 << std::m
 void Lifecycle::start(std::function<void()> ready, std::function<void(std::string)> failed) {
   ready_ = std::move(ready);
   failed_ = std::move(failed);
+  listeners_ = broker_.options().advertised_listeners;
   register_as(broker_.options().incarnation);
 }
 
@@ -144,7 +145,7 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
     if (!std::exchange(was_ready_, true)) ready_();
   }
   if (state_ == State::catching_up) return on_image();
-  if (state_ == State::running && registration_lacks_directories()) return register_broker();
+  if (state_ == State::running && (registration_lacks_directories() || listeners_ != registered_listeners_)) return register_broker();
   if (std::exchange(hurry_, false)) return heartbeat();
   again_in(state_ == State::running ? Duration(broker_.server().milliseconds("broker.heartbeat.interval.ms")) : Duration(retry_first));
 }

@@ -20,6 +20,7 @@
 #include "common/base/deadlines.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
+#include "common/config/server_config.h"
 
 namespace castellan::wire {
 struct BrokerHeartbeatResponse;
@@ -38,6 +39,8 @@ class Lifecycle {
   void start(std::function<void()> ready, std::function<void(std::string)> failed);
   // A newer image is applied: its logs are open.
   void on_image();
+  // The broker has other endpoints now. It registers them with the same incarnation, so it keeps its epoch and its partitions.
+  void advertise(std::vector<config::Listener> listeners);
   // Something has changed that the controller should hear of at once.
   void hurry();
   // Until the controller knows, this broker leads partitions that it cannot serve. So it ends after log.dir.failure.timeout.ms.
@@ -75,6 +78,8 @@ class Lifecycle {
 
   Broker& broker_;
   IncarnationId incarnation_;
+  std::vector<config::Listener> listeners_;             // to register
+  std::vector<config::Listener> registered_listeners_;  // of the last registration that was accepted
   State state_ = State::idle;
   bool in_flight_ = false;
   bool was_ready_ = false;

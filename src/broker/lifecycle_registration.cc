@@ -36,6 +36,12 @@ bool Lifecycle::registration_lacks_directories() const {
          registration_offset() != replaced_registration_;
 }
 
+void Lifecycle::advertise(std::vector<config::Listener> listeners) {
+  if (listeners == listeners_) return;
+  listeners_ = std::move(listeners);
+  hurry();
+}
+
 void Lifecycle::register_as(IncarnationId incarnation) {
   incarnation_ = incarnation;
   broker_.context().broker_epoch = -1;
@@ -52,7 +58,7 @@ void Lifecycle::register_broker() {
   request.broker_id = broker_.node_id().value;
   request.cluster_id = broker_.options().cluster_id;
   request.incarnation_id = incarnation_.value;
-  for (const auto& listener : broker_.options().advertised_listeners) {
+  for (const auto& listener : listeners_) {
     auto& to = request.listeners.emplace_back();
     to.name = listener.name;
     to.host = listener.host;
@@ -78,8 +84,11 @@ void Lifecycle::register_broker() {
       incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
   in_flight_ = true;
   broker_.context().controller.ask<wire::BrokerRegistrationResponse>(
-      request, registration_version, [this, replaced = registration_offset()](const auto& response) {
-        if (response && response->error_code == 0) replaced_registration_ = replaced;
+      request, registration_version, [this, replaced = registration_offset(), sent = listeners_](const auto& response) {
+        if (response && response->error_code == 0) {
+          replaced_registration_ = replaced;
+          registered_listeners_ = sent;
+        }
         on_registered(response);
       });
 }

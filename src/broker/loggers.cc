@@ -3,37 +3,23 @@
 
 #include "broker/loggers.h"
 
-#include <spdlog/spdlog.h>
-
-#include <algorithm>
-
 #include "common/base/parse_number.h"
+#include "common/logging/logger.h"
 
 namespace castellan::broker {
 
 namespace {
 
-struct Level {
-  std::string_view name;
-  spdlog::level::level_enum level;
-};
-constexpr Level levels[] = {
-    {"FATAL", spdlog::level::critical}, {"ERROR", spdlog::level::err},   {"WARN", spdlog::level::warn},
-    {"INFO", spdlog::level::info},      {"DEBUG", spdlog::level::debug}, {"TRACE", spdlog::level::trace},
-};
-
-constexpr std::string_view root = "root";
-
-const Level* find_level(std::string_view name) {
-  const auto* found = std::ranges::find(levels, name, &Level::name);
-  return found == std::end(levels) ? nullptr : found;
+Result<logging::Logger*> existing_logger(std::string_view name) {
+  if (auto* logger = logging::find_logger(name)) return logger;
+  return fail(ErrorCode::INVALID_CONFIG, "Logger {} does not exist!", name);
 }
 
-Result<void> check_level(std::string_view name) {
-  if (find_level(name) != nullptr) return {};
+Result<logging::Level> level_for(std::string_view logger, std::string_view name) {
+  if (const auto level = logging::parse_level(name)) return *level;
   return fail(ErrorCode::INVALID_CONFIG,
               "Cannot set the log level of {} to {} as it is not a supported log level. Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN",
-              root, name);
+              logger, name);
 }
 
 Result<void> require_own_node_id(NodeId own, const std::string& name) {
@@ -46,10 +32,13 @@ Result<void> require_own_node_id(NodeId own, const std::string& name) {
 Result<void> check_change(const config::Change& change) {
   switch (change.operation) {
     case config::Operation::SET:
+      TRY_VOID(existing_logger(change.key));
+      TRY_VOID(level_for(change.key, change.value.value_or("null")));
+      return {};
     case config::Operation::DELETE:
-      if (change.key != root) return fail(ErrorCode::INVALID_CONFIG, "Logger {} does not exist!", change.key);
-      if (change.operation == config::Operation::DELETE) return fail(ErrorCode::INVALID_REQUEST, "Removing the log level of the {} logger is not allowed", root);
-      return check_level(change.value.value_or("null"));
+      TRY_VOID(existing_logger(change.key));
+      if (change.key == logging::root.name()) return fail(ErrorCode::INVALID_REQUEST, "Removing the log level of the {} logger is not allowed", change.key);
+      return {};
     case config::Operation::APPEND: return fail(ErrorCode::INVALID_REQUEST, "APPEND operation is not allowed for the BROKER_LOGGER resource");
     case config::Operation::SUBTRACT: return fail(ErrorCode::INVALID_REQUEST, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource");
   }
@@ -59,24 +48,31 @@ Result<void> check_change(const config::Change& change) {
 }  // namespace
 
 std::vector<Logger> loggers() {
-  const auto current = spdlog::get_level();
-  for (const auto& level : levels) {
-    if (level.level == current) return {{std::string(root), std::string(level.name)}};
-  }
-  return {{std::string(root), "FATAL"}};
+  std::vector<Logger> all;
+  for (const auto* logger : logging::all_loggers()) all.push_back({std::string(logger->name()), std::string(logging::level_name(logger->level()))});
+  return all;
 }
 
-Result<void> set_root_level(std::string_view level) {
-  TRY_VOID(check_level(level));
-  spdlog::set_level(find_level(level)->level);
+Result<void> set_logger_level(std::string_view name, std::string_view level) {
+  TRY(auto* logger, existing_logger(name));
+  TRY(const auto parsed, level_for(name, level));
+  logger->set_level(parsed);
   return {};
 }
 
-Result<void> alter_loggers(NodeId own, const std::string& resource, std::span<const config::Change> changes, bool validate_only) {
+Result<void> alter_loggers(NodeId own, const std::string& resource, std::span<const config::Change> changes, bool validate_only,
+                           std::string_view requester) {
   TRY_VOID(require_own_node_id(own, resource));
   for (const auto& change : changes) TRY_VOID(check_change(change));
   if (validate_only) return {};
-  for (const auto& change : changes) spdlog::set_level(find_level(*change.value)->level);
+  // Logged first: the change may silence this logger.
+  for (const auto& change : changes) {
+    if (change.operation == config::Operation::SET) logging::server.warn("{}: Updated the log level of {} to {}", requester, change.key, *change.value);
+    else logging::server.warn("{}: Unset the log level of {}", requester, change.key);
+  }
+  for (const auto& change : changes) {
+    logging::find_logger(change.key)->set_level(change.operation == config::Operation::SET ? logging::parse_level(*change.value) : std::nullopt);
+  }
   return {};
 }
 

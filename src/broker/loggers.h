@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The node's loggers as Kafka's tools see them (KIP-412): names and levels that can be changed while it runs. There is
-// one, "root".
+// The node's loggers as Kafka's tools see them (KIP-412): names and levels that can be changed while it runs. They are
+// defined in common/logging/logger.h.
 //
 // Any thread.
 
@@ -25,11 +25,12 @@ struct Logger {
 
 std::vector<Logger> loggers();
 
-// INVALID_CONFIG for a level that is not there.
-Result<void> set_root_level(std::string_view level);
+// INVALID_CONFIG for an unknown logger or level.
+Result<void> set_logger_level(std::string_view name, std::string_view level);
 
 // IncrementalAlterConfigs of the resource BROKER_LOGGER with this name, on the node `own`: all changes or none. INVALID_CONFIG for a logger
-// or level that is not there.
-Result<void> alter_loggers(NodeId own, const std::string& resource, std::span<const config::Change> changes, bool validate_only);
+// or level that is not there. The log names `requester` with each change.
+Result<void> alter_loggers(NodeId own, const std::string& resource, std::span<const config::Change> changes, bool validate_only,
+                           std::string_view requester);
 
 }  // namespace castellan::broker

@@ -26,7 +26,7 @@ Bytes response_frame(const wire::RequestStart& start, const Response& response) 
 
 class Session final : public io::Authenticator {
  public:
-  Session(std::shared_ptr<const Offer> offer, const io::Clock& clock) : offer_(std::move(offer)), clock_(clock) {}
+  Session(OfferSource source, const io::Clock& clock) : source_(std::move(source)), offer_(source_()), clock_(clock) {}
 
   bool passes(BytesView frame, MonotonicTime now) override {
     if (exchange_ || frame.size() < 2 * sizeof(int16_t)) return false;
@@ -78,6 +78,8 @@ class Session final : public io::Authenticator {
 
   Result<Step> shake_hands(const wire::RequestStart& start, wire::Reader& reader) {
     TRY(const auto request, wire::decode_as<wire::SaslHandshakeRequest>(start.version, reader));
+    mechanism_ = nullptr;
+    offer_ = source_();
     wire::SaslHandshakeResponse response;
     for (const auto& mechanism : offer_->mechanisms) response.mechanisms.push_back(mechanism.name);
     const auto found = std::ranges::find(offer_->mechanisms, request.mechanism, &Offer::Mechanism::name);
@@ -126,10 +128,10 @@ class Session final : public io::Authenticator {
 
   Result<std::string> advance(BytesView message, Step& step) {
     const auto refuse = [&](std::string why) { return unexpected({login_failed, exchange_->told = std::move(why)}); };
-    if (first_mechanism_ && first_mechanism_ != mechanism_) {
+    if (first_mechanism_ && *first_mechanism_ != mechanism_->name) {
       return refuse(fmt::format(
           "SASL mechanism '{}' requested by client is not supported for re-authentication of mechanism '{}'",
-          mechanism_->name, first_mechanism_->name));
+          mechanism_->name, *first_mechanism_));
     }
     auto answer = exchange_->step(as_text(message), clock_.wall());
     if (!answer)
@@ -155,10 +157,11 @@ class Session final : public io::Authenticator {
     }
     ends_ = identity.expires || lifetime_.count() > 0 ? clock_.monotonic() + lifetime_ : MonotonicTime::never();
     principal_ = identity.principal;
-    first_mechanism_ = mechanism_;
+    first_mechanism_ = mechanism_->name;
     exchange_.reset();
   }
 
+  OfferSource source_;
   std::shared_ptr<const Offer> offer_;
   const io::Clock& clock_;
   int version_questions_left_ = 3;
@@ -166,7 +169,7 @@ class Session final : public io::Authenticator {
   std::unique_ptr<Exchange> exchange_;  // while exchanging
   bool bare_ = false;
   // Once it has logged in.
-  const Offer::Mechanism* first_mechanism_ = nullptr;
+  std::optional<std::string> first_mechanism_;
   std::string principal_;
   std::chrono::milliseconds lifetime_{};
   MonotonicTime ends_, again_from_;
@@ -195,7 +198,11 @@ Result<std::shared_ptr<const Offer>> offer_of(const config::SecuritySettings& se
 }
 
 std::unique_ptr<io::Authenticator> make_session(std::shared_ptr<const Offer> offer, const io::Clock& clock) {
-  return std::make_unique<Session>(std::move(offer), clock);
+  return make_session([offer = std::move(offer)] { return offer; }, clock);
+}
+
+std::unique_ptr<io::Authenticator> make_session(OfferSource source, const io::Clock& clock) {
+  return std::make_unique<Session>(std::move(source), clock);
 }
 
 }  // namespace castellan::sasl

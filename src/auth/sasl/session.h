@@ -33,4 +33,8 @@ Result<std::shared_ptr<const Offer>> offer_of(const config::SecuritySettings& se
 
 std::unique_ptr<io::Authenticator> make_session(std::shared_ptr<const Offer> offer, const io::Clock& clock);
 
+// For a listener whose settings change. Each handshake asks it, so a re-authentication uses the current settings.
+using OfferSource = std::function<std::shared_ptr<const Offer>()>;
+std::unique_ptr<io::Authenticator> make_session(OfferSource source, const io::Clock& clock);
+
 }  // namespace castellan::sasl

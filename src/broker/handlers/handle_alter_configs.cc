@@ -9,6 +9,8 @@
 #include "broker/handlers/handlers.h"
 #include "broker/loggers.h"
 #include "common/config/alter.h"
+#include "common/config/dynamic_listeners.h"
+#include "common/config/log_word.h"
 #include "metadata/image/image.h"
 #include "protocol/wire/messages/alter_configs_request.h"
 #include "protocol/wire/messages/alter_configs_response.h"
@@ -46,14 +48,15 @@ Result<void> require_own_id(const Broker& broker, const std::string& name) {
 enum class Form { incremental, whole };
 
 // True when the resource is dealt with here; false when the controller decides.
-Result<bool> preprocess(const Broker& broker, const Rights& rights, ResourceType type, const std::string& name, std::span<const config::Change> changes, Form form,
+Result<bool> preprocess(Broker& broker, const Request& request, ResourceType type, const std::string& name, std::span<const config::Change> changes, Form form,
                         bool validate_only) {
   TRY_VOID(config::validate_changes(changes));
+  const Rights rights = broker.rights(request);
   switch (type) {
     case ResourceType::BROKER_LOGGER:
       if (form == Form::whole) break;
       TRY_VOID(rights.require(AclOperation::ALTER_CONFIGS));
-      TRY_VOID(alter_loggers(broker.node_id(), name, changes, validate_only));
+      TRY_VOID(alter_loggers(broker.node_id(), name, changes, validate_only, config::requester_text(request.principal(), request.client_host())));
       return true;
     case ResourceType::BROKER: {
       TRY_VOID(rights.require(AclOperation::ALTER_CONFIGS));  // not left to the controller: the checks here tell of settings and files
@@ -66,6 +69,7 @@ Result<bool> preprocess(const Broker& broker, const Rights& rights, ResourceType
       if (!after) return unexpected(after.error());
       TRY_VOID(config::validate_broker_settings(resource, *after, broker.server()));
       TRY_VOID(config::refuse_unchangeable(before, *after));
+      if (!name.empty()) TRY_VOID(config::validate_listener_change(broker.static_server(), before, *after));
       if (!name.empty() && broker.options().check_settings) TRY_VOID(broker.options().check_settings(before, *after));
       return false;
     }
@@ -99,7 +103,7 @@ void alter(Broker& broker, RequestPtr request, RequestBody& body, Form form) {
       done = fail(ErrorCode::INVALID_REQUEST, "Each resource must appear at most once.");
     } else {
       const auto changes = changes_of(resource);
-      done = preprocess(broker, broker.rights(*request), static_cast<ResourceType>(resource.resource_type), resource.resource_name, changes, form, body.validate_only);
+      done = preprocess(broker, *request, static_cast<ResourceType>(resource.resource_type), resource.resource_name, changes, form, body.validate_only);
     }
     if (done && !*done) {
       rest.resources.push_back(std::move(resource));

@@ -21,6 +21,7 @@ group::ApiRequest for_groups(Broker& broker, const RequestPtr& request, group::A
   input.client_host = "/" + request->client_host();
   input.body = std::move(body);
   input.rights = broker.rights(*request);
+  input.principal = request->principal();
   return input;
 }
 

@@ -5,8 +5,10 @@
 
 #include "common/base/parse_number.h"
 #include "common/config/client_metrics_checks.h"
+#include "common/config/dynamic_listeners.h"
 #include "common/config/group_checks.h"
 #include "common/config/remote_storage_checks.h"
+#include "common/config/security_settings.h"
 #include "common/config/server_checks.h"
 #include "common/config/synonyms.h"
 #include "common/config/topic_config.h"
@@ -159,8 +161,9 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
     const Key* own = find_key(Scope::broker, name);
     const Key* key = own ? own : find_key(Scope::broker, synonyms.back());
     if (own && own->dynamic == Dynamic::read_only) read_only.push_back(name);
-    if (key && key->dynamic == Dynamic::per_broker) per_broker.push_back(name);
-    if (own && own->dynamic == Dynamic::per_broker && own->name.starts_with("ssl.") && own->name != "ssl.client.auth") {
+    const bool secures_listener = name.starts_with("listener.name.") && is_security_key(synonyms.back());
+    if (secures_listener || (key && key->dynamic == Dynamic::per_broker)) per_broker.push_back(name);
+    if (own && names_a_store(name)) {
       return fail(ErrorCode::INVALID_REQUEST, "These security configs can be dynamically updated only per-listener using the listener prefix: [{}]", name);
     }
   }

@@ -138,8 +138,7 @@ TEST(TopicConfig, own_settings_lie_over_the_brokers_over_the_defaults) {
 }
 
 TEST(Alter, what_a_running_node_cannot_change_is_refused_with_the_way_out) {
-  for (const char* key : {"listeners", "listener.security.protocol.map", "listener.name.plaintext.ssl.cipher.suites", "sasl.enabled.mechanisms", "principal.builder.class",
-                          "listener.name.plaintext.plain.sasl.jaas.config"}) {
+  for (const char* key : {"listener.name.plaintext.socket.send.buffer.bytes", "ssl.keystore.location"}) {
     const auto refused = refuse_unchangeable({}, {{key, "x"}});
     ASSERT_FALSE(refused) << key;
     EXPECT_EQ(refused.error().code, ErrorCode::INVALID_REQUEST);
@@ -149,6 +148,7 @@ TEST(Alter, what_a_running_node_cannot_change_is_refused_with_the_way_out) {
     EXPECT_TRUE(refuse_unchangeable({{key, "x"}}, {}).has_value()) << key << " is taken away";
   }
   EXPECT_TRUE(refuse_unchangeable({}, {{"max.connections", "5"}, {"log.retention.ms", "5"}, {"somebody.else", "5"}}).has_value());
+  EXPECT_TRUE(refuse_unchangeable({}, {{"listeners", "x"}, {"sasl.enabled.mechanisms", "x"}, {"listener.name.a.plain.sasl.jaas.config", "x"}}).has_value());
 }
 
 }  // namespace alter_test

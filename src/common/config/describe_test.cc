@@ -113,16 +113,17 @@ TEST(Describe, everything_is_described_unless_names_are_asked_for) {
 }
 
 TEST(Describe, what_was_set_and_is_not_applied_is_not_shown_as_set) {
-  Entry entry = broker_entry("listeners", none, {{"listeners", "PLAINTEXT://:1"}});
-  EXPECT_EQ(entry.value, "PLAINTEXT://:9092,CONTROLLER://:9093");
-  EXPECT_EQ(entry.source, Source::STATIC_BROKER_CONFIG);
-  Names names{"listener.name.plaintext.ssl.cipher.suites"};
-  EXPECT_TRUE(describe_broker(server(), {none, {{"listener.name.plaintext.ssl.cipher.suites", "/x"}}}, &names).empty());
+  Entry entry = broker_entry("ssl.keystore.type", none, {{"ssl.keystore.type", "PEM"}});
+  EXPECT_EQ(entry.value, "JKS");
+  EXPECT_EQ(entry.source, Source::DEFAULT_CONFIG);
+  EXPECT_EQ(broker_entry("listeners", none, {{"listeners", "PLAINTEXT://:1"}}).value, "PLAINTEXT://:1");
+  Names names{"listener.name.plaintext.socket.send.buffer.bytes"};
+  EXPECT_TRUE(describe_broker(server(), {none, {{names[0], "1"}}}, &names).empty());
   EXPECT_EQ(broker_entry("log.cleaner.threads", {{"log.cleaner.threads", "no"}}, {{"log.cleaner.threads", "-1"}}).synonyms,
             (std::vector<Synonym>{{"log.cleaner.threads", "1", Source::DEFAULT_CONFIG}}));
-  const ServerConfig effective = server().with_dynamic(none, {{"listeners", "PLAINTEXT://:1"}});
+  const ServerConfig effective = server().with_dynamic(none, {{"ssl.keystore.type", "PEM"}});
   ASSERT_EQ(effective.warnings.size(), server().warnings.size() + 1);
-  EXPECT_NE(effective.warnings.back().find("listeners cannot be changed while this node runs"), std::string::npos) << effective.warnings.back();
+  EXPECT_NE(effective.warnings.back().find("ssl.keystore.type cannot be changed while this node runs"), std::string::npos) << effective.warnings.back();
 }
 
 }  // namespace describe_test

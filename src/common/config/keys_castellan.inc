@@ -14,3 +14,5 @@ hidden("castellan.metrics.max.series", INT, "200000", LOW, cluster_wide, at_leas
     "Maximum number of series by topic, partition and consumer group that a broker serves at /metrics. 0 turns them off. Totals are always served."),
 hidden("castellan.log.scrub.bytes.per.second", LONG, "2097152", LOW, read_only, at_least(0),
     "Rate at which the broker reads its logs in the background to find corruption. 0 disables the scrub."),
+hidden("castellan.logging.format", STRING, "text", LOW, read_only, one_of("text,json"),
+    "Format of the node's log lines. json writes one object per line, with timestamp, level, logger, node id and message."),

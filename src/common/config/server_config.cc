@@ -234,7 +234,7 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
         continue;
       }
       if (!of_listener) effective.values.set(name, std::move(*value));
-      else if (limits_connections(key->name)) effective.given.insert_or_assign(name, *value_text(*value));
+      else if (limits_connections(key->name) || key->name == "sasl.enabled.mechanisms") effective.given.insert_or_assign(name, *value_text(*value));
     }
   };
   apply(cluster, true);

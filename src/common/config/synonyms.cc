@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "common/config/dynamic_listeners.h"
 #include "common/config/security_settings.h"
 
 namespace castellan::config {
@@ -88,9 +89,8 @@ bool limits_connections(std::string_view key) { return key == "max.connections" 
 
 bool changes_at_run_time(std::string_view broker_key) {
   const std::string_view base = broker_synonyms(broker_key).back();  // without listener.name.X.
-  if (broker_key.starts_with("listener.name.")) return names_a_store(base) || limits_connections(base);
-  if (base.starts_with("ssl.") || base.starts_with("sasl.")) return false;
-  return base != "listeners" && base != "listener.security.protocol.map" && base != "principal.builder.class";
+  if (broker_key.starts_with("listener.name.")) return is_security_key(base) || limits_connections(base);
+  return !names_a_store(base);
 }
 
 std::vector<std::string_view> broker_synonyms(std::string_view key) {

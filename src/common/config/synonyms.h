@@ -22,8 +22,8 @@ std::optional<std::string_view> broker_key_of_group_key(std::string_view group_k
 // Whether a key, without a listener's prefix, is one of the limits that each listener may have for itself too.
 bool limits_connections(std::string_view key);
 
-// False for what Apache Kafka lets a running broker change and this program does not: the listeners themselves, and what belongs to SSL, SASL or
-// a single listener, but for its stores and its limits.
+// False for a keystore or truststore setting without a listener prefix, and for a prefixed key that is neither a security setting nor a
+// connection limit.
 bool changes_at_run_time(std::string_view broker_key);
 
 // The names under which a broker setting may be given, the strongest first; for most keys only the key itself. A key with a listener prefix

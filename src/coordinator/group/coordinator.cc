@@ -122,11 +122,12 @@ void Coordinator::ask_partition(uint64_t waiting, const ApiRequest& request, int
     ResponseBody error = error_response(body, request.version, shards_.refusal(partition));
     return on_part(part, error);
   }
-  shard->step(now_, Request{part, request.version, request.client_id, request.client_host, std::move(body), request.rights});
+  shard->step(now_, Request{part, request.version, request.client_id, request.client_host, std::move(body), request.rights, request.principal});
   collect(partition, *shard);
 }
 
 void Coordinator::collect(int32_t partition, Shard& shard) {
+  std::ranges::move(shard.take_notes(), std::back_inserter(notes_));
   for (Action& action : shard.take_actions()) {
     if (auto* append = std::get_if<Append>(&action)) actions_.push_back(runtime::AppendTo{std::move(*append), partition});
     else if (auto* change = std::get_if<ShareStateChange>(&action)) actions_.push_back(std::move(*change));

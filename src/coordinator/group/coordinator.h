@@ -55,6 +55,7 @@ struct ApiRequest {
   security::Rights rights;  // good during the step that brings the request
   // Groups whose offsets are still at another broker (coordinator/service/former_coordinators.h).
   std::set<std::string, std::less<>> held_elsewhere;
+  std::string principal;  // for the log
 };
 
 using CoordinatorInput = std::variant<ApiRequest, TopicsDeleted, ShareStateChange, Move, runtime::Event>;
@@ -72,6 +73,7 @@ class Coordinator {
 
   void step(Now now, CoordinatorInput input);
   std::vector<CoordinatorAction> take_actions() { return std::exchange(actions_, {}); }
+  std::vector<Note> take_notes() { return std::exchange(notes_, {}); }
   MonotonicTime next_deadline() const;
 
   // The shard that is to be filled with Shard::load; nullptr when the partition is not loading.
@@ -165,6 +167,7 @@ class Coordinator {
   Configuration configuration_;
   Metadata metadata_;
   Activity activity_;
+  std::vector<Note> notes_;
   Prng prng_;
   Now now_;
   runtime::Shards<Shard> shards_;

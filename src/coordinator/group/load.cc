@@ -163,7 +163,7 @@ void Shard::finish_loading(Now now) {
     if (classic && classic->members().size() > static_cast<size_t>(configuration_.group_size_max)) too_large.push_back(group);
   }
   // Members of a group that has outgrown its limit may commit before somebody is turned away.
-  for (const GroupPointer& group : too_large) prepare_rebalance(group);
+  for (const GroupPointer& group : too_large) prepare_rebalance(group, "the group is larger than group.max.size");
   schedule(TimerKey::Kind::RETENTION, "", "", configuration_.retention_check_interval.count());
 }
 

@@ -127,6 +127,7 @@ struct Request {
   std::string client_host;  // as Kafka keeps it: "/10.0.0.7"
   RequestBody body;
   security::Rights rights;  // good during the step that brings the request
+  std::string principal;    // for the log
 };
 
 // A message may quote several strings of a request, and has to fit into one.

@@ -74,7 +74,11 @@ void ModernGroups::on_classic(Edit edit, const Request& request, const wire::Lea
         identity.member_id.empty() && instance ? edit.group().index.instances.find(*instance) : nullptr;
     const std::string& id = holder ? *holder : identity.member_id;
     const auto known = edit.group().identify(id, instance);
-    if (known) leaving.insert(id);
+    if (known) {
+      leaving.insert(id);
+      edit.removal = (holder ? "was removed by " + Shard::requester_of(request) : "left the group") + " (LeaveGroup)" +
+                     client_reason(identity.reason);
+    }
     response.members.push_back(
         {identity.member_id, instance, static_cast<int16_t>(known ? ErrorCode::NONE : known.error().code), {}});
   }
@@ -90,7 +94,12 @@ bool ModernGroups::store_as_classic(Edit& edit, bool rebalances) {
   const ClassicGroup& classic = *as_classic(group);
   // Nothing of the edit is written: the group goes as it was.
   const ModernGroup& before = *as_modern(shard_.state_.find(classic.id()));
-  for (const auto& [id, member] : before.members) follow_member(before, id, member.get(), nullptr);
+  for (const auto& [id, member] : before.members) {
+    follow_member(before, id, member.get(), nullptr);
+    if (!classic.has_member(id))
+      shard_.note(classic.id(), fmt::format("{} {}", member_text(id, member->profile), edit.removal));
+  }
+  shard_.note(classic.id(), "Converted the consumer group to a classic group");
   Shard::Operation operation;
   shard_.remove_group(classic.id(), operation);
   std::map<std::string, Bytes> assignments;
@@ -99,7 +108,7 @@ bool ModernGroups::store_as_classic(Edit& edit, bool rebalances) {
   shard_.state_.set_group(classic.id(), group, operation.journal);
   shard_.write(std::move(operation), std::nullopt);
   shard_.take_up(group);
-  if (rebalances) shard_.prepare_rebalance(group);
+  if (rebalances) shard_.prepare_rebalance(group, "the last member of the consumer protocol is gone");
   return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "coordinator/group/consumer/heartbeat.h"
 #include "coordinator/group/consumer/migration.h"
+#include "coordinator/group/modern/change_notes.h"
 #include "coordinator/group/share/heartbeat.h"
 #include "coordinator/group/share/partitions.h"
 #include "coordinator/group/streams/heartbeat.h"
@@ -73,6 +74,10 @@ void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, G
     else store(edit);
     return response;
   }();
+  if (!answer && answer.error().code == ErrorCode::FENCED_MEMBER_EPOCH)
+    shard_.note(body.group_id,
+                fmt::format("{} is fenced: its epoch {} is not current", member_text(beat.member_id, beat), beat.epoch),
+                true);
   shard_.answer_in_order(request.token, request.version, answer ? std::move(*answer) : refusal<Answer>(answer.error()));
 }
 
@@ -82,6 +87,7 @@ Result<void> ModernGroups::leave(Edit& edit, const MemberHeartbeat& beat) {
     set_away(edit, beat.member_id);
     store(edit);
   } else {
+    edit.removal = "left the group";
     drop_member(edit, beat.member_id);
     store_after_leaving(edit);
   }
@@ -115,9 +121,20 @@ Shard::Operation ModernGroups::operation_of(Edit& edit) {
   const ModernGroup blank("", after.type);
   const ModernGroup& before = as_modern(previous) ? *as_modern(previous) : blank;
   if (after.header.epoch != before.header.epoch) ++shard_.activity_.rebalances[static_cast<size_t>(after.type)];
+  std::vector<std::string> changes;
   diff(before.members, after.members, [&](const std::string& id, const MemberPointer* was, const MemberPointer* is) {
     follow_member(after, id, was ? was->get() : nullptr, is ? is->get() : nullptr);
+    std::string change = describe_member_change(id, was ? was->get() : nullptr, is ? is->get() : nullptr, edit.removal);
+    if (!change.empty()) changes.push_back(std::move(change));
   });
+  if (as_classic(previous))
+    shard_.note(after.id, fmt::format("Converted the classic group to a {} group", type_name(after.type)));
+  for (const std::string& change : changes) shard_.note(after.id, change);
+  if (after.header.epoch != before.header.epoch) {
+    shard_.note(after.id,
+                fmt::format("Bumped group epoch to {} to rebalance {} group {} (reason: {})", after.header.epoch,
+                            type_name(after.type), log_word(after.id), rebalance_reason(before, after, changes)));
+  }
   return operation;
 }
 
@@ -158,6 +175,12 @@ void ModernGroups::on_timeout(const TimerKey& timer) {
   const ModernGroup* group = as_modern(shard_.state_.find(timer.group));
   if (!group || !group->member(timer.member)) return;  // its joining was taken back
   Edit edit = edit_of(*group);
+  edit.removal = timer.kind == TimerKey::Kind::SESSION
+                     ? "was removed: its session expired, with no heartbeat within the session timeout"
+                     : fmt::format(
+                           "was removed: it did not complete the rebalance within its rebalance timeout of {} ms "
+                           "(max.poll.interval.ms)",
+                           group->member(timer.member)->profile.rebalance_timeout_ms);
   drop_member(edit, timer.member);
   store_after_leaving(edit);
 }

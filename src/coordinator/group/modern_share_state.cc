@@ -31,6 +31,16 @@ void ModernGroups::change_offsets(const Request& request, const Body& body, bool
   if (defer(body.group_id, request)) return;
   Answer answer;
   ShareStateChange change = share::begin_change(*edit, body, answer);
+  std::vector<std::string> partitions;
+  for (const auto& [topic, indexes] : change.topics) {
+    for (const auto& [index, partition] : indexes)
+      partitions.push_back(fmt::format("{}-{}{}", metadata_.topic_name(topic).value_or(topic.text()), index,
+                                       change.deletes ? "" : fmt::format(" to {}", partition.start_offset)));
+  }
+  if (!partitions.empty()) {
+    shard_.note(body.group_id, fmt::format("{} {} share group offsets: {}", Shard::requester_of(request),
+                                           change.deletes ? "deletes" : "resets", first_of(partitions, 20)));
+  }
   store_intent(*edit, std::move(change), Shard::SendReply{request.token, request.version, std::move(answer)});
 }
 

@@ -78,7 +78,7 @@ void Shard::join_classic(const Request& request, const wire::JoinGroupRequest& j
   }
   ClassicGroup& classic = *as_classic(group);
   if (!accepts(classic, join.member_id)) {
-    expel(classic, join.member_id);
+    expel(classic, join.member_id, "was removed: the group has reached group.max.size");
     refuse_join(waiting_of(request), "", ErrorCode::GROUP_MAX_SIZE_REACHED);
     return maybe_complete_join(group);  // it may have been the last one to be waited for
   }
@@ -142,7 +142,8 @@ void Shard::join_known_member(const Request& request, const wire::JoinGroupReque
   if (classic.is(ClassicState::STABLE) && same && !is_leader) return answer_join(waiting, current_generation(classic, member.id, false));
   if (member.join) refuse_join(*member.join, member.id, ErrorCode::REBALANCE_IN_PROGRESS);
   classic.update(member, join.protocols, join.rebalance_timeout_ms, join.session_timeout_ms, waiting);
-  rebalance_or_complete_join(group);
+  rebalance_or_complete_join(group, fmt::format("{} {}{}", member_text(member.id, member), same ? "rejoined as the leader" : "rejoined with a changed subscription or metadata",
+                                                client_reason(join.reason)));
 }
 
 void Shard::add_member(const Request& request, const wire::JoinGroupRequest& join, const GroupPointer& group, const std::string& member_id) {
@@ -158,10 +159,12 @@ void Shard::add_member(const Request& request, const wire::JoinGroupRequest& joi
   member.join = waiting_of(request);
   member.is_new = true;
   if (classic.is(ClassicState::PREPARING_REBALANCE) && classic.previous_state() == ClassicState::EMPTY) classic.set_new_member_added(true);
+  const std::string joined = fmt::format("{} joined{}", member_text(member_id, member), client_reason(join.reason));
+  note(classic.id(), joined);
   classic.add(std::move(member), join.protocol_type);
   // While it waits for its first generation the session timeout does not run: a rebalance may take longer.
   schedule(TimerKey::Kind::HEARTBEAT, classic.id(), member_id, configuration_.new_member_join_timeout.count());
-  rebalance_or_complete_join(group);
+  rebalance_or_complete_join(group, joined);
 }
 
 void Shard::replace_static_member(const Request& request, const wire::JoinGroupRequest& join, const GroupPointer& group,
@@ -177,10 +180,12 @@ void Shard::replace_static_member(const Request& request, const wire::JoinGroupR
   schedule_heartbeat(classic, member);
   const Waiting waiting = waiting_of(request);
   classic.update(member, join.protocols, join.rebalance_timeout_ms, join.session_timeout_ms, waiting);
+  const std::string replaced = fmt::format("{} replaced member {}{}", member_text(new_id, member), log_word(old_id), client_reason(join.reason));
+  note(classic.id(), replaced);
 
   switch (classic.state()) {
     case ClassicState::STABLE: {
-      if (classic.protocol() != classic.select_protocol()) return rebalance_or_complete_join(group);
+      if (classic.protocol() != classic.select_protocol()) return rebalance_or_complete_join(group, replaced);
       // The assignment stays, only its owner's id is another: no rebalance, but the new id must outlive a restart.
       std::map<std::string, Bytes> assignments;
       for (const auto& [id, entry] : classic.members()) assignments[id] = entry.assignment;
@@ -188,7 +193,7 @@ void Shard::replace_static_member(const Request& request, const wire::JoinGroupR
       operation.records.push_back(group_metadata_record(classic, assignments));
       return write(std::move(operation), ReplaceStaticMember{group, before, new_id, leader_before, waiting});
     }
-    case ClassicState::COMPLETING_REBALANCE: return prepare_rebalance(group);
+    case ClassicState::COMPLETING_REBALANCE: return prepare_rebalance(group, replaced);
     case ClassicState::PREPARING_REBALANCE: return maybe_complete_join(group);
     case ClassicState::EMPTY: CHECK(false, "group {} is empty and has static member {}", classic.id(), new_id);
   }

@@ -53,7 +53,7 @@ void Shard::finish_assignment(StoreAssignment& store, ErrorCode error) {
   if (!is_current(store.group) || !group.is(ClassicState::COMPLETING_REBALANCE) || group.generation() != store.generation) return;
   if (error != ErrorCode::NONE) {
     propagate_assignment(group, error);
-    return prepare_rebalance(store.group);
+    return prepare_rebalance(store.group, fmt::format("the assignment could not be stored: {}", error_name(error)));
   }
   for (const auto& [id, member] : group.members()) {
     const auto assignment = store.assignments.find(id);
@@ -82,7 +82,7 @@ void Shard::on_leave(const Request& request, const wire::LeaveGroupRequest& leav
   const GroupPointer group = state_.find(leave.group_id);
   ClassicGroup* classic = as_classic(group);
   wire::LeaveGroupResponse response;
-  bool anybody_left = false;
+  std::vector<std::string> removals;
   for (const auto& identity : leave.members) {
     ErrorCode error = ErrorCode::NONE;
     std::string member_id = identity.member_id;
@@ -96,17 +96,17 @@ void Shard::on_leave(const Request& request, const wire::LeaveGroupRequest& leav
       error = classic->validate_member(member_id, identity.group_instance_id);
     }
     if (error == ErrorCode::NONE) {
-      anybody_left = true;
-      expel(*classic, member_id);
+      const std::string how = identity.member_id.empty() ? "was removed by " + requester_of(request) : "left the group";
+      removals.push_back(expel(*classic, member_id, how + " (LeaveGroup)" + client_reason(identity.reason)));
     }
     auto& answer = response.members.emplace_back();
     answer.member_id = identity.member_id;
     answer.group_instance_id = identity.group_instance_id;
     answer.error_code = static_cast<int16_t>(error);
   }
-  if (anybody_left) {
+  if (!removals.empty()) {
     if (classic->is(ClassicState::PREPARING_REBALANCE)) maybe_complete_join(group);
-    else if (!classic->is(ClassicState::EMPTY)) prepare_rebalance(group);
+    else if (!classic->is(ClassicState::EMPTY)) prepare_rebalance(group, first_of(removals, 3));
   }
   answer_in_order(request.token, request.version, std::move(response));
 }

@@ -70,6 +70,7 @@ void Shard::on_offset_commit(const Request& request, const wire::OffsetCommitReq
   if (const ErrorCode error = validate_commit(request, commit, transaction.has_value()); error != ErrorCode::NONE)
     return answer(request.token, error_response(commit, request.version, error));
 
+  if (commit.generation_id_or_member_epoch < 0 && !transaction) note_offset_resets(request, commit);
   GroupPointer group = state_.find(commit.group_id);
   Operation operation;
   operation.transactional = transaction;
@@ -170,6 +171,7 @@ void Shard::on_offset_delete(const Request& request, const wire::OffsetDeleteReq
 
   Operation operation;
   wire::OffsetDeleteResponse response;
+  std::vector<std::string> deleted;
   for (const auto& topic : remove.topics) {
     auto& answer = response.topics.emplace_back();
     answer.name = topic.name;
@@ -185,9 +187,11 @@ void Shard::on_offset_delete(const Request& request, const wire::OffsetDeleteReq
       if (!state_.offsets().find(key) && !state_.offsets().has_pending(key)) continue;
       operation.records.push_back(offset_tombstone(key));
       ++activity_.offset_deletions;
+      deleted.push_back(fmt::format("{}-{}", key.topic, key.partition));
       state_.remove_offset(key, operation.journal);
     }
   }
+  if (!deleted.empty()) note(remove.group_id, fmt::format("{} deletes the offsets of {}", requester_of(request), first_of(deleted, 20)));
   write(std::move(operation), SendReply{request.token, request.version, std::move(response)});
 }
 

@@ -16,8 +16,8 @@ constexpr int32_t retry_after_ms = 1'000;
 
 }  // namespace
 
-void Shard::rebalance_or_complete_join(const GroupPointer& group) {
-  if (as_classic(group)->can_rebalance()) prepare_rebalance(group);
+void Shard::rebalance_or_complete_join(const GroupPointer& group, std::string_view reason) {
+  if (as_classic(group)->can_rebalance()) prepare_rebalance(group, reason);
   else maybe_complete_join(group);
 }
 
@@ -28,8 +28,10 @@ void Shard::maybe_complete_join(const GroupPointer& group) {
   if (classic.all_joined()) complete_join(group);
 }
 
-void Shard::prepare_rebalance(const GroupPointer& group) {
+void Shard::prepare_rebalance(const GroupPointer& group, std::string_view reason) {
   ClassicGroup& classic = *as_classic(group);
+  note(classic.id(), fmt::format("Preparing to rebalance group {} in state {} with old generation {} (reason: {})", log_word(classic.id()),
+                                 state_name(classic.state()), classic.generation(), reason));
   if (classic.is(ClassicState::COMPLETING_REBALANCE)) {
     for (const auto& [id, member] : classic.members()) classic.member(id)->assignment.clear();
     propagate_assignment(classic, ErrorCode::REBALANCE_IN_PROGRESS);
@@ -71,13 +73,15 @@ void Shard::complete_join(const GroupPointer& group) {
   std::vector<std::string> missing;
   for (const auto& [id, member] : classic.members())
     if (!member.join && !member.is_static()) missing.push_back(id);
-  for (const std::string& id : missing) expel(classic, id);
+  for (const std::string& id : missing)
+    expel(classic, id, fmt::format("was removed: it did not rejoin within the rebalance timeout of {} ms (max.poll.interval.ms)", classic.rebalance_timeout_ms()));
   if (!classic.elect_joined_leader() && !classic.members().empty()) {
     // Only static members are left, and none of them has come back yet: their session timeouts decide. Not at once again,
     // whatever timeout they have.
     return schedule(TimerKey::Kind::JOIN, classic.id(), "", std::max(classic.rebalance_timeout_ms(), retry_after_ms));
   }
   classic.next_generation(wall_ms());
+  note(classic.id(), fmt::format("Stabilized group {} generation {} with {} member(s)", log_word(classic.id()), classic.generation(), classic.members().size()));
   if (classic.is(ClassicState::EMPTY)) {
     Operation operation;
     operation.records.push_back(group_metadata_record(classic, {}));
@@ -101,8 +105,9 @@ void Shard::on_sync_timeout(const std::string& id) {
   if (!classic || classic->pending_sync().empty()) return;
   if (!classic->is(ClassicState::COMPLETING_REBALANCE) && !classic->is(ClassicState::STABLE)) return;
   const auto silent = classic->pending_sync();
-  for (const std::string& member : silent) expel(*classic, member);
-  prepare_rebalance(group);
+  std::vector<std::string> removals;
+  for (const std::string& member : silent) removals.push_back(expel(*classic, member, "was removed: it sent no SyncGroup within the rebalance timeout"));
+  prepare_rebalance(group, first_of(removals, 3));
 }
 
 void Shard::on_heartbeat_timeout(const std::string& id, const std::string& member_id) {
@@ -115,25 +120,32 @@ void Shard::on_heartbeat_timeout(const std::string& id, const std::string& membe
     return;
   }
   const ClassicMember* member = classic->member(member_id);
-  if (member && !member->heartbeat_satisfied()) remove_member(group, member_id);
+  if (!member || member->heartbeat_satisfied()) return;
+  remove_member(group, member_id,
+                member->is_new ? "was removed: its first rebalance did not complete in time"
+                               : fmt::format("was removed: its session expired, with no heartbeat for {} ms (session.timeout.ms)", member->session_timeout_ms));
 }
 
-void Shard::expel(ClassicGroup& group, const std::string& member_id) {
+std::string Shard::expel(ClassicGroup& group, const std::string& member_id, std::string_view why) {
+  std::string removal = fmt::format("pending member {} {}", log_word(member_id), why);
   if (ClassicMember* member = group.member(member_id)) {
+    removal = fmt::format("{} {}", member_text(member_id, *member), why);
+    note(group.id(), removal);
     if (const auto waiting = group.take_join(*member)) refuse_join(*waiting, "", ErrorCode::UNKNOWN_MEMBER_ID);
     if (const auto waiting = std::exchange(member->sync, std::nullopt))
       answer(waiting->token, error_response(wire::SyncGroupRequest{}, waiting->version, ErrorCode::UNKNOWN_MEMBER_ID));
   }
   cancel(TimerKey::Kind::HEARTBEAT, group.id(), member_id);
   group.remove(member_id);
+  return removal;
 }
 
-void Shard::remove_member(const GroupPointer& group, const std::string& member_id) {
+void Shard::remove_member(const GroupPointer& group, const std::string& member_id, std::string_view why) {
   ClassicGroup& classic = *as_classic(group);
-  expel(classic, member_id);
+  const std::string removal = expel(classic, member_id, why);
   switch (classic.state()) {
     case ClassicState::STABLE:
-    case ClassicState::COMPLETING_REBALANCE: return prepare_rebalance(group);
+    case ClassicState::COMPLETING_REBALANCE: return prepare_rebalance(group, removal);
     case ClassicState::PREPARING_REBALANCE:
       if (classic.all_joined()) complete_join(group);
       return;
@@ -157,7 +169,7 @@ void Shard::take_up(const GroupPointer& group) {
   if (!classic) return modern_->take_up(*as_modern(group));
   for (const auto& [id, member] : classic->members()) schedule_heartbeat(*classic, member);
   if (classic->is(ClassicState::PREPARING_REBALANCE)) schedule(TimerKey::Kind::JOIN, classic->id(), "", classic->rebalance_timeout_ms());
-  if (classic->is(ClassicState::COMPLETING_REBALANCE)) prepare_rebalance(group);
+  if (classic->is(ClassicState::COMPLETING_REBALANCE)) prepare_rebalance(group, "the group was restored without an assignment");
 }
 
 void Shard::abandon(ClassicGroup& group, ErrorCode error) {

@@ -68,6 +68,7 @@ void Shard::on_retention_check(const std::string& first_group) {
       }
     }
     activity_.offset_expirations += expired.size();
+    if (!expired.empty()) note(id, fmt::format("{} offset(s) expired (offsets.retention.minutes)", expired.size()), true);
     for (const OffsetKey& key : expired) {
       operation.records.push_back(offset_tombstone(key));
       state_.remove_offset(key, operation.journal);

@@ -111,6 +111,10 @@ void Shard::schedule(TimerKey::Kind kind, const std::string& group, const std::s
 
 void Shard::cancel(TimerKey::Kind kind, const std::string& group, const std::string& member) { timers_.cancel({kind, group, member}); }
 
+void Shard::note(const std::string& group, std::string_view text, bool is_frequent) {
+  notes_.push_back({fmt::format("[GroupId {}] {}", log_word(group), text), is_frequent});
+}
+
 void Shard::run_timers() {
   constexpr int timers_per_step = 256;  // the rest stays due, and runs after other clients were served
   constexpr size_t removed_per_step = 100;

@@ -30,6 +30,7 @@
 #include "coordinator/group/configuration.h"
 #include "coordinator/group/messages.h"
 #include "coordinator/group/metadata.h"
+#include "coordinator/group/notes.h"
 #include "coordinator/group/record.h"
 #include "coordinator/group/state.h"
 #include "coordinator/group/strays.h"
@@ -83,6 +84,7 @@ class Shard : public runtime::Loadable {
 
   void step(Now now, Input input);
   std::vector<Action> take_actions() { return std::exchange(actions_, {}); }
+  std::vector<Note> take_notes() { return std::exchange(notes_, {}); }
   // When to step with Tick at the latest.
   MonotonicTime next_deadline() const;
 
@@ -139,6 +141,8 @@ class Shard : public runtime::Loadable {
   void answer(Token token, ResponseBody response) { actions_.push_back(Reply{token, std::move(response)}); }
   // After everything that is under way now.
   void answer_in_order(Token token, int16_t version, ResponseBody response);
+  void note(const std::string& group, std::string_view text, bool is_frequent = false);
+  static std::string requester_of(const Request& request) { return config::requester_text(request.principal, request.client_host); }
   void run_timers();
   int64_t wall_ms() const { return now_.wall.milliseconds; }
   void schedule(TimerKey::Kind kind, const std::string& group, const std::string& member, int64_t timeout_ms);
@@ -159,12 +163,13 @@ class Shard : public runtime::Loadable {
   wire::JoinGroupResponse current_generation(ClassicGroup& group, const std::string& member_id, bool with_members);
 
   // rebalance.cc
-  void prepare_rebalance(const GroupPointer& group);
-  void rebalance_or_complete_join(const GroupPointer& group);
+  void prepare_rebalance(const GroupPointer& group, std::string_view reason);
+  void rebalance_or_complete_join(const GroupPointer& group, std::string_view reason);
   void maybe_complete_join(const GroupPointer& group);
   void complete_join(const GroupPointer& group);
-  void remove_member(const GroupPointer& group, const std::string& member_id);
-  void expel(ClassicGroup& group, const std::string& member_id);  // without a rebalance; its waiting requests get a response
+  void remove_member(const GroupPointer& group, const std::string& member_id, std::string_view why);
+  // Without a rebalance; its waiting requests get a response. Logs the member and `why`, and returns that text.
+  std::string expel(ClassicGroup& group, const std::string& member_id, std::string_view why);
   void fail_waiting(ClassicGroup& group, ErrorCode error);
   void take_up(const GroupPointer& group);             // starts the timers of a group that has none
   void abandon(ClassicGroup& group, ErrorCode error);  // ends its timers and its waiting requests
@@ -185,6 +190,9 @@ class Shard : public runtime::Loadable {
   ErrorCode validate_commit(const Request& request, const wire::OffsetCommitRequest& commit, bool is_transactional);
   void on_offset_fetch(const Request& request, const OffsetFetch& fetch);
   void on_offset_delete(const Request& request, const wire::OffsetDeleteRequest& remove);
+
+  // offset_resets.cc; before the commit is applied
+  void note_offset_resets(const Request& request, const wire::OffsetCommitRequest& commit);
 
   // on_groups.cc
   void on_describe(const Request& request, const DescribeGroups& describe);
@@ -220,6 +228,7 @@ class Shard : public runtime::Loadable {
   std::deque<DeletedTopic> deleted_topics_;  // whose offsets are still being removed
   std::string next_group_of_deleted_topic_;  // where the first of them continues
   std::vector<Action> actions_;
+  std::vector<Note> notes_;
   std::unique_ptr<ModernGroups> modern_;
 };
 

@@ -3,8 +3,7 @@
 
 #include "coordinator/service/groups.h"
 
-#include <spdlog/spdlog.h>
-
+#include "common/logging/logger.h"
 #include "coordinator/service/group_handover.h"
 #include "coordinator/service/group_settings.h"
 #include "coordinator/service/share_persister.h"
@@ -76,13 +75,14 @@ void Groups::perform(const group::ShareStateChange& change) {
 
 void Groups::perform(const group::Move& move) {
   if (move.step == group::Move::Step::DONE) {
-    return spdlog::info("moved group {} from {}-{}, where an earlier release kept it, to partition {}",
-                        move.stray->group.id(), store::offsets_topic, move.stray->from, move.stray->to);
+    return logging::group_coordinator.info(
+        "moved group {} from {}-{}, where an earlier release kept it, to partition {}", move.stray->group.id(),
+        store::offsets_topic, move.stray->from, move.stray->to);
   }
   hand_over(peers_, move, [this, result = move](ErrorCode error) mutable {
     // After about three seconds, then every ten minutes.
     if (error != ErrorCode::NONE && result.failures % 120 == 10) {
-      spdlog::warn(
+      logging::group_coordinator.warn(
           "the offsets of group {} wait to be moved to {}-{} ({}): its leader has to run this release, "
           "and the group's consumers have to be stopped",
           result.stray->group.id(), store::offsets_topic, result.stray->to, error_name(error));
@@ -92,7 +92,15 @@ void Groups::perform(const group::Move& move) {
   });
 }
 
+void Groups::log_notes() {
+  for (group::Note& note : coordinator_->take_notes()) {
+    if (note.is_frequent) note.text = frequent_notes_.admit(context_.now().monotonic, std::move(note.text));
+    if (!note.text.empty()) logging::group_coordinator.write(logging::Level::info, note.text);
+  }
+}
+
 bool Groups::perform_actions() {
+  log_notes();
   const auto actions = coordinator_->take_actions();
   for (const auto& action : actions) {
     if (const auto* records = std::get_if<runtime::AppendTo>(&action)) {

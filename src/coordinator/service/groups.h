@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 
+#include "common/base/complaints.h"
 #include "common/config/server_config.h"
 #include "coordinator/group/coordinator.h"
 #include "coordinator/service/former_coordinators.h"
@@ -49,11 +50,13 @@ class Groups : public Runtime {
   void step(group::CoordinatorInput input);
   void perform(const group::ShareStateChange& change);
   void perform(const group::Move& move);
+  void log_notes();
   void on_event(runtime::Event event) override;
   runtime::Loadable* loading_shard(int32_t partition) override { return coordinator_->loading_shard(partition); }
   MonotonicTime next_deadline() const override { return coordinator_->next_deadline(); }
   bool perform_actions() override;
 
+  Complaints frequent_notes_;
   Peers& peers_;
   SharePersister& persister_;
   metrics::Registry& registry_;

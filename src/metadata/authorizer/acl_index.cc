@@ -62,14 +62,14 @@ Operations with_implied(Operations allowed) {
 AclIndex AclIndex::with(const Acls& acls) const {
   AclIndex next = *this;
   next.acls_ = acls;
-  diff(acls_, acls, [&](const Uuid&, const image::AclEntry* before, const image::AclEntry* after) {
-    if (before) next.count(*before, -1);
-    if (after) next.count(*after, 1);
+  diff(acls_, acls, [&](const Uuid& id, const image::AclEntry* before, const image::AclEntry* after) {
+    if (before) next.count(id, *before, -1);
+    if (after) next.count(id, *after, 1);
   });
   return next;
 }
 
-void AclIndex::count(const image::AclEntry& acl, int32_t change) {
+void AclIndex::count(const Uuid& id, const image::AclEntry& acl, int32_t change) {
   Resource resource{AclResourceType{acl.resource_type}, acl.resource_name};
   Rule rule{.is_prefix = AclPattern{acl.pattern_type} == AclPattern::PREFIXED};
   if (!rule.is_prefix && resource.name == "*") {
@@ -87,6 +87,7 @@ void AclIndex::count(const image::AclEntry& acl, int32_t change) {
   const Operations named = operation == AclOperation::ALL ? every_operation : operations(operation);
   if (AclPermission{acl.permission_type} == AclPermission::ALLOW) rule.allowed = with_implied(named);
   else rule.denied = named;
+  rule.acl_id = id;
   count_rule(rules_, acl.principal, resource, rule, change);
 }
 
@@ -103,6 +104,19 @@ Operations AclIndex::find(std::string_view principal, std::string_view host, Res
   };
   for (const std::string_view who : {principal, every_user}) visit_rules(rules_, who, resource, take);
   return allowed & ~denied;
+}
+
+const image::AclEntry* AclIndex::deciding_acl(std::string_view principal, std::string_view host, Resource resource,
+                                              AclOperation operation) const {
+  const auto address = AddressRange::parse(host);
+  const Rule* deciding = nullptr;
+  const auto take = [&](const Rule& rule) {
+    if (rule.hosts && (!address || !rule.hosts->contains(*address))) return;
+    if ((rule.denied & operations(operation)) || (!deciding && (rule.allowed & operations(operation))))
+      deciding = &rule;
+  };
+  for (const std::string_view who : {principal, every_user}) visit_rules(rules_, who, resource, take);
+  return deciding ? acls_.find(deciding->acl_id) : nullptr;
 }
 
 bool AclIndex::covers(Resource resource) const {

@@ -27,6 +27,9 @@ class AclIndex {
 
   // What is allowed, or implied by that, and not denied.
   Operations find(std::string_view principal, std::string_view host, Resource resource) const;
+  // An ACL that denies the operation, else one that allows it, else null.
+  const image::AclEntry* deciding_acl(std::string_view principal, std::string_view host, Resource resource,
+                                      AclOperation operation) const;
   // Whether any ACL is about this resource, whoever it is for.
   bool covers(Resource resource) const;
   // Whether there is a name of this type on which find() would have the operation (KIP-679).
@@ -34,7 +37,7 @@ class AclIndex {
                       AclResourceType type) const;
 
  private:
-  void count(const image::AclEntry& acl, int32_t change);
+  void count(const Uuid& id, const image::AclEntry& acl, int32_t change);
 
   Acls acls_;
   RuleTable rules_;

@@ -10,7 +10,7 @@
 
 namespace castellan::security {
 
-AuthorizerPtr Authorizer::configured(const config::ServerConfig& server, Audit audit) {
+AuthorizerPtr Authorizer::configured(const config::ServerConfig& server, Audit audit, const DecisionLog* decisions) {
   if (!has_authorizer(server)) return nullptr;
   auto made = std::make_shared<Authorizer>();
   for (const auto user : std::views::split(server.given_text("super.users"), ';'))
@@ -18,6 +18,7 @@ AuthorizerPtr Authorizer::configured(const config::ServerConfig& server, Audit a
   made->allows_uncovered_ =
       upper_case(std::string(trimmed(server.given_text("allow.everyone.if.no.acl.found")))) == "TRUE";
   made->audit_ = std::move(audit);
+  made->decisions_ = decisions;
   return made;
 }
 

@@ -13,6 +13,7 @@
 
 #include "common/config/server_config.h"
 #include "metadata/authorizer/acl_index.h"
+#include "metadata/authorizer/decision_log.h"
 #include "metadata/authorizer/rights.h"
 
 namespace castellan::security {
@@ -26,8 +27,9 @@ class Authorizer {
   // Hears of each denial, in a line for the operator, on the thread that asked.
   using Audit = std::function<void(std::string line)>;
 
-  // Null when none is configured. It has no ACLs yet, and lets only super users pass.
-  static AuthorizerPtr configured(const config::ServerConfig& server, Audit audit = nullptr);
+  // Null when none is configured. It has no ACLs yet, and lets only super users pass. `decisions` outlives it.
+  static AuthorizerPtr configured(const config::ServerConfig& server, Audit audit = nullptr,
+                                  const DecisionLog* decisions = nullptr);
   AuthorizerPtr with(const Acls& acls) const;
 
   bool is_loaded() const { return generation_ > 0; }
@@ -38,11 +40,14 @@ class Authorizer {
   void audit(std::string line) const {
     if (audit_) audit_(std::move(line));
   }
+  // Null: decisions are not logged.
+  const DecisionLog* decisions() const { return decisions_; }
 
  private:
   std::set<std::string, std::less<>> super_users_;
   bool allows_uncovered_ = false;
   Audit audit_;
+  const DecisionLog* decisions_ = nullptr;
   AclIndex index_;
   uint64_t generation_ = 0;
 };

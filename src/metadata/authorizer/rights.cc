@@ -43,13 +43,22 @@ Operations Rights::find(Resource resource) const {
                  : authorizer_->find(principal_, host_, resource);
 }
 
+bool Rights::decide(AclOperation operation, Resource resource, bool refuses) const {
+  const bool is_allowed = (find(resource) & operations(operation)) != 0;
+  const auto kind = is_allowed || refuses ? DecisionLog::Kind::decision : DecisionLog::Kind::filter;
+  const DecisionLog* log = authorizer_->decisions();
+  if (log && log->is_enabled(kind) && (is_allowed || authorizer_->is_loaded()))
+    log->write(kind, describe_decision(*authorizer_, {principal_, host_, api_, operation, resource, is_allowed}));
+  return is_allowed;
+}
+
 void Rights::audit(AclOperation operation, Resource resource) const {
   authorizer_->audit(fmt::format("{} from {} is denied {} on {} {}", for_audit(principal_), host_, name_of(operation),
                                  name_of(resource.type), for_audit(resource.name)));
 }
 
 Result<void> Rights::require(AclOperation operation, Resource resource) const {
-  if (has(operation, resource)) return {};
+  if (!authorizer_ || decide(operation, resource, true)) return {};
   TRY_VOID(require_loaded());
   audit(operation, resource);
   return unexpected(authorization_failure(resource.type));

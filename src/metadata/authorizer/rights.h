@@ -54,14 +54,21 @@ class Rights {
         recent_(recent),
         connection_(connection) {}
 
+  // The same rights. The authorizer's log names this API with each decision.
+  Rights for_api(std::string_view name) const {
+    Rights rights = *this;
+    rights.api_ = name;
+    return rights;
+  }
+
   // False: there is no need to ask.
   bool are_limited() const { return authorizer_ != nullptr; }
   bool has(AclOperation operation, Resource resource = Resource::cluster()) const {
-    return !authorizer_ || (find(resource) & operations(operation)) != 0;
+    return !authorizer_ || decide(operation, resource, false);
   }
   // The same, and a denial is logged and counted.
   bool allow(AclOperation operation, Resource resource = Resource::cluster()) const {
-    if (has(operation, resource)) return true;
+    if (!authorizer_ || decide(operation, resource, true)) return true;
     audit(operation, resource);
     return false;
   }
@@ -80,11 +87,14 @@ class Rights {
 
  private:
   Operations find(Resource resource) const;
+  // `refuses`: a denial fails the request, or a part of it.
+  bool decide(AclOperation operation, Resource resource, bool refuses) const;
   void audit(AclOperation operation, Resource resource) const;
 
   const Authorizer* authorizer_ = nullptr;
   std::string_view principal_;
   std::string_view host_;
+  std::string_view api_;
   RecentAnswers* recent_ = nullptr;
   uint64_t connection_ = 0;
 };

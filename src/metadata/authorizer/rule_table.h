@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/base/persistent_map.h"
+#include "common/base/uuid.h"
 #include "metadata/authorizer/acl.h"
 #include "metadata/authorizer/address_range.h"
 
@@ -26,6 +27,7 @@ struct Rule {
   std::optional<AddressRange> hosts;  // none: all
   Operations allowed = 0;
   Operations denied = 0;
+  Uuid acl_id;
   friend bool operator==(const Rule&, const Rule&) = default;
 };
 

@@ -68,7 +68,6 @@ ControllerResult create_acls(const Context& context, const wire::CreateAclsReque
         wire::AccessControlEntryRecord{context.random.uuid(), acl.resource_type, acl.resource_name, acl.pattern_type,
                                        acl.principal, acl.host, acl.operation, acl.permission_type});
   }
-  if (!missing.empty()) result.notes.push_back(fmt::format("{} creates {} ACL(s)", context.principal, missing.size()));
   return result;
 }
 
@@ -100,7 +99,6 @@ ControllerResult delete_acls(const Context& context, const wire::DeleteAclsReque
   }
   ControllerResult result{.atomic = true, .reply = Reply::of(std::move(response))};
   for (const Uuid& id : ids) add(result.records, wire::RemoveAccessControlEntryRecord{id});
-  if (!ids.empty()) result.notes.push_back(fmt::format("{} deletes {} ACL(s)", context.principal, ids.size()));
   return result;
 }
 

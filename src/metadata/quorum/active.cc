@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "common/base/planted_fault.h"
+#include "common/config/log_word.h"
+#include "metadata/controller/change_notes.h"
 #include "metadata/image/metadata_record.h"
 #include "metadata/quorum/metadata_loop.h"
 #include "protocol/record/builder.h"
@@ -33,7 +35,7 @@ void MetadataLoop::maybe_activate() {
   if (!write_first_records()) return;
   register_controller();
   change_view([&](QuorumView& view) { view.active = true; });
-  print_(1, fmt::format("controller {} is active in epoch {}", config_->node_id, leading_->epoch));
+  print_controller_(1, fmt::format("controller {} is active in epoch {}", config_->node_id, leading_->epoch));
 }
 
 bool MetadataLoop::write_first_records() {
@@ -43,7 +45,7 @@ bool MetadataLoop::write_first_records() {
     fail_node(records.error().message);
     return false;
   }
-  if (tip().in_transaction()) print_(2, fmt::format("the metadata transaction that began at offset {} was not finished, and is aborted", tip().transaction_start()));
+  if (tip().in_transaction()) print_controller_(2, fmt::format("the metadata transaction that began at offset {} was not finished, and is aborted", tip().transaction_start()));
   writing_first_records_ = true;
   append(std::move(*records), nullptr);
   writing_first_records_ = false;
@@ -100,7 +102,7 @@ void MetadataLoop::decide(WorkPtr work) {
   context.forwarded = work->request.forwarded;
   context.by_token = work->request.by_token;
   const auto in_force = authorizer();
-  const security::Rights rights(in_force.get(), work->request.principal, work->request.client_host);
+  const auto rights = security::Rights(in_force.get(), work->request.principal, work->request.client_host).for_api(wire::find_api(work->decoded.api)->name);
   const controller::Access access = [&](auto operation, auto type, auto name) { return rights.allow(operation, {type, name}); };
   const controller::Access quiet_access = [&](auto operation, auto type, auto name) { return rights.has(operation, {type, name}); };
   context.access = &access;
@@ -126,9 +128,7 @@ void MetadataLoop::decide(WorkPtr work) {
   if (needs_fetchers) return ask_quorum_for_fetchers(std::move(work));
   if (metrics_ && work->received != MonotonicTime{}) metrics_->decided(work->request.api_key, begun - work->received, now().monotonic - begun);
   if (wanted && (wanted->second || !result.records.empty())) return ask_quorum_to_upgrade(std::move(work), wanted->first, wanted->second);
-  for (const std::string& note : result.notes) {
-    if (!result.records.empty() || refusals_.is_news(begun, note)) print_(1, note);
-  }
+  log_decision(*work, base.tip(), result);
   if (result.reply.info) {
     wire::Writer writer;
     auto encoded = wire::encode_message(*result.reply.info, result.reply.message.get(), work->request.api_version, writer);
@@ -137,6 +137,19 @@ void MetadataLoop::decide(WorkPtr work) {
     work->answer = fail(ErrorCode::UNKNOWN_SERVER_ERROR, "API {} has no answer", work->request.api_key);
   }
   append(std::move(result), std::move(work));
+}
+
+// Before the records are committed: a change may then be logged and lost, but none is made without a line.
+void MetadataLoop::log_decision(const Work& work, const image::Image& before, const controller::ControllerResult& result) {
+  if (result.records.empty() && result.notes.empty()) return;
+  const bool is_administrative = controller::is_administrative(work.decoded.api);
+  // The requester comes first, where no text of the request can displace it.
+  const std::string prefix = is_administrative ? config::requester_text(work.request.principal, work.request.client_host) + ": " : "";
+  for (const std::string& note : result.notes) {
+    if (!result.records.empty() || refusals_.is_news(now().monotonic, note)) print_controller_(1, prefix + note);
+  }
+  if (!is_administrative) return;
+  for (const std::string& note : controller::change_notes(before, result.records)) print_controller_(1, prefix + note);
 }
 
 void MetadataLoop::ask_quorum_to_upgrade(WorkPtr work, int16_t level, bool validate_only) {
@@ -363,7 +376,7 @@ void MetadataLoop::run_controller_timers() {
     context.kraft_version = kraft_version_;
     auto result = controller_->tick(context);
     if (!result) return;
-    for (const std::string& note : result->notes) print_(1, note);
+    for (const std::string& note : result->notes) print_controller_(1, note);
     append(std::move(*result), nullptr);
   }
 }

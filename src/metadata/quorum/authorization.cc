@@ -16,13 +16,15 @@ Authorization::Authorization(const Options& options, const io::Clock& clock) {
     acls_ = &options.metrics->gauge(metric::castellan_acls);
   }
   current_ = security::Authorizer::configured(
-      *options.config, [this, denials, &clock, print = options.print](std::string line) {
+      *options.config,
+      [this, denials, &clock, print = options.print_denial ? options.print_denial : options.print](std::string line) {
         if (denials) denials->add();
         std::unique_lock lock(mutex_);
         const std::string admitted = complaints_.admit(clock.monotonic(), std::move(line));
         lock.unlock();
         if (!admitted.empty()) print(1, admitted);
-      });
+      },
+      options.decisions);
 }
 
 void Authorization::follow(const image::Image& committed, bool caught_up) {

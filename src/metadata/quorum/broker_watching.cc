@@ -47,7 +47,7 @@ void MetadataLoop::fence_the_gone() {
   for (const auto& [broker, epoch] : broker_watch_.take_gone()) {
     if (!active()) return;
     auto result = controller_->fence_gone(controller_->context(tip().tip(), now(), tip_end()), broker, epoch);
-    for (const std::string& note : result.notes) print_(1, note);
+    for (const std::string& note : result.notes) print_controller_(1, note);
     append(std::move(result), nullptr);
   }
 }

@@ -23,6 +23,7 @@ MetadataLoop::MetadataLoop(Surroundings surroundings, const Options& options, Ra
                            std::vector<image::MetadataRecord> bootstrap_records)
     : surroundings_(surroundings),
       print_(options.print),
+      print_controller_(options.print_controller ? options.print_controller : options.print),
       fatal_(options.fatal),
       on_published_(options.published),
       config_(options.config),

@@ -114,6 +114,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   bool write_first_records();
   void renounce();
   void decide(WorkPtr work);
+  void log_decision(const Work& work, const image::Image& before, const controller::ControllerResult& result);
   void ask_quorum_to_upgrade(WorkPtr work, int16_t level, bool validate_only);
   void ask_quorum_for_fetchers(WorkPtr work);
   void append(controller::ControllerResult result, WorkPtr work);
@@ -160,6 +161,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
 
   Surroundings surroundings_;
   std::function<void(int, const std::string&)> print_;
+  std::function<void(int, const std::string&)> print_controller_;
   Repeats refusals_;  // notes of requests that changed nothing
   std::function<void(const std::string&)> fatal_;
   std::function<void(const image::Image&)> on_published_;

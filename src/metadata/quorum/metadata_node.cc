@@ -122,7 +122,8 @@ void MetadataNode::handle(MetadataRequest request, Reply reply) {
   if (const auto in_force = authorizer()) {
     // Which the broker tries again after.
     if (request.forwarded && !in_force->is_loaded()) return reply(fail(ErrorCode::NOT_CONTROLLER, "the ACLs are not loaded yet"));
-    const auto allowed = check_rights({in_force.get(), request.principal, request.client_host}, request);
+    const wire::ApiInfo* api = wire::find_api(request.api_key);
+    const auto allowed = check_rights(security::Rights(in_force.get(), request.principal, request.client_host).for_api(api ? api->name : ""), request);
     if (!allowed) return reply(error_body(request, allowed.error()));
   }
   if (raft::is_quorum_api(request.api_key)) return raft_->post_request(std::move(request), std::move(reply));

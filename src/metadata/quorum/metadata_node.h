@@ -41,6 +41,10 @@ namespace castellan::metrics {
 class Registry;
 }
 
+namespace castellan::security {
+class DecisionLog;
+}
+
 namespace castellan::quorum {
 
 class MetadataLoop;
@@ -73,6 +77,9 @@ struct Options {
   metrics::Registry* metrics = nullptr;  // where a controller counts; none: nowhere
   // A line for the operator: 0 debug, 1 info, 2 warning, 3 error. Any thread.
   std::function<void(int level, const std::string& line)> print;
+  // The same for the controller's decisions, and for the authorizer's denials. None: `print`.
+  std::function<void(int level, const std::string& line)> print_controller, print_denial;
+  const security::DecisionLog* decisions = nullptr;  // outlives the node; none: the authorizer logs only denials
   // The node cannot go on (a disk error on the metadata directory, a quorum that contradicts itself). Called once.
   std::function<void(const std::string& reason)> fatal;
   // Each image, on the metadata loop. No reply waits for what follows from it, as it would for an ImageReader. Must be quick.

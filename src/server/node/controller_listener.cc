@@ -6,6 +6,7 @@
 #include "common/base/upper_case.h"
 #include "broker/loggers.h"
 #include "broker/request.h"
+#include "common/config/log_word.h"
 #include "server/forwarding/envelope.h"
 #include "metadata/raft/rpc.h"
 #include "metadata/authorizer/authorizer.h"
@@ -20,7 +21,19 @@ void send(net::Request& request, const wire::EnvelopeResponse& response) {
   auto frame = wire::encode_response(request.start(), response);
   if (!frame) return request.close(frame.error().message);
   request.count_errors(&response);
+  if (logs_requests()) log_request(request, &*frame);
   request.respond(std::move(*frame));
+}
+
+// The request inside the Envelope, with its client's principal.
+void log_forwarded(net::Request& request, const wire::EnvelopeResponse& response) {
+  wire::Reader reader(request.body());
+  const auto envelope = wire::decode_as<wire::EnvelopeRequest>(request.start().version, reader);
+  const auto wrapped = envelope ? unwrap(*envelope) : unexpected(envelope.error());
+  if (!wrapped || !response.response_data) return;
+  wire::Reader inner(*response.response_data);
+  if (!wire::read_response_header(*wrapped->start.api, wrapped->start.version, inner)) return;
+  log_request({wrapped->start, wrapped->request.body, inner.rest(), request.info(), wrapped->request.principal, true, request.received()});
 }
 
 void send_body(NetRequest& request, const Result<Bytes>& body) {
@@ -96,7 +109,10 @@ void ControllerListener::open_envelope(net::Request request, const security::Rig
   call.forwarded = true;
   auto waiting = std::make_shared<net::Request>(std::move(request));
   node_.handle(std::move(call), [this, waiting = std::move(waiting), wrapped = std::move(*wrapped)](Result<Bytes> answer) mutable {
-    reactor_.dispatch([waiting = std::move(waiting), response = answer_envelope(wrapped, answer)] { send(*waiting, response); });
+    reactor_.dispatch([waiting = std::move(waiting), response = answer_envelope(wrapped, answer)] {
+      if (logs_requests()) log_forwarded(*waiting, response);
+      send(*waiting, response);
+    });
   });
 }
 
@@ -112,7 +128,7 @@ void ControllerListener::alter_configs(quorum::MetadataRequest call, const secur
     std::vector<config::Change> changes;
     for (const auto& each : resource.configs) changes.push_back({each.name, static_cast<config::Operation>(each.config_operation), each.value});
     auto altered = rights.require(security::AclOperation::CLUSTER_ACTION);
-    if (altered) altered = broker::alter_loggers(config_->node_id, resource.resource_name, changes, request->validate_only);
+    if (altered) altered = broker::alter_loggers(config_->node_id, resource.resource_name, changes, request->validate_only, config::requester_text(call.principal, call.client_host));
     auto& answer = own.responses.emplace_back();
     answer.resource_type = resource.resource_type;
     answer.resource_name = resource.resource_name;
@@ -152,7 +168,7 @@ void ControllerListener::on_request(net::Request request) {
   if (authorizer && !authorizer->is_loaded() && !starts_early(request.info().listener)) {
     return request.close("the ACLs are not loaded yet, and the listener is not in early.start.listeners");
   }
-  const security::Rights rights(authorizer.get(), request.info().principal, request.info().remote_host);
+  const auto rights = security::Rights(authorizer.get(), request.info().principal, request.info().remote_host).for_api(request.start().api->name);
   const auto& start = request.start();
   const wire::ApiKey api = start.api->key;
   if (!served_by_controllers(*start.api)) return request.close(fmt::format("{} is not served on a controller's listener", start.api->name));

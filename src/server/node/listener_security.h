@@ -14,15 +14,11 @@
 #include <mutex>
 #include <thread>
 
-#include "auth/sasl/session.h"
 #include "common/config/server_config.h"
 #include "common/metrics/registry.h"
 #include "server/node/known_users.h"
+#include "server/node/secured_listener.h"
 #include "system/net/listener.h"
-
-namespace castellan::tls {
-class Renewal;
-}
 
 namespace castellan::node {
 
@@ -50,29 +46,54 @@ class ListenerSecurity {
   // Whether this node's dynamic settings may change so. INVALID_REQUEST. Reads files, and reloads stores that are set
   // again.
   Result<void> check(const config::ConfigMap& before, const config::ConfigMap& after) const;
+  // Secures exactly these broker listeners, by these dynamic settings. Open connections are not affected. Returns the
+  // errors by listener: one that fails stays as it was. One thread; reads files and may ask OAuth issuers.
+  std::map<std::string, Error> reconfigure(const std::vector<config::Listener>& listeners,
+                                           const config::ConfigMap& dynamic);
+  bool secures(const config::Listener& listener) const;
 
  private:
-  struct Secured {
-    config::SecurityProtocol protocol{};
-    bool accepts = false;
-    std::string_view mechanism_key;  // where this node connects to it at others
-    std::shared_ptr<tls::Renewal> tls;
-    std::shared_ptr<const sasl::Offer> offer;
-    io::ClientTransportFactory connect;
+  // A listener's place, whose content is replaced when its settings change. Its protocol stays the same.
+  class Slot {
+   public:
+    explicit Slot(SecuredListener listener) { set(std::move(listener)); }
+    std::shared_ptr<const SecuredListener> get() const {
+      const std::lock_guard lock(mutex_);
+      return current_;
+    }
+    void set(SecuredListener listener) {
+      auto next = std::make_shared<const SecuredListener>(std::move(listener));
+      const std::lock_guard lock(mutex_);
+      current_.swap(next);
+    }
 
-    bool connects() const { return !mechanism_key.empty(); }
+   private:
+    mutable std::mutex mutex_;
+    std::shared_ptr<const SecuredListener> current_;
   };
+  using Slots = std::map<std::string, std::shared_ptr<Slot>>;
 
-  Result<void> set_up(const std::string& name, Secured& listener);
+  Slots slots() const;
+  // Not yet set up.
+  SecuredListener describe(const std::string& name, config::SecurityProtocol protocol,
+                           const config::ConfigMap& dynamic) const;
+  // With the stores that `dynamic` names.
+  tls::Renewal::Source source_of(const SecuredListener& listener, const config::ConfigMap& dynamic) const;
+  Result<SecuredListener> set_up(const std::string& name, config::SecurityProtocol protocol,
+                                 const config::ConfigMap& dynamic) const;
+  Result<void> check_stores(const SecuredListener& listener, const config::ConfigMap& before,
+                            const config::ConfigMap& after) const;
   io::ClientTransportFactory towards(const std::string& name) const;
   void read_certificates(metrics::Readings& readings) const;
+  void start_keeper_if_needed();
   void keep_up(const std::stop_token& stop) const;
 
   config::ServerConfigPtr config_;
   const config::ConfigMap unresolved_;
   const io::Clock& clock_;
   KnownUsers users_;
-  std::map<std::string, Secured> listeners_;
+  mutable std::mutex slots_mutex_;
+  Slots slots_;
   const std::string of_controllers_;
   Offset offset_{-1};
   mutable std::mutex following_;  // follow() changes dynamic_ under it, and other threads read it under it

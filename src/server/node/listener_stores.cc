@@ -3,8 +3,11 @@
 
 #include "server/node/listener_stores.h"
 
+#include <spdlog/spdlog.h>
+
 #include "auth/java_compat/providers.h"
 #include "common/base/words.h"
+#include "common/config/synonyms.h"
 
 namespace castellan::node {
 namespace {
@@ -30,7 +33,8 @@ tls::Renewal::Source store_source(const config::ServerConfig& server, const conf
   // Of dynamic settings only secrets may come from a provider, and only from a provider of the file: an error would
   // show any other value to the client that has set it.
   for (const auto& [key, value] : dynamic) {
-    if (value.contains("${") && !key.ends_with(".location") && !key.ends_with(".type")) variables.emplace(key, value);
+    const config::Key* known = config::find_key(config::Scope::broker, config::broker_synonyms(key).back());
+    if (value.contains("${") && known && known->sensitive()) variables.emplace(key, value);
   }
   config::ConfigMap fixed = dynamic;
   fixed.insert(server.given.begin(), server.given.end());
@@ -49,6 +53,11 @@ tls::Renewal::Source store_source(const config::ServerConfig& server, const conf
     settings.insert(fixed.begin(), fixed.end());
     return config::SecuritySettings::of(std::move(settings), listener);
   };
+}
+
+void tell_of_stores(const std::string& listener, const Result<void>& taken) {
+  if (taken) spdlog::info("listener {}: new connections use its new keystore and truststore", listener);
+  else spdlog::warn("listener {} keeps its keystore and truststore as they were: {}", listener, taken.error().message);
 }
 
 }  // namespace castellan::node

@@ -16,8 +16,12 @@ namespace castellan::node {
 // Those of a node's dynamic settings that name this listener's stores.
 config::ConfigMap stores_in(config::ConfigMap settings, const std::string& listener);
 
-// `unresolved` is server.properties before its config providers were applied. `dynamic` comes from stores_in().
+// `unresolved` is server.properties before its config providers were applied. `dynamic` comes from
+// config::security_settings_in().
 tls::Renewal::Source store_source(const config::ServerConfig& server, const config::ConfigMap& unresolved,
                                   const std::string& listener, const config::ConfigMap& dynamic);
+
+// Logs whether a listener has taken new stores.
+void tell_of_stores(const std::string& listener, const Result<void>& taken);
 
 }  // namespace castellan::node

@@ -9,6 +9,7 @@
 
 #include <mutex>
 
+#include "common/logging/logger.h"
 #include "server/node/log_text.h"
 
 namespace castellan::node {
@@ -20,7 +21,11 @@ class LogSink final : public spdlog::sinks::base_sink<std::mutex> {
 
  private:
   void sink_it_(const spdlog::details::log_msg& original) override {
-    const std::string text = safe_log_text({original.payload.data(), original.payload.size()});
+    const std::string_view payload(original.payload.data(), original.payload.size());
+    // The request log is JSON that is escaped, masked and bounded already. A second pass would break it.
+    const bool is_request =
+        std::string_view(original.logger_name.data(), original.logger_name.size()) == logging::requests.name();
+    const std::string text = is_request ? std::string(payload) : safe_log_text(payload);
     spdlog::details::log_msg message = original;
     message.payload = text;
     console_->log(message);
@@ -42,7 +47,7 @@ class LogSink final : public spdlog::sinks::base_sink<std::mutex> {
       next_attempt_ = std::chrono::steady_clock::now() + retry_backoff;
       if (std::exchange(has_failed_, true)) return;
       const std::string text = safe_log_text(fmt::format("the log file in LOG_DIR lacks lines: {}", error.what()));
-      console_->log({message.logger_name, spdlog::level::warn, text});
+      console_->log({logging::server.name(), spdlog::level::warn, text});
     }
   }
 

@@ -2,8 +2,8 @@
 // Castellan authors
 
 // Where a node's log goes: to standard output and, if there is a path, to a file that is rotated by size. Every
-// message passes safe_log_text(). A file that cannot be written is reported on standard output and tried again later;
-// it never stops the node. Any thread.
+// message but those of the request log passes safe_log_text(). A file that cannot be written is reported on standard
+// output and tried again later; it never stops the node. Any thread.
 
 #pragma once
 

@@ -9,6 +9,7 @@
 
 #include "broker/charge.h"
 #include "broker/request.h"
+#include "server/node/request_log.h"
 #include "system/net/request.h"
 
 namespace castellan::node {
@@ -31,9 +32,13 @@ class NetRequest : public broker::Request {
   void count_errors(BytesView body) override { request_.count_errors(body); }
   void send(wire::OutputChain frame) override {
     if (charge) request_.count_network_time([counted = charge](Duration time) { counted->add_time(time); });
+    if (logs_requests()) log_request(request_, &frame);
     request_.respond(std::move(frame));
   }
-  void send_nothing() override { request_.respond_nothing(); }
+  void send_nothing() override {
+    if (logs_requests()) log_request(request_, nullptr);
+    request_.respond_nothing();
+  }
   void close(const std::string& reason) override { request_.close(reason); }
 
  private:

@@ -195,7 +195,7 @@ Result<Bytes> OwnAnswers::answer(const wire::RequestStart& start, const net::Con
   const auto* row = Table::find(start.api->key);
   CHECK(row != nullptr, "{} has no answer here", start.api->name);
   const auto authorizer = node_.authorizer();
-  const security::Rights rights(authorizer.get(), client.principal, client.remote_host);
+  const auto rights = security::Rights(authorizer.get(), client.principal, client.remote_host).for_api(start.api->name);
   if (row->on_cluster) {
     if (const auto allowed = rights.require(*row->on_cluster); !allowed) return wire::error_response_body(*start.api, start.version, allowed.error());
   }

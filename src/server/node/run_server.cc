@@ -26,7 +26,7 @@ int run_server(const config::ServerConfig& config, config::ConfigMap unresolved)
   // thread frees another cannot use; the metadata goes from thread to thread, and would live in all of them.
   ::mallopt(M_ARENA_MAX, 1);
   raise_descriptor_limit();
-  set_up_log();
+  set_up_log(config);
   StopSignals signals;
   Server server(config, std::move(unresolved));
   if (auto opened = server.open(); !opened) {

@@ -81,7 +81,7 @@ void Server::start() {
   metadata_->add_reader(reader_.get());
   reactor_.post([this] {
     for (auto& listener : broker_listeners_) listener->turn_away_after(start_patience);
-    broker_->start([this] { announce(); }, [this](const std::string& reason) { fail_with(reason); });
+    broker_->start([this] { dynamic_listeners_->start([this] { announce(); }); }, [this](const std::string& reason) { fail_with(reason); });
   });
 }
 
@@ -97,7 +97,7 @@ void Server::on_news() {
 void Server::announce() {
   std::string where;
   for (auto& listener : broker_listeners_) listener->start();
-  for (const auto& listener : advertised(config_->advertised_broker_listeners)) {
+  for (const auto& listener : broker_endpoints_) {
     where += fmt::format("{}{}://{}", where.empty() ? "" : ", ", listener.name, address_text(listener.host, listener.port));
   }
   spdlog::info("node {} is ready to serve on {}", config_->node_id, where);
@@ -110,6 +110,7 @@ void Server::stop() {
   if (broker_) {
     wait_for([this](auto left) {
       reactor_.post([this, left] {
+        dynamic_listeners_->stop();
         for (auto& listener : broker_listeners_) listener->stop_accepting();
         heartbeat_keeper_->stop();
         broker_->begin_shutdown(left);

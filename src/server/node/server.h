@@ -34,10 +34,12 @@
 #include "system/net/tcp_connector.h"
 #include "server/forwarding/active_controller.h"
 #include "server/node/directories.h"
+#include "server/node/dynamic_listeners.h"
 #include "server/node/heartbeat_keeper.h"
 #include "server/node/listener_security.h"
 #include "server/node/observability.h"
 #include "server/node/reactor_executor.h"
+#include "server/node/state_change_log.h"
 #include "server/node/worker_thread.h"
 #include "metadata/quorum/metadata_node.h"
 
@@ -67,7 +69,14 @@ class Server : public io::Loop {
   void wake_at(MonotonicTime due) override { reactor_.arm(due); }
 
  private:
+  // server_listeners.cc. `all` are the node's listeners.
+  Result<std::unique_ptr<net::Listener>> open_listener(const config::Listener& listener, const std::string& address, uint16_t port,
+                                                       const std::vector<config::Listener>& all, net::Reactor& reactor);
+  Result<void> bind_listener(const config::Listener& listener, const std::vector<std::string>& addresses,
+                             const std::vector<config::Listener>& all, net::Reactor& reactor);
   Result<void> bind_listeners();
+  void open_dynamic_listeners();
+
   Result<void> open_broker();
   void export_turns();
   void open_heartbeat_keeper();
@@ -141,8 +150,11 @@ class Server : public io::Loop {
   net::AddressRates broker_address_rates_, controller_address_rates_;  // each of all its listeners, on their reactor
   std::vector<std::unique_ptr<net::Listener>> broker_listeners_;
   std::vector<std::unique_ptr<net::Listener>> controller_listeners_;
-  std::map<const net::Listener*, std::string> listener_names_;  // a host with two addresses has two of one name
-  std::map<std::string, uint16_t> bound_ports_;                 // by that name
+  std::shared_ptr<net::ListenerGroup> broker_listener_group_, controller_listener_group_;
+  std::map<std::string, uint16_t> bound_ports_;                 // by name; a host with two addresses has two listeners of one name
+  std::vector<config::Listener> broker_endpoints_;              // that the broker registers
+  std::unique_ptr<DynamicListeners> dynamic_listeners_;         // changes broker_listeners_, on their reactor
+  StateChangeLog state_change_log_;                             // on the metadata thread
   config::ConfigMap cluster_settings_, own_settings_;           // that the controller's listeners go by
   std::unique_ptr<Observability> observability_;
   std::unique_ptr<PageService> page_;  // none where it is off

@@ -13,6 +13,8 @@
 #include "auth/java_compat/system_properties.h"
 #include "broker/loggers.h"
 #include "common/base/upper_case.h"
+#include "common/base/words.h"
+#include "server/node/log_format.h"
 #include "server/node/log_sink.h"
 
 namespace castellan::node {
@@ -39,26 +41,64 @@ void warn_about_log4j_file() {
   }
 }
 
+std::string_view variable_or_empty(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+void set_levels_from_environment() {
+  if (const auto level = variable_or_empty("KAFKA_LOG4J_ROOT_LOGLEVEL"); !level.empty()) {
+    if (const auto set = broker::set_logger_level(logging::root.name(), upper_case(std::string(level))); !set)
+      spdlog::warn("KAFKA_LOG4J_ROOT_LOGLEVEL is left out: {}", set.error().message);
+  }
+  for (const std::string& entry : config::split_list(variable_or_empty("KAFKA_LOG4J_LOGGERS"))) {
+    const auto parts = words::split(entry, '=', 2);
+    const std::string level = parts.size() == 2 ? upper_case(std::string(parts[1])) : "null";
+    if (const auto set = broker::set_logger_level(parts[0], level); !set)
+      spdlog::warn("an entry of KAFKA_LOG4J_LOGGERS is ignored: {}", set.error().message);
+  }
+}
+
+class AuthorizerLog final : public security::DecisionLog {
+ public:
+  bool is_enabled(Kind kind) const override { return logging::authorizer.is_enabled(level_of(kind)); }
+  void write(Kind kind, const std::string& line) const override { logging::authorizer.write(level_of(kind), line); }
+
+ private:
+  static logging::Level level_of(Kind kind) {
+    return kind == Kind::filter ? logging::Level::trace : logging::Level::debug;
+  }
+};
+
 }  // namespace
 
-void set_up_log() {
+void set_up_log(const config::ServerConfig& config) {
   auto logger = std::make_shared<spdlog::logger>(
-      "castellan", make_log_sink(std::make_shared<spdlog::sinks::stdout_sink_st>(), {log_file_path()}));
-  logger->set_pattern("[%Y-%m-%d %H:%M:%S.%e] %l %v");
+      std::string(logging::server.name()),
+      make_log_sink(std::make_shared<spdlog::sinks::stdout_sink_st>(), {log_file_path()}));
+  const bool is_json = config.values.text("castellan.logging.format") == "json";
+  logger->set_formatter(is_json ? make_json_formatter(config.node_id) : make_text_formatter());
   logger->set_level(spdlog::level::info);
   logger->flush_on(spdlog::level::info);
   spdlog::set_default_logger(std::move(logger));
   warn_about_log4j_file();
+  set_levels_from_environment();
+}
 
-  const char* level = std::getenv("KAFKA_LOG4J_ROOT_LOGLEVEL");
-  if (level == nullptr || *level == '\0') return;
-  if (const auto set = broker::set_root_level(upper_case(level)); !set) {
-    spdlog::warn("KAFKA_LOG4J_ROOT_LOGLEVEL is left out: {}", set.error().message);
-  }
+std::function<void(int, const std::string&)> printer_for(const logging::Logger& logger) {
+  return [&logger](int level, const std::string& line) {
+    using enum logging::Level;
+    logger.write(level <= 0 ? debug : level == 1 ? info : level == 2 ? warn : error, line);
+  };
+}
+
+const security::DecisionLog& authorizer_log() {
+  static const AuthorizerLog log;
+  return log;
 }
 
 void log_started(const config::ServerConfig& config) {
-  spdlog::logger always("castellan", spdlog::default_logger_raw()->sinks().front());
+  spdlog::logger always(std::string(logging::server.name()), spdlog::default_logger_raw()->sinks().front());
   if (config.is_broker) {
     always.info("[BrokerLifecycleManager id={}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.",
                 config.node_id);

@@ -6,11 +6,18 @@
 #pragma once
 
 #include "common/config/server_config.h"
+#include "common/logging/logger.h"
+#include "metadata/authorizer/decision_log.h"
 
 namespace castellan::node {
 
-// Before any other thread. The level is $KAFKA_LOG4J_ROOT_LOGLEVEL, or INFO.
-void set_up_log();
+// Before any other thread. $KAFKA_LOG4J_ROOT_LOGLEVEL and $KAFKA_LOG4J_LOGGERS set the first levels.
+void set_up_log(const config::ServerConfig& config);
+
+// For quorum::Options::print.
+std::function<void(int level, const std::string& line)> printer_for(const logging::Logger& logger);
+// Writes decisions to kafka.authorizer.logger at DEBUG, and filters at TRACE.
+const security::DecisionLog& authorizer_log();
 
 // Apache Kafka's words for a node that serves, at every level: Testcontainers and scripts wait for them. Any thread.
 void log_started(const config::ServerConfig& config);

@@ -8,14 +8,13 @@
 #include "common/metrics/table.h"
 #include "metadata/image/image.h"
 #include "system/io/posix/posix_file_system.h"
-#include "system/net/listener_group.h"
-#include "server/node/address_families.h"
 #include "server/node/broker_listener.h"
 #include "server/node/client_limits.h"
 #include "server/node/controller_listener.h"
 #include "server/node/descriptors.h"
 #include "server/node/host_names.h"
 #include "server/node/server.h"
+#include "server/node/server_log.h"
 #include "replica/manager/partitions.h"
 
 namespace castellan::node {
@@ -32,75 +31,6 @@ Server::Server(const config::ServerConfig& config, config::ConfigMap unresolved)
       clock_(io::make_system_clock()),
       entropy_(io::make_system_entropy()) {}
 
-Result<void> Server::bind_listeners() {
-  const auto& values = config_->values;
-  // Apart, as in Apache Kafka: clients cannot take what the quorum needs.
-  const auto of_broker = std::make_shared<net::ListenerGroup>(values.integer("queued.max.request.bytes"));
-  const auto of_controller = std::make_shared<net::ListenerGroup>(values.integer("queued.max.request.bytes"));
-  const auto open = [&](const config::Listener& listener, const std::string& address, uint16_t port,
-                        net::Reactor& reactor, net::RequestSink& sink) {
-    net::ListenerOptions options;
-    options.name = listener.name;
-    options.protocol = listener.protocol;
-    options.host = address;
-    options.port = port;
-    options.dual_stack = is_dual_stack(address, port, config_->listeners);
-    options.max_request_bytes = static_cast<uint32_t>(values.integer("socket.request.max.bytes"));
-    options.idle_limit = config_->milliseconds("connections.max.idle.ms");
-    options.backlog = static_cast<int>(values.integer("socket.listen.backlog.size"));
-    options.send_buffer_bytes = static_cast<int>(values.integer("socket.send.buffer.bytes"));
-    options.receive_buffer_bytes = static_cast<int>(values.integer("socket.receive.buffer.bytes"));
-    options.limits = connection_limits(*config_, listener.name);
-    options.metrics = &metrics_;
-    options.make_room = [this] {
-      reactor_.post([this] {
-        if (broker_) broker_->partitions().release_files();
-      });
-    };
-    if (&reactor == &reactor_) {
-      options.group = of_broker;
-      options.privileged = listener.name == config_->inter_broker_listener_name && config_->broker_listeners.size() > 1;
-      options.address_rates = &broker_address_rates_;
-    } else {
-      options.group = of_controller;
-      options.address_rates = &controller_address_rates_;
-      options.limits.descriptors = descriptor_shares().controllers;
-    }
-    options.handshake_pool = &reactor == &reactor_ && !options.privileged ? &client_handshakes_ : &node_handshakes_;
-    security_->secure(options);
-    return net::Listener::open(reactor, std::move(options), sink);
-  };
-  // Every address that the host has, on one port. The first has to be there; of the others it is enough to say so.
-  const auto bind = [&](const config::Listener& listener, net::Reactor& reactor, net::RequestSink& sink,
-                        std::vector<std::unique_ptr<net::Listener>>& listeners) -> Result<void> {
-    uint16_t port = listener.port;
-    for (const auto& address : addresses_to_bind(listener.host)) {
-      auto bound = open(listener, address, port, reactor, sink);
-      if (bound) {
-        port = (*bound)->port();
-        bound_ports_[listener.name] = port;
-        listener_names_[bound->get()] = listener.name;
-        listeners.push_back(std::move(*bound));
-      } else if (bound_ports_.contains(listener.name)) {
-        spdlog::warn("{}; {} is served at its other address", bound.error().message, listener.host);
-      } else {
-        return unexpected(std::move(bound).error());
-      }
-    }
-    return {};
-  };
-  for (const auto& listener : config_->broker_listeners) {
-    TRY_VOID(bind(listener, reactor_, broker_sink_, broker_listeners_));
-  }
-  if (config_->is_controller) {
-    for (const auto& listener : config_->controller_listeners) {
-      TRY_VOID(bind(listener, quorum_reactor_, controller_sink_, controller_listeners_));
-    }
-  }
-  TRY(observability_, Observability::open(config_, quorum_reactor_));
-  return {};
-}
-
 void Server::limit_controller_listeners(const image::Image& image) {
   const auto& cluster = image.configs.of_cluster();
   const auto& own = image.configs.of_broker(config_->node_id);
@@ -109,7 +39,7 @@ void Server::limit_controller_listeners(const image::Image& image) {
   own_settings_ = own;
   quorum_reactor_.post([this, config = config_->with_dynamic(cluster, own)] {
     for (auto& listener : controller_listeners_) {
-      auto limits = connection_limits(config, listener_names_.at(listener.get()));
+      auto limits = connection_limits(config, listener->name());
       limits.descriptors = descriptor_shares().controllers;
       listener->set_limits(std::move(limits));
     }
@@ -160,12 +90,14 @@ Result<void> Server::open() {
   options.metrics = &metrics_;
   // A broker is to know at once what is committed; a standby controller only has to be near.
   if (!config_->is_broker) options.standby_patience = std::chrono::milliseconds(20);
-  options.print = [](int level, const std::string& line) {
-    spdlog::log(level <= 0 ? spdlog::level::debug : level == 1 ? spdlog::level::info : level == 2 ? spdlog::level::warn : spdlog::level::err, "{}", line);
-  };
+  options.print = printer_for(logging::raft);
+  options.print_controller = printer_for(logging::controller);
+  options.print_denial = printer_for(logging::authorizer);
+  options.decisions = &authorizer_log();
   options.fatal = [this](const std::string& reason) { fail_with(reason); };
   options.published = [this](const image::Image& image) {
     security_->follow(image);
+    state_change_log_.follow(image);
     if (!config_->is_controller) return;
     limit_controller_listeners(image);
     apply_controller_quotas(image);
@@ -260,13 +192,16 @@ Result<void> Server::open_broker() {
   options.cluster_id = directories_.cluster_id;
   options.incarnation = IncarnationId{prng.uuid()};
   options.seed = entropy_->next();
-  options.advertised_listeners = advertised(config_->advertised_broker_listeners);
+  options.advertised_listeners = broker_endpoints_ = advertised(config_->advertised_broker_listeners);
+  state_change_log_.start_with(config_->node_id, options.incarnation);
+  open_dynamic_listeners();
   options.authorizer = [this] { return metadata_->authorizer(); };
   options.kraft_version = [this] { return metadata_->view().finalized_kraft_version(); };
   options.active_controller = [this] { return metadata_->view().leader.value_or(no_node); };
   options.metrics = &metrics_;
   options.settings_changed = [this](const config::ServerConfig& config) {
-    for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener_names_.at(listener.get())));
+    for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener->name()));
+    dynamic_listeners_->on_settings(broker_->image().configs.of_broker(config_->node_id));
   };
   options.check_settings = [this](const auto& before, const auto& after) { return security_->check(before, after); };
   options.quotas_changed = [this](const image::Image& image, const config::ServerConfig& config) {

@@ -3,11 +3,10 @@
 
 #include "system/net/listener.h"
 
-#include <spdlog/spdlog.h>
-
 #include <boost/asio/post.hpp>
 
 #include "common/base/check.h"
+#include "common/logging/logger.h"
 #include "system/net/address_rates.h"
 #include "system/net/bind.h"
 #include "system/net/connection.h"
@@ -49,7 +48,7 @@ MonotonicTime Listener::Core::now() const {
 }
 
 void Listener::Core::complain(const std::string& line) {
-  if (auto admitted = complaints.admit(now(), line); !admitted.empty()) spdlog::warn("{}", admitted);
+  if (auto admitted = complaints.admit(now(), line); !admitted.empty()) logging::network.warn("{}", admitted);
 }
 
 void Listener::Core::accept() {
@@ -215,7 +214,7 @@ void Listener::Core::close_idle() {
   while (!connections.empty() && connections.front()->last_active() + options.idle_limit <= now_) {
     auto oldest = connections.front();
     if (oldest->may_be_idle()) {
-      spdlog::debug("{}: closed after {} ms without a request", oldest->info().text,
+      logging::network.log(logging::Level::debug, "{}: closed after {} ms without a request", oldest->info().text,
                     std::chrono::duration_cast<std::chrono::milliseconds>(now_ - oldest->last_active()).count());
       oldest->close({});
     } else {
@@ -309,6 +308,8 @@ void Listener::close() {
     connection->close({});
   }
 }
+
+const std::string& Listener::name() const { return core_->options.name; }
 
 uint16_t Listener::port() const {
   error_code ignored;

@@ -90,6 +90,7 @@ class Listener {
   // not closed within `patience` is closed. Then `done`.
   void drain(Duration patience, std::function<void()> done);
 
+  const std::string& name() const;
   uint16_t port() const;
   size_t connections() const;
 

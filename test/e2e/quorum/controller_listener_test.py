@@ -69,12 +69,12 @@ class ControllerListener(unittest.TestCase):
         self.assertEqual(self.describe(BROKER, "1", "node.id"), (0, {"node.id": "1"}))
         self.assertEqual(self.describe(TOPIC, "t", "segment.bytes"), (0, {"segment.bytes": "1073741824"}))
         self.assertEqual(self.describe(BROKER, "2")[0], INVALID_REQUEST)
-        self.assertEqual(self.describe(BROKER_LOGGER, "1"), (0, {"root": "INFO"}))
+        self.assertEqual(self.describe(BROKER_LOGGER, "1", "root"), (0, {"root": "INFO"}))
 
     def test_changes_its_own_loggers_and_leaves_the_rest_to_the_active_controller(self):
         answers = self.alter((BROKER_LOGGER, "1", [("root", "DEBUG")]), (TOPIC, "t", [("retention.ms", "5000000")]), (TOPIC, "none", [("retention.ms", "1")]))
         self.assertEqual(answers, {(BROKER_LOGGER, "1"): 0, (TOPIC, "t"): 0, (TOPIC, "none"): 3})
-        self.assertEqual(self.describe(BROKER_LOGGER, "1"), (0, {"root": "DEBUG"}))
+        self.assertEqual(self.describe(BROKER_LOGGER, "1", "root"), (0, {"root": "DEBUG"}))
         self.assertEqual(self.describe(TOPIC, "t", "retention.ms"), (0, {"retention.ms": "5000000"}))
         self.assertEqual(self.alter((BROKER_LOGGER, "1", [("root", "INFO")])), {(BROKER_LOGGER, "1"): 0})
         self.assertEqual(self.alter((BROKER_LOGGER, "1", [("root", "LOUD")])), {(BROKER_LOGGER, "1"): INVALID_CONFIG})

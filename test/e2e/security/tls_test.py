@@ -142,13 +142,13 @@ class TlsTest(SecuredNodeTest):
         self.assertEqual(self.shown("ALTERED"), good.der)
         self.assertNotIn(PASSWORD, self.node.log_text())
 
-    def test_other_dynamic_settings_neither_stop_the_next_start_nor_open_a_listener(self):
-        odd = {"listener.name.asks.ssl.client.auth": "require", "listener.name.branch.ssl.client.auth": "none"}
+    def test_invalid_dynamic_settings_neither_stop_the_next_start_nor_open_a_listener(self):
+        odd = {"listener.name.asks.ssl.client.auth": "require", "listener.name.branch.ssl.client.auth": "no"}
         odd["ssl.truststore.location"] = "/nowhere"
         with wire.Connection(self.node.controller_port) as controller:  # which checks nothing
             self.assertEqual(controller.set_configs(4, "1", odd), 0)
         self.node.restart()
-        self.logged("dynamic setting left out: listener.name.branch.ssl.client.auth")
+        self.logged("listener BRANCH has the stores and settings of its file")
         self.assertRaises(OSError, self.who, "BRANCH", self.ca)
         self.assertEqual(self.who("ASKS", self.ca, self.alice), "CN=alice")
         with wire.Connection(self.node.controller_port) as controller:

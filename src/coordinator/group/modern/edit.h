@@ -57,6 +57,9 @@ class Edit : public Surroundings {
     set_header(header);
   }
 
+  // For the log: why this edit removes members.
+  std::string removal;
+
   std::vector<runtime::Record> take_records() { return std::move(records_); }
   ModernGroup take_group() { return std::move(group_); }
 

@@ -46,6 +46,7 @@ Result<MemberPointer> take_over(Edit& edit, const MemberHeartbeat& beat, const s
                 *beat.instance_id);
   const Assignment target = edit.group().target(holder);
   member.progress.epoch = member.progress.previous_epoch = joining_epoch;
+  edit.removal = "was replaced by a new member of its instance";
   erase_member(edit, holder);
   edit.set_profile(beat.member_id, member.profile);
   edit.set_target(beat.member_id, target);

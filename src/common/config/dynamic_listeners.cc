@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "common/config/dynamic_listeners.h"
+
+#include "common/base/upper_case.h"
+#include "common/base/words.h"
+#include "common/config/security_settings.h"
+#include "common/config/synonyms.h"
+
+namespace castellan::config {
+namespace {
+
+constexpr std::string_view listener_key_start = "listener.name.";
+
+std::string key_prefix_of(const std::string& listener) {
+  return fmt::format("{}{}.", listener_key_start, words::lower_case(listener));
+}
+
+const Listener* find_listener(const std::vector<Listener>& listeners, const std::string& name) {
+  const auto found = std::ranges::find(listeners, name, &Listener::name);
+  return found == listeners.end() ? nullptr : &*found;
+}
+
+bool names_controller_listener(const ServerConfig& file, const std::string& listener) {
+  return std::ranges::any_of(file.controller_listener_names,
+                             [&](const std::string& name) { return upper_case(name) == listener; });
+}
+
+bool is_listener_setting(std::string_view key) {
+  if (key.starts_with(listener_key_start)) return is_security_key(broker_synonyms(key).back());
+  const Key* known = find_key(Scope::broker, key);
+  if (!known || known->dynamic == Dynamic::read_only || names_a_store(key)) return false;
+  return key == "listeners" || key == "listener.security.protocol.map" || is_security_key(key);
+}
+
+// The settings with this listener's prefix, except its stores.
+ConfigMap prefixed_settings(const ServerConfig& server, const std::string& listener) {
+  ConfigMap settings = listener_settings_in(server.given);
+  std::erase_if(settings, [prefix = key_prefix_of(listener)](const auto& setting) {
+    std::string_view key = setting.first;
+    return !words::skip(key, prefix) || names_a_store(key);
+  });
+  return settings;
+}
+
+ConfigMap unprefixed_settings(const ConfigMap& dynamic) {
+  ConfigMap settings = listener_settings_in(dynamic);
+  std::erase_if(settings, [](const auto& setting) { return setting.first.starts_with(listener_key_start); });
+  return settings;
+}
+
+Result<void> require_same_protocol(const Listener& before, const Listener& after) {
+  if (before.protocol == after.protocol) return {};
+  return fail(ErrorCode::INVALID_REQUEST,
+              "Security protocol cannot be updated for existing listener {}: it is {}. Create a new listener",
+              before.name, security_protocol_name(before.protocol));
+}
+
+}  // namespace
+
+bool is_security_key(std::string_view key) {
+  return key.starts_with("ssl.") || key.starts_with("sasl.") || key == "principal.builder.class" ||
+         key == "connections.max.reauth.ms";
+}
+
+ConfigMap listener_settings_in(ConfigMap dynamic) {
+  std::erase_if(dynamic, [](const auto& setting) { return !is_listener_setting(setting.first); });
+  return dynamic;
+}
+
+ConfigMap security_settings_in(const ServerConfig& file, ConfigMap dynamic, const std::string& listener) {
+  const bool only_stores = names_controller_listener(file, listener);
+  std::erase_if(dynamic, [only_stores, prefix = key_prefix_of(listener)](const auto& setting) {
+    std::string_view key = setting.first;
+    if (!is_listener_setting(key)) return true;
+    if (words::skip(key, prefix)) return only_stores && !names_a_store(key);
+    return only_stores || !is_security_key(key);
+  });
+  return dynamic;
+}
+
+Result<ServerConfig> with_listener_settings(const ServerConfig& file, const ConfigMap& dynamic) {
+  ConfigMap given = listener_settings_in(dynamic);
+  if (given.empty()) return file;
+  given.insert(file.given.begin(), file.given.end());
+  auto server = ServerConfig::parse(given);
+  if (!server) return fail(ErrorCode::INVALID_REQUEST, "{}", server.error().message);
+  for (const Listener& advertised : file.advertised_broker_listeners) {
+    const Listener* kept = find_listener(server->listeners, advertised.name);
+    if (!kept) {
+      return fail(ErrorCode::INVALID_REQUEST,
+                  "Advertised listeners must be a subset of listeners, and {} is missing. Remove it from "
+                  "server.properties and restart the broker",
+                  advertised.name);
+    }
+    TRY_VOID(require_same_protocol(advertised, *kept));
+  }
+  return server;
+}
+
+Result<void> validate_listener_change(const ServerConfig& file, const ConfigMap& before, const ConfigMap& after) {
+  if (listener_settings_in(before) == listener_settings_in(after)) return {};
+  TRY(const ServerConfig next, with_listener_settings(file, after));
+  // A controller stores settings without validation. Invalid ones were not applied, and may be corrected.
+  const auto applied = with_listener_settings(file, before);
+  if (!applied) return {};
+  for (const std::string& name : file.controller_listener_names) {
+    const ConfigMap settings = prefixed_settings(next, name);
+    if (settings == prefixed_settings(*applied, name) || settings == prefixed_settings(file, name)) continue;
+    return fail(ErrorCode::INVALID_REQUEST,
+                "Only the keystore and truststore of controller listener {} can be updated dynamically. Change "
+                "server.properties and restart the node",
+                name);
+  }
+  // Apache Kafka checks the existing listeners only when a setting without a prefix changes.
+  if (unprefixed_settings(before) == unprefixed_settings(after)) return {};
+  for (const Listener& existing : applied->listeners) {
+    const Listener* kept = find_listener(next.listeners, existing.name);
+    if (!kept) continue;
+    TRY_VOID(require_same_protocol(existing, *kept));
+    if (prefixed_settings(*applied, existing.name) == prefixed_settings(next, existing.name)) continue;
+    return fail(ErrorCode::INVALID_REQUEST,
+                "Configs cannot be updated dynamically for existing listener {} together with listener settings that "
+                "have no prefix. Change {}* in a separate request",
+                existing.name, key_prefix_of(existing.name));
+  }
+  return {};
+}
+
+bool has_fixed_address(const ServerConfig& file, const std::string& listener) {
+  return listener == file.inter_broker_listener_name ||
+         (!file.values.is_null("advertised.listeners") && find_listener(file.advertised_broker_listeners, listener));
+}
+
+std::vector<Listener> listeners_to_advertise(const ServerConfig& file, const std::vector<Listener>& open) {
+  if (file.values.is_null("advertised.listeners")) return open;
+  std::vector<Listener> advertised = file.advertised_broker_listeners;
+  // advertised.listeners cannot name a listener that is added later, and clients cannot use one without an endpoint.
+  for (Listener listener : open) {
+    if (find_listener(file.listeners, listener.name)) continue;
+    if (listener.host == "0.0.0.0" || listener.host == "::") listener.host.clear();
+    advertised.push_back(std::move(listener));
+  }
+  return advertised;
+}
+
+}  // namespace castellan::config
