@@ -64,7 +64,7 @@ castellan_library(node LINK spdlog::spdlog Threads::Threads)
 castellan_library(sim EXCLUDE main.cc command_line.cc
   APART cluster workloads)
 castellan_library(cli LINK CLI11::CLI11 nlohmann_json::nlohmann_json
-  APART admin container groups records)
+  APART admin container doctor groups pod records)
 
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)

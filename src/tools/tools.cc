@@ -22,6 +22,7 @@ constexpr Tool admin_tool(std::string_view name, std::string_view script, std::s
 constexpr Tool table[] = {
     {"server", "kafka-server-start.sh", "run a node: [-daemon] FILE [--override KEY=VALUE]...", run_server, server_manual},
     {"stop", "kafka-server-stop.sh", "end the nodes of this machine, or one of them", run_stop, stop_manual},
+    {"doctor", "", "find what is wrong with a node or a cluster, or would block a migration", run_doctor, doctor_manual},
     {"storage", "kafka-storage.sh", "format a node's directories, and look at them", run_storage, storage_manual},
     {"quorum", "kafka-metadata-quorum.sh", "describe the quorum of controllers, and change its voters", run_quorum, quorum_manual},
     {"features", "kafka-features.sh", "show the levels of the cluster's features, and change them", run_features, features_manual},
@@ -70,6 +71,7 @@ constexpr Tool table[] = {
      records::run_replica_verification, records::replica_verification_manual},
     {"run-class", "kafka-run-class.sh", "run a tool by the name of its Java class", run_class, run_class_manual},
     {"container", "", "configure and format a node from KAFKA_* variables", run_container, container_manual},
+    {"pod", "", "run the steps of the Helm chart inside a pod", run_pod, pod_manual},
     {"man", "", "write the man pages into a folder", run_man, man_manual},
     {"completion", "", "print what completes commands in bash, zsh or fish", run_completion, completion_manual},
     {"config-doc", "", "print every configuration key as a page of Markdown", run_config_doc, config_doc_manual},

@@ -45,6 +45,8 @@ int run_salvage(std::span<const std::string> arguments, Environment& environment
 int run_metadata_shell(std::span<const std::string> arguments, Environment& environment);
 int run_config_doc(std::span<const std::string> arguments, Environment& environment);
 int run_container(std::span<const std::string> arguments, Environment& environment);
+int run_doctor(std::span<const std::string> arguments, Environment& environment);
+int run_pod(std::span<const std::string> arguments, Environment& environment);
 int run_man(std::span<const std::string> arguments, Environment& environment);
 int run_class(std::span<const std::string> arguments, Environment& environment);
 int run_completion(std::span<const std::string> arguments, Environment& environment);
@@ -60,6 +62,8 @@ Manual salvage_manual();
 Manual metadata_shell_manual();
 Manual config_doc_manual();
 Manual container_manual();
+Manual doctor_manual();
+Manual pod_manual();
 Manual man_manual();
 Manual run_class_manual();
 Manual completion_manual();

@@ -8,7 +8,7 @@ import os
 import subprocess
 import unittest
 
-from lib import clients, maven
+from lib import clients, kubernetes, maven
 
 
 def prepare():
@@ -17,6 +17,7 @@ def prepare():
         *((maven.libraries, release) for release in (maven.VERSION, *older)),
         (maven.libraries, maven.VERSION, "applications"),
         *((clients.client, name) for name in clients.NAMES),
+        (kubernetes.programs,),
     ]
     for step, *arguments in steps:
         with contextlib.suppress(unittest.SkipTest, subprocess.TimeoutExpired):

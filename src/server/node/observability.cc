@@ -59,13 +59,14 @@ void Observability::handle(const net::HttpRequest& request, net::HttpListener::A
   const std::string& path = request.path;
   if (path == "/live") return answer({.body = "live\n"});
   if (path == "/ready") return answer_ready(std::move(answer));
+  if (path == "/in-sync") return answer_in_sync(std::move(answer));
   if (health_only_) return answer({.status = 404, .body = "set castellan.http.address for more than /ready and /live\n"});
   if (path == "/metrics") return answer_metrics(std::move(answer));
   if (PageService::serves(path)) {
     if (parts_->page) return parts_->page->handle(request, std::move(answer));
     return answer({.status = 404, .body = "the page is off; castellan.http.page.enable=true shows it to whoever can connect, whatever the ACLs say\n"});
   }
-  answer({.status = 404, .body = "/metrics, /ready and /live are served here\n"});
+  answer({.status = 404, .body = "/metrics, /ready, /in-sync and /live are served here\n"});
 }
 
 void Observability::with_broker(std::function<void(broker::Broker&)> ask, std::function<void()> done) {

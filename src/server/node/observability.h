@@ -5,6 +5,7 @@
 //
 //   /metrics   everything that is counted, in Prometheus' text form (doc/reference/metrics.md)
 //   /ready     200 "ready", or 503 with a line for each thing that is missing
+//   /in-sync   the same, with the further conditions of server/node/in_sync.h
 //   /live      200 while the process serves its network loop
 //   /          the page (server/node/page_service.h)
 //
@@ -61,6 +62,7 @@ class Observability {
   std::string url() const;
 
  private:
+  void answer_in_sync(net::HttpListener::Answer answer);  // in_sync_route.cc
   void handle(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void answer_ready(net::HttpListener::Answer answer);
   // scrape.cc

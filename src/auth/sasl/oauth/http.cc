@@ -109,6 +109,7 @@ Result<HttpResponse> send_http(const HttpRequest& request) {
   if (!handle || !headers) return fail(ErrorCode::NETWORK_EXCEPTION, "libcurl cannot begin a request");
   if (!request.form.empty()) curl.append(headers.get(), "Cache-Control: no-cache");
   if (!request.authorization.empty()) curl.append(headers.get(), ("Authorization: " + request.authorization).c_str());
+  if (!request.content_type.empty()) curl.append(headers.get(), ("Content-Type: " + request.content_type).c_str());
 
   Transfer transfer{request};
   std::array<char, CURL_ERROR_SIZE> detail{};
@@ -123,6 +124,7 @@ Result<HttpResponse> send_http(const HttpRequest& request) {
   set(CURLOPT_USERAGENT, "castellan");
   set(CURLOPT_HTTPHEADER, headers.get());
   if (!request.form.empty()) set(CURLOPT_COPYPOSTFIELDS, request.form.c_str());
+  if (!request.method.empty()) set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_CONNECTTIMEOUT_MS, long{request.connect_timeout.count()});
   set(CURLOPT_TIMEOUT_MS, long{(request.connect_timeout + request.read_timeout).count()});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// One HTTP request to an identity provider, by libcurl. Redirects are not followed.
+// One HTTP request to an identity provider or to the Kubernetes API, by libcurl. Redirects are not followed.
 //
 // libcurl is loaded on first use instead of being linked. It brings some twenty libraries, whose loading would add to
 // the start time and the memory of every node and every tool.
@@ -23,6 +23,8 @@ struct HttpRequest {
   std::string authorization;  // the header's value; empty: none
   tls::ContextPtr tls;        // for https
   std::chrono::milliseconds connect_timeout{}, read_timeout{};
+  std::string method = {};        // empty: GET, or POST with a form
+  std::string content_type = {};  // of `form`; empty: URL-encoded
 };
 
 struct HttpResponse {

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+apiVersion: v2
+name: castellan
+description: A Castellan cluster, compatible with Apache Kafka in KRaft mode
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+keywords: [kafka, kraft, streaming]

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+# doc/operations/kubernetes.md explains these values.
+
+image:
+  # Push the image that `make image` builds to your registry, and name it here.
+  repository: localhost/castellan
+  tag: ""  # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+fullnameOverride: ""
+clusterDomain: cluster.local
+# Default: a random id, chosen when the cluster forms.
+clusterId: ""
+
+# The number of brokers. They are also the controllers, unless controllers.dedicated is true.
+replicaCount: 3
+
+# Settings of server.properties, for all nodes. A change restarts the pods one at a time.
+config: {}
+
+persistence:
+  size: 20Gi
+  storageClass: ""  # default: that of the Kubernetes cluster
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+nodeSelector: {}
+tolerations: []
+affinity: {}  # default: prefer one pod for each Kubernetes node
+
+controllers:
+  # Cannot be changed after the installation.
+  dedicated: false
+  # The rest applies only to dedicated controllers.
+  replicaCount: 3
+  persistence:
+    size: 5Gi
+    storageClass: ""
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+rack:
+  # The label of the Kubernetes node that becomes broker.rack, such as topology.kubernetes.io/zone.
+  nodeLabel: ""
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt. All listeners then use TLS.
+  secretName: ""
+  # Whether clients need a certificate: none, requested or required.
+  clientAuth: none
+
+sasl:
+  # A Secret with one key for each user. The value is the password. Clients must then log in.
+  usersSecretName: ""
+  mechanism: SCRAM-SHA-512
+  # Delete the users that the Secret does not have.
+  deleteOtherUsers: true
+  # Needed only without TLS: a Secret whose key `password` the nodes use with each other.
+  nodeSecretName: ""
+
+authorization:
+  enabled: false
+  superUsers: []  # such as User:admin
+
+external:
+  # LoadBalancer or NodePort: one Service for each broker. Empty: no access from outside.
+  type: ""
+  # The advertised host. @ORDINAL@ and @POD_NAME@ are replaced.
+  # Default: the address of the load balancer, or of the Kubernetes node.
+  host: ""
+  port: 9094            # of each load balancer
+  firstNodePort: 31090  # of broker 0; the others follow
+  annotations: {}       # of each Service, with the same placeholders
+  loadBalancerSourceRanges: []
+
+podDisruptionBudget:
+  enabled: true
+
+# Both need the Prometheus Operator.
+monitoring:
+  podMonitor:
+    enabled: false
+    interval: 30s
+    labels: {}
+  prometheusRule:
+    enabled: false
+    labels: {}
+
+# A ValidatingAdmissionPolicy that refuses `kubectl scale` to fewer pods. Needs Kubernetes 1.30 and cluster-wide rights.
+refuseDirectScaleDown: false
+
+serviceAccount:
+  annotations: {}
+podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
+minReadySeconds: 5
+terminationGracePeriodSeconds: 120
+# The longest start, including log recovery, before the container is restarted.
+startupTimeoutSeconds: 1800
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# The pods of the scaling hooks, and the one that sets the SCRAM users.
+tools:
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// /in-sync: a ready node's further conditions. The image is taken after the broker has said that it is ready, so it
+// has the ISR changes that came with the broker's registration.
+
+#include "server/node/in_sync.h"
+#include "server/node/observability.h"
+#include "server/node/readiness.h"
+
+namespace castellan::node {
+
+void Observability::answer_in_sync(net::HttpListener::Answer answer) {
+  const auto respond = [this, answer](bool is_observer) {
+    const config::ServerConfig& config = *parts_->config;
+    InSyncFacts facts{.node = config.node_id, .is_broker = config.is_broker, .is_observer = is_observer};
+    facts.must_vote = config.values.boolean("controller.quorum.auto.join.enable");
+    if (!config.is_broker && silence_allowed(config) > Duration::zero()) facts.started = started_wall_;
+    std::string text;
+    for (const std::string& line : what_is_not_in_sync(facts, *parts_->metadata->image()))
+      text += fmt::format("not in sync: {}\n", line);
+    if (text.empty()) return answer({.body = "in sync\n"});
+    answer({.status = 503, .body = std::move(text)});
+  };
+  answer_ready([this, answer = std::move(answer), respond](net::HttpAnswer ready) {
+    if (ready.status != 200) return answer(std::move(ready));
+    parts_->metadata->report([this, respond](const quorum::QuorumReport& report) {
+      parts_->reactor.post([respond, is_observer = report.state == "observer"] { respond(is_observer); });
+    });
+  });
+}
+
+}  // namespace castellan::node

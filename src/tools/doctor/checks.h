@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The doctor's checks, one file for each subject. They add findings to a Report and never fail. They take no lock and
+// write no file, so they can run beside the node. They block. Thread: any one.
+
+#pragma once
+
+#include <optional>
+
+#include "client/cluster.h"
+#include "common/config/server_config.h"
+#include "tools/doctor/report.h"
+#include "tools/doctor/stored_metadata.h"
+#include "tools/environment.h"
+#include "tools/server_arguments.h"
+
+namespace castellan::cli::doctor {
+
+// The node under examination. Each check fills in what later checks need.
+struct Subject {
+  Environment& environment;
+  std::string file;
+  config::ServerConfig config;
+  bool offline = false;  // resolve no name and contact nobody
+  Duration timeout{};    // for each peer
+
+  // From check_directories().
+  std::string cluster_id = {};                       // empty: not formatted
+  std::optional<Uuid> directory_id = {};             // of the metadata directory
+  std::vector<std::string> locked_directories = {};  // by any process
+  size_t partitions = 0;
+  StoredMetadata stored = {};
+  // From check_listeners().
+  bool running = false;
+  // From check_security(): how the node connects to others. None if its settings do not load.
+  std::optional<io::ClientTransportFactory> to_controllers = {};
+  std::optional<io::ClientTransportFactory> to_brokers = {};
+  // From check_quorum(): the voters and observers that the leader knows.
+  size_t quorum_members = 0;
+};
+
+// None if the file has an error that prevents the other checks.
+std::optional<config::ServerConfig> check_settings(const ServerArguments& arguments, io::FileSystem& files,
+                                                   Report& report);
+void check_directories(Subject& subject, Report& report);
+// Replaces the file's broker listeners with those of the stored dynamic settings.
+void apply_dynamic_listeners(Subject& subject, Report& report);
+void check_listeners(Subject& subject, Report& report);
+void check_security(Subject& subject, Report& report);
+void check_quorum_settings(const Subject& subject, Report& report);
+void check_quorum(Subject& subject, Report& report);
+void check_brokers(const Subject& subject, Report& report);
+void check_capacity(const Subject& subject, Report& report);
+
+// A running cluster of either program, through its brokers or its controllers.
+void check_cluster(const client::ClusterOptions& options, Report& report);
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A running cluster, as an admin client sees it: what would block a migration to Castellan, and what is unhealthy.
+
+#include "client/admin/configs.h"
+#include "client/admin/topics.h"
+#include "common/base/words.h"
+#include "protocol/wire/messages/api_versions_request.h"
+#include "protocol/wire/messages/api_versions_response.h"
+#include "protocol/wire/messages/describe_quorum_request.h"
+#include "tools/doctor/checks.h"
+#include "tools/doctor/compatibility.h"
+#include "tools/doctor/controller_probe.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+using client::admin::Admin;
+
+// ConfigSource on the wire.
+constexpr int8_t source_dynamic_broker = 2;
+constexpr int8_t source_dynamic_default = 3;
+constexpr int16_t metadata_version_of_kafka_4_0 = 25;
+constexpr int64_t silent_voter_ms = 10'000;
+
+void report_incomplete(std::string_view what, const Error& error, const Admin& admin, Report& report) {
+  report.warning(
+      "incomplete",
+      fmt::format("{} could not be checked: {}", what, admin.trouble().empty() ? error.message : admin.trouble()),
+      "Use a principal with Describe and DescribeConfigs on the cluster and on all topics, or raise --timeout-ms");
+}
+
+void check_versions(const wire::ApiVersionsResponse& versions, const std::string& node, Report& report) {
+  using Supported = wire::ApiVersionsResponse::SupportedFeatureKey;
+  const auto own = std::ranges::find(versions.supported_features, image::metadata_version_feature, &Supported::name);
+  if (own == versions.supported_features.end() || own->max_version < metadata_version_of_kafka_4_0) {
+    report.error("kafka-version", fmt::format("{} uses ZooKeeper or runs a release before Apache Kafka 4.0", node),
+                 "Migrate the cluster to KRaft, and upgrade it to Apache Kafka 4.0 or later");
+  }
+  const image::SupportedFeatures supported = image::supported_features(false);
+  for (const auto& feature : versions.finalized_features) {
+    const auto range = supported.find(feature.name);
+    if (feature.max_version_level <= (range == supported.end() ? 0 : range->second.max)) continue;
+    report.error("feature-level",
+                 fmt::format("The cluster has the feature {} at level {}, which Castellan does not support",
+                             feature.name, feature.max_version_level),
+                 "Use a newer Castellan, or lower the level with kafka-features.sh downgrade");
+  }
+}
+
+Result<wire::ApiVersionsResponse> versions_of(const io::Endpoint& address, const client::ClusterOptions& options) {
+  const auto deadline = client::Deadline::in(options.timeout);
+  TRY(const auto connection, client::Connection::open(address, options.client_id, deadline, options.make_transport));
+  const wire::ApiVersionsRequest request{.client_software_name = "castellan", .client_software_version = "1"};
+  return connection->ask<wire::ApiVersionsResponse>(request, 3, deadline);
+}
+
+void check_node(Admin& admin, const client::admin::Node& node, Report& report) {
+  const std::string name = fmt::format("{} {}", admin.options().controllers ? "Controller" : "Broker", node.id);
+  const auto versions = versions_of(node.address, admin.options());
+  if (!versions) {
+    return report.error("broker-unreachable",
+                        fmt::format("{} cannot be reached at its advertised address {}: {}", name,
+                                    address_text(node.address.host, node.address.port), versions.error().message),
+                        "Start the node, or set its advertised.listeners to an address that this machine can reach");
+  }
+  check_versions(*versions, name, report);
+  const auto described = describe_configs(admin, config::ResourceType::BROKER, {std::to_string(node.id)}).front();
+  if (!described) return report_incomplete(name, described.error(), admin, report);
+  config::ConfigMap settings;
+  for (const auto& setting : *described) {
+    if (setting.config_source == client::admin::source_default) continue;
+    if (setting.value) settings[setting.name] = *setting.value;
+    if (setting.config_source == source_dynamic_broker || setting.config_source == source_dynamic_default)
+      check_dynamic_setting(setting.name, name, report);
+  }
+  check_compatibility(settings, !admin.options().controllers, name, report);
+}
+
+void check_partitions(const client::admin::Topics& topics, Report& report) {
+  std::vector<std::string> offline;
+  std::vector<std::string> under_replicated;
+  for (const auto& [name, topic] : topics.by_name) {
+    for (const auto& [index, partition] : topic.partitions) {
+      if (partition.leader < 0) offline.push_back(fmt::format("{}-{}", name, index));
+      else if (partition.isr.size() < partition.replicas.size())
+        under_replicated.push_back(fmt::format("{}-{}", name, index));
+    }
+  }
+  if (!offline.empty()) {
+    report.error("offline-partitions", "These partitions have no leader: " + some_of(offline),
+                 "Start the brokers that hold them. See doc/operations/runbooks/offline-partitions.md");
+  }
+  if (!under_replicated.empty()) {
+    report.warning("under-replicated", "These partitions have replicas outside the ISR: " + some_of(under_replicated),
+                   "Restart no further broker until they are in sync. See doc/operations/runbooks/under-replicated.md");
+  }
+}
+
+void check_topics(Admin& admin, Report& report) {
+  const auto topics = all_topics(admin);
+  if (!topics) return report_incomplete("The topics", topics.error(), admin, report);
+  check_partitions(*topics, report);
+  const auto described = describe_configs(admin, config::ResourceType::TOPIC, topics->names);
+  const auto enables_tiering = [](const client::admin::Setting& setting) {
+    return setting.name == "remote.storage.enable" && words::lower_case(setting.value.value_or("")) == "true";
+  };
+  std::vector<std::string> tiered;
+  for (size_t i = 0; i < described.size(); ++i) {
+    if (!described[i]) report_incomplete("The settings of some topics", described[i].error(), admin, report);
+    else if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
+  }
+  report_tiered_topics(tiered, report);
+}
+
+void check_voters(Admin& admin, Report& report) {
+  wire::DescribeQuorumRequest request;
+  request.topics.emplace_back().topic_name = metadata_topic_name;
+  request.topics.front().partitions.emplace_back();
+  const auto code_of = [](const wire::DescribeQuorumResponse& response) {
+    return response.topics.empty() ? response.error_code
+                                   : client::admin::first_code(response.topics.front().partitions);
+  };
+  const auto response = admin.ask<wire::DescribeQuorumResponse>("describeMetadataQuorum",
+                                                                client::admin::Route::controller(), request, code_of);
+  const auto outcome = response ? client::outcome(code_of(*response)) : unexpected(response.error());
+  if (!outcome) return report_incomplete("The quorum", outcome.error(), admin, report);
+  if (response->topics.empty()) return;
+  const QuorumDescription& quorum = response->topics.front().partitions.front();
+  for (const auto& voter : quorum.current_voters) {
+    if (voter.last_fetch_timestamp >= time_of(quorum) - silent_voter_ms) continue;
+    report.warning("voter-down", fmt::format("The voter {} does not fetch from the quorum leader", voter.replica_id),
+                   "Start it, or run the doctor on its configuration. Restart no other controller meanwhile");
+  }
+}
+
+}  // namespace
+
+void check_cluster(const client::ClusterOptions& options, Report& report) {
+  Admin admin(options);
+  const auto nodes = admin.nodes();
+  if (!nodes) {
+    return report.error("cluster-unreachable",
+                        fmt::format("The cluster does not respond: {}",
+                                    admin.trouble().empty() ? nodes.error().message : admin.trouble()),
+                        "Check the address, and the security settings in --command-config");
+  }
+  for (const client::admin::Node& node : *nodes) check_node(admin, node, report);
+  if (!options.controllers) check_topics(admin, report);
+  check_voters(admin, report);
+}
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/doctor/compatibility.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/base/trimmed.h"
+#include "common/base/words.h"
+#include "common/config/security_settings.h"
+#include "common/config/synonyms.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+constexpr std::string_view keys_without_effect[] = {
+#include "common/config/without_effect.inc"
+};
+
+constexpr std::string_view policy_keys[] = {"create.topic.policy.class.name", "alter.config.policy.class.name",
+                                            "client.quota.callback.class"};
+
+// Null if the name is not that of a key, with or without the prefixes of a listener and a mechanism.
+const config::Key* key_behind_prefixes(std::string_view name) {
+  int prefixes = words::skip(name, "listener.name.") ? 2 : 0;
+  const config::Key* key = prefixes > 0 ? nullptr : config::find_key(config::Scope::broker, name);
+  for (; key == nullptr && prefixes > 0; --prefixes) {
+    name.remove_prefix(name.find('.') + 1);
+    key = config::find_key(config::Scope::broker, name);
+  }
+  return key;
+}
+
+bool is_refused_class(const config::Key& key, const std::string& value) {
+  if (value.empty()) return false;
+  if (key.name == "authorizer.class.name") return value != "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  if (std::ranges::count(policy_keys, key.name) > 0) return true;
+  // With a value of the right type, only a foreign class makes SecuritySettings fail.
+  return config::parse_value(key, value) && !config::SecuritySettings::of({{std::string(key.name), value}});
+}
+
+// The value itself has passwords, so only the module's name is returned.
+std::optional<std::string> foreign_login_module(std::string_view jaas) {
+  const std::string_view module = jaas.substr(0, jaas.find_first_of(" \t\r\n"));
+  if (!module.ends_with("LoginModule") || module.starts_with("org.apache.kafka.") ||
+      module.ends_with("Krb5LoginModule"))
+    return std::nullopt;
+  return std::string(module);
+}
+
+bool is_ignored_class(std::string_view key, const std::string& value) {
+  if (key == "replica.selector.class") return !value.empty() && !value.starts_with("org.apache.kafka.common.replica.");
+  return key.ends_with(".reporters") && !value.empty() && value != "org.apache.kafka.common.metrics.JmxReporter";
+}
+
+bool is_ignored_value(const config::Key& key, const std::string& value) {
+  // Castellan detects the type of a store, so these two keys get what they ask for.
+  if (std::ranges::count(keys_without_effect, key.name) == 0 || key.name.ends_with("store.type")) return false;
+  const auto parsed = config::parse_value(key, value);
+  return parsed && *parsed != config::default_value(key);
+}
+
+}  // namespace
+
+std::string some_of(const std::vector<std::string>& names) {
+  constexpr size_t shown_max = 20;
+  const auto shown = std::span(names).first(std::min(names.size(), shown_max));
+  const std::string rest = names.size() > shown_max ? fmt::format(" and {} more", names.size() - shown_max) : "";
+  return fmt::format("{}{}", fmt::join(shown, ", "), rest);
+}
+
+std::vector<std::string> check_compatibility(const config::ConfigMap& settings, bool is_broker, std::string_view where,
+                                             Report& report) {
+  std::vector<std::string> refused;
+  std::vector<std::string> ignored;
+  for (const auto& [name, text] : settings) {
+    const config::Key* key = key_behind_prefixes(name);
+    if (key == nullptr) continue;
+    const std::string value(trimmed(text, " \t\r\n"));
+    const auto module = key->name == "sasl.jaas.config" ? foreign_login_module(value) : std::nullopt;
+    if (module || is_refused_class(*key, value)) {
+      report.error("java-plugin",
+                   fmt::format("{}: {} names the Java plugin {}. Castellan cannot run it and does not start", where,
+                               name, module.value_or(value)),
+                   "Remove the plugin or use a built-in one, or keep this node on Apache Kafka");
+      refused.push_back(name);
+    } else if (name == "remote.log.storage.system.enable" && is_broker && words::lower_case(value) == "true") {
+      report.error("tiered-storage", fmt::format("{}: {}=true. Castellan has no tiered storage", where, name),
+                   "Disable tiered storage for all topics and remove the key, or keep this broker on Apache Kafka");
+      refused.push_back(name);
+    } else if (is_ignored_class(name, value)) {
+      report.warning("ignored-plugin", fmt::format("{}: Castellan ignores the Java plugin {}={}", where, name, value),
+                     "Remove the key. For metrics, set castellan.http.address and scrape /metrics");
+    } else if (is_ignored_value(*key, value)) {
+      ignored.push_back(name);
+    }
+  }
+  if (!ignored.empty()) {
+    report.note("ignored-setting", fmt::format("{}: Castellan ignores {}", where, some_of(ignored)),
+                "No change is needed. These settings only affect Apache Kafka");
+  }
+  return refused;
+}
+
+void check_dynamic_setting(std::string_view key, std::string_view where, Report& report) {
+  if (key_behind_prefixes(key) == nullptr || config::changes_at_run_time(key)) return;
+  report.warning("dynamic-setting",
+                 fmt::format("{}: {} is set dynamically, and Castellan does not apply it", where, key),
+                 "Put the setting in server.properties, or give it a listener's prefix. Then delete it");
+}
+
+void report_tiered_topics(const std::vector<std::string>& topics, Report& report) {
+  if (topics.empty()) return;
+  report.error("tiered-topic",
+               fmt::format("These topics have remote.storage.enable=true, and Castellan cannot read their remote "
+                           "segments: {}",
+                           some_of(topics)),
+               "Copy the records that you need to other topics and disable tiered storage, or keep the brokers of "
+               "these topics on Apache Kafka");
+}
+
+void check_stored_settings(const image::Image& image, NodeId node, Report& report) {
+  for (const auto* settings : {&image.configs.of_cluster(), &image.configs.of_broker(node)}) {
+    for (const auto& [key, value] : *settings) check_dynamic_setting(key, "the cluster's metadata", report);
+    check_compatibility(*settings, true, "the cluster's metadata", report);
+  }
+  std::vector<std::string> tiered;
+  for (const auto& [name, id] : image.topics.ids) {
+    const config::ConfigMap& settings = image.configs.of_topic(name);
+    const auto found = settings.find("remote.storage.enable");
+    if (found != settings.end() && words::lower_case(trimmed(found->second)) == "true") tiered.push_back(name);
+  }
+  report_tiered_topics(tiered, report);
+}
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Which of Apache Kafka's settings Castellan refuses or ignores. Pure.
+
+#pragma once
+
+#include "common/config/properties.h"
+#include "metadata/image/image.h"
+#include "tools/doctor/report.h"
+
+namespace castellan::cli::doctor {
+
+// `where` names the file or the node. Returns the keys that prevent Castellan from starting.
+std::vector<std::string> check_compatibility(const config::ConfigMap& settings, bool is_broker, std::string_view where,
+                                             Report& report);
+
+// Broker settings that are stored in the cluster's metadata.
+void check_dynamic_setting(std::string_view key, std::string_view where, Report& report);
+
+void report_tiered_topics(const std::vector<std::string>& topics, Report& report);
+
+// The checks above, for the metadata in a node's directory.
+void check_stored_settings(const image::Image& image, NodeId node, Report& report);
+
+// "a, b, c and 7 more".
+std::string some_of(const std::vector<std::string>& names);
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// `castellan doctor`: examines a node's configuration and directories, a running cluster, or both
+// (doc/reference/tools/doctor.md).
+
+#include <ostream>
+
+#include "common/config/mask_secrets.h"
+#include "tools/admin_connection.h"
+#include "tools/doctor/checks.h"
+#include "tools/tools.h"
+
+namespace castellan::cli {
+namespace {
+
+CommandLine doctor_command_line() {
+  using Kind = Option::Kind;
+  return {
+      "castellan doctor",
+      "Finds what is wrong with a node or a cluster, and what would block a migration from Apache Kafka. Changes "
+      "nothing. Exit codes: 0 no problem, 1 errors, 2 only warnings, 3 wrong usage.",
+      {{.name = "",
+        .help = "",
+        .options = {
+            {"--config", "-c", Kind::value, false, 0,
+             "The node's server.properties. The option's name can be omitted."},
+            {"--override", "", Kind::repeated, false, 0, "A KEY=VALUE that replaces the file's, as for the server."},
+            {"--offline", "", Kind::flag, false, 1, "Resolves no name, tests no port and contacts no peer."},
+            {"--bootstrap-server", "", Kind::value, false, 1, "The HOST:PORT list of a running cluster's brokers."},
+            {"--bootstrap-controller", "", Kind::value, false, 1, "The HOST:PORT list of its controllers."},
+            {"--command-config", "", Kind::value, false, 0, "Client properties for the connection to that cluster."},
+            {"--timeout-ms", "", Kind::value, false, 0, "How long to wait for each peer. Default: 5000.",
+             Option::Type::int32},
+            json_option}}}};
+}
+
+// CommandLine has no optional positional argument, so a bare FILE gets its option's name.
+std::vector<std::string> with_config_option(std::span<const std::string> given) {
+  std::vector<std::string> arguments;
+  bool is_value = false;
+  for (const std::string& argument : given) {
+    const bool is_option = argument.starts_with('-');
+    arguments.push_back(is_option || is_value ? argument : "--config=" + argument);
+    const bool has_value = argument.starts_with("--") ? argument.contains('=') : argument.size() > 2;
+    const bool is_flag =
+        std::string_view("--json").starts_with(argument) || std::string_view("--offline").starts_with(argument);
+    is_value = is_option && !has_value && !is_flag;
+  }
+  return arguments;
+}
+
+void examine_node(const Parsed& parsed, Duration timeout, Environment& environment, doctor::Report& report) {
+  ServerArguments arguments{.file = *parsed.value("--config")};
+  for (const std::string& setting : parsed.values("--override")) {
+    const size_t equals = setting.find('=');
+    arguments.overrides.emplace_back(setting.substr(0, equals),
+                                     equals == std::string::npos ? "" : setting.substr(equals + 1));
+  }
+  auto config = doctor::check_settings(arguments, environment.files, report);
+  if (!config) return;
+  doctor::Subject subject{environment, arguments.file, std::move(*config), parsed.has("--offline"), timeout};
+  check_directories(subject, report);
+  apply_dynamic_listeners(subject, report);
+  if (!subject.offline) check_listeners(subject, report);
+  check_security(subject, report);
+  check_quorum_settings(subject, report);
+  if (!subject.offline) {
+    check_quorum(subject, report);
+    check_brokers(subject, report);
+  }
+  check_capacity(subject, report);
+}
+
+}  // namespace
+
+Manual doctor_manual() { return doctor_command_line().manual(); }
+
+int run_doctor(std::span<const std::string> arguments, Environment& environment) {
+  const CommandLine line = doctor_command_line();
+  const Parsed parsed = line.parse(with_config_option(arguments), environment.files);
+  if (parsed.exit_code) return end_with(*parsed.exit_code == 0 ? 0 : doctor::exit_usage, parsed.message, environment);
+  const auto refuse = [&](std::string_view why) {
+    return end_with(doctor::exit_usage, line.error_text(config::mask_secrets(why)), environment);
+  };
+  const bool has_cluster = parsed.has("--bootstrap-server") || parsed.has("--bootstrap-controller");
+  if (!has_cluster && !parsed.has("--config"))
+    return refuse("name a server.properties file, --bootstrap-server or --bootstrap-controller");
+  const std::chrono::milliseconds timeout(parsed.number("--timeout-ms", 5000));
+  if (timeout.count() <= 0) return refuse("--timeout-ms must be positive");
+
+  doctor::Report report;
+  if (parsed.has("--config")) examine_node(parsed, timeout, environment, report);
+  if (has_cluster) {
+    auto connection = read_connection(parsed, "castellan-doctor", environment.files);
+    if (!connection) return refuse(connection.error().message);
+    connection->options.timeout = connection->options.one_attempt = timeout;
+    doctor::check_cluster(connection->options, report);
+  }
+  environment.out << (parsed.has("--json") ? report.json() : report.text());
+  return report.exit_code();
+}
+
+}  // namespace castellan::cli

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// TLS, SASL and the authorizer: loads each listener's settings as the node does.
+
+#include <openssl/x509v3.h>
+
+#include "auth/java_compat/providers.h"
+#include "auth/sasl/login.h"
+#include "auth/sasl/session.h"
+#include "auth/tls/tls_transport.h"
+#include "common/base/upper_case.h"
+#include "common/base/words.h"
+#include "common/config/dynamic_listeners.h"
+#include "server/node/host_names.h"
+#include "server/node/own_principal.h"
+#include "tools/doctor/checks.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+constexpr int64_t day_ms = 86'400'000;
+constexpr int64_t expiry_warning_days = 14;  // as the alert CastellanCertificateExpires
+
+// An expired certificate in a truststore is often a predecessor that nobody uses, so it is only a warning.
+void check_validity(const X509* certificate, const std::string& where, Severity if_invalid, WallTime now,
+                    Report& report) {
+  const std::string what = fmt::format("The certificate of {} in {}", tls::subject_of(certificate), where);
+  const int64_t left = tls::good_until(certificate).milliseconds - now.milliseconds;
+  constexpr std::string_view renew = "Replace it. A running node reloads the file without a restart";
+  time_t seconds = now.milliseconds / 1000;
+  if (left < 0) {
+    report.add(if_invalid, "certificate-expiry", fmt::format("{} expired {} days ago", what, -left / day_ms), renew);
+  } else if (X509_cmp_time(X509_get0_notBefore(certificate), &seconds) > 0) {
+    report.add(if_invalid, "certificate-expiry", what + " is not valid yet",
+               "Check the clocks of this machine and of the CA");
+  } else if (left < expiry_warning_days * day_ms) {
+    report.warning("certificate-expiry", fmt::format("{} expires in less than {} days", what, left / day_ms + 1),
+                   renew);
+  }
+}
+
+bool certifies_host(X509* certificate, const std::string& host) {
+  if (config::is_ipv4(host) || config::is_ipv6(host)) return X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
+  // Java also accepts a wildcard before a single label.
+  const size_t dot = host.find('.');
+  if (dot != std::string::npos && tls::alternative_names(certificate).contains("DNS:*" + host.substr(dot))) return true;
+  return X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
+}
+
+class ListenerChecks {
+ public:
+  ListenerChecks(const Subject& subject, std::string name, Report& report)
+      : subject_(subject), config_(subject.config), name_(std::move(name)), report_(report) {
+    accepts_ = std::ranges::count(config_.listeners, name_, &config::Listener::name) > 0;
+    if (name_ == upper_case(config_.controller_listener_names.front()))
+      mechanism_key_ = "sasl.mechanism.controller.protocol";
+    else if (config_.is_broker && name_ == config_.inter_broker_listener_name)
+      mechanism_key_ = "sasl.mechanism.inter.broker.protocol";
+  }
+
+  // How the node connects to this listener of other nodes. None after an error.
+  std::optional<io::ClientTransportFactory> run() {
+    if (!accepts_ && !connects()) return std::nullopt;
+    const std::string_view protocol = config::security_protocol_name(config_.protocol_of_listener.at(name_));
+    config::ConfigMap given =
+        config::security_settings_in(config_, subject_.stored.image.configs.of_broker(config_.node_id), name_);
+    given.insert(config_.given.begin(), config_.given.end());
+    const auto settings = config::SecuritySettings::of(jvm::resolve_providers_leniently(std::move(given)), name_);
+    if (!settings) return std::nullopt;  // check_settings() has reported it
+    const bool has_sasl = protocol.starts_with("SASL");
+    const bool tls_loads = !protocol.ends_with("SSL") || load_tls(*settings, has_sasl);
+    const bool sasl_loads = !has_sasl || load_sasl(*settings);
+    if (!tls_loads || !sasl_loads) return std::nullopt;
+    if (mechanism_key_.contains("controller")) check_principal();
+    return transport_;
+  }
+
+ private:
+  bool connects() const { return !mechanism_key_.empty(); }
+
+  bool load_tls(const config::SecuritySettings& settings, bool under_sasl) {
+    const auto loaded = tls::Context::load(settings, {accepts_, connects(), under_sasl});
+    if (!loaded) {
+      report_.error("tls", fmt::format("Listener {}: {}", name_, loaded.error().message),
+                    "Correct the listener's keystore, truststore and passwords. See doc/operations/security.md");
+      return false;
+    }
+    context_ = *loaded;
+    transport_ = [context = context_](int socket, const std::string& host) {
+      return tls::connecting_transport(context, socket, host);
+    };
+    const WallTime now = subject_.environment.clock.wall();
+    const auto store = [&](std::string_view key, std::string_view inline_key) {
+      return settings.text(key).empty() ? settings.name_of(inline_key) : settings.text(key);
+    };
+    for (const tls::KeyEntry& entry : context_->keys) {
+      for (const auto& certificate : entry.chain)
+        check_validity(certificate.get(), store("ssl.keystore.location", "ssl.keystore.certificate.chain"),
+                       Severity::error, now, report_);
+    }
+    for (const auto& certificate : context_->trusted)
+      check_validity(certificate.get(), store("ssl.truststore.location", "ssl.truststore.certificates"),
+                     Severity::warning, now, report_);
+    if (accepts_) check_host_names();
+    if (const auto tried = accepts_ && connects() ? tls::try_handshake(context_, context_) : Result<void>(); !tried) {
+      report_.error("tls",
+                    fmt::format("Listener {}: two nodes with this keystore and truststore refuse each other: {}", name_,
+                                tried.error().message),
+                    "Add the CA of the nodes' certificates to the truststore, and use valid certificates");
+    }
+    return true;
+  }
+
+  void check_host_names() {
+    if (!context_->checks_host || context_->keys.empty()) return;
+    for (const auto* listeners : {&config_.advertised_broker_listeners, &config_.advertised_controller_listeners}) {
+      const auto advertised = std::ranges::find(*listeners, name_, &config::Listener::name);
+      if (advertised == listeners->end() || (advertised->host.empty() && subject_.offline)) continue;
+      const std::string host = advertised->host.empty() ? node::own_host_name() : advertised->host;
+      const auto certifies = [&](const tls::KeyEntry& entry) {
+        return certifies_host(entry.chain.front().get(), host);
+      };
+      if (std::ranges::any_of(context_->keys, certifies)) continue;
+      const X509* own = context_->keys.front().chain.front().get();
+      report_.add(
+          connects() ? Severity::error : Severity::warning, "certificate-name",
+          fmt::format("Listener {} advertises {}, but the certificate of {} has only these names: [{}]", name_, host,
+                      tls::subject_of(own), fmt::join(tls::alternative_names(own), ", ")),
+          fmt::format("Issue a certificate with {} as a subject alternative name, or advertise one of its names",
+                      host));
+    }
+  }
+
+  bool load_sasl(const config::SecuritySettings& settings) {
+    const auto enabled = settings.list("sasl.enabled.mechanisms");
+    // Setting these two up can contact an identity provider or a KDC.
+    const auto needs_server = [](std::string_view name) { return name == "OAUTHBEARER" || name == "GSSAPI"; };
+    if (subject_.offline && std::ranges::any_of(enabled, needs_server)) return false;
+    const auto refuse = [this](std::string_view problem) {
+      report_.error(
+          "sasl", fmt::format("Listener {}: {}", name_, problem),
+          fmt::format(
+              "Check sasl.enabled.mechanisms, sasl.mechanism.* and listener.name.{}.MECHANISM.sasl.jaas.config. "
+              "With a JAAS file, run the doctor with the node's KAFKA_OPTS",
+              words::lower_case(name_)));
+      return false;
+    };
+    const io::Clock& clock = subject_.environment.clock;
+    if (accepts_) {
+      if (const auto offer = sasl::offer_of(settings, {}, clock); !offer) return refuse(offer.error().message);
+    }
+    if (!connects()) return true;
+    const std::string& mechanism = config_.values.text(mechanism_key_);
+    if (accepts_ && std::ranges::count(enabled, mechanism) == 0)
+      return refuse(fmt::format("{} is {}, but the listener enables only {}", mechanism_key_, mechanism,
+                                fmt::join(enabled, ", ")));
+    if (subject_.offline && needs_server(mechanism)) return false;
+    auto login = sasl::with_login(transport_, mechanism, settings, clock);
+    if (!login) return refuse(fmt::format("{}={}: {}", mechanism_key_, mechanism, login.error().message));
+    transport_ = std::move(*login);
+    return true;
+  }
+
+  void check_principal() {
+    const auto principal = node::own_principal(config_, name_, context_);
+    if (!principal || node::may_act_in_cluster(config_, *principal, subject_.stored.image)) return;
+    // A broker cannot know the controllers' super.users. check_quorum() sees whether they refuse it.
+    if (!config_.is_controller) return;
+    report_.error("authorization",
+                  fmt::format("This node is {} on listener {}, and the authorizer denies that principal CLUSTER_ACTION",
+                              *principal, name_),
+                  fmt::format("Add {} to super.users on every node", *principal));
+  }
+
+  const Subject& subject_;
+  const config::ServerConfig& config_;
+  const std::string name_;
+  Report& report_;
+  bool accepts_ = false;
+  std::string_view mechanism_key_;  // empty: the node does not connect to this listener
+  tls::ContextPtr context_;
+  io::ClientTransportFactory transport_;
+};
+
+}  // namespace
+
+void check_security(Subject& subject, Report& report) {
+  const config::ServerConfig& config = subject.config;
+  for (const auto& [name, protocol] : config.protocol_of_listener) {
+    const auto transport = ListenerChecks(subject, name, report).run();
+    if (name == upper_case(config.controller_listener_names.front())) subject.to_controllers = transport;
+    if (config.is_broker && name == config.inter_broker_listener_name) subject.to_brokers = transport;
+  }
+}
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The properties file by itself. The server stops at the first invalid key; these checks report all of them.
+
+#include <numeric>
+
+#include "auth/java_compat/providers.h"
+#include "common/base/words.h"
+#include "common/config/loggable_key.h"
+#include "tools/directory_spelling.h"
+#include "tools/doctor/checks.h"
+#include "tools/doctor/compatibility.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+// The server's messages keep Apache Kafka's wording, which often lacks a remedy. The first matching row applies.
+struct KnownMistake {
+  std::string_view in_message;
+  std::string_view check;
+  std::string_view remedy;
+};
+constexpr KnownMistake known_mistakes[] = {
+    {"nonroutable", "listener",
+     "Keep 0.0.0.0 in listeners, and set advertised.listeners to a name that clients and other nodes can reach"},
+    {"inter.broker.listener.name must be", "listener",
+     "Set inter.broker.listener.name to one of the listeners that the message names"},
+    {"listener.security.protocol.map", "listener",
+     "Give every listener, including the controller's, an entry NAME:PROTOCOL in listener.security.protocol.map"},
+    {"different port", "listener", "Give each entry of listeners its own port"},
+    {"subset of the ones", "listener", "Add the missing listener to listeners, or remove it from advertised.listeners"},
+    {"must not be included in the set of voters", "node-id",
+     "Give this broker a node.id that no controller has, or add the controller role to process.roles"},
+    {"must be included in the set of voters", "node-id",
+     "Add this node to controller.quorum.voters on every node, or correct node.id"},
+    {"either controller.quorum.bootstrap.servers", "quorum-settings",
+     "Set controller.quorum.bootstrap.servers to the HOST:PORT of each controller"},
+    {"controller.listener.names", "listener",
+     "Set controller.listener.names on every node. List that listener in listeners on controllers only"},
+    {"listener", "listener", "Write each listener as NAME://HOST:PORT, and separate the listeners with commas"},
+    {"", "invalid-setting", "Correct the setting. doc/reference/configuration.md describes every key"},
+};
+
+void report_mistake(const std::string& file, const Error& error, Report& report) {
+  const auto* known = std::ranges::find_if(
+      known_mistakes, [&](const KnownMistake& mistake) { return error.message.contains(mistake.in_message); });
+  report.error(known->check, fmt::format("{}: {}", file, error.message), known->remedy);
+}
+
+size_t edit_distance(std::string_view from, std::string_view to) {
+  std::vector<size_t> row(to.size() + 1);
+  std::iota(row.begin(), row.end(), 0);
+  for (const char letter : from) {
+    size_t diagonal = row[0]++;
+    for (size_t i = 1; i < row.size(); ++i)
+      diagonal = std::exchange(row[i], std::min({row[i] + 1, row[i - 1] + 1, diagonal + (letter != to[i - 1])}));
+  }
+  return row.back();
+}
+
+std::optional<std::string_view> similar_key(std::string_view name) {
+  std::optional<std::string_view> best;
+  size_t distance_max = name.size() > 10 ? 2 : 1;
+  const std::string lower = words::lower_case(name.substr(0, 100));
+  for (const config::Key& key : config::keys_of(config::Scope::broker)) {
+    const size_t distance = edit_distance(lower, key.name);
+    if (distance > distance_max) continue;
+    best = key.name;
+    distance_max = distance;
+  }
+  return best;
+}
+
+void report_unknown_key(const std::string& file, const std::string& name, Report& report) {
+  std::string remedy = "Remove the key";
+  if (const auto similar = similar_key(name)) remedy = fmt::format("Did you mean {}?", *similar);
+  else if (config::find_key(config::Scope::topic, name) != nullptr)
+    remedy = "This is a topic setting. Set it on a topic, or use the broker's key for it";
+  report.warning("unknown-key",
+                 fmt::format("{}: the key '{}' is unknown and has no effect", file, config::loggable_key(name)),
+                 remedy);
+}
+
+// False if a value is invalid.
+bool check_each_key(const std::string& file, const config::ConfigMap& settings, Report& report) {
+  bool valid = true;
+  for (const auto& [name, text] : settings) {
+    if (const config::Key* key = config::find_key(config::Scope::broker, name)) {
+      const auto value = config::parse_value(*key, text);
+      if (value) continue;
+      valid = false;
+      report.error("invalid-setting", fmt::format("{}: {}", file, value.error().message),
+                   text.contains('#') && !key->sensitive()
+                       ? "Move the comment to its own line. After a value, # is part of the value"
+                       : "Correct the value. doc/reference/configuration.md lists the valid values");
+      continue;
+    }
+    constexpr std::string_view known_prefixes[] = {"listener.name.", "rsm.config.",
+                                                   "rlmm.config.",   "config.providers.",
+                                                   "super.users",    "allow.everyone.if.no.acl.found"};
+    if (std::ranges::none_of(known_prefixes, [&name](std::string_view prefix) { return name.starts_with(prefix); }))
+      report_unknown_key(file, name, report);
+  }
+  return valid;
+}
+
+void check_shadowed_keys(const std::string& file, const config::ServerConfig& server, Report& report) {
+  const std::string_view log_dir = server.given_text("log.dir");
+  if (!log_dir.empty() && server.given.contains("log.dirs") && std::ranges::count(server.log_dirs, log_dir) == 0) {
+    report.warning("shadowed-setting",
+                   fmt::format("{}: log.dir={} has no effect, because log.dirs={} overrides it", file, log_dir,
+                               server.given_text("log.dirs")),
+                   "Remove log.dir, and check that log.dirs names the intended disk");
+  }
+  for (const auto& [name, text] : server.given) {
+    std::string_view rest = name;
+    if (!words::skip(rest, "listener.name.")) continue;
+    const auto is_its_listener = [rest](const auto& entry) {
+      return rest.starts_with(words::lower_case(entry.first) + '.');
+    };
+    if (std::ranges::any_of(server.protocol_of_listener, is_its_listener)) continue;
+    report.warning(
+        "shadowed-setting",
+        fmt::format("{}: {} has no effect, because it matches no listener", file, config::loggable_key(name)),
+        "After listener.name., write the name of a listener in lower case");
+  }
+}
+
+// Those of the server's own warnings that no other check covers.
+void report_server_warnings(const std::string& file, const config::ServerConfig& server, Report& report) {
+  for (const std::string& warning : server.warnings) {
+    if (warning.starts_with("unknown configuration key") || warning.contains("names Java classes")) continue;
+    report.add(warning.contains("lease") ? Severity::warning : Severity::note, "doubtful-setting",
+               fmt::format("{}: {}", file, warning), "Change or remove the setting. The node starts with it");
+  }
+}
+
+}  // namespace
+
+std::optional<config::ServerConfig> check_settings(const ServerArguments& arguments, io::FileSystem& files,
+                                                   Report& report) {
+  const std::string& file = arguments.file;
+  const auto unresolved = arguments.read(files);
+  if (!unresolved) {
+    report.error("config-file", unresolved.error().message, "Name a server.properties file that this user can read");
+    return std::nullopt;
+  }
+  const auto resolved = jvm::resolve_providers(*unresolved);
+  if (!resolved) {
+    report.error("config-provider", fmt::format("{}: {}", file, resolved.error().message),
+                 "Provide the file or the variable, and run the doctor with the node's environment. Only Apache "
+                 "Kafka's file, directory and environment providers exist");
+  }
+  config::ConfigMap settings = resolved ? *resolved : jvm::resolve_providers_leniently(*unresolved);
+  const auto roles = settings.find("process.roles");
+  const bool has_roles = roles != settings.end() && !roles->second.empty();
+  for (const std::string& key :
+       check_compatibility(settings, !has_roles || roles->second.contains("broker"), file, report))
+    settings.erase(key);
+  if (!has_roles && settings.contains("zookeeper.connect")) {
+    report.error("zookeeper", fmt::format("{}: this broker uses ZooKeeper. Castellan supports only KRaft", file),
+                 "Migrate the cluster to KRaft with Apache Kafka 3.9, and upgrade it to 4.0 or later");
+    return std::nullopt;
+  }
+  if (!check_each_key(file, settings, report)) return std::nullopt;
+  auto server = config::ServerConfig::parse(settings);
+  if (!server) {
+    report_mistake(file, server.error(), report);
+    return std::nullopt;
+  }
+  if (const auto supported = server->check_supported(); !supported) report_mistake(file, supported.error(), report);
+  report_server_warnings(file, *server, report);
+  check_shadowed_keys(file, *server, report);
+  settle_directory_names(*server, files);
+  return std::move(*server);
+}
+
+}  // namespace castellan::cli::doctor

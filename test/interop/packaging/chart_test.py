@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The Helm chart without a cluster: lint, values that it refuses, and its archive."""
+
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib.kubernetes import CHART, helm
+from lib.paths import ROOT, castellan_binary
+
+EVERYTHING = (
+    "controllers.dedicated=true,tls.secretName=tls,sasl.usersSecretName=users,authorization.enabled=true,"
+    "external.type=NodePort,rack.nodeLabel=zone,refuseDirectScaleDown=true,"
+    "monitoring.podMonitor.enabled=true,monitoring.prometheusRule.enabled=true"
+)
+
+
+class Chart(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="castellan-chart-")))
+
+    def render(self, *options, name="kafka"):
+        return helm(self.folder, "template", name, CHART, *options).stdout
+
+    def test_lint(self):
+        for values in ("replicaCount=1", EVERYTHING):
+            helm(self.folder, "lint", "--strict", CHART, "--set", values)
+
+    def test_invalid_values_are_refused(self):
+        for values, reason in [
+            ("replicas=3", "replicas"),
+            ("replicaCount=0", "replicaCount"),
+            ("external.type=Ingress", "external"),
+            ("clusterId=short", "clusterId"),
+            (r"config.node\.id=7", "the chart manages node.id"),
+            (r"config.controller\.quorum\.voters=1@a:1", "the chart manages controller.quorum.voters"),
+            ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
+            ("tls.clientAuth=required", "needs tls.secretName"),
+            ("authorization.enabled=true", "User:ANONYMOUS"),
+        ]:
+            done = helm(self.folder, "template", CHART, "--set", values, check=False)
+            self.assertNotEqual(done.returncode, 0, values)
+            self.assertIn(reason, done.stderr)
+
+    def test_the_manifests_do_not_depend_on_chance_or_on_the_kind_of_deployment(self):
+        self.assertEqual(self.render("--set", EVERYTHING), self.render("--set", EVERYTHING, "--is-upgrade"))
+
+    def test_only_a_change_of_settings_restarts_the_pods(self):
+        def checksums(*options):
+            return re.findall(r"checksum/config: (\w+)", self.render(*options))
+
+        self.assertEqual(checksums(), checksums("--set", "replicaCount=5"))
+        self.assertNotEqual(checksums(), checksums("--set", r"config.num\.partitions=2"))
+
+    def test_settings_keep_their_values(self):
+        rendered = self.render("--set-json", r'config={"a": 10737418240, "b": 0.5, "c": false, "d": "x\\y\nz"}')
+        self.assertIn("    a=10737418240\n    b=0.5\n    c=false\n", rendered)
+        self.assertIn("    d=x\\\\y\\nz\n", rendered)
+
+    def test_the_longest_release_name_gives_valid_names(self):
+        rendered = self.render("--set", f"{EVERYTHING},replicaCount=100", name="k" * 53)
+        self.assertLessEqual(max(map(len, re.findall(r"(?m)^  name: (\S+)", rendered))), 63)
+
+    def test_the_archive_has_the_alerts_and_the_version_of_the_program(self):
+        helm(self.folder, "package", CHART, "--destination", self.folder)
+        version = subprocess.check_output([castellan_binary(), "version"], text=True).split()[1]
+        with tarfile.open(self.folder / f"castellan-{version}.tgz") as archive:
+            alerts = archive.extractfile("castellan/files/alerts.yml").read()
+        self.assertEqual(alerts, (ROOT / "packaging/monitoring/alerts.yml").read_bytes())
+        self.assertIn(f'image: "localhost/castellan:{version}"', self.render())
+
+
+if __name__ == "__main__":
+    unittest.main()

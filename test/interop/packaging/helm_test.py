@@ -1,0 +1,432 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The Helm chart on a real control plane. lib/kubelet.py runs its pods in the image's file system.
+
+doc/operations/kubernetes.md describes these tests. Keep it in step.
+"""
+
+import base64
+import contextlib
+import json
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib import secure
+from lib.containers import Image, build, need_containers
+from lib.kubelet import ZONE_LABEL, Kubelet
+from lib.kubernetes import CHART, ApiError, ControlPlane
+from lib.node import wait_until
+from lib.paths import ROOT
+
+stack = contextlib.ExitStack()
+api = kubelet = None
+
+
+def setUpModule():
+    global api, kubelet
+    need_containers()
+    unittest.addModuleCleanup(stack.close)
+    folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="castellan-image-"))
+    image = stack.enter_context(ThreadPoolExecutor()).submit(lambda: Image(build("image", folder), folder))
+    api = stack.enter_context(ControlPlane())
+    kubelet = stack.enter_context(Kubelet(api, image.result()))
+
+
+class Release(unittest.TestCase):
+    """A release `name` in a namespace of that name, which enforces the restricted Pod Security Standard."""
+
+    maxDiff = None
+    tool_options = ""
+
+    def begin(self, name, **values):
+        self.name, self.values = name, {"fullnameOverride": name, "minReadySeconds": 0, **values}
+        self.core = f"api/v1/namespaces/{name}"
+        self.domain = f"{name}-nodes.{name}.svc.cluster.local"
+        labels = {"pod-security.kubernetes.io/enforce": "restricted"}
+        api.request("POST", "api/v1/namespaces", {"metadata": {"name": name, "labels": labels}})
+        api.wait_for(f"{self.core}/serviceaccounts/default")
+        self.addCleanup(lambda: self.assertEqual(kubelet.errors, []))
+        self.addCleanup(api.helm, "uninstall", name, "-n", name, "--ignore-not-found")
+
+    def helm(self, command, check=True, **changes):
+        """The values keep the changes if the command succeeds."""
+        file = api.folder / "values.json"
+        file.write_text(json.dumps(self.values | changes))
+        done = api.helm(command, self.name, CHART, "-n", self.name, "-f", file, "--timeout=120s", check=check)
+        self.values |= changes if done.returncode == 0 else {}
+        return done
+
+    def wait(self, condition, what):
+        def logs():
+            own = [pod for pod in kubelet.pods.values() if pod.space == self.name]
+            return "\n".join(f"{path}:\n{path.read_text()[-1500:]}" for pod in own for path in pod.folder.glob("*.log"))
+
+        return wait_until(lambda: kubelet.errors or condition(), 120, lambda: f"{what}\n{logs()}", interval=0.2)
+
+    def wait_for_rollout(self):
+        def is_done(one):
+            status, wanted = one["status"], one["spec"]["replicas"]
+            counts = [status.get(key, 0) for key in ("replicas", "updatedReplicas", "readyReplicas")]
+            return status.get("observedGeneration") == one["metadata"]["generation"] and counts == [wanted] * 3
+
+        sets = f"apis/apps/v1/namespaces/{self.name}/statefulsets"
+        self.wait(lambda: all(map(is_done, api.get(sets)["items"])), "all pods are updated and ready")
+        self.assertEqual(kubelet.errors, [])
+
+    def wait_for_log(self, name, container, words):
+        self.wait(lambda: name in kubelet.pods and words in kubelet.pods[name].log(container), f"{name} logs: {words}")
+
+    def delete_pods(self, *names, volumes=()):
+        old = [kubelet.pods[name] for name in names]
+        for name in volumes:
+            api.request("DELETE", f"{self.core}/persistentvolumeclaims/data-{name}")
+        for pod in old:
+            api.request("DELETE", pod.path)
+        self.wait(lambda: not any(pod.is_alive() for pod in old), "the pods have stopped")
+        for pod in (pod for pod in old if pod.name not in kubelet.unschedulable):
+            self.wait(lambda pod=pod: kubelet.pods[pod.name] is not pod, f"{pod.name} is replaced")
+
+    def start_client(self):
+        """A pod for the tools, with the security settings of the chart's own."""
+        template = api.get(f"apis/apps/v1/namespaces/{self.name}/statefulsets")["items"][0]["spec"]["template"]["spec"]
+        container = {key: template["containers"][0][key] for key in ("name", "image", "securityContext")}
+        container["command"] = ["bash", "-c", "trap exit TERM; sleep infinity & wait"]
+        container["volumeMounts"] = [{"name": "tmp", "mountPath": "/tmp"}]
+        spec = {
+            "containers": [container],
+            "securityContext": template["securityContext"],
+            "volumes": [{"name": "tmp", "emptyDir": {}}],
+        }
+        name = f"{self.name}-client"
+        api.request("POST", f"{self.core}/pods", {"metadata": {"name": name}, "spec": spec})
+        self.wait(lambda: name in kubelet.pods and kubelet.pods[name].ready, "the client runs")
+        self.client = kubelet.pods[name]
+
+    def tool(self, name, arguments, check=True):
+        return self.client.shell(
+            f"castellan {name} --bootstrap-server {self.bootstrap} {self.tool_options} {arguments}", check
+        )
+
+    def quorum(self):
+        """The cluster id, and the directory id of each voter."""
+        status = dict(line.split(":", 1) for line in self.tool("quorum", "describe --status").splitlines())
+        return status["ClusterId"].strip(), {
+            one["id"]: one["directoryId"] for one in json.loads(status["CurrentVoters"])
+        }
+
+    def assert_doctor_finds_nothing(self, *pods):
+        for pod in pods:
+            self.assertEqual(
+                kubelet.pods[pod].shell("castellan doctor /run/castellan/server.properties"), "No problems found.\n"
+            )
+
+    def is_formatted(self, pod):
+        return (kubelet.volume_of(self.name, f"data-{pod}") / "log/meta.properties").exists()
+
+
+class CombinedNodes(Release):
+    def test_the_life_of_a_cluster_under_load(self):
+        self.begin("life", refuseDirectScaleDown=True)
+        self.bootstrap = ",".join(f"life-{ordinal}.{self.domain}:9092" for ordinal in range(3))
+        self.helm("install")
+        self.wait_for_rollout()
+        self.start_client()
+        self.cluster_id, voters = self.quorum()
+        self.assertEqual(sorted(voters), [0, 1, 2])
+        self.assertEqual(api.get(f"{self.core}/configmaps/life-cluster")["data"], {"cluster.id": self.cluster_id})
+        self.assert_doctor_finds_nothing("life-0", "life-2")
+        self.assertIn("in sync", kubelet.pods["life-1"].shell("castellan-health in-sync"))
+        self.tool("topics", "--create --topic load --partitions 6")
+
+        with self.load():
+            for step in (self.roll, self.grow, self.replace_the_first_volume, self.refuse_to_shrink, self.shrink):
+                step()
+                self.wait_for_progress()
+        self.assert_nothing_is_lost()
+        self.reinstall_over_kept_volumes()
+        self.assert_nothing_is_lost()
+        self.lose_all_volumes()
+
+    @contextlib.contextmanager
+    def load(self):
+        self.events = api.folder / "produced"
+        command = f"castellan verifiable-producer --bootstrap-server {self.bootstrap} --topic load --acks -1"
+        command += " --throughput 200 --command-config /tmp/producer.properties"
+        (self.client.volumes["tmp"] / "producer.properties").write_text("enable.idempotence=true\nretries=1000000\n")
+        with self.events.open("w") as events:
+            producer = subprocess.Popen(
+                self.client.exec_command(f"echo $$ > /tmp/producer; exec {command}"), stdout=events
+            )
+        try:
+            self.wait_for_progress()
+            yield
+        finally:
+            self.client.shell("kill $(cat /tmp/producer)")
+            producer.wait(60)
+
+    def acknowledged(self):
+        lines = self.events.read_text().split("\n")[:-1]
+        return [json.loads(line) for line in lines if "producer_send_success" in line]
+
+    def wait_for_progress(self):
+        before = len(self.acknowledged())
+        self.wait(lambda: len(self.acknowledged()) > before + 50, "records are acknowledged")
+
+    def assert_nothing_is_lost(self):
+        wanted = {
+            f"Partition:{one['partition']}\tOffset:{one['offset']}\t{one['value']}" for one in self.acknowledged()
+        }
+        count = sum(int(line.split(":")[2]) for line in self.tool("get-offsets", "--topic load").split())
+        options = "--formatter-property print.partition=true --formatter-property print.offset=true"
+        read = self.tool("console-consumer", f"--topic load --from-beginning --max-messages {count} {options}")
+        self.assertEqual(wanted - set(read.splitlines()), set())
+        self.assertEqual([line for line in self.events.read_text().splitlines() if "send_error" in line], [])
+
+    def roll(self):
+        old = [kubelet.pods[f"life-{ordinal}"] for ordinal in range(3)]
+        self.helm("upgrade", config={"log.segment.bytes": 536870912})
+        self.wait_for_rollout()
+        self.assertEqual([pod.name for pod in old if kubelet.pods[pod.name] is pod], [])
+        for ordinal in (2, 1):
+            self.assertLess(kubelet.pods[f"life-{ordinal}"].first_ready_at, old[ordinal - 1].terminated_at)
+        self.assertIn(
+            "log.segment.bytes=536870912",
+            self.tool("configs", "--describe --all --entity-type brokers --entity-name 0"),
+        )
+        self.assertEqual(self.tool("topics", "--describe --under-replicated-partitions"), "")
+
+    def grow(self):
+        first = kubelet.pods["life-0"]
+        self.helm("upgrade", replicaCount=5)
+        self.wait_for_rollout()
+        self.assertEqual(sorted(self.quorum()[1]), [0, 1, 2, 3, 4])
+        self.assertTrue(first.ready, "growing restarts no pod")
+        self.tool("topics", "--create --topic wide --partitions 5")
+
+    def replace_the_first_volume(self):
+        before = self.quorum()[1]
+        self.delete_pods("life-0", volumes=["life-0"])
+        self.wait(lambda: kubelet.pods["life-0"].ready, "pod 0 is ready again")
+        self.assertEqual(self.tool("topics", "--describe --under-replicated-partitions"), "")
+        cluster_id, after = self.quorum()
+        self.assertEqual(cluster_id, self.cluster_id)
+        self.assertEqual([node for node in before if after[node] != before[node]], [0])
+
+    def refuse_to_shrink(self):
+        refusal = self.helm("upgrade", check=False, replicaCount=3)
+        self.assertNotEqual(refusal.returncode, 0)
+        self.assertIn("Broker 4 still holds 3 replicas", refusal.stdout + refusal.stderr)
+        scale = "apis/apps/v1/namespaces/life/statefulsets/life/scale"
+        with self.assertRaisesRegex(ApiError, "Scale down with helm upgrade"):
+            api.request("PATCH", scale, {"spec": {"replicas": 4}})
+        self.assertEqual(api.get(scale)["spec"]["replicas"], 5)
+
+    def shrink(self):
+        """By the commands that the refusal has printed."""
+        [hook] = [
+            pod for name, pod in kubelet.pods.items() if "check-scale" in name and "refused" in pod.log("check-scale")
+        ]
+        *move, verify = re.findall(r"(?m)^  (.*)", hook.log("check-scale").replace("HOST:PORT", self.bootstrap))
+        self.client.shell("\n".join(move))
+        self.wait(lambda: "in progress" not in self.client.shell(verify, check=False), "the replicas have moved")
+        self.helm("upgrade", replicaCount=3)
+        self.wait_for_rollout()
+        self.assertEqual(sorted(self.quorum()[1]), [0, 1, 2])
+        brokers = self.client.shell(
+            f"castellan cluster list-endpoints --bootstrap-server {self.bootstrap} --include-fenced-brokers"
+        )
+        self.assertEqual(re.findall(r"life-(\d)\.", brokers), ["0", "1", "2"])
+
+    def reinstall_over_kept_volumes(self):
+        """At its worst: pod 0 has lost its volume, the others are down, and then the record is deleted too."""
+        old = [kubelet.pods[f"life-{ordinal}"] for ordinal in range(3)]
+        api.helm("uninstall", "life", "-n", "life")
+        self.wait(lambda: not any(pod.is_alive() for pod in old), "the pods have stopped")
+        api.request("DELETE", f"{self.core}/persistentvolumeclaims/data-life-0")
+        kubelet.unschedulable |= {"life-1", "life-2"}
+        self.helm("install")
+        self.wait_for_log("life-0", "prepare", f"records that the cluster {self.cluster_id} exists")
+        api.request("DELETE", f"{self.core}/configmaps/life-cluster")
+        self.wait_for_log("life-0", "prepare", f"life-1.{self.domain} has not confirmed")
+        self.assertFalse(self.is_formatted("life-0"))
+        kubelet.unschedulable.clear()
+        self.wait_for_rollout()
+        self.assertEqual(self.quorum()[0], self.cluster_id)
+        self.assertEqual(api.get(f"{self.core}/configmaps/life-cluster")["data"], {"cluster.id": self.cluster_id})
+
+    def lose_all_volumes(self):
+        pods = [f"life-{ordinal}" for ordinal in range(3)]
+        kubelet.unschedulable |= set(pods)
+        self.delete_pods(*pods, volumes=pods)
+        kubelet.unschedulable.clear()
+        self.wait(lambda: all(kubelet.pods[pod].is_alive() for pod in pods), "the pods are replaced")
+        for pod in pods:
+            self.wait_for_log(pod, "prepare", "The volume is empty")
+        self.wait_for_log("life-0", "prepare", "kubectl delete configmap life-cluster")
+        self.assertEqual([pod for pod in pods if self.is_formatted(pod)], [])
+        api.request("DELETE", f"{self.core}/configmaps/life-cluster")
+        self.wait(lambda: all(kubelet.pods[pod].ready for pod in pods), "a new cluster has formed")
+        self.assertNotEqual(self.quorum()[0], self.cluster_id)
+
+
+class SecuredNodes(Release):
+    tool_options = "--command-config /tmp/client.properties"
+
+    def set_secret(self, name, method="PUT", **files):
+        data = {key.replace("_", "."): base64.b64encode(text.encode()).decode() for key, text in files.items()}
+        path = f"{self.core}/secrets" + (f"/{name}" if method == "PUT" else "")
+        api.request(method, path, {"metadata": {"name": name}, "data": data})
+
+    def set_certificate(self, method):
+        own = self.authority.issue("node", "/O=Example, Inc./CN=kafka", hosts=f"DNS:*.{self.domain},DNS:localhost")
+        self.set_secret(
+            "tls", method, tls_crt=own.chain, tls_key=own.key.read_text(), ca_crt=self.authority.crt.read_text()
+        )
+        return own
+
+    def log_in_as(self, user, password):
+        settings = {
+            "security.protocol": "SASL_SSL" if "tls" in self.values else "SASL_PLAINTEXT",
+            "sasl.mechanism": "SCRAM-SHA-512",
+            "sasl.jaas.config": f'{secure.SCRAM} username="{user}" password="{password}";',
+            "ssl.truststore.location": "/tmp/authority.crt",
+        }
+        (self.client.volumes["tmp"] / "client.properties").write_text(
+            "".join(f"{key}={value}\n" for key, value in settings.items())
+        )
+        return "Authentication failed" not in self.tool("topics", "--list", check=False)
+
+    def presented_certificate(self, pod):
+        with socket.create_connection((kubelet.pods[pod].address, 9092), 10) as connection:
+            with secure.context(self.authority).wrap_socket(connection, server_hostname="localhost") as secured:
+                return secured.getpeercert(binary_form=True)
+
+    def define_monitoring_resources(self):
+        """Without the operator's schemas, so the API server accepts any content."""
+        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        for kind in ("PodMonitor", "PrometheusRule"):
+            spec = {
+                "group": "monitoring.coreos.com",
+                "scope": "Namespaced",
+                "names": {"kind": kind, "plural": f"{kind.lower()}s"},
+            }
+            spec["versions"] = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
+            definition = {"metadata": {"name": f"{kind.lower()}s.monitoring.coreos.com"}, "spec": spec}
+            api.request("POST", "apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
+            api.wait_for(f"apis/monitoring.coreos.com/v1/{kind.lower()}s")
+
+    def test_dedicated_controllers_with_tls_sasl_racks_and_load_balancers(self):
+        self.begin(
+            "safe",
+            replicaCount=2,
+            controllers={"dedicated": True},
+            tls={"secretName": "tls"},
+            sasl={"usersSecretName": "users"},
+            authorization={"enabled": True, "superUsers": ["User:admin"]},
+            rack={"nodeLabel": ZONE_LABEL},
+            external={"type": "LoadBalancer"},
+            monitoring={"podMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}},
+        )
+        self.bootstrap = f"safe-broker-0.{self.domain}:9092"
+        self.authority = secure.Authority(api.folder, "cluster-authority")
+        self.set_certificate("POST")
+        self.set_secret("users", "POST", admin="first", guest="guest\n")
+        self.define_monitoring_resources()
+        self.helm("install")
+        self.wait_for_log("safe-broker-0", "prepare", "has no load balancer address yet")
+        for ordinal in range(2):
+            status = {"loadBalancer": {"ingress": [{"hostname": f"kafka-{ordinal}.invalid"}]}}
+            api.request("PATCH", f"{self.core}/services/safe-broker-{ordinal}-external/status", {"status": status})
+        self.wait_for_rollout()
+        self.start_client()
+        (self.client.volumes["tmp"] / "authority.crt").write_text(self.authority.crt.read_text())
+
+        self.wait(lambda: self.log_in_as("guest", "guest"), "the users are set")
+        self.assertIn("Authorization failed", self.tool("topics", "--create --topic denied", check=False))
+        self.assertTrue(self.log_in_as("admin", "first"))
+        self.assertEqual(sorted(self.quorum()[1]), [0, 1, 2])
+        settings = self.tool("configs", "--describe --all --entity-type brokers --entity-name 1001")
+        self.assertIn("broker.rack=b ", settings)
+        self.assertIn("EXTERNAL://kafka-1.invalid:9094", settings)
+        self.assert_doctor_finds_nothing("safe-controller-1")
+        self.check_that_a_client_certificate_is_no_node()
+        self.check_rotation()
+        self.check_monitoring()
+
+        refused = self.helm("upgrade", check=False, controllers={"dedicated": True, "replicaCount": 1})
+        self.assertIn("has 3 voters and needs 2 of them", refused.stdout + refused.stderr)
+        self.assertIn(
+            "controllers.dedicated cannot be changed", self.helm("upgrade", check=False, controllers={}).stderr
+        )
+
+    def check_that_a_client_certificate_is_no_node(self):
+        (self.client.volumes["tmp"] / "client.pem").write_text(self.authority.issue("client").pem.read_text())
+        settings = (
+            "security.protocol=SSL ssl.keystore.location=/tmp/client.pem ssl.truststore.location=/tmp/authority.crt"
+        )
+        script = f"""printf '%s\\n' {settings} default.api.timeout.ms=500 > /tmp/intruder.properties
+            castellan topics --bootstrap-server safe-broker-0.{self.domain}:9091 \\
+                --command-config /tmp/intruder.properties --list || echo refused"""
+        self.assertIn("refused", self.client.shell(script))
+        self.wait_for_log("safe-broker-0", "castellan", "CN=client")
+
+    def check_rotation(self):
+        broker = kubelet.pods["safe-broker-0"]
+        renewed = self.set_certificate("PUT")
+        self.set_secret("users", admin="second")
+        self.wait(lambda: self.presented_certificate(broker.name) == renewed.der, "the new certificate is in use")
+        self.wait(lambda: not self.log_in_as("guest", "guest"), "the deleted user is refused")
+        self.assertFalse(self.log_in_as("admin", "first"))
+        self.assertTrue(self.log_in_as("admin", "second"))
+        self.assertTrue(broker.ready and broker is kubelet.pods[broker.name], "the pod has not restarted")
+
+    def check_monitoring(self):
+        resources = "apis/monitoring.coreos.com/v1/namespaces/safe"
+        groups = api.get(f"{resources}/prometheusrules/safe")["spec"]["groups"]
+        alerts = re.findall(r"- alert: (\w+)", (ROOT / "packaging/monitoring/alerts.yml").read_text())
+        self.assertEqual([rule["alert"] for group in groups for rule in group["rules"] if "alert" in rule], alerts)
+        monitor = api.get(f"{resources}/podmonitors/safe")["spec"]
+        [endpoint] = monitor["podMetricsEndpoints"]
+        selector = ",".join(f"{key}%3D{value}" for key, value in monitor["selector"]["matchLabels"].items())
+        pods = api.get(f"{self.core}/pods?labelSelector={selector}")["items"]
+        self.assertEqual(len(pods), 5)
+        for pod in pods:
+            [port] = [
+                port["containerPort"]
+                for port in pod["spec"]["containers"][0]["ports"]
+                if port["name"] == endpoint["port"]
+            ]
+            self.assertIn(
+                "castellan_uptime_seconds", kubelet.pods[pod["metadata"]["name"]].http_get(port, endpoint["path"])[1]
+            )
+        budget = "apis/policy/v1/namespaces/safe/poddisruptionbudgets/safe-controller"
+        self.wait(lambda: api.get(budget)["status"]["disruptionsAllowed"] == 1, "one controller may be evicted")
+
+    def test_sasl_without_tls_and_node_ports(self):
+        cluster_id = "castellanTestCluster01"
+        sasl = {"usersSecretName": "users", "nodeSecretName": "node"}
+        self.begin("plain", replicaCount=2, clusterId=cluster_id, sasl=sasl, external={"type": "NodePort"})
+        self.bootstrap = "plain.plain.svc.cluster.local:9092"
+        self.set_secret("users", "POST", admin="secret")
+        self.set_secret("node", "POST", password="between-nodes")
+        self.helm("install")
+        self.wait_for_rollout()
+        self.start_client()
+        self.wait(lambda: self.log_in_as("admin", "secret"), "the user is set")
+        self.assertEqual(self.quorum()[0], cluster_id)
+        port = api.get(f"{self.core}/services/plain-1-external")["spec"]["ports"][0]["nodePort"]
+        self.assertIn(
+            f"EXTERNAL://192.0.2.1:{port}",
+            self.tool("configs", "--describe --all --entity-type brokers --entity-name 1"),
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()
