@@ -3,10 +3,10 @@
 
 // Disk space, the limit on open files, and whether the cluster has enough brokers for its replication settings.
 
-#include <sys/resource.h>
 #include <sys/statvfs.h>
 
 #include "tools/doctor/checks.h"
+#include "tools/doctor/open_files.h"
 
 namespace castellan::cli::doctor {
 namespace {
@@ -35,15 +35,14 @@ void check_disk(const std::string& directory, const io::FileSystem& files, Repor
                  remedy);
 }
 
-// The node raises its soft limit to the hard limit.
 void check_open_files(const Subject& subject, Report& report) {
   const uint64_t needed = open_files_base + open_files_per_partition * subject.partitions;
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max >= needed) return;
+  const OpenFilesLimit limit = open_files_limit(subject.locked_directories);
+  if (limit.value >= needed) return;
   report.warning(
       "file-limit",
-      fmt::format("The hard limit on open files (ulimit -Hn) is {}. A node with {} partitions should have at least {}",
-                  limit.rlim_max, subject.partitions, needed),
+      fmt::format("The limit on open files (ulimit -Hn) of {} is {}. A node with {} partitions should have at least {}",
+                  limit.owner, limit.value, subject.partitions, needed),
       "Raise it to 100000 with LimitNOFILE in the systemd unit, or with --ulimit nofile for a container");
 }
 

@@ -4,8 +4,11 @@
 
 import shutil
 import socket
+import socketserver
+import struct
 import subprocess
 import sys
+import threading
 import unittest
 from pathlib import Path
 
@@ -36,6 +39,19 @@ def plain_login(password):
             f'{secure.PLAIN} username="node" password="{password}" user_node="{password}";'
         ),
     }
+
+
+class BrokerWithZooKeeper(socketserver.StreamRequestHandler):
+    """Responds to ApiVersions 3 without features, and to Metadata 4 with itself and no topic."""
+
+    def handle(self):
+        while size := self.rfile.read(4):
+            key, _, correlation = struct.unpack_from(">hhi", self.rfile.read(int.from_bytes(size, "big")))
+            host, port = self.server.server_address
+            versions = struct.pack(">hb" + "hhhb" * 2 + "ib", 0, 3, 3, 4, 4, 0, 18, 0, 3, 0, 0, 0)
+            metadata = struct.pack(">iiih9sihhii", 0, 1, 1, 9, host.encode(), port, -1, -1, 1, 0)
+            body = versions if key == 18 else metadata
+            self.wfile.write(struct.pack(">ii", len(body) + 4, correlation) + body)
 
 
 class WithPeers(DoctorCase):
@@ -200,6 +216,23 @@ class Broken(WithPeers):
         node = self.node({"unstable.feature.versions.enable": "true"}, formatted=False)
         format_node(node, "--standalone", "--release-version", "4.5-IV0")
         self.assert_finds(["--bootstrap-server", node.start().bootstrap], "error feature-level", "metadata.version")
+
+    def test_a_cluster_with_zookeeper(self):
+        server = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), BrokerWithZooKeeper))
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        self.addCleanup(server.shutdown)
+        target = ["--bootstrap-server", f"127.0.0.1:{server.server_address[1]}"]
+        self.assert_finds(target, "error kafka-version", "Broker 1 uses ZooKeeper", also=["incomplete"])
+
+    def test_brokers_with_different_inter_broker_listeners(self):
+        node = self.node().start()
+        broker = self.joining(node)
+        for key in ("listeners", "advertised.listeners", "listener.security.protocol.map"):
+            broker.properties[key] = broker.properties[key].replace("PLAINTEXT", "INTERNAL", 1)
+        broker.properties["inter.broker.listener.name"] = "INTERNAL"
+        broker.start()
+        self.wait_until_found(node, "listener")
+        self.assert_finds(node, "error listener", "Broker 7 has no listener PLAINTEXT")
 
     def test_a_voter_that_never_started(self):
         first, second, _ = self.quorum(start=False).controllers

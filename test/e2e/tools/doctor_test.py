@@ -240,6 +240,12 @@ class Directories(DoctorCase):
     def test_a_low_file_limit(self):
         self.assert_finds(self.node(), "warning file-limit", "1024", prefix=["prlimit", "--nofile=1024:1024"])
 
+    def test_the_file_limit_of_a_running_node_counts(self):
+        low = ["prlimit", "--nofile=1024:1024"]
+        node = self.node().start(prefix=low)
+        self.assert_finds(node, "warning file-limit", f"process {node.process.pid} is 1024")
+        self.assertEqual(self.findings(node.restart(), prefix=low), [])
+
 
 class Security(DoctorCase):
     def setUp(self):

@@ -223,6 +223,9 @@ class CombinedNodes(Release):
         refusal = self.helm("upgrade", check=False, replicaCount=3)
         self.assertNotEqual(refusal.returncode, 0)
         self.assertIn("Broker 4 still holds 3 replicas", refusal.stdout + refusal.stderr)
+        rollback = api.helm("rollback", "life", "2", "-n", "life", check=False)
+        self.assertIn("Broker 4 still holds 3 replicas", rollback.stdout + rollback.stderr)
+        api.helm("rollback", "life", "3", "-n", "life")  # Helm has left the release pending
         scale = "apis/apps/v1/namespaces/life/statefulsets/life/scale"
         with self.assertRaisesRegex(ApiError, "Scale down with helm upgrade"):
             api.request("PATCH", scale, {"spec": {"replicas": 4}})
@@ -230,7 +233,7 @@ class CombinedNodes(Release):
 
     def shrink(self):
         """By the commands that the refusal has printed."""
-        [hook] = [
+        [hook, _] = [
             pod for name, pod in kubelet.pods.items() if "check-scale" in name and "refused" in pod.log("check-scale")
         ]
         *move, verify = re.findall(r"(?m)^  (.*)", hook.log("check-scale").replace("HOST:PORT", self.bootstrap))
