@@ -44,15 +44,15 @@ TEST(Broker, counts_records_bytes_and_refusals) {
   const Bytes batch = batch_of({"a", "b"});
   test.call<wire::ProduceResponse>(produce("t", 0, batch), 9);
   test.call<wire::ProduceResponse>(produce("t", 7, batch), 9);
-  EXPECT_EQ(metrics.messages_in.value(), 2u);
-  EXPECT_EQ(metrics.bytes_in.value(), batch.size());
-  EXPECT_EQ(metrics.produce_requests.value(), 2u);
-  EXPECT_EQ(metrics.failed_produce_requests.value(), 1u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::messages_in), 2u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::bytes_in), batch.size());
+  EXPECT_EQ(metrics.total(store::TopicMetrics::produce_requests), 2u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::failed_produce_requests), 1u);
   test.call<wire::FetchResponse>(fetch("t", 0, 0), 12);
   test.call<wire::FetchResponse>(fetch("t", 0, 9), 12);
-  EXPECT_EQ(metrics.bytes_out.value(), batch.size());
-  EXPECT_EQ(metrics.fetch_requests.value(), 2u);
-  EXPECT_EQ(metrics.failed_fetch_requests.value(), 1u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::bytes_out), batch.size());
+  EXPECT_EQ(metrics.total(store::TopicMetrics::fetch_requests), 2u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::failed_fetch_requests), 1u);
 }
 
 TEST(Broker, a_fetch_at_the_end_waits_until_data_comes) {

@@ -17,6 +17,8 @@ class Metrics {
  public:
   explicit Metrics(metrics::Registry& registry);
 
+  uint64_t total(store::TopicMetrics::Kind kind) const { return totals_[kind]->value(); }
+
   // `partition` is null where this broker has none. Only the total is counted then.
   void count_appended(const store::Partition& partition, int64_t records, int64_t bytes);
   void count_produce(const store::Partition* partition, int16_t error, size_t bytes);
