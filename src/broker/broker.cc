@@ -262,7 +262,6 @@ void Broker::update_metrics(std::function<void(MetricsSample)> done) {
   quotas_->update_metrics();
   queues_->update_metrics();
   replication_->update_metrics();
-  groups_->update_metrics();
   sample_metrics(*this, *compaction_, std::move(done));
 }
 

@@ -38,6 +38,11 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
           [self = shared_from_this(), next = at->first] { self->read_partitions(next); });
     }
     read_totals();
+    broker_.groups().update_metrics([self = shared_from_this()] { self->read_lag(); });
+  }
+
+ private:
+  void read_lag() {
     if (sample_.max_series == 0) return done_(std::move(sample_));
     broker_.groups().collect_lag([self = shared_from_this()](coordinator::GroupOffsets offsets) {
       self->sample_.groups = std::move(offsets);
@@ -45,7 +50,6 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
     });
   }
 
- private:
   void read(const Partition& partition, Now now) {
     MetricsSample::Replica replica{.index = partition.index(), .online = !partition.offline()};
     ++partitions_;

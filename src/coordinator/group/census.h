@@ -24,6 +24,7 @@ struct Census {
   std::map<std::pair<GroupType, std::string_view>, size_t> groups;  // by type and state
   size_t offsets = 0;
   Activity activity;
+  int32_t next_partition = 0;  // the shards before it are counted
 };
 
 }  // namespace castellan::group

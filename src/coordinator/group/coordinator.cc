@@ -71,14 +71,20 @@ Result<GroupPointer> Coordinator::committed_group(const std::string& id) const {
   return shard->committed().find(id);
 }
 
-Census Coordinator::take_census() {
-  Census census{.activity = std::exchange(activity_, {})};
-  for (const auto& [partition, shard] : shards_.active()) {
-    for (const auto& [id, group] : shard->state().groups()) ++census.groups[{type_of(*group), state_of(*group)}];
-    for (const auto& [id, topics] : shard->state().offsets().all())
+bool Coordinator::take_census(Census& census) {
+  constexpr size_t groups_per_call = 500;
+  size_t counted = 0;
+  for (auto at = shards_.active().lower_bound(census.next_partition); at != shards_.active().end(); ++at) {
+    census.next_partition = at->first;
+    if (counted >= groups_per_call) return false;
+    const State& state = at->second->state();
+    for (const auto& [id, group] : state.groups()) ++census.groups[{type_of(*group), state_of(*group)}];
+    for (const auto& [id, topics] : state.offsets().all())
       for (const auto& [name, offsets] : topics) census.offsets += offsets.size();
+    counted += state.groups().size();
   }
-  return census;
+  census.activity = std::exchange(activity_, {});
+  return true;
 }
 
 uint64_t Coordinator::begin(const ApiRequest& request, ApiResponseBody response) {

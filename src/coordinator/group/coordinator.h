@@ -90,7 +90,8 @@ class Coordinator {
   Result<void> check_enabled(GroupType type) const;
   // What is committed of a group, null when there is none. NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS.
   Result<GroupPointer> committed_group(const std::string& id) const;
-  Census take_census();
+  // Counts some more shards. False when shards are left for another call.
+  bool take_census(Census& census);
   const runtime::Shards<Shard>::ByPartition& active_shards() const { return shards_.active(); }
 
   // For groups that an earlier release kept in another partition; strays.cc.

@@ -15,7 +15,7 @@
 namespace castellan::coordinator {
 namespace {
 
-constexpr size_t offsets_per_slice = 1000;
+constexpr size_t offsets_per_slice = 250;
 constexpr size_t ends_per_request = 1000;
 
 using WantedEnd = std::pair<const image::Topic*, int32_t>;

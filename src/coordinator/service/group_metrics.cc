@@ -6,10 +6,11 @@
 #include "common/metrics/registry.h"
 #include "common/metrics/table.h"
 #include "coordinator/service/groups.h"
+#include "replica/manager/context.h"
 
 namespace castellan::coordinator {
 
-void Groups::update_metrics() {
+void Groups::update_metrics(std::function<void()> done, group::Census census) {
   using enum group::GroupType;
   struct Protocol {
     group::GroupType type;
@@ -35,8 +36,9 @@ void Groups::update_metrics() {
        metric::kafka_server_groupcoordinatormetrics_streams_group_rebalance_total,
        {"Empty", "NotReady", "Assigning", "Reconciling", "Stable", "Dead"}},
   };
-  if (!coordinator_) return;
-  group::Census census = coordinator_->take_census();
+  if (!coordinator_) return done();
+  if (!coordinator_->take_census(census))
+    return context_.loop.post([this, done = std::move(done), census] { update_metrics(done, census); });
   for (const Protocol& protocol : protocols) {
     double all = 0;
     for (const std::string& state : protocol.states) {
@@ -54,6 +56,7 @@ void Groups::update_metrics() {
   registry_.counter(metric::kafka_server_groupcoordinatormetrics_offset_deletion_total).add(activity.offset_deletions);
   registry_.counter(metric::kafka_server_groupcoordinatormetrics_offset_expiration_total)
       .add(activity.offset_expirations);
+  done();
 }
 
 void Groups::collect_lag(GroupLag::Done done) {

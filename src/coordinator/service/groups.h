@@ -42,8 +42,8 @@ class Groups : public Runtime {
   // For what is only read, and answered at once.
   const group::Coordinator& coordinator() const { return *coordinator_; }
   FormerCoordinators& former_coordinators() { return former_coordinators_; }
-  // group_metrics.cc
-  void update_metrics();
+  // group_metrics.cc. Both work in slices, and call `done` at the end.
+  void update_metrics(std::function<void()> done, group::Census census = {});
   void collect_lag(GroupLag::Done done);
 
  private:

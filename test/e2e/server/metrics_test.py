@@ -10,6 +10,7 @@ import unittest
 
 from lib import acls, wire
 from lib.cluster import Cluster
+from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.page_stage import commit
 from lib.paths import ROOT
@@ -147,6 +148,15 @@ class OneNode(MetricsCase):
                 self.assertLess(max(map(len, sums)), 400)
                 self.assertEqual(sum(name.startswith("kafka_consumergroup_lag{") for name in values), 5 * 700)
                 self.assertEqual(values["kafka_server_replicamanager_partitioncount"], 705)
+
+    def test_more_groups_than_one_slice_holds_are_counted_once(self):
+        self.node.create_topic("t")
+        commit([self.node], "first", "t", [0])
+        topics = [{"Name": "t", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 0}]}]
+        for number in range(1200):
+            ask(self.client, "OffsetCommit", 8, GroupId=f"g{number}", Topics=topics)
+        names = 'group_count{protocol="classic"}', "offset_count", "offset_commit_total"
+        self.expect(self.node, {f"kafka_server_groupcoordinatormetrics_{name}": 1201 for name in names})
 
     def test_syncs_compaction_and_free_space_are_reported_with_documented_labels(self):
         configs = {"cleanup.policy": "compact", "segment.ms": "1", "flush.messages": "1"}

@@ -185,7 +185,7 @@ void FuzzDriver::administer(Client& client) {
       (void)describe(*coordinator_, wire::ConsumerGroupDescribeRequest{{group}});
       (void)describe(*coordinator_, wire::ShareGroupDescribeRequest{{group}});
       (void)describe(*coordinator_, wire::StreamsGroupDescribeRequest{{group}});
-      (void)coordinator_->take_census();
+      for (Census census; !coordinator_->take_census(census);) continue;
   }
 }
 
