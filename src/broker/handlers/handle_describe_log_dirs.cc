@@ -20,6 +20,12 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
       for (const int32_t index : topic.partitions) wanted.emplace(topic.topic, index);
     }
   }
+  // A request for some partitions does not visit all of them.
+  std::vector<Partition*> selected;
+  for (const auto& [topic, index] : wanted) selected.push_back(broker.partitions().find(topic, index).partition);
+  if (!body.topics) {
+    for (const auto& [id, partition] : broker.partitions().all()) selected.push_back(partition.get());
+  }
   wire::DescribeLogDirsResponse response;
   for (const auto& directory : broker.partitions().directories().all()) {
     auto& result = response.results.emplace_back();
@@ -36,10 +42,8 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
       }
     }
     std::map<std::string, std::vector<Partition*>> by_topic;
-    for (const auto& [id, partition] : broker.partitions().all()) {
-      if (partition->offline() || partition->directory() != directory->path) continue;
-      if (body.topics && !wanted.contains({partition->topic(), partition->index()})) continue;
-      by_topic[partition->topic()].push_back(partition.get());
+    for (Partition* partition : selected) {
+      if (partition && !partition->offline() && partition->directory() == directory->path) by_topic[partition->topic()].push_back(partition);
     }
     std::map<std::string, std::vector<std::pair<Partition*, log::Log*>>> moving;
     for (const auto& [id, move] : broker.moves().all()) {

@@ -137,7 +137,10 @@ void GroupSurvey::ask_members(NodeId broker, Request request, int16_t highest_ve
       Group* group = listed_by(broker, described.group_id);
       if (!group || is_refused(broker, "members", described.error_code)) continue;
       auto& members = group->members.emplace();
-      for (const auto& one : described.members) members.push_back({one.member_id, one.client_id, one.client_host});
+      for (const auto& one : described.members) {
+        members.push_back(
+            {one.member_id, one.client_id, one.client_host, assignment_of(*round_.result.image, described, one)});
+      }
       std::ranges::sort(members, {}, &Group::Member::id);
     }
   });
@@ -183,8 +186,25 @@ void GroupSurvey::ask_about(NodeId broker, const std::string& type, const Names&
   ask_offsets<Committed, OffsetFetchRequest>(broker, names, {9});  // the last version that names topics
 }
 
+void GroupSurvey::note_owners(Group& group) const {
+  if (!group.members) return;
+  std::map<std::pair<const image::Topic*, int32_t>, size_t> places;
+  for (const auto& at : group.positions) places.try_emplace({at.topic, at.partition}, &at - group.positions.data());
+  for (size_t member = 0; member < group.members->size(); ++member) {
+    for (const auto& [name, indexes] : (*group.members)[member].assignment) {
+      const image::Topic* topic = round_.result.image->topics.by_name(name);
+      for (const int32_t index : indexes) {
+        const auto [place, is_new] = places.try_emplace({topic, index}, group.positions.size());
+        if (is_new) group.positions.push_back({.topic = topic, .partition = index});
+        group.positions[place->second].owners.push_back(member);
+      }
+    }
+  }
+}
+
 void GroupSurvey::ask_ends() {
-  for (const auto& [id, group] : round_.groups) {
+  for (auto& [id, group] : round_.groups) {
+    note_owners(group);
     for (const auto& position : group.positions) round_.ends[{position.topic, position.partition}] = -1;
   }
   std::map<NodeId, size_t> counts;
@@ -218,13 +238,14 @@ void GroupSurvey::ask_ends() {
 void GroupSurvey::sum_up(Group& group) const {
   for (auto& at : group.positions) {
     at.end = round_.ends.at({at.topic, at.partition});
+    if (at.offset < 0) continue;
     // A share group is done with records behind its offset too; its coordinator has counted them.
     if (group.type != "share" && at.end >= 0) at.lag = std::max<int64_t>(0, at.end - at.offset);
     if (at.lag < 0) group.complete = false;
     else group.lag = saturating_add(std::max<int64_t>(0, group.lag), at.lag);
   }
   std::ranges::sort(group.positions, {}, [](const Group::Position& at) {
-    return std::tuple(at.lag < 0 ? INT64_MIN : -at.lag, std::string_view(at.topic->name), at.partition);
+    return std::tuple(at.offset < 0, at.lag < 0 ? INT64_MIN : -at.lag, std::string_view(at.topic->name), at.partition);
   });
 }
 

@@ -12,6 +12,7 @@
 
 #pragma once
 
+#include "server/web_ui/assignments.h"
 #include "server/web_ui/contacts.h"
 #include "server/web_ui/facts.h"
 
@@ -21,6 +22,7 @@ namespace castellan::page {
 struct Group {
   struct Member {
     std::string id, client_id, host;
+    Assignment assignment;
   };
   struct Position {
     const image::Topic* topic = nullptr;  // in Groups::image
@@ -28,12 +30,13 @@ struct Group {
     int64_t offset = -1;  // committed; of a share group the start offset
     int64_t end = -1;
     int64_t lag = -1;
+    std::vector<size_t> owners;  // in `members`; several only in a share group
   };
 
   std::string id, type, state;
   NodeId coordinator = no_node;
   std::optional<std::vector<Member>> members;
-  std::vector<Position> positions;  // those of unknown lag first, then the greatest
+  std::vector<Position> positions;  // those of unknown lag first, then the greatest, then those without an offset
   int64_t lag = -1;                 // of the positions where it is known
   bool complete = false;            // that is all of them
 };
@@ -82,6 +85,8 @@ class GroupSurvey {
   void ask_members(NodeId broker, Request request, int16_t highest_version);
   template <class Response, class Request>
   void ask_offsets(NodeId broker, const Names& names, Contacts::Terms terms);
+  // Also adds the assigned partitions that have no offset.
+  void note_owners(Group& group) const;
   void ask_ends();
   void sum_up(Group& group) const;
   void finish();

@@ -45,6 +45,11 @@ Result<Query> Query::parse(std::string_view text) {
     const std::string value = unescaped(pair);
     if (name == "topics") query.topics = upper_case(value);
     if (name == "groups") query.groups = upper_case(value);
+    if (name == "sort" && !value.empty()) {
+      if (value != "size" && value != "rate")
+        return fail(ErrorCode::INVALID_REQUEST, "sort={}: give size or rate", value);
+      query.sort = value == "size" ? Sort::size : Sort::rate;
+    }
     if (name == "open") query.open.insert(value);
     if (name.starts_with(from_prefix)) {
       const auto row = parse_number<size_t>(value);

@@ -3,7 +3,7 @@
 
 // Which part of the cluster a viewer has on the screen: the query of state.json. Pure.
 //
-//   topics=orders&groups=&from.topics=50&open=KEY&open=KEY&from.KEY=100
+//   topics=orders&groups=&sort=size&from.topics=50&open=KEY&open=KEY&from.KEY=100
 
 #pragma once
 
@@ -16,7 +16,9 @@ namespace castellan::page {
 
 struct Query {
   static constexpr size_t max_open = 10;
+  enum class Sort : uint8_t { problems, size, rate };
 
+  Sort sort = Sort::problems;          // of the topics
   std::string topics, groups;          // what their names contain, in upper case
   std::set<std::string> open;          // the keys of rows whose details are wanted
   std::map<std::string, size_t> from;  // the first row of each list, by the list's key

@@ -52,5 +52,12 @@ TEST(Query, the_number_of_open_rows_is_limited) {
   EXPECT_EQ(query.error().code, ErrorCode::INVALID_REQUEST);
 }
 
+TEST(Query, topics_are_sorted_by_problems_unless_size_or_rate_is_given) {
+  EXPECT_EQ(Query::parse("sort=")->sort, Query::Sort::problems);
+  EXPECT_EQ(Query::parse("sort=size")->sort, Query::Sort::size);
+  EXPECT_EQ(Query::parse("sort=rate")->sort, Query::Sort::rate);
+  EXPECT_EQ(Query::parse("sort=age").error().message, "sort=age: give size or rate");
+}
+
 }  // namespace query_test
 }  // namespace castellan::page

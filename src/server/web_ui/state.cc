@@ -3,52 +3,12 @@
 
 #include "server/web_ui/state.h"
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/address_text.h"
-#include "common/base/upper_case.h"
 #include "metadata/authorizer/authorizer.h"
+#include "server/web_ui/state_parts.h"
 
 namespace castellan::page {
 namespace {
-
-using Json = nlohmann::json;
-
-constexpr size_t window_rows = 25, max_text_bytes = 300, max_notes = 10;
-
-std::string clipped(const std::string& text) {
-  if (text.size() <= max_text_bytes) return text;
-  size_t end = max_text_bytes;
-  while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // not within a character
-  return text.substr(0, end) + "…";
-}
-
-bool matches(const std::string& name, const std::string& filter) {
-  return filter.empty() || upper_case(name).contains(filter);
-}
-
-// The part of a list that the query asks for; the last one when the list has become shorter than that.
-Json window(const Query& query, const std::string& key, size_t count, const std::function<Json(size_t)>& row) {
-  const auto asked = query.from.find(key);
-  size_t from = asked == query.from.end() || count == 0 ? 0 : asked->second;
-  if (from > 0 && from >= count) from = (count - 1) / window_rows * window_rows;
-  Json rows = Json::array();
-  for (size_t at = from; at < std::min(count, from + window_rows); ++at) rows.push_back(row(at));
-  return {{"key", key}, {"count", count}, {"from", from}, {"step", window_rows}, {"rows", std::move(rows)}};
-}
-
-Json ids_json(std::span<const NodeId> nodes) {
-  Json ids = Json::array();
-  for (const NodeId node : nodes) ids.push_back(node.value);
-  return ids;
-}
-
-Json trouble_json(const Trouble& trouble) {
-  return {{"offline", trouble.offline},
-          {"under_min_isr", trouble.under_min_isr},
-          {"under_replicated", trouble.under_replicated},
-          {"reassigning", trouble.reassigning}};
-}
 
 std::string_view state_of(const Standing& standing, const image::BrokerRegistration* broker, bool is_voter) {
   // A controller stays registered after it was taken out of the quorum.
@@ -100,42 +60,8 @@ Json nodes_json(const Watch& watch) {
   return nodes;
 }
 
-Json partitions_json(const TopicHealth::Row& row, const Query& query, const std::string& key) {
-  std::map<Trouble, std::vector<int32_t>, std::greater<>> by_trouble;
-  for (const auto& [index, one] : row.topic->partitions) by_trouble[trouble_of(one, row.min_isr)].push_back(index);
-  std::vector<int32_t> order;
-  for (const auto& [trouble, indexes] : by_trouble) order.insert(order.end(), indexes.begin(), indexes.end());
-  return window(query, key, order.size(), [&](size_t at) -> Json {
-    const image::Partition& partition = *row.topic->partition(order[at]);
-    return {{"partition", order[at]},
-            {"leader", partition.leader().value},
-            {"replicas", ids_json(partition.replicas())},
-            {"isr", ids_json(partition.isr())},
-            {"trouble", trouble_json(trouble_of(partition, row.min_isr))}};
-  });
-}
-
-Json topics_json(const TopicHealth& health, const Query& query) {
-  std::vector<const TopicHealth::Row*> shown;
-  for (const auto& row : health.rows) {
-    if (matches(row.topic->name, query.topics)) shown.push_back(&row);
-  }
-  Json topics = window(query, "topics", shown.size(), [&](size_t at) {
-    const TopicHealth::Row& row = *shown[at];
-    const std::string key = row.topic->id.value.text();
-    Json topic = {{"key", key},
-                  {"name", clipped(row.topic->name)},
-                  {"partitions", row.topic->partitions.size()},
-                  {"replication_factor", row.replication_factor},
-                  {"min_isr", std::min(row.min_isr, row.replication_factor)},
-                  {"trouble", trouble_json(row.trouble)}};
-    if (query.open.contains(key)) topic["details"] = partitions_json(row, query, key);
-    return topic;
-  });
-  topics["total"] = health.rows.size();
-  topics["partitions"] = health.image->topics.partition_count;
-  topics["trouble"] = trouble_json(health.trouble);
-  return topics;
+Json member_json(const Group::Member& member) {
+  return {{"id", clipped(member.id)}, {"client_id", clipped(member.client_id)}, {"host", clipped(member.host)}};
 }
 
 Json group_json(const Group& group, const Query& query) {
@@ -150,14 +76,22 @@ Json group_json(const Group& group, const Query& query) {
               {"lag", group.lag},
               {"complete", group.complete}};
   if (!query.open.contains(key)) return row;
-  row["details"]["positions"] = window(query, key, group.positions.size(), [&](size_t at) -> Json {
-    const auto& [topic, partition, offset, end, lag] = group.positions[at];
-    return {{"topic", clipped(topic->name)}, {"partition", partition}, {"offset", offset}, {"end", end}, {"lag", lag}};
-  });
   const auto members = group.members ? std::span(*group.members) : std::span<const Group::Member>();
-  row["details"]["members"] = window(query, key + ".members", members.size(), [&](size_t at) -> Json {
-    const auto& [id, client_id, host] = members[at];
-    return {{"id", clipped(id)}, {"client_id", clipped(client_id)}, {"host", clipped(host)}};
+  row["details"]["positions"] = window(query, key, group.positions.size(), [&](size_t at) {
+    const auto& [topic, partition, offset, end, lag, owners] = group.positions[at];
+    Json position = {
+        {"topic", clipped(topic->name)}, {"partition", partition}, {"offset", offset}, {"end", end}, {"lag", lag},
+        {"owners", owners.size()}};
+    if (!owners.empty()) position["owner"] = member_json(members[owners.front()]);
+    return position;
+  });
+  row["details"]["members"] = window(query, key + ".members", members.size(), [&](size_t at) {
+    std::string owned;
+    for (const auto& [topic, indexes] : members[at].assignment)
+      owned += fmt::format("{}{}: {}", owned.empty() ? "" : "; ", topic, fmt::join(indexes, ", "));
+    Json member = member_json(members[at]);
+    member["assignment"] = clipped(owned);
+    return member;
   });
   return row;
 }
@@ -170,10 +104,7 @@ Json groups_json(const Groups& found, const Query& query, MonotonicTime now) {
   Json groups = window(query, "groups", shown.size(), [&](size_t at) { return group_json(*shown[at], query); });
   groups["total"] = found.rows.size();
   groups["age_ms"] = (now - found.begun) / std::chrono::milliseconds(1);
-  Json& notes = groups["notes"] = Json::array();
-  for (const auto& note : found.notes) {
-    if (notes.size() < max_notes) notes.push_back(clipped(note));
-  }
+  groups["notes"] = notes_json(found.notes);
   return groups;
 }
 
@@ -195,7 +126,9 @@ std::string state_json(const Watch& watch, const Query& query, MonotonicTime now
                       {"doubts", facts.doubts},
                       {"quorum", quorum},
                       {"nodes", nodes_json(watch)},
-                      {"topics", topics_json(watch.topics(), query)},
+                      {"topics", topics_json(watch.topics(), watch.logs(), query)},
+                      {"storage", storage_json(watch.logs(), query, now)},
+                      {"reassignments", reassignments_json(*facts.image, watch.logs(), query)},
                       {"groups", groups ? groups_json(*groups, query, now) : Json()}};
   return state.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -60,7 +60,10 @@ void Watch::tick(Facts facts, MonotonicTime now) {
   controllers_.tick(facts_.controllers, now);
   if (facts_.leader == no_node) quorum_ = {};
   else if (now >= next_description_) ask_quorum(now);
-  if (facts_.config->is_broker) survey_.tick(facts_, now);
+  if (facts_.config->is_broker) {
+    log_survey_.tick(facts_, now);
+    survey_.tick(facts_, now);
+  }
   if (now >= next_count_ && !topics_.holds_for(*facts_.image)) {
     topics_ = TopicHealth::of(facts_);
     next_count_ = now + pause_per_partition * facts_.image->topics.partition_count;

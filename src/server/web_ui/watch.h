@@ -12,6 +12,7 @@
 #pragma once
 
 #include "server/web_ui/group_survey.h"
+#include "server/web_ui/log_survey.h"
 #include "server/web_ui/topic_health.h"
 
 namespace castellan::page {
@@ -42,6 +43,7 @@ class Watch {
   const Facts& facts() const { return facts_; }
   const TopicHealth& topics() const { return topics_; }
   const std::optional<Groups>& groups() const { return survey_.found(); }
+  const Logs& logs() const { return log_survey_.found(); }
   const QuorumProgress& quorum() const { return quorum_; }
   // The worse of its two listeners'. A broker that this node cannot ask is judged by its fetches of the metadata.
   Standing standing(NodeId node) const;
@@ -52,6 +54,7 @@ class Watch {
   Facts facts_;
   Contacts controllers_, brokers_;
   GroupSurvey survey_{brokers_};
+  LogSurvey log_survey_{brokers_};
   TopicHealth topics_;
   MonotonicTime next_count_;
   QuorumProgress quorum_;

@@ -8,7 +8,7 @@ import json
 import re
 import unittest
 
-from lib import acls, secured_cluster
+from lib import acls, secured_cluster, wire
 from lib.cluster import Member
 from lib.node import Node, wait_until
 from lib.page_stage import commit, state
@@ -62,10 +62,24 @@ class Serving(unittest.TestCase):
         self.assertEqual(numbers({"groups": "ü 3"}), list(range(30, 40)))
         self.assertEqual(numbers({"groups": "none", "from.groups": 25}), [])
 
+    def test_a_topic_that_takes_several_requests_has_its_whole_size(self):
+        self.node.create_topic("wide", 1100)
+        batch = wire.record_batch([(None, b"v")])
+        for partition in 0, 1099:
+            self.node.produce("wide", partition, batch)
+
+        def seen():
+            now = state(self.node, topics="wide")
+            rows = [(row["bytes"], row["records"], row["complete"]) for row in now["topics"]["rows"]]
+            return rows, now["storage"] and now["storage"]["count"]
+
+        wait_until(lambda: seen() == ([(2 * len(batch), 2, True)], 1), 60, seen)
+
     def test_a_bad_query_is_refused_by_name(self):
         for query, status, words in (
             ("from.topics=-1", 400, "from.topics=-1"),
             ("&".join(f"open={key}" for key in range(11)), 400, "10 at most"),
+            ("sort=age", 400, "size or rate"),
             ("&&=&other&topics=%ff%zz%&groups=%4&open=", 200, "cluster_id"),
         ):
             answer = get(self.node, f"/state.json?{query}")
@@ -92,7 +106,7 @@ class Serving(unittest.TestCase):
         with node.connect(timeout=30) as admin:
             acls.grant(admin, "describe group g")
         node.restart(properties={"super.users": None, "castellan.http.page.enable": "true"})
-        for part in "groups", "quorum":
+        for part in "groups", "quorum", "storage":
             wait_until(lambda p=part: "needs Describe on the cluster" in str(state(node)[p]), 60, f"a note in {part}")
         self.assertEqual(node.stop(), 0)
 

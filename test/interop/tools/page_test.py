@@ -5,7 +5,6 @@
 # Runs alone: a node's death is to be on the screen within two seconds.
 
 import http.server
-import json
 import re
 import signal
 import threading
@@ -19,13 +18,12 @@ from lib.cluster import Cluster
 from lib.group_members import Member, settle
 from lib.live_groups import KINDS, PATIENT
 from lib.messages import ask
-from lib.node import Node, wait_until
+from lib.node import Node
+from lib.page_case import HOSTILE, PageCase, url_of
 from lib.page_stage import commit, plant_topic
 from lib.quorum import Broker, Controller
 from lib.transactions import GROUP, node_of
 from lib.watching import watched
-
-HOSTILE = "</td>\"'><img src=x onerror=alert(1)><script>alert(2)</script>"
 
 
 class Proxy(http.server.BaseHTTPRequestHandler):
@@ -44,10 +42,6 @@ class Proxy(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
-
-
-def url_of(node):
-    return f"http://127.0.0.1:{node.http_port}/"
 
 
 def start_all_roles(cluster):
@@ -80,7 +74,7 @@ def start_all_roles(cluster):
     secured_cluster.start(cluster)
 
 
-class Page(unittest.TestCase):
+class Page(PageCase):
     @classmethod
     def setUpClass(cls):
         cls.browser = cls.enterClassContext(Browser())
@@ -104,25 +98,10 @@ class Page(unittest.TestCase):
         self.browser.resize(1280, 900)
         self.look_at(url_of(self.first))
 
-    def tearDown(self):
-        self.assertEqual(self.browser.faults, [])
-
     def look_at(self, url):
         if self.browser.run("location.href") != url:
             self.browser.open(url)
         self.see("verdict", "All nodes are up")
-
-    def text(self, section):
-        return " ".join(self.browser.run(f"document.getElementById('{section}').innerText").split())
-
-    def see(self, section, pattern):
-        wait_until(lambda: re.search(pattern, self.text(section)), 60, lambda: f"{pattern} in {self.text(section)}")
-
-    def press(self, section, label):
-        self.see(section, re.escape(label))
-        buttons = f"[...document.querySelectorAll('#{section} button')]"
-        self.browser.run(f"{buttons}.find((button) => button.textContent == {json.dumps(label)}).focus()")
-        self.browser.press_enter()
 
     def assert_shown_in_time(self, node, how, section, pattern, meanwhile=lambda: None):
         """A machine that stalls gets another try."""
@@ -146,7 +125,7 @@ class Page(unittest.TestCase):
 
     def test_broker_that_dies_shows_within_two_seconds_with_what_it_takes_along(self):
         def its_partitions():
-            self.see("topics", "Min ISR unsafe 1 offline .* t 3 under-replicated")
+            self.see("topics", "Records/s unsafe 1 offline 2 1 1 ≥ .* t 3 under-replicated")
             self.see("groups", r"offline partitions is not known.* careless Empty classic \d 0 ≥ 7")
 
         self.assert_shown_in_time(self.cluster.node(4), signal.SIGKILL, "nodes", "4 broker down", its_partitions)
@@ -171,6 +150,7 @@ class Page(unittest.TestCase):
         self.look_at(url_of(controller))
         self.see("topics", "t in sync 3 3 2")
         self.see("groups", "only a controller")
+        self.see("disks", "only a controller")
         self.assert_shown_in_time(self.cluster.node(4), signal.SIGSTOP, "nodes", "4 broker silent")
         self.assert_shown_in_time(controller, signal.SIGKILL, "stale", "does not answer")
 
@@ -187,7 +167,11 @@ class Page(unittest.TestCase):
         self.see("groups", r"Classic Empty classic \d 0 17 .*Streams Stable streams \d 1 6 ")
         self.see("groups", r"Share Stable share \d 1 5 .*Consumer Stable consumer \d 1 3\b")
         self.press("groups", "Consumer")
-        self.see("groups", "t 0 9 10 1 t 1 9 10 1 t 2 9 10 1 .* one raw /127.0.0.1")
+        self.see("groups", "t 0 9 10 1 raw one t 1 9 10 1 raw one t 2 9 10 1 raw one .* one raw /127.0.0.1 t: 0, 1, 2")
+        self.press("groups", "Streams")
+        self.see("groups", "t 2 8 10 2 raw one ")
+        self.press("groups", "Share")
+        self.see("groups", "Start offset .* t 0 2 10 5 raw one ")
 
     def test_focus_selection_and_open_rows_stay_while_rows_change_places(self):
         commit(self.brokers, "mover", "unsafe", [10, 10])
@@ -207,10 +191,10 @@ class Page(unittest.TestCase):
         self.look_at(f"http://127.0.0.1:{proxy.server_port}/ops/kafka/")
         self.browser.run("document.querySelector('[name=topics]').focus()")
         self.browser.call("Input.insertText", text="WID")
-        self.see("topics", "Min ISR wide in sync 30 1 1$")
+        self.see("topics", "Records/s wide in sync 30 1 1 0 B 0 0$")
         self.press("topics", "wide")
         self.press("topics", "Next")
-        self.see("topics", "State 25 1 1 1 in sync .* of 30")
+        self.see("topics", "Records/s 25 1 1 1 in sync .* of 30")
 
     def test_what_an_attacker_has_named_is_text_and_fits_a_phone(self):
         self.see("nodes", re.escape(f"rack {HOSTILE}"))
@@ -228,12 +212,10 @@ class Page(unittest.TestCase):
         self.look_at(url_of(node))
         self.press("topics", HOSTILE)
         self.press("groups", HOSTILE)
-        self.see("groups", re.escape(f"{HOSTILE} /127.0.0.1 bad\ufffd\\u{{0}}\\u{{202e}}") + ".* x{300}…")
+        self.see("groups", re.escape(f"{HOSTILE} /127.0.0.1 none bad\ufffd\\u{{0}}\\u{{202e}}") + ".* x{300}…")
         self.assertEqual(self.browser.run("document.querySelectorAll('main img, main script').length"), 0)
 
-        self.browser.resize(360, 700)
-        too_wide = "[...document.querySelectorAll('html, section')].filter((e) => e.scrollWidth > e.clientWidth).length"
-        self.assertEqual(self.browser.run(too_wide), 0)
+        self.assert_fits_a_phone()
         grounds = set()
         for scheme in "dark", "light":
             self.browser.prefer(scheme)

@@ -7,10 +7,37 @@
 const PERIOD_MS = 400;
 const STALE_AFTER_MS = 1200;
 const GIVE_UP_AFTER_MS = 8000;
-const OPEN_MOST = 10; // Query::open_most
+const OPEN_MOST = 10; // Query::max_open
+const PAGED_MOST = 40;
 
-const filters = document.querySelectorAll("input");
-const view = { open: [], from: new Map(), paused: false };
+// The view, which is also the fragment of the page's address and the query of state.json
+
+const filters = document.querySelectorAll("input, select");
+const view = { open: [], from: new Map(), paused: false, fromLink: false };
+
+const viewAsQuery = () => new URLSearchParams([
+  ...[...filters].map(({ name, value }) => [name, value.trim()]).filter(([, value]) => value),
+  ...view.open.map((key) => ["open", key]),
+  ...[...view.from].filter(([, row]) => row > 0).slice(-PAGED_MOST).map(([key, row]) => [`from.${key}`, row]),
+]);
+
+// Anyone can write a link, so what the node would refuse is dropped.
+function readAddress() {
+  const link = new URLSearchParams(location.hash.slice(1));
+  const isKey = (key) => /^[\w.-]{1,40}$/.test(key);
+  for (const filter of filters) filter.value = (link.get(filter.name) ?? "").slice(0, 250);
+  for (const filter of filters) if (filter.selectedIndex < 0) filter.selectedIndex = 0;
+  view.open = link.getAll("open").filter(isKey).slice(-OPEN_MOST);
+  view.from = new Map([...link]
+    .filter(([name, row]) => name.startsWith("from.") && isKey(name) && /^\d{1,9}$/.test(row))
+    .map(([name, row]) => [name.slice("from.".length), Number(row)]));
+  view.fromLink = view.open.length > 0;
+}
+
+function writeAddress() {
+  const address = Object.assign(new URL(location.href), { hash: viewAsQuery() });
+  if (address.href !== location.href) history.replaceState(null, "", address);
+}
 
 // Descriptions, and the document made to agree with them
 
@@ -69,19 +96,33 @@ const aside = (text) => h("p", { class: "aside" }, text);
 const spelled = (character) => `\\u{${character.codePointAt(0).toString(16)}}`;
 const foreign = (text) => h("bdi", {}, text.replace(/[\p{Cc}\p{Bidi_Control}\u200b\ufeff]/gu, spelled) || "(empty)");
 
+function bytes(value) {
+  if (!(value >= 0)) return "–";
+  const power = Math.min(5, Math.floor(Math.log2(value || 1) / 10));
+  return power ? `${(value / 1024 ** power).toFixed(1)} ${"KMGTP"[power - 1]}iB` : `${value} B`;
+}
+
+const rate = (value) => number(value >= 10 ? Math.round(value) : Math.round(value * 10) / 10);
+const percent = (share) => `${Math.floor(share * 100)} %`;
+
 function ago(ms) {
   if (!(ms >= 0)) return "–";
   if (ms < 1000) return "now";
   return ms < 120000 ? `${Math.round(ms / 1000)} s ago` : `${number(Math.round(ms / 60000))} min ago`;
 }
 
-// A column is [title, classes, cell of a row]; the first one names the row. "wide" ones are left out on a phone.
+// A column is [title, classes, cell of a row]; the first one names the row. On a phone, "wide" ones are left
+// out, and "fold" ones move to a line below their row.
 function table(label, rows, keyOf, columns, detailsOf) {
   const titles = columns.map(([title, kind]) => h("th", { scope: "col", class: kind }, title));
   const cells = (row) => columns.map(([, kind, cell], place) =>
     place ? h("td", { class: kind }, cell(row)) : h("th", { scope: "row", class: kind }, cell(row)));
+  const folded = columns.filter(([, kind]) => kind.includes("fold"));
+  const fold = (row) => folded.map(([title, , cell]) => h("span", {}, `${title} `, cell(row)));
   const body = rows.map((row) => [
     h("tr", { key: keyOf(row) }, cells(row)),
+    folded.length > 0 &&
+      h("tr", { key: `below ${keyOf(row)}`, class: "folded" }, h("td", { colspan: columns.length }, fold(row))),
     row.details &&
       h("tr", { key: `in ${keyOf(row)}`, class: "details" }, h("td", { colspan: columns.length }, detailsOf(row))),
   ]);
@@ -111,7 +152,8 @@ function opener({ key, name, details }) {
   const onclick = () => {
     const others = view.open.filter((open) => open !== key);
     view.open = details ? others : [...others, key].slice(-OPEN_MOST);
-    view.from.delete(key);
+    for (const list of [key, `${key}.members`, `${key}.settings`]) view.from.delete(list);
+    view.fromLink = false;
     setPaused(false);
   };
   return h("button", { class: "opener", "aria-expanded": Boolean(details), onclick }, foreign(name));
@@ -199,7 +241,21 @@ function showTopics({ topics, nodes }) {
     ["In sync", "", (row) =>
       h("span", { class: troublesIn(row.trouble)[0]?.[2] }, row.isr.join(", ") || "none")],
     ["State", "wide", (row) => health(row.trouble, () => "")],
+    ["Start offset", "number fold", (row) => number(row.start)],
+    ["End offset", "number fold", (row) => number(row.end)],
+    ["Size", "number fold", (row) => bytes(row.bytes)],
+    ["Records/s", "number fold", (row) => rate(row.rate)],
   ]);
+  const details = (topic) => [
+    partitions(topic),
+    topic.bytes >= 0 && aside(`All replicas together take ${bytes(topic.bytes_of_all_replicas)}.`),
+    paged("settings", topic.settings, (row) => row.name, [
+      ["Setting", "name", (row) => foreign(row.name)],
+      ["Value", "", (row) => foreign(row.value)],
+    ]),
+    !topic.settings.count && aside("All settings have the broker's defaults."),
+  ];
+  const sum = (topic, value, format) => `${topic.complete || value < 0 ? "" : "≥ "}${format(value)}`;
   show("topics",
     paged("topics", topics, (topic) => topic.key, [
       ["Topic", "name", opener],
@@ -207,8 +263,57 @@ function showTopics({ topics, nodes }) {
       ["Partitions", "number wide", (topic) => number(topic.partitions)],
       ["Replicas", "number wide", (topic) => number(topic.replication_factor)],
       ["Min ISR", "number wide", (topic) => number(topic.min_isr)],
-    ], partitions),
+      ["Size", "number fold", (topic) => sum(topic, topic.bytes, bytes)],
+      ["Records", "number fold", (topic) => sum(topic, topic.records, number)],
+      ["Records/s", "number fold", (topic) => sum(topic, topic.rate, rate)],
+    ], details),
     !topics.count && aside(topics.total ? "No topic matches the filter." : "No topics."));
+}
+
+function showReassignments({ reassignments }) {
+  const progress = ({ copied_bytes: copied, bytes: all }) => {
+    if (copied < 0 || all < 0) return "–";
+    const share = all ? Math.min(1, copied / all) : 1;
+    return [h("progress", { value: share, "aria-label": "Copied" }), percent(share)];
+  };
+  document.getElementById("reassignments").parentNode.hidden = !reassignments.count;
+  show("reassignments",
+    paged("reassignments", reassignments, (row) => `${row.partition} ${row.from} ${row.directory} ${row.topic}`, [
+      ["Topic", "name", (row) => foreign(row.topic)],
+      ["Partition", "number", (row) => `${row.partition}`],
+      ["From", "fold", (row) => row.from.join(", ")],
+      ["To", "fold", ({ to, directory }) => foreign(present([to.join(", "), directory]).join(" "))],
+      ["Size", "number fold", (row) => bytes(row.bytes)],
+      ["Copied", "number", progress],
+    ]));
+}
+
+function showDisks({ storage, is_broker }) {
+  if (!is_broker) return show("disks", aside("This node is only a controller. A broker's page shows sizes and disks."));
+  if (!storage) return show("disks", aside("Asking the brokers…"));
+  const used = ({ online, total_bytes: total, free_bytes: free }) => {
+    if (!online) return badge("offline", "bad");
+    if (total <= 0 || free < 0) return "–";
+    const value = 1 - free / total;
+    return [h("meter", { value, low: 0.75, high: 0.9, optimum: 0, "aria-label": "Used" }), percent(value)];
+  };
+  show("disks",
+    storage.notes.map(note),
+    paged("disks", storage, (disk) => `${disk.broker} ${disk.path}`, [
+      ["Broker", "", (disk) => `${disk.broker}`],
+      ["Log directory", "name", (disk) => foreign(disk.path)],
+      ["Logs", "number fold", (disk) => bytes(disk.online ? disk.log_bytes : -1)],
+      ["Free", "number fold", (disk) => bytes(disk.free_bytes)],
+      ["Capacity", "number fold", (disk) => bytes(disk.total_bytes)],
+      ["Used", "number", used],
+    ]),
+    storage.age_ms > 3000 && aside(`Sizes and offsets were asked ${ago(storage.age_ms)}.`));
+}
+
+function ownerOf({ owner, owners }) {
+  if (!owner) return "none";
+  const others = owners > 1 && h("small", {}, `and ${counted(owners - 1, "other member")}`);
+  return [foreign(owner.client_id), h("small", {}, foreign(owner.id)), others];
 }
 
 function groupDetails({ type, complete, details: { positions, members } }) {
@@ -216,15 +321,17 @@ function groupDetails({ type, complete, details: { positions, members } }) {
     paged("offsets", positions, (row) => `${row.partition} ${row.topic}`, [
       ["Topic", "name", (row) => foreign(row.topic)],
       ["Partition", "number", (row) => `${row.partition}`],
-      [type === "share" ? "Start offset" : "Committed", "number wide", (row) => number(row.offset)],
-      ["Log end", "number wide", (row) => number(row.end)],
+      [type === "share" ? "Start offset" : "Committed", "number fold", (row) => number(row.offset)],
+      ["Log end", "number fold", (row) => number(row.end)],
       ["Lag", "number", (row) => number(row.lag)],
+      ["Owner", "name", ownerOf],
     ]),
     !positions.count && aside(complete ? "No offsets." : "Its offsets are not known."),
     paged("members", members, (member) => member.id, [
       ["Member", "name", (member) => foreign(member.id)],
       ["Client", "", (member) => foreign(member.client_id)],
       ["Host", "", (member) => foreign(member.host)],
+      ["Partitions", "fold", ({ assignment }) => (assignment ? foreign(assignment) : "none")],
     ]),
   ];
 }
@@ -248,6 +355,9 @@ function showGroups({ groups, is_broker, has_authorizer }) {
     groups.age_ms > 3000 && aside(`Asked ${ago(groups.age_ms)}.`));
 }
 
+const SECTIONS =
+  [showVerdict, showSummary, showNodes, showQuorum, showReassignments, showTopics, showGroups, showDisks];
+
 // Asking
 
 let timer;
@@ -262,11 +372,7 @@ function showStale() {
 }
 
 async function fetchState() {
-  const query = new URLSearchParams([
-    ...[...filters].map(({ name, value }) => [name, value.trim()]),
-    ...view.open.map((key) => ["open", key]),
-    ...[...view.from].map(([key, row]) => [`from.${key}`, row]),
-  ]);
+  const query = viewAsQuery();
   // The page's own address may hold a proxy's password, which fetch refuses.
   const address = Object.assign(new URL(`state.json?${query}`, location.href), { username: "", password: "" });
   const answer = await fetch(address, { signal: AbortSignal.timeout(GIVE_UP_AFTER_MS) });
@@ -288,21 +394,31 @@ async function refresh() {
   answeredAt = new Date();
   show("stale");
   show("cluster", `cluster ${state.cluster_id} · metadata ${state.metadata_version} · seen from node ${state.node}`);
-  for (const section of [showVerdict, showSummary, showNodes, showQuorum, showTopics, showGroups]) section(state);
+  for (const section of SECTIONS) section(state);
+  const opened = view.fromLink && document.querySelector(".opener[aria-expanded=true]");
+  if (!opened) return;
+  opened.scrollIntoView({ block: "center" });
+  view.fromLink = false;
 }
 
 function setPaused(paused) {
   view.paused = paused;
+  writeAddress();
   show("pause", paused ? `Paused at ${new Date().toLocaleTimeString()}. Resume` : "Pause");
   refresh();
 }
 
 for (const filter of filters) {
   filter.oninput = () => {
-    view.from.delete(filter.name);
+    view.from.delete(filter.name === "sort" ? "topics" : filter.name);
     setPaused(false);
   };
 }
 document.getElementById("pause").onclick = () => setPaused(!view.paused);
 document.onvisibilitychange = () => view.paused || refresh();
+window.onhashchange = () => {
+  readAddress();
+  setPaused(false);
+};
+readAddress();
 refresh();
