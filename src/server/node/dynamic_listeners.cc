@@ -50,8 +50,12 @@ void DynamicListeners::begin_change() {
   worker_->run([this, plan = std::move(plan), settings = wanted_, open = open_]() mutable {
     plan.errors = parts_.security.reconfigure(plan.of_broker, settings);
     for (const config::Listener& listener : plan.of_broker) {
-      if (!has_listener(open, listener) && parts_.security.secures(listener))
+      if (!has_listener(open, listener) && parts_.security.secures(listener) && !must_stay_closed(plan, listener.name))
         plan.addresses[listener.name] = addresses_to_bind(listener.host);
+    }
+    for (const config::Listener& listener : open) {
+      if (plan.addresses.contains(listener.name) && config::has_fixed_address(*parts_.file, listener.name))
+        plan.fallbacks[listener.name] = {listener, addresses_to_bind(listener.host)};
     }
     parts_.reactor.post([this, plan = std::move(plan)]() mutable { apply(std::move(plan)); });
   });
@@ -70,28 +74,46 @@ void DynamicListeners::keep_fixed_addresses(Plan& plan) const {
   }
 }
 
+// The file's settings may admit users that the dynamic ones have removed. The inter-broker listener opens with them
+// anyway, because the broker could otherwise neither replicate nor be corrected.
+bool DynamicListeners::must_stay_closed(const Plan& plan, const std::string& name) const {
+  return plan.errors.contains(name) && name != parts_.file->inter_broker_listener_name;
+}
+
+Result<void> DynamicListeners::open_listener(const config::Listener& listener, const Plan& plan) {
+  auto opened = parts_.open(listener, plan.addresses.at(listener.name), plan.all);
+  if (opened) {
+    open_.push_back(listener);
+    logging::network.info("listener {} ({}) is added on {}", listener.name,
+                          config::security_protocol_name(listener.protocol),
+                          address_text(listener.host, listener.port));
+    return {};
+  }
+  const auto fallback = plan.fallbacks.find(listener.name);
+  if (fallback == plan.fallbacks.end()) return opened;
+  const auto& [former, addresses] = fallback->second;
+  if (!parts_.open(former, addresses, plan.all)) return opened;
+  open_.push_back(former);
+  logging::network.error("{}. It keeps the address {} of server.properties. Correct the dynamic setting listeners",
+                         opened.error().message, address_text(former.host, former.port));
+  return {};
+}
+
 void DynamicListeners::apply(Plan plan) {
   in_flight_ = false;
   if (is_stopped_) return;
   const std::vector<config::Listener> before = open_;
   // First, because another listener may want the port.
   for (const config::Listener& listener : before) {
-    if (has_listener(plan.of_broker, listener)) continue;
+    const bool is_starting = ready_ != nullptr;
+    if (has_listener(plan.of_broker, listener) && !(is_starting && must_stay_closed(plan, listener.name))) continue;
     parts_.close(listener.name);
     std::erase(open_, listener);
     logging::network.info("listener {} on {} is closed", listener.name, address_text(listener.host, listener.port));
   }
   for (const config::Listener& listener : plan.of_broker) {
-    const auto addresses = plan.addresses.find(listener.name);
-    if (addresses == plan.addresses.end()) continue;
-    if (const auto opened = parts_.open(listener, addresses->second, plan.all); !opened) {
-      plan.errors.emplace(listener.name, opened.error());
-      continue;
-    }
-    open_.push_back(listener);
-    logging::network.info("listener {} ({}) is added on {}", listener.name,
-                          config::security_protocol_name(listener.protocol),
-                          address_text(listener.host, listener.port));
+    if (!plan.addresses.contains(listener.name)) continue;
+    if (const auto opened = open_listener(listener, plan); !opened) plan.errors.emplace(listener.name, opened.error());
   }
   if (open_ != before) parts_.advertise(config::listeners_to_advertise(*parts_.file, open_));
   report(plan.errors);

@@ -47,10 +47,14 @@ class DynamicListeners {
     std::vector<config::Listener> of_broker;
     std::map<std::string, std::vector<std::string>> addresses;  // of those to open
     std::map<std::string, Error> errors;                        // by listener
+    // The file's address of each listener that moves at the start, in case the new one cannot be bound.
+    std::map<std::string, std::pair<config::Listener, std::vector<std::string>>> fallbacks;
   };
 
   void begin_change();
   void keep_fixed_addresses(Plan& plan) const;
+  bool must_stay_closed(const Plan& plan, const std::string& name) const;  // any thread
+  Result<void> open_listener(const config::Listener& listener, const Plan& plan);
   void apply(Plan plan);
   void report(const std::map<std::string, Error>& errors);
   void finish_change();

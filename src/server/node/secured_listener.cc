@@ -51,8 +51,14 @@ Result<void> SecuredListener::validate(const tls::Renewal::Source& source, const
     TRY_VOID(sasl::acceptor_of(mechanism, settings, users, clock));
   }
   const std::string own = connects() ? settings.text(mechanism_key) : "";
-  if (own == "PLAIN" || own.starts_with("SCRAM")) TRY_VOID(sasl::initiator_of(own, settings, clock));
-  return {};
+  if (own != "PLAIN" && !own.starts_with("SCRAM")) return {};
+  TRY_VOID(sasl::initiator_of(own, settings, clock));
+  TRY(const auto module, sasl::login_module(settings.of_mechanism(own), own));
+  if (!module.option("username").empty() && !module.option("password").empty()) return {};
+  return fail(ErrorCode::INVALID_CONFIG,
+              "the JAAS configuration for {} needs the options username and password, with which this broker logs in "
+              "to the others",
+              own);
 }
 
 void SecuredListener::announce(bool has_authorizer, WallTime now) const {

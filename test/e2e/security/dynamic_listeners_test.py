@@ -121,6 +121,7 @@ class UnderLoad(ListenerTest):
         for node in cluster.nodes:
             node.wait_ready()
         cluster.create("t", 3)
+        self.assertIn("needs the options username and password", alter(cluster.nodes[0], {JAAS: users("old")}) or "")
         writer = Writer(cluster, "t", pause=0.002).start()
         self.addCleanup(writer.stop)
         for value in (jaas("old", "old", "new"), jaas("new", "old", "new"), jaas("new", "new")):
@@ -221,6 +222,30 @@ class OneNode(ListenerTest):
         node.start(wait=False)
         self.expect(self.port, [self.port])
         self.assertIsNone(endpoints(node.port))
+
+    def test_the_inter_broker_listener_keeps_its_address_if_the_new_one_cannot_be_bound(self):
+        node = self.start({"advertised.listeners": None})
+        self.change(node, {"listeners": node.properties["listeners"].replace(f":{node.port}", f":{self.port}")})
+        with socket.create_server(("127.0.0.1", self.port)):
+            node.restart()
+            self.logged(node, "It keeps the address")
+            self.expect(node.port, [node.port])
+            self.change(node, {"listeners": None})
+
+    def test_a_removed_user_does_not_return_when_the_dynamic_settings_fail_at_a_start(self):
+        secrets = self.node.folder / "secrets.properties"
+        secrets.write_text(f"password={PASSWORD}\n")
+        provider = "org.apache.kafka.common.config.provider.FileConfigProvider"
+        settings = {"config.providers": "file", "config.providers.file.class": provider, "advertised.listeners": None}
+        node = self.start(settings | with_new(self.node, self.port) | {MECHANISMS: "PLAIN", JAAS: users("alice")})
+        self.change(node, {JAAS: f'{PLAIN} user_bob="${{file:{secrets}:password}}";'})
+        self.expect(self.port, [self.port], login=BOB)
+        away = secrets.rename(node.folder / "away")
+        node.restart()
+        self.assertIsNone(endpoints(self.port, login=ALICE))
+        away.rename(secrets)
+        self.expect(self.port, [self.port], login=BOB)
+        self.assertIsNone(endpoints(self.port, login=ALICE))
 
 
 if __name__ == "__main__":
