@@ -164,7 +164,8 @@ class QuorumChecks {
         fmt::format("There are two quorums: one has the voters [{}], and {} leads another with the voters [{}]",
                     fmt::join(known, ", "), endpoint_text(leader.address), fmt::join(voter_ids(*leader.quorum), ", ")),
         "More than one controller was formatted with --standalone. Keep the quorum that has your metadata. "
-        "Empty the other controllers and format them with --no-initial-controllers");
+        "Empty the other controllers and format them with --no-initial-controllers. That deletes the topics of their "
+        "quorum, so first copy the records that you need");
   }
 
   void check_own_id(const QuorumDescription& quorum) {

@@ -80,7 +80,7 @@ class Broken(WithPeers):
         first, second = self.node().start(), self.node({"node.id": "2"}, formatted=False)
         second.properties[SERVERS] += f",{first.properties[SERVERS]}"
         format_node(second, "--standalone")
-        self.assert_finds(second, "error split-quorum", "[1]", "[2]", "--no-initial-controllers")
+        self.assert_finds(second, "error split-quorum", "[1]", "[2]", "--no-initial-controllers", "first copy")
         self.assert_finds(second.start(), "error split-quorum", "two quorums")
 
     def test_the_controller_is_down(self):

@@ -223,6 +223,8 @@ class CombinedNodes(Release):
         refusal = self.helm("upgrade", check=False, replicaCount=3)
         self.assertNotEqual(refusal.returncode, 0)
         self.assertIn("Broker 4 still holds 3 replicas", refusal.stdout + refusal.stderr)
+        self.assertIn("changes nothing else", self.helm("upgrade", check=False, replicaCount=3, config={}).stderr)
+        self.assertIn("The name cannot be changed", self.helm("upgrade", check=False, fullnameOverride="").stderr)
         rollback = api.helm("rollback", "life", "2", "-n", "life", check=False)
         self.assertIn("Broker 4 still holds 3 replicas", rollback.stdout + rollback.stderr)
         api.helm("rollback", "life", "3", "-n", "life")  # Helm has left the release pending
@@ -246,6 +248,10 @@ class CombinedNodes(Release):
             f"castellan cluster list-endpoints --bootstrap-server {self.bootstrap} --include-fenced-brokers"
         )
         self.assertEqual(re.findall(r"life-(\d)\.", brokers), ["0", "1", "2"])
+        # A later rollback to this revision removes no pod, so a broken cluster must not block it.
+        hooks = api.helm("get", "hooks", "life", "-n", "life").stdout.split("\n---")
+        events = [re.search(r"helm.sh/hook: (.*)", hook)[1] for hook in hooks if "--shrinks" in hook]
+        self.assertEqual(sorted(events), ["post-upgrade", "pre-upgrade"])
 
     def reinstall_over_kept_volumes(self):
         """At its worst: pod 0 has lost its volume, the others are down, and then the record is deleted too."""

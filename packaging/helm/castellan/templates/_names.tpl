@@ -47,6 +47,11 @@ The StatefulSets as JSON: `all`, with the controllers first, and which of them h
 {{- toJson (dict "all" $all "brokers" $brokers "controllers" $controllers) -}}
 {{- end -}}
 
+{{/* Of the chart's version and all values except the numbers of pods. */}}
+{{- define "castellan.valuesChecksum" -}}
+{{- list .Chart.Version .Chart.AppVersion (omit .Values "replicaCount" "controllers") (omit .Values.controllers "replicaCount") | toJson | sha256sum -}}
+{{- end -}}
+
 {{/* (list ROOT POOL PORT): the HOST:PORT of each pod of the pool, separated by commas. */}}
 {{- define "castellan.addresses" -}}
 {{- $root := index . 0 }}{{ $pool := index . 1 }}{{ $port := index . 2 -}}

@@ -15,3 +15,18 @@
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $other }}
   {{- fail (printf "controllers.dedicated cannot be changed: the StatefulSet %s has the quorum" $other) }}
 {{- end }}
+{{- $pools := include "castellan.pools" . | fromJson }}
+{{- $names := list }}{{ range $pools.all }}{{ $names = append $names .name }}{{ end }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- $installed := dig "metadata" "annotations" "castellan/values" "" . }}
+  {{- $isOwn := and $installed (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" .) $.Release.Name) }}
+  {{- if and $isOwn (not (has .metadata.name $names)) }}
+    {{- fail (printf "The name cannot be changed: this would delete the StatefulSet %s and form an empty cluster %s. Give the fullnameOverride of the installation, or use --reuse-values" .metadata.name $name) }}
+  {{- end }}
+  {{- /* Kubernetes restarts the first pod while it deletes the others. Two voters survive no restart anyway. */}}
+  {{- $voters := int $pools.controllers.replicaCount }}
+  {{- $shrinks := and $isOwn (eq .metadata.name $pools.controllers.name) (gt (int (dig "spec" "replicas" 0 .)) $voters) }}
+  {{- if and $shrinks (gt $voters 2) (ne $installed (include "castellan.valuesChecksum" $)) }}
+    {{- fail "Remove controllers in an upgrade that changes nothing else. A pod that restarts at the same time can cost the quorum its majority" }}
+  {{- end }}
+{{- end }}

@@ -1,7 +1,7 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */}}
 {{- /*
 The hooks are rendered for every upgrade and decide at run time. `lookup` finds nothing in `helm template`, and a
-rollback runs the hooks of an earlier revision.
+rollback runs the hooks of an earlier revision. So a rollback has its own Jobs, without that revision's --shrinks.
 */}}
 {{- $name := include "castellan.fullname" . }}
 {{- $pools := include "castellan.pools" . | fromJson }}
@@ -10,16 +10,17 @@ rollback runs the hooks of an earlier revision.
   {{- $current := lookup "apps/v1" "StatefulSet" $.Release.Namespace .name }}
   {{- if and $current (gt (int (dig "spec" "replicas" 0 $current)) (int .replicaCount)) }}{{ $shrinks = true }}{{ end }}
 {{- end }}
-{{- range $command, $events := dict "check-scale" "pre-upgrade,pre-rollback" "finish-scale" "post-upgrade,post-rollback" }}
+{{- range $job, $event := dict "check-scale" "pre-upgrade" "finish-scale" "post-upgrade" "check-scale-rollback" "pre-rollback" "finish-scale-rollback" "post-rollback" }}
+{{- $command := trimSuffix "-rollback" $job }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-{{ $command }}
+  name: {{ $name }}-{{ $job }}
   namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "castellan.labels" $ | nindent 4 }}
   annotations:
-    helm.sh/hook: {{ $events }}
+    helm.sh/hook: {{ $event }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
@@ -45,7 +46,7 @@ spec:
             - --brokers={{ int $pools.brokers.replicaCount }}
             - --first-broker-id={{ int $pools.brokers.firstId }}
             - --controllers={{ int $pools.controllers.replicaCount }}
-            {{- if $shrinks }}
+            {{- if and $shrinks (eq $job $command) }}
             - --shrinks
             {{- end }}
             {{- range $pools.all }}

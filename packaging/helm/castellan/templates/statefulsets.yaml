@@ -10,6 +10,8 @@ metadata:
   name: {{ $pool.name }}
   namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "castellan.labels" $ | nindent 4 }}
+  annotations:
+    castellan/values: {{ include "castellan.valuesChecksum" $ | quote }}
 spec:
   replicas: {{ int $pool.replicaCount }}
   serviceName: {{ $name }}-nodes
