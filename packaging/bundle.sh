@@ -32,7 +32,7 @@ bundled_packages() {
 # bundle_licences DIR: theirs, and those of the libraries that are compiled into the program.
 bundle_licences() {
   local packages package
-  packages="$(bundled_packages) libboost1.81-dev libcli11-dev nlohmann-json3-dev libabsl-dev libxxhash-dev"
+  packages="$(bundled_packages) libboost1.81-dev libcli11-dev nlohmann-json3-dev libxxhash-dev"
   mkdir -p "$1"
   cp -r /usr/share/common-licenses "$1"
   for package in $packages; do cp "/usr/share/doc/${package%:*}/copyright" "$1/${package%:*}"; done

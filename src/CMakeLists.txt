@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-# The layers, from the bottom up. A library may use those in its; scripts/layers has the same table.
+# What each library of src/layers.txt needs from outside.
 
-castellan_library(base LINK fmt::fmt)
+castellan_library(base LINK fmt::fmt PkgConfig::ISAL)
 castellan_library(metrics LINK fmt::fmt)
 castellan_library(config)
 castellan_library(logging LINK spdlog::spdlog)
@@ -33,7 +33,7 @@ endif()
 target_sources(castellan_wire PRIVATE ${MESSAGE_TABLES})
 set_source_files_properties(${MESSAGE_TABLES} PROPERTIES GENERATED TRUE)
 add_dependencies(castellan_wire castellan_messages)
-castellan_library(record LINK ZLIB::ZLIB PkgConfig::LZ4 zstd::libzstd_shared Snappy::snappy)
+castellan_library(record LINK ZLIB::ZLIB PkgConfig::DEFLATE PkgConfig::LZ4 zstd::libzstd_shared Snappy::snappy)
 castellan_library(raft FOR_TESTS explorer)
 castellan_library(telemetry LINK PkgConfig::RE2)
 castellan_library(image)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// CRC-32C (Castagnoli), the checksum of record batches, producer snapshots and metadata. Uses the SSE4.2 instruction.
+// CRC-32C (Castagnoli), the checksum of record batches, producer snapshots and metadata. The instructions are chosen at run time.
 
 #pragma once
 

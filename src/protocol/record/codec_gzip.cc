@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// gzip (RFC 1952): one or more members back to back.
+// gzip (RFC 1952): one or more members back to back. libdeflate is the fastest, but needs room for the whole output. ISA-L reads what is
+// larger, and says what is wrong with the rest. zlib compresses, with the levels that Apache Kafka has.
 
+#include <isa-l/igzip_lib.h>
+#include <libdeflate.h>
 #include <zlib.h>
 
 #include "common/base/check.h"
@@ -11,36 +14,94 @@
 namespace castellan::record {
 namespace {
 
+constexpr size_t smallest_gzip_member = 18;
+
+bool starts_gzip_member(BytesView bytes) { return bytes.size() >= smallest_gzip_member && bytes[0] == 0x1f && bytes[1] == 0x8b; }
+
+std::string_view inflate_error(int status) {
+  switch (status) {
+    case ISAL_INCORRECT_CHECKSUM: return "incorrect data check";
+    case ISAL_INVALID_WRAPPER: return "incorrect header check";
+    case ISAL_UNSUPPORTED_METHOD: return "unknown compression method";
+    case ISAL_INVALID_LOOKBACK: return "invalid distance too far back";
+    default: return "invalid block";
+  }
+}
+
 class GzipDecompressor final : public Decompressor {
  public:
-  explicit GzipDecompressor(BytesView input) {
-    stream_.next_in = const_cast<Bytef*>(input.data());
-    stream_.avail_in = static_cast<uInt>(input.size());
-    CHECK(inflateInit2(&stream_, 15 + 16) == Z_OK);
+  explicit GzipDecompressor(BytesView input) : input_(input) {}
+
+  // The trailer of the last member, which is the only one as a rule.
+  size_t claimed_size() const override {
+    return starts_gzip_member(input_) ? __builtin_bswap32(load_big_endian<uint32_t>(input_.last(4).data())) : 0;
   }
-  ~GzipDecompressor() override { inflateEnd(&stream_); }
 
   Result<size_t> read(std::span<uint8_t> out) override {
-    stream_.next_out = out.data();
-    stream_.avail_out = static_cast<uInt>(out.size());
-    while (!ended_ && stream_.avail_out > 0) {
-      const int status = inflate(&stream_, Z_NO_FLUSH);
-      if (status == Z_STREAM_END) {
+    if (ended_) return 0;
+    if (!stream_) {
+      if (const auto size = read_whole(out)) return *size;
+      stream_ = std::make_unique_for_overwrite<inflate_state>();
+      TRY_VOID(begin_member({}));
+    }
+    stream_->next_out = out.data();
+    stream_->avail_out = static_cast<uint32_t>(out.size());
+    while (!ended_ && stream_->avail_out > 0) {
+      const auto before = std::pair(stream_->avail_in, stream_->avail_out);
+      if (const int status = isal_inflate(stream_.get()); status != ISAL_DECOMP_OK) return broken_stream("gzip", inflate_error(status));
+      if (stream_->block_state == ISAL_BLOCK_FINISH) {
         // Another member may follow; anything else behind the last one is ignored, as Java's reader ignores it.
-        if (stream_.avail_in < 18 || stream_.next_in[0] != 0x1f || stream_.next_in[1] != 0x8b) {
-          ended_ = true;
-        } else {
-          inflateReset(&stream_);
-        }
-      } else if (status != Z_OK) {
-        return broken_stream("gzip", stream_.msg ? stream_.msg : "it ends early");
+        input_ = input_.last(stream_->avail_in + static_cast<size_t>(stream_->read_in_length) / 8);
+        ended_ = !starts_gzip_member(input_);
+        if (!ended_) TRY_VOID(begin_member(out.last(stream_->avail_out)));
+      } else if (before == std::pair(stream_->avail_in, stream_->avail_out)) {
+        return broken_stream("gzip", "it ends early");
       }
     }
-    return out.size() - stream_.avail_out;
+    return out.size() - stream_->avail_out;
   }
 
  private:
-  z_stream stream_{};
+  enum Flag : uint8_t { header_crc = 2, extra = 4, name = 8, comment = 16, reserved = 0xe0 };
+
+  std::optional<size_t> read_whole(std::span<uint8_t> out) {
+    // It does not check the header's checksum, and Java clients do.
+    if (!starts_gzip_member(input_) || (input_[3] & header_crc) || claimed_size() > out.size()) return std::nullopt;
+    thread_local const std::unique_ptr<libdeflate_decompressor, void (*)(libdeflate_decompressor*)> library(libdeflate_alloc_decompressor(),
+                                                                                                             libdeflate_free_decompressor);
+    size_t taken = 0, size = 0;
+    ended_ = library &&
+             libdeflate_gzip_decompress_ex(library.get(), input_.data(), input_.size(), out.data(), out.size(), &taken, &size) == LIBDEFLATE_SUCCESS &&
+             !starts_gzip_member(input_.subspan(taken));
+    return ended_ ? std::optional(size) : std::nullopt;
+  }
+
+  // The header is skipped here, so that both libraries accept the same ones.
+  Result<void> begin_member(std::span<uint8_t> room) {
+    if (!starts_gzip_member(input_) || input_[2] != 8 || (input_[3] & reserved)) return broken_stream("gzip", "incorrect header check");
+    const uint8_t flags = input_[3];
+    size_t at = 10;
+    if (flags & extra) at += 2 + input_[at] + (size_t{input_[at + 1]} << 8);
+    for (const uint8_t text : {name, comment}) {
+      while ((flags & text) && at < input_.size() && input_[at++] != 0) {}
+    }
+    if (at + 2 >= input_.size()) return broken_stream("gzip", "it ends early");
+    if (flags & header_crc) {
+      const auto stored = static_cast<uint16_t>(input_[at] | input_[at + 1] << 8);
+      if (stored != static_cast<uint16_t>(libdeflate_crc32(0, input_.data(), at))) return broken_stream("gzip", "header crc mismatch");
+      at += 2;
+    }
+    isal_inflate_init(stream_.get());
+    stream_->next_out = room.data();
+    stream_->avail_out = static_cast<uint32_t>(room.size());
+    stream_->crc_flag = ISAL_GZIP_NO_HDR_VER;
+    stream_->next_in = const_cast<uint8_t*>(input_.data() + at);
+    stream_->avail_in = static_cast<uint32_t>(input_.size() - at);
+    return {};
+  }
+
+  BytesView input_;                        // from the present member on
+  std::unique_ptr<inflate_state> stream_;  // none while libdeflate may do all
   bool ended_ = false;
 };
 

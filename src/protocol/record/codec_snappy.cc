@@ -25,12 +25,18 @@ class SnappyDecompressor final : public Decompressor {
     if (framed_) input_ = input_.subspan(std::min(input_.size(), sizeof xerial_header));
   }
 
+  size_t claimed_size() const override {
+    size_t size = 0;
+    return !framed_ && snappy::GetUncompressedLength(reinterpret_cast<const char*>(input_.data()), input_.size(), &size) ? size : 0;
+  }
+
   Result<size_t> read(std::span<uint8_t> out) override {
     size_t filled = 0;
     while (filled < out.size()) {
       if (at_ == block_.size()) {
         if (input_.empty()) break;
-        TRY_VOID(next_block());
+        TRY(const size_t placed, next_block(out.subspan(filled)));
+        filled += placed;
         continue;
       }
       const size_t count = std::min(out.size() - filled, block_.size() - at_);
@@ -46,12 +52,13 @@ class SnappyDecompressor final : public Decompressor {
     return input_.size() >= xerial_magic_size && std::memcmp(input_.data(), xerial_header, xerial_magic_size) == 0;
   }
 
-  Result<void> next_block() {
+  // Into `room` if it fits, and then its size is returned; else into block_.
+  Result<size_t> next_block(std::span<uint8_t> room) {
     BytesView compressed = input_;
     if (framed_) {
       if (starts_with_magic()) {  // streams may be joined end to end
         input_ = input_.subspan(std::min(input_.size(), sizeof xerial_header));
-        return {};
+        return 0;
       }
       if (input_.size() < 4) return broken_stream("snappy", "it ends inside a block's length");
       const uint32_t length = load_big_endian<uint32_t>(input_.data());
@@ -65,10 +72,14 @@ class SnappyDecompressor final : public Decompressor {
     size_t size = 0;
     if (!snappy::GetUncompressedLength(data, compressed.size(), &size) || size > compressed.size() * snappy_best_ratio)
       return broken_stream("snappy", "a block has an impossible length");
-    block_.resize(size);
-    at_ = 0;
-    if (!snappy::RawUncompress(data, compressed.size(), reinterpret_cast<char*>(block_.data()))) return broken_stream("snappy", "a block cannot be read");
-    return {};
+    const bool fits = size <= room.size();
+    if (!fits) {
+      block_.resize(size);
+      at_ = 0;
+    }
+    if (!snappy::RawUncompress(data, compressed.size(), reinterpret_cast<char*>(fits ? room.data() : block_.data())))
+      return broken_stream("snappy", "a block cannot be read");
+    return fits ? size : 0;
   }
 
   BytesView input_;

@@ -27,6 +27,11 @@ class ZstdDecompressor final : public Decompressor {
   }
   ~ZstdDecompressor() override { idle_zstd_decompressor = std::move(context_); }
 
+  size_t claimed_size() const override {
+    const auto size = ZSTD_getFrameContentSize(input_.src, input_.size);
+    return size == ZSTD_CONTENTSIZE_UNKNOWN || size == ZSTD_CONTENTSIZE_ERROR ? 0 : size;
+  }
+
   Result<size_t> read(std::span<uint8_t> out) override {
     ZSTD_outBuffer output{out.data(), out.size(), 0};
     while (output.pos < output.size) {

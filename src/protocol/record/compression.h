@@ -23,6 +23,8 @@ class Decompressor {
   // Fills `out` from the front; fewer bytes than asked for only at the end of the stream, 0 is the end.
   // Bytes that are no such stream are CORRUPT_MESSAGE.
   virtual Result<size_t> read(std::span<uint8_t> out) = 0;
+  // What the stream claims to hold in all, or 0. With that much room the first read takes a faster way.
+  virtual size_t claimed_size() const { return 0; }
 };
 
 // `input` must outlive the decompressor. `codec` is not none.

@@ -9,7 +9,14 @@
 namespace castellan::record {
 namespace {
 
-constexpr size_t first_buffer_size = 16 << 10;
+// Two blocks of LZ4, or one of zstd: the libraries then decompress in place, and the window stays in the processor's cache.
+constexpr size_t window_step = 128 << 10;
+// A stream that claims no more is decompressed at once. Producers' batches are at most this large by default.
+constexpr size_t max_whole_window = 1 << 20;
+
+// Windows are kept, since clearing a new one takes a tenth of the time that filling it does.
+constexpr size_t max_idle_windows = 4;
+thread_local std::vector<Bytes> idle_windows;
 
 template <class... Args>
 std::unexpected<Error> invalid(fmt::format_string<Args...> format, Args&&... args) {
@@ -46,10 +53,18 @@ RecordReader::RecordReader(BatchView batch, Detail detail, size_t record_limit)
     end_ = at_ + payload.size();
   } else if (batch.codec_number() <= static_cast<int>(Compression::zstd)) {
     more_ = make_decompressor(batch.compression(), payload);
+    const size_t claimed = more_->claimed_size();
+    step_ = claimed <= max_whole_window ? std::max(claimed, window_step) : window_step;
+    if (idle_windows.empty()) return;
+    buffer_ = std::move(idle_windows.back());
+    idle_windows.pop_back();
   }
 }
 
-RecordReader::~RecordReader() = default;
+RecordReader::~RecordReader() {
+  if (!buffer_.empty() && buffer_.size() <= max_whole_window && idle_windows.size() < max_idle_windows) idle_windows.push_back(std::move(buffer_));
+}
+
 RecordReader::RecordReader(RecordReader&&) noexcept = default;
 
 Result<bool> RecordReader::need(size_t count) {
@@ -60,8 +75,9 @@ Result<bool> RecordReader::need(size_t count) {
   // length that lies costs nothing.
   if (have) std::memmove(buffer_.data(), at_, have);
   while (have < count) {
-    if (buffer_.size() == have) buffer_.resize(std::max(first_buffer_size, std::min(std::max(count, first_buffer_size), have * 2)));
-    auto got = more_->read(std::span(buffer_).subspan(have));
+    const size_t filled = std::max(step_, std::min(count, have * 2));
+    if (buffer_.size() < filled) buffer_.resize(filled);
+    auto got = more_->read(std::span(buffer_).subspan(have, filled - have));
     if (!got) return unexpected(std::move(got).error());
     if (*got == 0) break;
     have += *got;
@@ -159,12 +175,20 @@ bool RecordReader::take_at_hand(Record& record, size_t size) {
   return true;
 }
 
+Result<size_t> RecordReader::next_size() {
+  if (left_ <= 0) return 0;
+  if (end_ - at_ < 5) TRY_VOID(need(5));
+  uint32_t raw = 0;
+  get_varint32(BytesView(at_, static_cast<size_t>(end_ - at_)), raw);
+  return raw / 2;
+}
+
 Result<bool> RecordReader::next(Record& record) {
   if (batch_.codec_number() > static_cast<int>(Compression::zstd))
     return fail(ErrorCode::CORRUPT_MESSAGE, "a batch has the codec number {}, which is none", batch_.codec_number());
   if (left_ < 0) return invalid("found invalid record count {} in a batch", left_);
   if (left_ == 0) return false;
-  TRY_VOID(need(5));
+  if (end_ - at_ < 5) TRY_VOID(need(5));
   uint32_t raw = 0;
   const size_t used = get_varint32(BytesView(at_, static_cast<size_t>(end_ - at_)), raw);
   if (used == 0) return invalid("incorrect declared batch size: the records end early, {} of {} are missing", left_, batch_.records_count());

@@ -64,6 +64,8 @@ class RecordReader {
   // anything lies behind it.
   Result<bool> next(Record& record);
   Result<void> finish();
+  // The size that the next record claims. It ends the views of the last record, as next() does.
+  Result<size_t> next_size();
 
  private:
   Result<bool> need(size_t count);          // count bytes are in the window; false at the end of the stream
@@ -83,6 +85,7 @@ class RecordReader {
   const uint8_t* end_ = nullptr;
   std::unique_ptr<Decompressor> more_;      // what comes behind the window; none when uncompressed
   Bytes buffer_;
+  size_t step_ = 0;                         // so much is decompressed at a time
 };
 
 }  // namespace castellan::record

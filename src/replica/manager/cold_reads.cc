@@ -17,7 +17,6 @@ namespace castellan::store {
 
 namespace {
 
-constexpr uint64_t page_bytes = 4096;
 // The kernel reads ahead in steps of this size, so one byte of each says enough.
 constexpr uint64_t probe_step = 64 << 10;
 constexpr uint64_t piece_bytes = 256 << 10;
@@ -50,6 +49,7 @@ std::optional<bool> ask_cachestat(int fd, uint64_t position, uint64_t length) {
     there.store(false, std::memory_order_relaxed);
     return std::nullopt;
   }
+  static const auto page_bytes = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));  // up to 64 KiB on ARM
   const uint64_t pages = (position + length - 1) / page_bytes - position / page_bytes + 1;
   return found.cached >= pages;
 }
