@@ -54,7 +54,13 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
   if (const auto topic_id = log::read_partition_metadata(files, folder); !topic_id || !*topic_id) {
     if (!topic_id && io::is_shortage(topic_id.error())) return unexpected(topic_id.error());
     // Lost or unreadable: the metadata tells the id, since the name fits and there is no other claim to it.
-    TRY_VOID(log::write_partition_metadata(files, folder, partition.id().topic));
+    TRY_VOID(files.remove(io::join(folder, log::partition_metadata_name)));
+    TRY_VOID(log::prepare_partition_folder(files, folder, partition.id().topic));
+    // Nothing waits for the sync: without the file, the next start comes here again.
+    context_.workers.run([&files, folder, lease = partition.folder_lease] {
+      if (const auto synced = log::sync_partition_folder(files, folder); !synced)
+        spdlog::warn("{}", synced.error().message);
+    });
     spdlog::warn("{}/{} is {}; written anew with topic id {} of the metadata", folder, log::partition_metadata_name,
                  topic_id ? "missing" : "not readable", partition.id().topic);
   }
