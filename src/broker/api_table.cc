@@ -96,16 +96,26 @@ bool admit(Broker& broker, Request& request, const Needs& needs, const std::stri
 const std::string* given_name(const std::string& name) { return &name; }
 const std::string* given_name(const std::optional<std::string>& name) { return name ? &*name : nullptr; }
 
-// Reads the body and calls the handler; a body that cannot be read closes the connection.
+// A body that cannot be read closes the connection.
+bool read_body(Request& request, const wire::MessageInfo& info, void* body) {
+  if (!request.start().version_supported) return true;
+  wire::Reader reader(request.body());
+  const auto read = wire::decode_message(info, body, request.version(), reader);
+  if (!read) request.close(fmt::format("{} version {}: {}", request.start().api->name, request.version(), read.error().message));
+  return read.has_value();
+}
+
+template <class Body, void (*handler)(Processor&, RequestPtr, Body&)>
+void serve_on_any_reactor(Broker& broker, RequestPtr request) {
+  Body body;
+  Processor& processor = broker.processor(request->reactor);
+  if (read_body(*request, Body::info(), &body)) handler(processor, std::move(request), body);
+}
+
 template <class Body, void (*handler)(Broker&, RequestPtr, Body&)>
 void serve(Broker& broker, RequestPtr request) {
   Body body;
-  if (request->start().version_supported) {
-    wire::Reader reader(request->body());
-    if (auto read = wire::decode_message(Body::info(), &body, request->version(), reader); !read) {
-      return request->close(fmt::format("{} version {}: {}", request->start().api->name, request->version(), read.error().message));
-    }
-  }
+  if (!read_body(*request, Body::info(), &body)) return;
   static const Needs needs = find_api(Body::info().key)->needs;
   if (needs.of >= Of::cluster && broker.authorizer()) {
     const std::string *group = nullptr, *transactional_id = nullptr;
@@ -118,8 +128,8 @@ void serve(Broker& broker, RequestPtr request) {
 
 // clang-format off
 constexpr Api table[] = {
-    {ApiKey::PRODUCE, {3, 13}, 0, Of::handler, serve<wire::ProduceRequest, handle_produce>},
-    {ApiKey::FETCH, {4, 18}, 4, Of::handler, serve<wire::FetchRequest, handle_fetch>},
+    {ApiKey::PRODUCE, {3, 13}, 0, Of::handler, serve_on_any_reactor<wire::ProduceRequest, handle_produce>},
+    {ApiKey::FETCH, {4, 18}, 4, Of::handler, serve_on_any_reactor<wire::FetchRequest, handle_fetch>},
     {ApiKey::LIST_OFFSETS, {1, 11}, 1, Of::handler, serve<wire::ListOffsetsRequest, handle_list_offsets>},
     {ApiKey::METADATA, {0, 13}, 0, Of::handler, serve<wire::MetadataRequest, handle_metadata>},
     {ApiKey::OFFSET_COMMIT, {2, 10}, 2, Of::handler, serve<wire::OffsetCommitRequest, handle_offset_commit>},

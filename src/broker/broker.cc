@@ -11,8 +11,10 @@
 #include "broker/metrics.h"
 #include "broker/metrics_sample.h"
 #include "broker/own_request.h"
+#include "broker/processor.h"
 #include "broker/producer_ids.h"
 #include "broker/quotas.h"
+#include "broker/shared_fetch_sessions.h"
 #include "broker/topic_creation.h"
 #include "common/base/planted_fault.h"
 #include "common/config/alter.h"
@@ -23,7 +25,6 @@
 #include "coordinator/service/transaction_verifier.h"
 #include "coordinator/service/transactions.h"
 #include "broker/share_fetch/share_partition_manager.h"
-#include "replica/state/fetch_session.h"
 #include "replica/fetcher/replication.h"
 #include "metadata/authorizer/authorizer.h"
 #include "replica/manager/compaction.h"
@@ -36,15 +37,32 @@
 
 namespace castellan::broker {
 
+namespace {
+
+// `first` is thread 0, unless the kind has one of its own.
+io::ParallelWorkers::Threads threads_of(const Surroundings& surroundings, std::string_view kind, io::Workers* first) {
+  return [more = surroundings.threads, kind, first, &workers = surroundings.workers](size_t number) {
+    io::Workers* thread = number == 0 ? first : nullptr;
+    if (!thread && more) thread = more(kind, number);
+    return !thread && number == 0 ? &workers : thread;
+  };
+}
+
+}  // namespace
+
 Broker::Broker(Surroundings surroundings, Options options)
     : options_(std::move(options)),
       own_registry_(options_.metrics ? nullptr : std::make_unique<metrics::Registry>()),
+      cleaners_(threads_of(surroundings, "cleaner", surroundings.cleaners)),
+      log_loaders_(threads_of(surroundings, "recovery", surroundings.recovery)),
+      validators_(threads_of(surroundings, "validator", nullptr)),
       context_{.files = surroundings.files,
                .clock = surroundings.clock,
                .loop = surroundings.loop,
                .workers = surroundings.workers,
                .readers = surroundings.readers ? *surroundings.readers : surroundings.workers,
-               .cleaners = surroundings.cleaners ? *surroundings.cleaners : surroundings.workers,
+               .cleaners = cleaners_,
+               .log_loaders = log_loaders_,
                .controller = surroundings.controller,
                .node_id = options_.server->node_id,
                .static_settings = options_.server,
@@ -52,11 +70,12 @@ Broker::Broker(Surroundings surroundings, Options options)
                .metadata = std::make_shared<image::Image>(),
                .prng = Prng(options_.seed),
                .metrics = store::Metrics(options_.metrics ? *options_.metrics : *own_registry_),
-               .recovery = surroundings.recovery},
+               .recovery = surroundings.recovery,
+               .before_lock = surroundings.before_lock},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       client_metrics_(std::make_unique<telemetry::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
-      partitions_(std::make_unique<store::Partitions>(context_)),
+      partitions_(std::make_unique<store::Partitions>(context_, 1 + surroundings.other_reactors.size())),
       peers_(std::make_unique<coordinator::Peers>(context_, surroundings.brokers, [this](int16_t key, int16_t version, Bytes body, auto done) {
         handle(own_request(static_server().inter_broker_listener_name, key, version, std::move(body), std::move(done)));
       })),
@@ -66,9 +85,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       transaction_verifier_(std::make_unique<coordinator::TransactionVerifier>(context_, *partitions_, *peers_, *transactions_,
                                                                                options_.metrics ? *options_.metrics : *own_registry_)),
       groups_(std::make_unique<coordinator::Groups>(context_, *partitions_, *peers_, *share_persister_, options_.metrics ? *options_.metrics : *own_registry_)),
-      replication_(std::make_unique<replication::Replication>(context_, *partitions_, surroundings.brokers,
-                                                             options_.metrics ? *options_.metrics : *own_registry_)),
-      fetch_sessions_(std::make_unique<partition::FetchSessions>(
+      fetch_sessions_(std::make_unique<SharedFetchSessions>(
           static_cast<size_t>(options_.server->values.integer("max.incremental.fetch.session.cache.slots")), context_.prng.next())),
       queues_(std::make_unique<delivery::SharePartitionManager>(delivery::Surroundings{
           context_, *partitions_, *peers_, *share_persister_, delivery::Metrics(options_.metrics ? *options_.metrics : *own_registry_)})),
@@ -83,11 +100,12 @@ Broker::Broker(Surroundings surroundings, Options options)
       scrub_(std::make_unique<store::Scrub>(context_, *partitions_)),
       quotas_(std::make_unique<Quotas>(context_.clock, *options_.server,
                                        options_.metrics ? *options_.metrics : *own_registry_)),
-      authorizer_(security::Authorizer::configured(*options_.server)) {
+      authorizer_(security::Authorizer::configured(*options_.server)),
+      published_({context_.metadata, context_.settings, authorizer_}) {
+  make_processors(surroundings);
   coordinators_.push_back(share_states_.get());
   coordinators_.push_back(transactions_.get());
   coordinators_.push_back(groups_.get());
-  context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
   partitions_->on_leadership = [this](Partition& partition, bool leads) {
     for (auto* coordinator : coordinators_) coordinator->on_leadership(partition, leads);
   };
@@ -115,6 +133,43 @@ Broker::Broker(Surroundings surroundings, Options options)
 
 Broker::~Broker() = default;
 
+void Broker::make_processors(const Surroundings& surroundings) {
+  processors_.push_back(std::make_unique<Processor>(*this, nullptr));
+  replication::FetchReactors fetch_reactors{.all = {{&processor(0).partitions(), &surroundings.brokers}}};
+  for (const Surroundings::Reactor& reactor : surroundings.other_reactors) {
+    std::unique_ptr<store::Context> own(new store::Context{.files = context_.files,
+                                                           .clock = context_.clock,
+                                                           .loop = *reactor.loop,
+                                                           .workers = context_.workers,
+                                                           .readers = context_.readers,
+                                                           .cleaners = cleaners_,
+                                                           .log_loaders = log_loaders_,
+                                                           .controller = context_.controller,
+                                                           .node_id = context_.node_id,
+                                                           .static_settings = context_.static_settings,
+                                                           .settings = context_.settings,
+                                                           .metadata = context_.metadata,
+                                                           .prng = Prng(options_.seed + processors_.size()),
+                                                           .metrics = context_.metrics,
+                                                           .before_lock = reactor.before_lock});
+    processors_.push_back(std::make_unique<Processor>(*this, std::move(own)));
+    fetch_reactors.all.push_back({&processors_.back()->partitions(), reactor.brokers});
+    fetch_reactors.balancer = surroundings.balancer;
+  }
+  validators_.set_threads(processors_.size());
+  replication_ = std::make_unique<replication::Replication>(context_, *partitions_, std::move(fetch_reactors),
+                                                            options_.metrics ? *options_.metrics : *own_registry_);
+}
+
+void Broker::publish() {
+  published_.set({context_.metadata, context_.settings, authorizer_, stopped_});
+  processor(0).refresh();  // or it would keep the old image in memory until its next request
+}
+
+void Broker::set_recovery_threads() {
+  log_loaders_.set_threads(static_cast<size_t>(server().values.integer("num.recovery.threads.per.data.dir")) * server().log_dirs.size());
+}
+
 Result<void> Broker::open_directories() { return partitions_->open_directories(); }
 
 void Broker::start(std::function<void()> ready, std::function<void(std::string)> failed) {
@@ -125,7 +180,10 @@ void Broker::start(std::function<void()> ready, std::function<void(std::string)>
 
 void Broker::on_image(ImagePtr image, std::function<void()> applied) {
   if (stopped_) return;
-  if (options_.authorizer) authorizer_ = options_.authorizer();
+  if (auto newest = options_.authorizer ? options_.authorizer() : authorizer_; newest != authorizer_) {
+    authorizer_ = std::move(newest);
+    publish();
+  }
   if (applying_) {
     next_image_ = std::move(image);
     next_applied_ = std::move(applied);
@@ -136,6 +194,8 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
   const ImagePtr before = std::exchange(context_.metadata, std::move(image));
   const ImagePtr now = context_.metadata;
   const bool settings_changed = apply_dynamic_settings(*before);
+  if (!planted(Fault::image_published_late)) publish();
+  set_recovery_threads();
   if (!before->configs.resources.same_version(now->configs.resources)) apply_subscriptions();
   if (!before->client_quotas.same_version(now->client_quotas)) {
     quotas_->on_changed(*now);
@@ -148,10 +208,15 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
   for (auto* coordinator : coordinators_) coordinator->configure();
   groups_->on_image(first ? nullptr : before.get(), *now);
   partitions_->on_image(first ? nullptr : before, now, [this, first, settings_changed, applied = std::move(applied)] {
-    if (settings_changed) partitions_->on_settings_changed();
+    if (settings_changed) {
+      partitions_->on_settings_changed();
+      replication_->on_settings_changed();
+      compaction_->on_settings_changed();
+    }
     replication_->on_image();
     queues_->on_image();
     if (first) {
+      replication_->on_settings_changed();  // they may have changed before this broker registered
       maintenance_->start();
       compaction_->start();
       verification_->start();
@@ -177,6 +242,7 @@ void Broker::on_applied(const std::function<void()>& applied) {
   }
   if (std::exchange(leaving_, leaving) != leaving && !leaving.empty()) lifecycle_->hurry();
   applied();
+  if (planted(Fault::image_published_late)) deadlines().add(now().monotonic + std::chrono::milliseconds(20), [this] { publish(); });
   if (auto next = std::exchange(next_image_, nullptr)) on_image(std::move(next), std::exchange(next_applied_, nullptr));
 }
 
@@ -209,10 +275,15 @@ void Broker::apply_subscriptions() {
 }
 
 void Broker::handle(RequestPtr request) {
-  if (stopped_) return dropped_.push_back(std::move(request));
+  Processor& here = processor(request->reactor);
+  here.refresh();
+  if (here.is_stopped()) {
+    if (here.is_reactor_0()) return dropped_.push_back(std::move(request));
+    return here.pass_to_reactor_0([this, request = std::move(request)](Processor&) { dropped_.push_back(request); });
+  }
   const auto* api = find_api(static_cast<int16_t>(request->start().api->key));
   if (!api) return request->close(fmt::format("{} is not served here", request->start().api->name));
-  if (const auto served = served_versions(*api, server()); request->start().version_supported && !served.contains(request->version())) {
+  if (const auto served = served_versions(*api, here.server()); request->start().version_supported && !served.contains(request->version())) {
     return request->close(fmt::format("{} version {} is not served, {} to {} are", request->start().api->name, request->version(),
                                       served.first, served.last));
   }
@@ -243,19 +314,7 @@ void Broker::on_controller_changed() {
   lifecycle_->hurry();
 }
 
-void Broker::tick() {
-  if (stopped_) return;
-  run_timer(now().monotonic);
-}
-
-// One at a time, so that the loop can serve clients between them.
-void Broker::run_timer(MonotonicTime due_by) {
-  const auto action = stopped_ ? nullptr : context_.deadlines.take_due(due_by);
-  if (!action) return;
-  context_.loop.run_timed(action);
-  if (context_.deadlines.next() > due_by) return run_timer(due_by);  // only sets the alarm
-  context_.loop.defer([this, due_by] { run_timer(due_by); });
-}
+void Broker::tick(size_t reactor) { processor(reactor).tick(); }
 
 void Broker::update_metrics(std::function<void(MetricsSample)> done) {
   client_metrics_->expire(now().monotonic);
@@ -271,6 +330,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
   lifecycle_->leave(
       [this, done = std::move(done)] {
         stopped_ = true;
+        publish();
         peers_->stop();
         replication_->stop();
         moves_->stop();
@@ -279,16 +339,15 @@ void Broker::begin_shutdown(std::function<void()> done) {
         scrub_->stop();
         partitions_->stop();
         // What the workers were given is done before the logs are closed under it.
-        context_.recovery_workers().run([this, done] {
-          context_.cleaners.run([this, done] {
-            context_.workers.run([this, done] {
-              context_.loop.post([this, done] {
-                partitions_->close(context_.broker_epoch);
-                done();
-              });
+        const auto close = [this, done] {
+          context_.workers.run([this, done] {
+            context_.loop.post([this, done] {
+              partitions_->close(context_.broker_epoch);
+              done();
             });
           });
-        });
+        };
+        log_loaders_.when_idle([this, close] { context_.recovery_workers().run([this, close] { cleaners_.when_idle(close); }); });
       },
       server().milliseconds("controller.quorum.request.timeout.ms") * 2);
 }

@@ -2,8 +2,8 @@
 // Castellan authors
 
 // The broker half of a node: takes requests from its listeners and puts its parts together: the partitions that the metadata gives it
-// (store/), their replication (replication/), the coordinators of groups (coordinator/). A loop object: everything runs on one loop, so
-// nothing here locks; what blocks (syncs, compaction) goes to workers.
+// (store/), their replication (replication/), the coordinators of groups (coordinator/). All of that runs on reactor 0.
+// Produce and Fetch run on every reactor (broker/processor.h). What blocks (syncs, compaction) goes to workers.
 //
 //   Broker broker(surroundings, options);
 //   broker.open_directories();                    // locks are held by the caller already
@@ -12,15 +12,17 @@
 //   broker.tick();                                // at Loop::wake_at, or earlier
 //   broker.begin_shutdown([] { ... });            // leaders move away, logs are closed
 //
-// Owner: node/. Thread: its loop.
+// Owner: node/. Thread: reactor 0, unless a function says otherwise. The accessors of the parts may be called from any.
 
 #pragma once
 
 #include <memory>
 
+#include "common/base/published.h"
 #include "common/base/topic_partition.h"
 #include "broker/request.h"
 #include "system/io/channel.h"
+#include "system/io/reactor_balancer.h"
 #include "metadata/authorizer/rights.h"
 #include "replica/manager/context.h"
 
@@ -35,9 +37,6 @@ class TransactionVerifier;
 }
 namespace castellan::delivery {
 class SharePartitionManager;
-}
-namespace castellan::partition {
-class FetchSessions;
 }
 namespace castellan::replication {
 class Replication;
@@ -61,8 +60,10 @@ class Lease;
 class Lifecycle;
 class Metrics;
 struct MetricsSample;
+class Processor;
 class ProducerIds;
 class Quotas;
+class SharedFetchSessions;
 class TopicCreation;
 
 using image::ImagePtr;
@@ -82,6 +83,18 @@ struct Surroundings {
   io::Workers* readers = nullptr;   // for cold reads; none: workers
   io::Workers* cleaners = nullptr;  // for compaction, behind which nothing else should wait; none: workers
   io::Workers* recovery = nullptr;  // for recoveries, repairs and the scrub; none: workers
+  // Further threads, asked for by any thread when they are first needed: "cleaner" and "recovery" from number 1 on, "validator" from 0 on.
+  // None, or null: there is no such thread.
+  std::function<io::Workers*(std::string_view kind, size_t number)> threads;
+
+  struct Reactor {
+    io::Loop* loop = nullptr;
+    io::Channel* brokers = nullptr;  // sends from reactor 0, and calls back on `loop`
+    std::function<void()> before_lock;  // for the simulator
+  };
+  std::vector<Reactor> other_reactors;      // from number 1 on
+  io::ReactorBalancer* balancer = nullptr;  // places the replica fetchers; none: on reactor 0
+  std::function<void()> before_lock;        // of reactor 0
 };
 
 struct Options {
@@ -121,6 +134,8 @@ class Broker {
   // `applied` is called once, when all partitions are as this image says or a newer one: at once when that is quick, else after some
   // turns of the loop, in which clients are served. Never after a stop.
   void on_image(ImagePtr image, std::function<void()> applied);
+  static bool serves_on_any_reactor(wire::ApiKey key) { return key == wire::ApiKey::PRODUCE || key == wire::ApiKey::FETCH; }
+  // On Request::reactor.
   void handle(RequestPtr request);
   // Nothing more will come of that Request::connection().
   void on_closed(uint64_t connection);
@@ -128,7 +143,8 @@ class Broker {
   void on_controller_disconnected();
   // The quorum has another leader, or none that this node knows.
   void on_controller_changed();
-  void tick();
+  // On that reactor.
+  void tick(size_t reactor = 0);
   // Updates the gauges in the registry, and collects the rest in slices (broker/metrics_sample.h).
   void update_metrics(std::function<void(MetricsSample)> done);
   // Why this broker should not be sent clients, in words; empty when it is unfenced and up to date.
@@ -138,6 +154,17 @@ class Broker {
   void begin_shutdown(std::function<void()> done);
 
   // --- for handlers and parts
+  // What the other reactors act by. It is published before an image is reported as applied.
+  struct State {
+    ImagePtr image;
+    config::ServerConfigPtr settings;
+    security::AuthorizerPtr authorizer;
+    bool stopped = false;
+  };
+  const Published<State>& published() const { return published_; }
+  Processor& processor(size_t reactor) { return *processors_[reactor]; }
+  // For validations that cannot be split into short steps. Any reactor.
+  io::Workers& validators() { return validators_; }
   store::Context& context() { return context_; }
   Now now() const { return context_.now(); }
   const image::Image& image() const { return context_.image(); }
@@ -169,7 +196,7 @@ class Broker {
   coordinator::TransactionVerifier& transaction_verifier() { return *transaction_verifier_; }
   delivery::SharePartitionManager& queues() { return *queues_; }
   replication::Replication& replication() { return *replication_; }
-  partition::FetchSessions& fetch_sessions() { return *fetch_sessions_; }
+  SharedFetchSessions& fetch_sessions() { return *fetch_sessions_; }
   Lifecycle& lifecycle() { return *lifecycle_; }
   Lease& lease() { return *lease_; }
   ProducerIds& producer_ids() { return *producer_ids_; }
@@ -181,11 +208,14 @@ class Broker {
   // True when this broker's effective settings changed.
   bool apply_dynamic_settings(const image::Image& before);
   void apply_subscriptions();
-  void run_timer(MonotonicTime due_by);
+  void publish();
+  void make_processors(const Surroundings& surroundings);
+  void set_recovery_threads();
   void on_applied(const std::function<void()>& applied);
 
   Options options_;
   std::unique_ptr<metrics::Registry> own_registry_;
+  io::ParallelWorkers cleaners_, log_loaders_, validators_;
   store::Context context_;
   bool following_ = false;  // the image is applied to the partitions
   bool applying_ = false;
@@ -207,7 +237,7 @@ class Broker {
   std::unique_ptr<coordinator::Groups> groups_;
   std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;
-  std::unique_ptr<partition::FetchSessions> fetch_sessions_;
+  std::unique_ptr<SharedFetchSessions> fetch_sessions_;
   std::unique_ptr<delivery::SharePartitionManager> queues_;
   std::unique_ptr<Lifecycle> lifecycle_;
   std::unique_ptr<store::Maintenance> maintenance_;
@@ -221,6 +251,8 @@ class Broker {
   std::unique_ptr<Quotas> quotas_;
   security::AuthorizerPtr authorizer_;
   security::RecentAnswers recent_answers_;
+  Published<State> published_;
+  std::vector<std::unique_ptr<Processor>> processors_;
 };
 
 }  // namespace castellan::broker

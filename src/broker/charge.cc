@@ -22,35 +22,44 @@ void Charge::on_handled() {
 }
 
 void Charge::add_time(Duration time) {
-  if (time_) time_->meter.add(clock_.monotonic(), 100 * std::chrono::duration<double>(time).count());
+  if (!time_) return;
+  const std::lock_guard lock(time_->mutex);
+  time_->meter.add(clock_.monotonic(), 100 * std::chrono::duration<double>(time).count());
 }
 
 void Charge::add_bytes(size_t bytes) {
-  if (bytes_) bytes_->meter.add(clock_.monotonic(), static_cast<double>(bytes));
+  if (!bytes_) return;
+  const std::lock_guard lock(bytes_->mutex);
+  bytes_->meter.add(clock_.monotonic(), static_cast<double>(bytes));
 }
 
 int64_t Charge::bytes_at_once() const {
-  return bytes_ && bytes_->meter.burst() < INT32_MAX ? static_cast<int64_t>(std::max(1.0, bytes_->meter.burst()))
-                                                     : INT32_MAX;
+  if (!bytes_) return INT32_MAX;
+  const std::lock_guard lock(bytes_->mutex);
+  return bytes_->meter.burst() < INT32_MAX ? static_cast<int64_t>(std::max(1.0, bytes_->meter.burst())) : INT32_MAX;
 }
 
 // One window at most (KIP-124): a pause of this process is not the client's doing.
-Duration Charge::wait_for_time(MonotonicTime now) {
-  return time_ ? booked(*time_, std::min(time_->meter.delay(now), time_->meter.window())) : Duration::zero();
+Duration Charge::wait_for_time() {
+  if (!time_) return Duration::zero();
+  const std::lock_guard lock(time_->mutex);
+  return booked(*time_, std::min(time_->meter.delay(clock_.monotonic()), time_->meter.window()));
 }
 
 Duration Charge::settle() {
   if (std::exchange(settled_, true)) return Duration::zero();
-  const MonotonicTime now = clock_.monotonic();
-  return std::max(wait_for_time(now), bytes_ ? booked(*bytes_, bytes_->meter.delay(now)) : Duration::zero());
+  const Duration wait = wait_for_time();
+  if (!bytes_) return wait;
+  const std::lock_guard lock(bytes_->mutex);
+  return std::max(wait, booked(*bytes_, bytes_->meter.delay(clock_.monotonic())));
 }
 
 Duration Charge::settle_fetch(size_t bytes) {
   if (std::exchange(settled_, true)) return Duration::zero();
-  const MonotonicTime now = clock_.monotonic();
-  const Duration wait = wait_for_time(now);
+  const Duration wait = wait_for_time();
   if (wait > Duration::zero() || !bytes_) return wait;
-  return booked(*bytes_, bytes_->meter.try_add(now, static_cast<double>(bytes)));
+  const std::lock_guard lock(bytes_->mutex);
+  return booked(*bytes_, bytes_->meter.try_add(clock_.monotonic(), static_cast<double>(bytes)));
 }
 
 }  // namespace castellan::broker

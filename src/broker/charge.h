@@ -4,11 +4,12 @@
 // What one request counts against its client's quotas, and how long the client waits for it. The wait is told in the
 // answer, which leaves at once, and the connection is not read for that long (KIP-219).
 //
-// Owner: its request; made by broker/quotas.h. One loop.
+// Owner: its request; made by broker/quotas.h. Its request's thread; the accounts are shared by all reactors.
 
 #pragma once
 
 #include <memory>
+#include <mutex>
 
 #include "common/metrics/metric.h"
 #include "metadata/authorizer/quota.h"
@@ -21,6 +22,7 @@ struct QuotaAccount {
   security::QuotaMeter meter;
   metrics::Counter& throttled;  // of all accounts of its kind
   Duration waited{0};           // in all
+  std::mutex mutex;
 };
 using QuotaAccountPtr = std::shared_ptr<QuotaAccount>;
 
@@ -45,7 +47,7 @@ class Charge {
   Duration settle_fetch(size_t bytes);
 
  private:
-  Duration wait_for_time(MonotonicTime now);
+  Duration wait_for_time();
 
   const io::Clock& clock_;
   MonotonicTime begun_;

@@ -4,8 +4,7 @@
 #include "broker/fetch.h"
 
 #include "common/base/planted_fault.h"
-#include "broker/broker.h"
-#include "broker/lease.h"
+#include "broker/processor.h"
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
@@ -50,7 +49,7 @@ Result<wire::Records> records_of(const log::FetchData& data, const FetchLimits& 
 }
 
 ErrorCode check(Partition& partition, const FetchTarget& target, const FetchLimits& limits) {
-  if (partition.offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (partition.offline()) return partition.check_leader(-1);
   if (const auto error = partition.check_leader_epoch(target.leader_epoch); error != ErrorCode::NONE) return error;
   // Consumers that know that there are others to read from (KIP-392) may read from any replica, as far as it knows that all have it.
   constexpr int16_t first_version_with_racks = 11;
@@ -73,7 +72,7 @@ Divergence find_divergence(const Partition& partition, const FetchTarget& target
   return {};
 }
 
-PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
+PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
   if (target.denied || target.topic.empty()) {
     result.at_once = true;
     return not_found(target.index, target.denied ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : ErrorCode::UNKNOWN_TOPIC_ID);
@@ -82,7 +81,11 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
     result.at_once = true;
     return limits.has_waited ? refused(target.index, target.why_none) : not_found(target.index, target.why_none);
   }
-  Partition& partition = *target.partition;
+  Broker& broker = processor.broker();
+  const auto locked = processor.partitions().lock(target.partition);
+  Partition& partition = *locked;
+  target.changes_seen = partition.waiting.changes();
+  target.is_throttled = partition.throttled_as_leader;
   if (limits.version >= 13 && partition.id().topic != target.topic_id) {
     result.at_once = true;
     return refused(target.index, ErrorCode::INCONSISTENT_TOPIC_ID);
@@ -119,7 +122,7 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
   }
   if (target.max_bytes < 0) return refuse(ErrorCode::INVALID_REQUEST);
   if (!limits.rack.empty() && partition.leads()) {
-    if (const auto closer = replication::closest_replica(partition, broker.image().cluster, limits.listener, limits.rack, target.offset)) {
+    if (const auto closer = replication::closest_replica(partition, processor.image().cluster, limits.listener, limits.rack, target.offset)) {
       result.at_once = true;
       data.preferred_read_replica = closer->value;
       return data;
@@ -130,7 +133,7 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
                                                 : data.high_watermark;
   if (target.offset >= limit) return data;
   const bool from_follower = limits.replica_id >= 0;
-  if (from_follower && broker.replication().holds_back(partition, NodeId{limits.replica_id})) {
+  if (from_follower && broker.replication().holds_back(processor.context(), partition, NodeId{limits.replica_id})) {
     result.throttled = true;
     return data;
   }
@@ -140,14 +143,18 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
   if (!read && io::is_too_many_open_files(read.error())) {
+    if (!processor.is_reactor_0()) {  // the client asks again
+      broker.partitions().on_read_error(partition, read.error());
+      result.at_once = true;
+      return data;
+    }
     broker.partitions().release_files();
     read = log.read(target.offset, most, limit, first);
   }
   if (!read) {
     if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory
-    if (read.error().code == ErrorCode::KAFKA_STORAGE_ERROR) broker.partitions().on_storage_error(partition, read.error());
-    broker.partitions().note_damage(partition);
-    broker.context().lines.complain(fmt::format("{} cannot be read at {}: {}", partition.name(), target.offset, read.error().message));
+    broker.partitions().on_read_error(partition, read.error());
+    processor.context().lines.complain(fmt::format("{} cannot be read at {}: {}", partition.name(), target.offset, read.error().message));
     return refuse(read.error().code);
   }
   // An answer holds records of one segment only, and no more will come to this one. Where it has none, the reader would only spin.
@@ -168,22 +175,23 @@ PartitionData read_one(Broker& broker, const FetchTarget& target, const FetchLim
 
 }  // namespace
 
-void locate(Broker& broker, std::vector<FetchTarget>& targets) {
+void locate(Processor& processor, std::vector<FetchTarget>& targets) {
   for (auto& target : targets) {
-    target.partition = target.topic_id.value.is_zero() ? nullptr : broker.partitions().hosted({target.topic_id, target.index});
+    target.partition = target.topic_id.value.is_zero() ? store::SharedPartition() : processor.partitions().hosted({target.topic_id, target.index});
     if (target.partition) continue;
     // Perhaps of another topic, which has that name now.
-    const auto found = broker.partitions().find(target.topic, target.index);
+    const auto found = processor.partitions().find(target.topic, target.index);
     target.partition = found.partition;
     target.why_none = found.error;
   }
 }
 
-void note_follower(Broker& broker, const std::vector<FetchTarget>& targets, const FetchLimits& limits) {
-  const bool has_lease = broker.lease().is_held(broker.now());
+void note_follower(Processor& processor, const std::vector<FetchTarget>& targets, const FetchLimits& limits) {
+  const bool has_lease = processor.has_lease(processor.now());
   for (const auto& target : targets) {
-    auto* partition = target.partition;
-    if (!partition || (limits.version >= 13 && partition->id().topic != target.topic_id) || check(*partition, target, limits) != ErrorCode::NONE) continue;
+    if (!target.partition || (limits.version >= 13 && target.partition.id().topic != target.topic_id)) continue;
+    const auto partition = processor.partitions().lock(target.partition);
+    if (check(*partition, target, limits) != ErrorCode::NONE) continue;
     const log::Log& log = *partition->log();
     if (target.offset < log.log_start_offset() || target.offset > log.log_end_offset()) continue;
     const auto divergence = find_divergence(*partition, target);
@@ -191,23 +199,23 @@ void note_follower(Broker& broker, const std::vector<FetchTarget>& targets, cons
     if ((divergence.error != ErrorCode::NONE || divergence.at) && !planted(Fault::fetch_diverging_counted)) continue;
     // Without the lease, Produce requests also wait for followers that do not move the high watermark.
     if (!has_lease && partition->state().follower(NodeId{limits.replica_id})->log_end < target.offset) partition->waiting.look();
-    broker.replication().on_follower_fetch(*partition, {.replica = NodeId{limits.replica_id},
+    processor.broker().replication().on_follower_fetch(*partition, {.replica = NodeId{limits.replica_id},
                                                        .fetch_offset = target.offset,
                                                        .log_start_offset = target.log_start,
                                                        .broker_epoch = limits.replica_epoch});
   }
 }
 
-FetchResult read_targets(Broker& broker, const std::vector<FetchTarget>& targets, const FetchLimits& limits) {
+FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets, const FetchLimits& limits) {
   FetchResult result;
   result.partitions.reserve(targets.size());
   int64_t room = limits.max_bytes;
-  for (const auto& target : targets) {
+  for (auto& target : targets) {
     const int64_t before = result.bytes;
     std::optional<io::CachedReads> reads;
     if (!limits.may_block) reads.emplace();
     // The first records come whole however large they are, or a reader with small limits would stand still (KIP-74).
-    result.partitions.push_back(read_one(broker, target, limits, room, result.bytes == 0, result));
+    result.partitions.push_back(read_one(processor, target, limits, room, result.bytes == 0, result));
     if (reads && !reads->missing().empty()) {
       // Most likely it is where the records begin, or an index on the way there.
       io::FileRange missing = reads->missing().front();

@@ -4,7 +4,7 @@
 // Reading partitions for one Fetch: what is there now, in order, within the request's limits. Nothing is
 // copied: a partition's records are a range of its segment's file.
 //
-// Plain functions over Partitions; one loop.
+// Plain functions; any reactor. Each partition is locked while it is read.
 
 #pragma once
 
@@ -13,12 +13,12 @@
 
 #include "common/base/ids.h"
 #include "system/io/cached_reads.h"
-#include "replica/manager/partition.h"
+#include "replica/manager/partition_access.h"
 #include "protocol/wire/messages/fetch_response.h"
 
 namespace castellan::broker {
 
-class Broker;
+class Processor;
 
 // One partition that a fetch asks for.
 struct FetchTarget {
@@ -32,8 +32,11 @@ struct FetchTarget {
   int64_t log_start = -1;  // of a follower
   bool denied = false;
   // By locate, and good until the loop turns to something else.
-  store::Partition* partition = nullptr;
+  store::SharedPartition partition;
   ErrorCode why_none = ErrorCode::NONE;
+  // By read_targets.
+  uint64_t changes_seen = 0;  // of the partition's waiting list
+  bool is_throttled = false;  // as a leader
 };
 
 struct FetchLimits {
@@ -59,11 +62,11 @@ struct FetchResult {
 };
 
 // Looks the partitions up, for the functions below.
-void locate(Broker& broker, std::vector<FetchTarget>& targets);
+void locate(Processor& processor, std::vector<FetchTarget>& targets);
 
 // A follower asks for what lies behind its log: the leader notes how far it is.
-void note_follower(Broker& broker, const std::vector<FetchTarget>& targets, const FetchLimits& limits);
+void note_follower(Processor& processor, const std::vector<FetchTarget>& targets, const FetchLimits& limits);
 
-FetchResult read_targets(Broker& broker, const std::vector<FetchTarget>& targets, const FetchLimits& limits);
+FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets, const FetchLimits& limits);
 
 }  // namespace castellan::broker

@@ -22,7 +22,8 @@ constexpr std::chrono::milliseconds lease_check_interval{250};
 
 Duration Lease::follower_timeout() const {
   const auto& server = broker_.server();
-  const Duration of_followers = std::min<Duration>(longest_fetch_wait_, server.milliseconds("replica.lag.time.max.ms"));
+  const Duration of_followers =
+      std::min<Duration>(longest_fetch_wait_.load(), server.milliseconds("replica.lag.time.max.ms"));
   return std::max<Duration>(of_followers, server.milliseconds("replica.fetch.wait.max.ms")) + std::chrono::seconds(1);
 }
 
@@ -55,6 +56,7 @@ bool Lease::is_isolated_without_lease(const store::Partition& partition, Now now
 }
 
 void Lease::check() {
+  published_.set(term_);
   const Now now = broker_.now();
   note_running(now.monotonic);
   const bool held = is_held(now);

@@ -13,7 +13,8 @@
 //
 // With castellan.broker.lease.enable=false it only delays acknowledgements for a moment after a pause of the process.
 //
-// Owner: Broker; Lifecycle reports the heartbeats. One loop.
+// Owner: Broker; Lifecycle reports the heartbeats. Reactor 0. The others see only whether it is held, and without it
+// pass their Produce requests to reactor 0.
 
 #pragma once
 
@@ -21,6 +22,7 @@
 
 #include "common/base/deadlines.h"
 #include "common/base/ids.h"
+#include "common/base/published.h"
 #include "replica/manager/partition.h"
 #include "replica/state/lease_term.h"
 
@@ -44,8 +46,13 @@ class Lease {
   bool is_isolated(const store::Partition& partition, Now now) {
     return !is_held(now) && is_isolated_without_lease(partition, now);
   }
-  // A follower's Fetch asks to wait this long, by its own replica.fetch.wait.max.ms.
-  void note_fetch_wait(Duration wait) { longest_fetch_wait_ = std::max(longest_fetch_wait_, wait); }
+  // A follower's Fetch asks to wait this long, by its own replica.fetch.wait.max.ms. Any reactor.
+  void note_fetch_wait(Duration wait) {
+    Duration longest = longest_fetch_wait_;
+    while (wait > longest && !longest_fetch_wait_.compare_exchange_weak(longest, wait)) {
+    }
+  }
+  const Published<partition::LeaseTerm>& published() const { return published_; }
   // Requests that wait while there is no lease. They are checked regularly, and when the lease returns.
   store::WaitingList waiting;
 
@@ -88,6 +95,7 @@ class Lease {
   Broker& broker_;
   const bool enabled_;
   partition::LeaseTerm term_;
+  Published<partition::LeaseTerm> published_{term_};
   Heartbeat heartbeat_;
   std::optional<Confirmation> confirmation_;
   std::pair<NodeId, uint64_t> settings_requested_{no_node, 0};  // from which controller, under which lease number
@@ -97,7 +105,7 @@ class Lease {
   std::optional<MonotonicTime> lost_at_;  // as check() saw it
   bool warned_ = false;
   bool warned_of_settings_ = false;
-  Duration longest_fetch_wait_{};
+  std::atomic<Duration> longest_fetch_wait_{};
   MonotonicTime observing_since_;  // the process has run without a lease and without a pause
   MonotonicTime resumed_at_{INT64_MIN};
 };

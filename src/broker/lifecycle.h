@@ -14,6 +14,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <string>
 
@@ -49,7 +50,7 @@ class Lifecycle {
   void leave(std::function<void()> done, Duration patience);
 
   bool running() const { return state_ == State::running; }
-  // The controller has said so: others lead what this broker led.
+  // The controller has said so: others lead what this broker led. Any reactor.
   bool fenced() const { return fenced_; }
   // Kafka's number of this state, for metrics.
   int kafka_state() const;
@@ -84,7 +85,7 @@ class Lifecycle {
   bool in_flight_ = false;
   bool was_ready_ = false;
   bool hurry_ = false;
-  bool fenced_ = false;
+  std::atomic<bool> fenced_ = false;
   Offset replaced_registration_{-1};  // by registering again; the metadata shows that a moment later
   int attempts_ = 0;
   size_t offline_sent_ = 0;  // directories, in the last heartbeat; none comes back while the broker runs

@@ -25,38 +25,38 @@ Metrics::Metrics(metrics::Registry& registry) {
   for (size_t kind = 0; kind < totals_.size(); ++kind) totals_[kind] = &registry.counter(definition_of(static_cast<Kind>(kind)));
 }
 
-void Metrics::add(const store::Partition* partition, Kind kind, uint64_t amount) {
+void Metrics::add(store::TopicMetrics* topic, Kind kind, uint64_t amount) {
   totals_[kind]->add(amount);
-  if (partition) partition->topic_metrics->add(kind, amount);
+  if (topic) topic->add(kind, amount);
 }
 
 void Metrics::count_appended(const store::Partition& partition, int64_t records, int64_t bytes) {
-  add(&partition, Kind::messages_in, static_cast<uint64_t>(records));
-  add(&partition, Kind::bytes_in, static_cast<uint64_t>(bytes));
+  add(partition.topic_metrics.get(), Kind::messages_in, static_cast<uint64_t>(records));
+  add(partition.topic_metrics.get(), Kind::bytes_in, static_cast<uint64_t>(bytes));
 }
 
-void Metrics::count_produce(const store::Partition* partition, int16_t error, size_t bytes) {
-  add(partition, Kind::produce_requests);
-  if (error != 0) add(partition, Kind::failed_produce_requests);
-  if (error == static_cast<int16_t>(ErrorCode::MESSAGE_TOO_LARGE)) add(partition, Kind::bytes_rejected, bytes);
+void Metrics::count_produce(store::TopicMetrics* topic, int16_t error, size_t bytes) {
+  add(topic, Kind::produce_requests);
+  if (error != 0) add(topic, Kind::failed_produce_requests);
+  if (error == static_cast<int16_t>(ErrorCode::MESSAGE_TOO_LARGE)) add(topic, Kind::bytes_rejected, bytes);
 }
 
-void Metrics::count_bytes_out(const store::Partition* partition, size_t bytes) { add(partition, Kind::bytes_out, bytes); }
+void Metrics::count_bytes_out(store::TopicMetrics* topic, size_t bytes) { add(topic, Kind::bytes_out, bytes); }
 
 void Metrics::count_fetch(std::span<const FetchTarget> targets) {
   // A follower names thousands of partitions, mostly topic by topic.
-  const auto topic_of = [&](size_t i) { return targets[i].partition ? targets[i].partition->topic_metrics.get() : nullptr; };
+  const auto topic_of = [&](size_t i) { return targets[i].partition.topic_metrics(); };
   for (size_t first = 0, end = 0; first < targets.size(); first = end) {
     while (end < targets.size() && topic_of(end) == topic_of(first)) ++end;
-    add(targets[first].partition, Kind::fetch_requests, end - first);
+    add(topic_of(first), Kind::fetch_requests, end - first);
   }
 }
 
 void Metrics::count_fetched(std::span<const FetchTarget> targets, const FetchResult& result, bool from_follower) {
   for (size_t i = 0; i < result.partitions.size(); ++i) {
     const auto& data = result.partitions[i];
-    if (data.error_code != 0) add(targets[i].partition, Kind::failed_fetch_requests);
-    else if (!from_follower && data.records.size() > 0) count_bytes_out(targets[i].partition, data.records.size());
+    if (data.error_code != 0) add(targets[i].partition.topic_metrics(), Kind::failed_fetch_requests);
+    else if (!from_follower && data.records.size() > 0) count_bytes_out(targets[i].partition.topic_metrics(), data.records.size());
   }
 }
 

@@ -19,10 +19,10 @@ class Metrics {
 
   uint64_t total(store::TopicMetrics::Kind kind) const { return totals_[kind]->value(); }
 
-  // `partition` is null where this broker has none. Only the total is counted then.
+  // `topic` is null where this broker has no such partition. Only the total is counted then.
   void count_appended(const store::Partition& partition, int64_t records, int64_t bytes);
-  void count_produce(const store::Partition* partition, int16_t error, size_t bytes);
-  void count_bytes_out(const store::Partition* partition, size_t bytes);
+  void count_produce(store::TopicMetrics* topic, int16_t error, size_t bytes);
+  void count_bytes_out(store::TopicMetrics* topic, size_t bytes);
   // Right after locate().
   void count_fetch(std::span<const FetchTarget> targets);
   // Uses only the partitions that have records or an error, which have just been located.
@@ -30,7 +30,7 @@ class Metrics {
 
  private:
   using Kind = store::TopicMetrics::Kind;
-  void add(const store::Partition* partition, Kind kind, uint64_t amount = 1);
+  void add(store::TopicMetrics* topic, Kind kind, uint64_t amount = 1);
 
   std::array<metrics::Counter*, Kind::kinds> totals_{};
 };

@@ -7,11 +7,11 @@
 #include "broker/lease.h"
 #include "broker/lifecycle.h"
 #include "broker/metrics_sample.h"
+#include "broker/shared_fetch_sessions.h"
 #include "common/metrics/table.h"
 #include "coordinator/service/groups.h"
 #include "replica/manager/compaction.h"
 #include "replica/manager/partitions.h"
-#include "replica/state/fetch_session.h"
 
 namespace castellan::broker {
 namespace {
@@ -30,12 +30,11 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
   void read_partitions(TopicIdPartition from) {
     constexpr std::chrono::milliseconds slice{1};
     const Now now = broker_.now();
-    const auto& all = broker_.partitions().all();
-    for (auto at = all.lower_bound(from); at != all.end();) {
-      read(*at->second, now);
-      if (++at == all.end() || broker_.context().clock.monotonic() < now.monotonic + slice) continue;
-      return broker_.context().loop.post(
-          [self = shared_from_this(), next = at->first] { self->read_partitions(next); });
+    while (const Partition* partition = broker_.partitions().hosted_from(from)) {
+      read(*partition, now);
+      from = {partition->id().topic, partition->index() + 1};
+      if (broker_.context().clock.monotonic() < now.monotonic + slice) continue;
+      return broker_.context().loop.post([self = shared_from_this(), from] { self->read_partitions(from); });
     }
     read_totals();
     broker_.groups().update_metrics([self = shared_from_this()] { self->read_lag(); });
@@ -135,7 +134,7 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
     set(metric::castellan_isolated_partitions, isolated_);
     set(metric::castellan_log_bytes, bytes_);
     set(metric::kafka_server_fetchsessioncache_numincrementalfetchsessions,
-        static_cast<int64_t>(broker_.fetch_sessions().size()));
+        static_cast<int64_t>(broker_.fetch_sessions()->size()));
     set(metric::kafka_server_brokermetadatametrics_last_applied_record_offset, broker_.applied_offset().value);
   }
 

@@ -19,16 +19,22 @@ ProduceClaim::ProduceClaim(const std::string& transactional_id, int16_t version)
              .adds = version >= produce_version_adds,
              .knows_abortable = version >= produce_version_knows_abortable} {}
 
-bool ProduceClaim::add(const store::Partition& partition, BytesView records) {
+bool ProduceClaim::add(const TopicIdPartition& partition, BytesView records) {
   if (!is_transactional(records)) return true;
   const record::BatchView batch(records);
   if (!batch.has_producer_id()) return true;
   const transaction::Producer producer{batch.producer_id(), batch.producer_epoch()};
   if (!claim_.first_sequences.empty() && producer != claim_.producer) return false;
   claim_.producer = producer;
-  claim_.first_sequences[partition.id()] = batch.base_sequence();
-  needs_verification_ |= !coordinator::TransactionVerifier::is_open(partition, producer);
+  claim_.first_sequences[partition] = batch.base_sequence();
   return true;
+}
+
+bool needs_verification(const store::Partition& partition, BytesView records) {
+  if (!is_transactional(records)) return false;
+  const record::BatchView batch(records);
+  return batch.has_producer_id() &&
+         !coordinator::TransactionVerifier::is_open(partition, {batch.producer_id(), batch.producer_epoch()});
 }
 
 Error refusal_of(ErrorCode verdict, int16_t version) {

@@ -15,14 +15,15 @@ class ProduceClaim {
   ProduceClaim(const std::string& transactional_id, int16_t version);
 
   // `records` have the shape of one batch. False when it is another producer's than those before.
-  bool add(const store::Partition& partition, BytesView records);
-  bool needs_verification() const { return needs_verification_; }
+  bool add(const TopicIdPartition& partition, BytesView records);
   coordinator::Claim take() { return std::move(claim_); }
 
  private:
   coordinator::Claim claim_;
-  bool needs_verification_ = false;
 };
+
+// The records belong to a transaction that is not open in the partition, whose lock the caller holds.
+bool needs_verification(const store::Partition& partition, BytesView records);
 
 // Producers know nothing of coordinators in this answer: what will pass is told by a code that all try again after.
 Error refusal_of(ErrorCode verdict, int16_t version);

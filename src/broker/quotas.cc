@@ -55,20 +55,28 @@ Quotas::Quotas(const io::Clock& clock, const config::ServerConfig& config, metri
 }
 
 void Quotas::on_changed(const image::Image& image) {
+  const std::lock_guard lock(mutex_);
   limits_.client_quotas = image.client_quotas;
   clients_.clear();
   for (const auto& [entity, quotas] : limits_.client_quotas) {
     for (const std::string_view key : quota_keys) {
-      any_ = quotas.contains(key);
-      if (any_) return;
+      if (!quotas.contains(key)) continue;
+      any_ = true;
+      return;
     }
   }
   any_ = false;
   accounts_.clear();
 }
 
+void Quotas::on_closed(uint64_t connection) {
+  const std::lock_guard lock(mutex_);
+  clients_.erase(connection);
+}
+
 std::shared_ptr<Charge> Quotas::open(const Request& request) {
   if (request.principal().empty()) return nullptr;  // this node itself
+  const std::lock_guard lock(mutex_);
   Client& client = clients_[request.connection()];
   if (client.principal != request.principal() || client.client_id != request.start().client_id) {
     client = {request.principal(), request.start().client_id};
@@ -90,6 +98,7 @@ QuotaAccountPtr Quotas::account_of(Kind kind, const Client& client) {
   if (accounts_.size() >= max_accounts && !accounts_.contains(key)) key = {.kind = kind, .shared_limit = quota->limit};
   QuotaAccountPtr& account = accounts_[key];
   if (!account) account = std::make_shared<QuotaAccount>(unused_meter_, *throttled_[kind]);
+  const std::lock_guard lock(account->mutex);
   account->meter.limit = quota->limit;
   return account;
 }
@@ -98,23 +107,29 @@ void Quotas::forget_idle() {
   const MonotonicTime now = clock_.monotonic();
   if (now < next_forgetting_) return;
   next_forgetting_ = now + std::chrono::seconds(1);
-  std::erase_if(accounts_,
-                [&](const auto& entry) { return entry.second.use_count() == 1 && entry.second->meter.is_idle(now); });
+  std::erase_if(accounts_, [&](const auto& entry) {
+    if (entry.second.use_count() > 1) return false;
+    const std::lock_guard lock(entry.second->mutex);
+    return entry.second->meter.is_idle(now);
+  });
 }
 
 void Quotas::update_metrics() {
   constexpr size_t max_rows = 1000;
+  const std::lock_guard all(mutex_);
   forget_idle();
   const MonotonicTime now = clock_.monotonic();
   std::multimap<double, const decltype(accounts_)::value_type*> busiest;
   for (const auto& entry : accounts_) {
     if (entry.first.shared_limit > 0) continue;
+    const std::lock_guard lock(entry.second->mutex);
     busiest.emplace(entry.second->meter.per_second(now) / entry.second->meter.limit, &entry);
     if (busiest.size() > max_rows) busiest.erase(busiest.begin());
   }
   std::vector<Page::Row> rows;
   for (const auto& [share, entry] : busiest) {
     const auto& [key, account] = *entry;
+    const std::lock_guard lock(account->mutex);
     metrics::Labels labels{{"quota", quota_keys[key.kind]}};
     if (key.user) labels.emplace_back("user", *key.user);
     if (key.client_id) labels.emplace_back("client_id", *key.client_id);

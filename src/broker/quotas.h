@@ -4,7 +4,7 @@
 // producer_byte_rate, consumer_byte_rate and request_percentage on a broker or a controller: an account for each set of
 // clients that share a quota, and which accounts a connection has.
 //
-// Owner: Broker, or a controller's listener. One loop.
+// Owner: Broker, or a controller's listener. Any reactor.
 
 #pragma once
 
@@ -32,10 +32,10 @@ class Quotas {
   // The image has other quotas. What has been used goes on counting.
   void on_changed(const image::Image& image);
   // False: no request needs a charge.
-  bool any() const { return any_; }
+  bool any() const { return any_.load(std::memory_order_acquire); }
   // Null when none of the client's quotas is about this request.
   std::shared_ptr<Charge> open(const Request& request);
-  void on_closed(uint64_t connection) { clients_.erase(connection); }
+  void on_closed(uint64_t connection);
   void update_metrics();
 
  private:
@@ -58,7 +58,8 @@ class Quotas {
   const io::Clock& clock_;
   const security::QuotaMeter unused_meter_;
   image::Image limits_;  // nothing but its quotas
-  bool any_ = false;
+  std::atomic<bool> any_ = false;
+  std::mutex mutex_;  // taken before an account's
   std::map<Key, QuotaAccountPtr> accounts_;
   std::unordered_map<uint64_t, Client> clients_;  // by connection, as of its last request
   MonotonicTime next_forgetting_;

@@ -10,7 +10,7 @@
 //     reply(*request, response);
 //   }
 //
-// A request is answered exactly once, at once or later, on the broker's loop. The decoded message may hold views into
+// A request is answered exactly once, at once or later, on reactor 0 or on the reactor where it arrived. The decoded message may hold views into
 // the frame: they are good as long as the request is held.
 
 #pragma once
@@ -46,12 +46,15 @@ class Request {
   // For the metrics, before send: the API's response message, or its encoded body.
   virtual void count_errors(const void* /*response*/) {}
   virtual void count_errors(BytesView /*body*/) {}
+  // Its reactor has worked so long for it after Broker::handle returned.
+  virtual void count_work(Duration) {}
   virtual void send(wire::OutputChain frame) = 0;           // size, header and body
   virtual void send_nothing() = 0;
   virtual void close(const std::string& reason) = 0;
 
   int16_t version() const { return start().version; }
 
+  size_t reactor = 0;  // on which Broker::handle is called; any for Broker::serves_on_any_reactor, else 0
   std::shared_ptr<Charge> charge;  // against the client's quotas; none where no quota holds
 };
 

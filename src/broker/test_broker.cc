@@ -21,7 +21,7 @@
 
 namespace castellan::broker {
 
-TestBroker::TestBroker(config::ConfigMap settings, std::shared_ptr<io::MemoryFileSystem> disk)
+TestBroker::TestBroker(config::ConfigMap settings, std::shared_ptr<io::MemoryFileSystem> disk, const std::function<void(Surroundings&)>& adapt)
     : files(disk ? std::move(disk) : std::make_shared<io::MemoryFileSystem>()), controller(loop) {
   config::ConfigMap given = {{"process.roles", "broker,controller"},
                              {"node.id", "1"},
@@ -47,7 +47,9 @@ TestBroker::TestBroker(config::ConfigMap settings, std::shared_ptr<io::MemoryFil
     log::MetaProperties properties{.version = 1, .cluster_id = "cluster", .node_id = 1, .directory_id = test_directory};
     must(log::write_meta_properties(*files, directory, properties, clock.wall()));
   }
-  broker = std::make_unique<Broker>(Surroundings{.files = *files, .clock = clock, .loop = loop, .workers = workers, .controller = controller, .brokers = brokers}, std::move(options));
+  Surroundings surroundings{.files = *files, .clock = clock, .loop = loop, .workers = workers, .controller = controller, .brokers = brokers};
+  if (adapt) adapt(surroundings);
+  broker = std::make_unique<Broker>(std::move(surroundings), std::move(options));
   controller.on_call = [this](const io::ControllerRequest& request) { return answer(request); };
 }
 

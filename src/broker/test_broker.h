@@ -42,6 +42,7 @@ class TestClock : public io::Clock {
 class TestLoop : public io::Loop {
  public:
   void post(std::function<void()> task) override { tasks.push_back(std::move(task)); }
+  void after_handler(std::function<void()> task) override { tasks.push_front(std::move(task)); }
   void wake_at(MonotonicTime) override {}
   void run() {
     while (!tasks.empty()) {
@@ -148,7 +149,8 @@ class TestChannel : public io::Channel {
 
 class TestBroker {
  public:
-  explicit TestBroker(config::ConfigMap settings = {}, std::shared_ptr<io::MemoryFileSystem> disk = nullptr);
+  explicit TestBroker(config::ConfigMap settings = {}, std::shared_ptr<io::MemoryFileSystem> disk = nullptr,
+                      const std::function<void(Surroundings&)>& adapt = nullptr);
 
   template <class T>
   static void must(const Result<T>& result) {

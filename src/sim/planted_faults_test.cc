@@ -54,6 +54,9 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::markers_dropped_at_once: return plan.transactions && !plan.keeps_tombstones && plan.min_isr < plan.replication_factor && plan.segment_bytes <= 2048;
     case Fault::silence_taken_for_pause: return plan.has(controller_pause) && (plan.slow_timers || plan.has(pause));
     case Fault::join_protocol_unchecked: return plan.classic_members >= 3;
+    case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.replication_factor > 1;
+    case Fault::leader_checked_early: return plan.preemption > 0.05 && plan.max_preemption_ms > 1 && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
+    case Fault::transaction_checked_early: return plan.preemption > 0.05 && plan.max_preemption_ms > 1 && plan.transactions;
     default: return true;
   }
 }
@@ -65,15 +68,17 @@ TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
   // The other faults need no changes of levels, and keep the seeds on their page without them.
   const bool of_levels = GetParam().fault >= Fault::downgrade_keeps_credentials && GetParam().fault <= Fault::downgrade_keeps_segments;
   const Troubles without = Troubles().set(static_cast<size_t>(Trouble::levels), !of_levels);
+  // Likewise only the faults of several reactors need them.
+  const size_t reactors = GetParam().fault >= Fault::waiter_registered_late ? 3 : 1;
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());
     if (turn > 0 && !may_find(GetParam().fault, seed)) continue;
     const auto violation = [&] {
       const ScopedFault fault(GetParam().fault);
-      return run_seed({.seed = seed, .profile = profile, .without = without}).violation;
+      return run_seed({.seed = seed, .profile = profile, .without = without, .reactors = reactors}).violation;
     }();
-    if (!violation || run_seed({.seed = seed, .profile = profile, .without = without}).violation) continue;
+    if (!violation || run_seed({.seed = seed, .profile = profile, .without = without, .reactors = reactors}).violation) continue;
     fmt::print("{}: seed {}: {}: {}\n", GetParam().name, seed, violation->checker, violation->what);
     return;
   }

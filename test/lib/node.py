@@ -7,6 +7,7 @@
         node.kill(); node.start()     # kill -9, restart on the same directories
 
 Everything lies in one temporary folder, which goes with the node unless KEEP is set. Processes are ended by their own pid.
+REACTORS=4 gives each Castellan node four reactors, between which connections and fetchers move at random.
 """
 import atexit
 import os
@@ -119,7 +120,10 @@ class Node:
 
     def write_properties(self):
         path = self.folder / "server.properties"
-        path.write_text("".join(f"{k}={v}\n" for k, v in self.properties.items() if v is not None))
+        properties = self.properties
+        if self.kind == "castellan" and not self.program and (reactors := os.environ.get("REACTORS")):
+            properties = {"castellan.reactors": reactors, "castellan.reactors.random.moves": "true", **properties}
+        path.write_text("".join(f"{k}={v}\n" for k, v in properties.items() if v is not None))
         return path
 
     # -- commands
@@ -258,6 +262,14 @@ class Node:
             if line.startswith(key + ":"):
                 return int(line.split()[1])
         raise AssertionError(f"no {key} of process {self.process.pid}")
+
+    def thread_seconds(self):
+        """{thread name: the CPU time of the threads with that name}"""
+        found = {}
+        for task in Path(f"/proc/{self.process.pid}/task").iterdir():
+            name, rest = (task / "stat").read_text().split("(", 1)[1].rsplit(")", 1)
+            found[name] = found.get(name, 0) + sum(map(int, rest.split()[11:13])) / os.sysconf("SC_CLK_TCK")
+        return found
 
     def cpu_seconds(self):
         """User and system time of the process so far."""

@@ -10,7 +10,8 @@ from runner.tally import Tally
 OPTIONS = {
     "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=1",
     "UBSAN_OPTIONS": "print_stacktrace=1",
-    "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
+    # Its deadlock detector aborts at 64 locks held by one thread, and reactor 0 may hold one for each partition.
+    "TSAN_OPTIONS": "halt_on_error=1:detect_deadlocks=0",
 }
 
 

@@ -4,17 +4,16 @@
 // Fetch: answers with what is there, or waits until there is enough, something is wrong, or the
 // client's time is over.
 
-#include "broker/broker.h"
 #include "broker/charge.h"
 #include "broker/fetch.h"
 #include "broker/handlers/handlers.h"
 #include "broker/lease.h"
 #include "broker/metadata_view.h"
 #include "broker/metrics.h"
-#include "replica/state/fetch_session.h"
+#include "broker/processor.h"
+#include "broker/shared_fetch_sessions.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
-#include "replica/manager/partitions.h"
 #include "protocol/wire/messages/fetch_request.h"
 
 namespace castellan::broker {
@@ -41,11 +40,12 @@ void check_rights(const Rights& rights, bool as_follower, std::vector<FetchTarge
 
 class WaitingFetch : public store::Waiting {
  public:
-  WaitingFetch(Broker& broker, RequestPtr request, partition::FetchContext context, std::vector<FetchTarget> targets, FetchLimits limits, int64_t min_bytes)
-      : Waiting(broker.context().loop, limits.replica_id >= 0 ? Sees::log_end : Sees::committed),
-        broker_(broker), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
+  WaitingFetch(Processor& processor, RequestPtr request, partition::FetchContext context, std::vector<FetchTarget> targets, FetchLimits limits, int64_t min_bytes)
+      : Waiting(processor.context().loop, limits.replica_id >= 0 ? Sees::log_end : Sees::committed),
+        processor_(processor), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
 
   bool try_complete() override {
+    if (!just_located_) processor_.refresh();
     if (warming_ || still_too_little()) return false;
     auto result = read();
     if (!result) return false;
@@ -60,6 +60,7 @@ class WaitingFetch : public store::Waiting {
   // An answer that is just being read from disk comes when it is there.
   void expire() override {
     expired_ = true;
+    processor_.refresh();
     if (nothing_new_ && !lacks_rights()) finish(std::move(*nothing_new_));
     else try_complete();
   }
@@ -68,7 +69,7 @@ class WaitingFetch : public store::Waiting {
   void wait_for_all() {
     limits_.has_waited = true;
     for (size_t i = 0; i < targets_.size(); ++i) {
-      if (targets_[i].partition) watch(targets_[i].partition->waiting, i);
+      if (targets_[i].partition) watch(targets_[i].partition.waiting(), i, targets_[i].changes_seen);
     }
   }
 
@@ -87,8 +88,8 @@ class WaitingFetch : public store::Waiting {
     if (sizes_.empty() || expired_) return false;
     for (const size_t i : take_changed()) {
       std::vector<FetchTarget> one{targets_[i]};
-      locate(broker_, one);
-      FetchResult result = read_targets(broker_, one, limits_);
+      locate(processor_, one);
+      FetchResult result = read_targets(processor_, one, limits_);
       total_size_ += result.bytes - std::exchange(sizes_[i], result.bytes);
       if (result.at_once || result.throttled || !result.cold.empty() || total_size_ >= min_bytes_) return false;
       if (result.bytes > 0) nothing_new_.reset();
@@ -98,8 +99,8 @@ class WaitingFetch : public store::Waiting {
   }
 
   bool lacks_rights() {
-    if (!broker_.authorizer()) return false;
-    check_rights(broker_.rights(*request_), limits_.replica_id >= 0, targets_);
+    if (!processor_.has_authorizer()) return false;
+    check_rights(processor_.rights(*request_), limits_.replica_id >= 0, targets_);
     return std::ranges::any_of(targets_, &FetchTarget::denied);
   }
 
@@ -107,17 +108,17 @@ class WaitingFetch : public store::Waiting {
   std::optional<FetchResult> read() {
     nothing_new_.reset();
     sizes_.clear();
-    if (!std::exchange(just_located_, false)) locate(broker_, targets_);
-    if (broker_.authorizer()) check_rights(broker_.rights(*request_), limits_.replica_id >= 0, targets_);
-    auto result = read_targets(broker_, targets_, limits_);
+    if (!std::exchange(just_located_, false)) locate(processor_, targets_);
+    if (processor_.has_authorizer()) check_rights(processor_.rights(*request_), limits_.replica_id >= 0, targets_);
+    auto result = read_targets(processor_, targets_, limits_);
     if (result.cold.empty()) return result;
     if (last_missed_.again(result.cold.front())) {
       FetchLimits waiting = limits_;
       waiting.may_block = true;
-      return read_targets(broker_, targets_, waiting);
+      return read_targets(processor_, targets_, waiting);
     }
     warming_ = true;
-    store::warm_then(broker_.context(), std::move(result.cold),
+    store::warm_then(processor_.context(), std::move(result.cold),
                      [self = std::static_pointer_cast<WaitingFetch>(shared_from_this())] { self->on_warm(); });
     return std::nullopt;
   }
@@ -136,15 +137,16 @@ class WaitingFetch : public store::Waiting {
       if (data.records.size() > 0 || context_.kind != partition::FetchContext::Kind::INCREMENTAL) bytes += partition_bytes + data.records.size();
     const Duration wait = request_->charge->settle_fetch(bytes);
     if (wait == Duration::zero()) return false;
-    const auto outcome = broker_.fetch_sessions().throttled(context_);
+    const auto outcome = processor_.broker().fetch_sessions()->throttled(context_);
     reply(*request_, wire::FetchResponse{.throttle_time_ms = throttle(*request_, wait), .error_code = static_cast<int16_t>(outcome.error), .session_id = outcome.session_id});
     return true;
   }
 
   void finish(FetchResult result) {
     if (request_->charge && held_back(result)) return;
-    broker_.metrics().count_fetched(targets_, result, limits_.replica_id >= 0);
-    if (limits_.replica_id >= 0) broker_.replication().metrics().bytes_out.add(static_cast<uint64_t>(result.bytes));
+    Broker& broker = processor_.broker();
+    broker.metrics().count_fetched(targets_, result, limits_.replica_id >= 0);
+    if (limits_.replica_id >= 0) broker.replication().metrics().bytes_out.add(static_cast<uint64_t>(result.bytes));
     if (limits_.replica_id >= 0) count_for_follower(result);
     std::vector<partition::FetchResult> told;
     told.reserve(result.partitions.size());
@@ -156,7 +158,7 @@ class WaitingFetch : public store::Waiting {
                       .has_preferred_replica = data.preferred_read_replica >= 0,
                       .has_diverging_epoch = data.diverging_epoch.epoch >= 0});
     }
-    const auto outcome = broker_.fetch_sessions().finish(broker_.now().monotonic, context_, told);
+    const auto outcome = processor_.broker().fetch_sessions()->finish(processor_.now().monotonic, context_, told);
     wire::FetchResponse response;
     response.error_code = static_cast<int16_t>(outcome.error);
     response.session_id = outcome.session_id;
@@ -171,19 +173,19 @@ class WaitingFetch : public store::Waiting {
       response.responses.back().partitions.push_back(std::move(result.partitions[i]));
     }
     // The client has just talked to this node: it needs no address of it.
-    if (limits_.version >= 16) name_leaders(MetadataView{broker_.image(), request_->listener()}, leaders_in(response), broker_.node_id(), response.node_endpoints);
+    if (limits_.version >= 16) name_leaders(MetadataView{processor_.image(), request_->listener()}, leaders_in(response), processor_.broker().node_id(), response.node_endpoints);
     reply(*request_, response);
   }
 
   // Only what leaves counts against the quota of throttled replicas, not each look at it.
   void count_for_follower(const FetchResult& result) {
     for (size_t i = 0; i < targets_.size(); ++i) {
-      if (result.partitions[i].records.size() == 0) continue;
-      broker_.replication().count_for_follower(*targets_[i].partition, static_cast<int64_t>(result.partitions[i].records.size()));
+      if (result.partitions[i].records.size() == 0 || !targets_[i].is_throttled) continue;
+      processor_.broker().replication().count_for_follower(*processor_.partitions().lock(targets_[i].partition), static_cast<int64_t>(result.partitions[i].records.size()));
     }
   }
 
-  Broker& broker_;
+  Processor& processor_;
   RequestPtr request_;
   partition::FetchContext context_;
   std::vector<FetchTarget> targets_;
@@ -201,7 +203,7 @@ class WaitingFetch : public store::Waiting {
 };
 
 // The partitions to read by name; a name that the id does not lead to (any more) stays empty.
-std::vector<FetchTarget> targets_of(Broker& broker, const partition::FetchContext& context) {
+std::vector<FetchTarget> targets_of(Processor& processor, const partition::FetchContext& context) {
   std::vector<FetchTarget> targets;
   targets.reserve(context.partitions.size());
   for (const auto& asked : context.partitions) {
@@ -215,19 +217,20 @@ std::vector<FetchTarget> targets_of(Broker& broker, const partition::FetchContex
     target.log_start = asked.log_start_offset;
     if (!context.uses_topic_ids) {
       target.topic = asked.key.topic;
-    } else if (const auto* known = broker.image().topics.topic(target.topic_id)) {
+    } else if (const auto* known = processor.image().topics.topic(target.topic_id)) {
       target.topic = known->name;
     } else if (context.kind == partition::FetchContext::Kind::INCREMENTAL) {
-      target.topic = broker.partitions().name_of_deleted(target.topic_id);  // the session goes on with the name that it knew
+      target.topic = processor.partitions().name_of_deleted(target.topic_id);  // the session goes on with the name that it knew
     }
   }
-  locate(broker, targets);
+  locate(processor, targets);
   return targets;
 }
 
 }  // namespace
 
-void handle_fetch(Broker& broker, RequestPtr request, wire::FetchRequest& body) {
+void handle_fetch(Processor& processor, RequestPtr request, wire::FetchRequest& body) {
+  Broker& broker = processor.broker();
   const int16_t version = request->version();
   const auto refuse = [&](ErrorCode error) {
     wire::FetchResponse response;
@@ -235,9 +238,9 @@ void handle_fetch(Broker& broker, RequestPtr request, wire::FetchRequest& body) 
     reply(*request, response);
   };
   if (body.isolation_level < 0 || body.isolation_level > 1) return refuse(ErrorCode::INVALID_REQUEST);
-  auto context = broker.fetch_sessions().open(broker.now().monotonic, version, body);
+  auto context = broker.fetch_sessions()->open(processor.now().monotonic, version, body);
   // Who only says so gets nothing of a follower's: no place among the sessions, no say in the high watermark, no exemption.
-  context.is_follower = context.is_follower && broker.rights(*request).has(AclOperation::CLUSTER_ACTION);
+  context.is_follower = context.is_follower && processor.rights(*request).has(AclOperation::CLUSTER_ACTION);
   if (context.is_follower) exempt_from_quotas(*request);
   if (context.error != ErrorCode::NONE) return refuse(context.error);
   FetchLimits limits;
@@ -246,24 +249,24 @@ void handle_fetch(Broker& broker, RequestPtr request, wire::FetchRequest& body) 
   if (limits.replica_id >= 0) broker.lease().note_fetch_wait(std::chrono::milliseconds(body.max_wait_ms));
   limits.compares = body.max_wait_ms == 0 && body.session_epoch == -1;
   limits.replica_epoch = version >= 15 ? body.replica_state.replica_epoch : -1;
-  if (limits.replica_id < 0 && broker.static_server().selects_replicas_by_rack()) {
+  if (limits.replica_id < 0 && processor.context().static_server().selects_replicas_by_rack()) {
     limits.rack = body.rack_id;
     limits.listener = request->listener();
   }
   limits.read_committed = body.isolation_level == 1;
-  limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, broker.server().values.integer("fetch.max.bytes"));
+  limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, processor.server().values.integer("fetch.max.bytes"));
   if (request->charge) limits.max_bytes = std::min(limits.max_bytes, request->charge->bytes_at_once());
-  auto targets = targets_of(broker, context);
+  auto targets = targets_of(processor, context);
   broker.metrics().count_fetch(targets);
-  if (context.is_follower) note_follower(broker, targets, limits);
+  if (context.is_follower) note_follower(processor, targets, limits);
   // Who asks for more than an answer may hold is not kept waiting for it.
   const int64_t min_bytes = std::min<int64_t>(body.min_bytes, limits.max_bytes);
-  auto waiting = std::make_shared<WaitingFetch>(broker, std::move(request), std::move(context), std::move(targets), limits, min_bytes);
+  auto waiting = std::make_shared<WaitingFetch>(processor, std::move(request), std::move(context), std::move(targets), limits, min_bytes);
   waiting->look();
   if (waiting->done()) return;
   if (body.max_wait_ms <= 0) return waiting->expire();
   waiting->wait_for_all();
-  waiting->start(broker.deadlines(), broker.now().monotonic + std::chrono::milliseconds(body.max_wait_ms));
+  waiting->start(processor.context().deadlines, processor.now().monotonic + std::chrono::milliseconds(body.max_wait_ms));
 }
 
 }  // namespace castellan::broker

@@ -9,6 +9,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/metadata_view.h"
 #include "broker/metrics.h"
+#include "broker/processor.h"
 #include "broker/share_fetch/fetch.h"
 #include "coordinator/runtime/partitioner.h"
 #include "protocol/wire/messages/share_acknowledge_request.h"
@@ -136,7 +137,7 @@ void reply_to_share_fetch(Broker& broker, Request& request, const share::Session
   for (auto& [place, error, acquired, records] : fetched) {
     auto& data = partitions[place];
     if (error) data = with_share_error(*error, std::move(data));
-    broker.metrics().count_bytes_out(broker.partitions().hosted(place), records.size());
+    broker.metrics().count_bytes_out(broker.processor(0).partitions().hosted(place).topic_metrics(), records.size());
     if (request.charge) request.charge->add_bytes(records.size());
     data.records = std::move(records);
     for (const auto& [first, last, count] : acquired)

@@ -77,6 +77,7 @@ struct WriteTxnMarkersRequest;
 namespace castellan::broker {
 
 class Broker;
+class Processor;
 
 void handle_add_offsets_to_txn(Broker&, RequestPtr, wire::AddOffsetsToTxnRequest&);
 void handle_add_partitions_to_txn(Broker&, RequestPtr, wire::AddPartitionsToTxnRequest&);
@@ -105,7 +106,7 @@ void handle_describe_transactions(Broker&, RequestPtr, wire::DescribeTransaction
 void handle_describe_user_scram_credentials(Broker&, RequestPtr, wire::DescribeUserScramCredentialsRequest&);
 void handle_end_txn(Broker&, RequestPtr, wire::EndTxnRequest&);
 void handle_expire_delegation_token(Broker&, RequestPtr, wire::ExpireDelegationTokenRequest&);
-void handle_fetch(Broker&, RequestPtr, wire::FetchRequest&);
+void handle_fetch(Processor&, RequestPtr, wire::FetchRequest&);
 void handle_find_coordinator(Broker&, RequestPtr, wire::FindCoordinatorRequest&);
 void handle_get_telemetry_subscriptions(Broker&, RequestPtr, wire::GetTelemetrySubscriptionsRequest&);
 void handle_heartbeat(Broker&, RequestPtr, wire::HeartbeatRequest&);
@@ -123,7 +124,7 @@ void handle_offset_commit(Broker&, RequestPtr, wire::OffsetCommitRequest&);
 void handle_offset_delete(Broker&, RequestPtr, wire::OffsetDeleteRequest&);
 void handle_offset_fetch(Broker&, RequestPtr, wire::OffsetFetchRequest&);
 void handle_offset_for_leader_epoch(Broker&, RequestPtr, wire::OffsetForLeaderEpochRequest&);
-void handle_produce(Broker&, RequestPtr, wire::ProduceRequest&);
+void handle_produce(Processor&, RequestPtr, wire::ProduceRequest&);
 void handle_push_telemetry(Broker&, RequestPtr, wire::PushTelemetryRequest&);
 void handle_read_share_group_state(Broker&, RequestPtr, wire::ReadShareGroupStateRequest&);
 void handle_read_share_group_state_summary(Broker&, RequestPtr, wire::ReadShareGroupStateSummaryRequest&);

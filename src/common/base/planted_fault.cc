@@ -169,6 +169,10 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {markers_dropped_at_once, "markers-dropped-at-once", "With delete.retention.ms=0 the cleaner removes a transaction marker without waiting for new records."},
     {silence_taken_for_pause, "silence-taken-for-pause", "A heartbeat without a response is taken for a pause of the broker, which then accepts no records."},
     {join_protocol_unchecked, "join-protocol-unchecked", "A member joins a classic group by the protocols of a change that may be rolled back."},
+    {waiter_registered_late, "waiter-registered-late", "A Fetch that begins to wait misses a change that came after it read the partition."},
+    {leader_checked_early, "leader-checked-early", "Produce checks the leadership under one hold of the partition's lock, and appends under the next."},
+    {transaction_checked_early, "transaction-checked-early", "Produce finds the transaction open under one hold of the partition's lock, and appends under the next."},
+    {image_published_late, "image-published-late", "The other reactors get an image only after it was reported as applied."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -181,6 +181,11 @@ enum class Fault : uint8_t {
   markers_dropped_at_once,
   silence_taken_for_pause,
   join_protocol_unchecked,
+  // Several reactors
+  waiter_registered_late,
+  leader_checked_early,
+  transaction_checked_early,
+  image_published_late,
   count_,
 };
 

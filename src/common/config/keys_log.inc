@@ -41,7 +41,7 @@ key("log.cleaner.min.cleanable.ratio", DOUBLE, "0.5", MEDIUM, cluster_wide, betw
 key("log.cleaner.min.compaction.lag.ms", LONG, "0", MEDIUM, cluster_wide, at_least(0),
     "Minimum time that a record stays uncompacted."),
 key("log.cleaner.threads", INT, "1", MEDIUM, cluster_wide, at_least(0),
-    "Threads of the cleaner."),
+    "Logs that are compacted at a time. They share the dedupe buffer and the I/O rate equally."),
 key("log.cleanup.policy", LIST, "delete", MEDIUM, cluster_wide, list("compact,delete"),
     "The cleanup policy: delete, compact, both, or empty."),
 key("log.dir", LIST, "/tmp/kafka-logs", HIGH, read_only, list_not_empty(),

@@ -4,9 +4,7 @@
 #include "protocol/record/validate.h"
 
 #include "common/base/saturating.h"
-#include "protocol/record/builder.h"
-#include "protocol/record/compression.h"
-#include "protocol/record/reader.h"
+#include "protocol/record/produce_validator.h"
 
 namespace castellan::record {
 namespace {
@@ -17,12 +15,11 @@ constexpr int64_t decompressed_limit = int64_t{2} << 30;
 // An answer lists every record that is wrong, up to this many: millions of them may fit into one small batch.
 constexpr size_t errors_limit = 100'000;
 
-struct Inspection {
-  int64_t max_timestamp = no_timestamp;
-  bool offsets_consecutive = true;
-  std::vector<RecordError> errors;
-  bool timestamp_error = false;
-};
+using Inspection = ProduceValidator::Inspection;
+
+// In the time that decompressing a byte takes.
+constexpr size_t record_cost = 24;
+constexpr size_t compression_cost = 16;
 
 template <class... Args>
 std::unexpected<ProduceFailure> refuse(ErrorCode code, fmt::format_string<Args...> format, Args&&... args) {
@@ -101,32 +98,6 @@ void check_record(const BatchView& batch, const Record& record, int32_t index, c
   }
 }
 
-// Walks all records; each good one goes into `builder` when there is one.
-Result<Inspection> inspect(const BatchView& batch, const ProduceRules& rules, int64_t now, BatchBuilder* builder) {
-  Inspection inspection;
-  RecordReader reader(batch, builder ? Detail::whole : Detail::sizes);
-  Record record;
-  int64_t decompressed = 0;
-  for (int32_t index = 0;; ++index) {
-    TRY(const bool more, reader.next(record));
-    if (!more) break;
-    if (inspection.errors.size() >= errors_limit) return inspection;
-    const int64_t size = std::max(record.key_size, 0) + int64_t{std::max(record.value_size, 0)};
-    if (size > rules.max_decompressed_bytes)
-      return fail(ErrorCode::MESSAGE_TOO_LARGE, "record {} has {} bytes when it is decompressed, max.decompressed.message.bytes allows {}", index, size,
-                  rules.max_decompressed_bytes);
-    decompressed += size + 16;
-    if (decompressed > decompressed_limit)
-      return fail(ErrorCode::MESSAGE_TOO_LARGE, "the records are more than {} bytes when they are decompressed", decompressed_limit);
-    check_record(batch, record, index, rules, now, inspection);
-    inspection.max_timestamp = std::max(inspection.max_timestamp, record.timestamp);
-    if (record.offset_delta != index) inspection.offsets_consecutive = false;
-    if (builder && inspection.errors.empty()) builder->append_record(index, record);
-  }
-  TRY_VOID(reader.finish());
-  return inspection;
-}
-
 std::unexpected<ProduceFailure> rejected(Inspection inspection) {
   ProduceFailure failure;
   if (inspection.timestamp_error) {
@@ -151,47 +122,103 @@ BatchOptions rebuilt_options(const BatchView& batch, const ProduceRules& rules, 
 
 }  // namespace
 
-std::expected<ValidatedBatch, ProduceFailure> validate_produce(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client) {
+ProduceValidator::ProduceValidator(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client)
+    : rules_(rules), now_(now.milliseconds) {
   auto shape = check_shape(records, rules, from_client);
-  if (!shape) return std::unexpected(std::move(shape).error());
-  const BatchView batch = *shape;
-  const Compression source = batch.compression();
-  const Compression target = rules.compression.value_or(source);
+  if (!shape) {
+    result_ = std::unexpected(std::move(shape).error());
+    return;
+  }
+  batch_ = records.first(shape->size());
+  const Compression source = shape->compression();
   // A marker keeps its form: it is not compressed whatever the topic says.
-  bool in_place = source == target || (source == Compression::none && batch.is_control());
+  begin_pass(source != rules.compression.value_or(source) && !(source == Compression::none && shape->is_control()));
+}
 
-  std::optional<BatchBuilder> builder;
-  if (!in_place) builder.emplace(rebuilt_options(batch, rules, target, now.milliseconds));
-  auto inspection = inspect(batch, rules, now.milliseconds, builder ? &*builder : nullptr);
-  if (!inspection) return refuse(std::move(inspection).error(), rules);
-  if (!inspection->errors.empty()) return rejected(std::move(*inspection));
-  // Offsets with gaps or out of order inside a compressed batch: the records are counted anew. Uncompressed ones are taken as
-  // they are, as Kafka takes them.
-  if (in_place && source != Compression::none && !inspection->offsets_consecutive) {
-    builder.emplace(rebuilt_options(batch, rules, target, now.milliseconds));
-    auto again = inspect(batch, rules, now.milliseconds, &*builder);
-    if (!again) return refuse(std::move(again).error(), rules);
-    in_place = false;
+void ProduceValidator::begin_pass(bool rebuilds) {
+  const BatchView batch(batch_);
+  if (rebuilds) builder_.emplace(rebuilt_options(batch, rules_, rules_.compression.value_or(batch.compression()), now_));
+  reader_.emplace(batch, rebuilds ? Detail::whole : Detail::sizes);
+  inspection_ = {};
+}
+
+ProduceValidator::Progress ProduceValidator::step(size_t budget) {
+  while (!result_) {
+    auto progress = inspect(budget);
+    if (progress && *progress != Progress::done) return *progress;
+    if (!progress) {
+      result_ = refuse(std::move(progress).error(), rules_);
+    } else if (!inspection_.errors.empty()) {
+      result_ = rejected(std::move(inspection_));
+    } else if (!builder_ && BatchView(batch_).compression() != Compression::none && !inspection_.offsets_consecutive) {
+      // Offsets with gaps or out of order inside a compressed batch: the records are counted anew. Uncompressed ones are taken as
+      // they are, as Kafka takes them.
+      begin_pass(true);
+    } else {
+      result_ = conclude();
+    }
   }
+  return Progress::done;
+}
 
-  const bool append_time = rules.timestamp_type == TimestampType::log_append_time;
+// Walks the records; each good one goes into the builder when there is one.
+Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
+  const BatchView batch(batch_);
+  const size_t byte_cost = builder_ ? compression_cost : batch.compression() == Compression::none ? 0 : 1;
+  const bool is_limited = budget != unlimited;
+  Record record;
+  for (size_t spent = 0;; ++inspection_.records) {
+    if (is_limited) {
+      if (spent > budget) return Progress::more;
+      TRY(const size_t next_size, reader_->next_size());
+      if (next_size * byte_cost > max_step_cost) return Progress::large_record;
+      spent += record_cost + next_size * byte_cost;
+    }
+    TRY(const bool more, reader_->next(record));
+    if (!more) break;
+    if (inspection_.errors.size() >= errors_limit) return Progress::done;
+    const int32_t index = inspection_.records;
+    const int64_t size = std::max(record.key_size, 0) + int64_t{std::max(record.value_size, 0)};
+    if (size > rules_.max_decompressed_bytes)
+      return fail(ErrorCode::MESSAGE_TOO_LARGE, "record {} has {} bytes when it is decompressed, max.decompressed.message.bytes allows {}", index, size,
+                  rules_.max_decompressed_bytes);
+    inspection_.decompressed += size + 16;
+    if (inspection_.decompressed > decompressed_limit)
+      return fail(ErrorCode::MESSAGE_TOO_LARGE, "the records are more than {} bytes when they are decompressed", decompressed_limit);
+    check_record(batch, record, index, rules_, now_, inspection_);
+    inspection_.max_timestamp = std::max(inspection_.max_timestamp, record.timestamp);
+    if (record.offset_delta != index) inspection_.offsets_consecutive = false;
+    if (builder_ && inspection_.errors.empty()) builder_->append_record(index, record);
+  }
+  TRY_VOID(reader_->finish());
+  return Progress::done;
+}
+
+std::expected<ValidatedBatch, ProduceFailure> ProduceValidator::conclude() {
+  const bool append_time = rules_.timestamp_type == TimestampType::log_append_time;
   ValidatedBatch result;
-  result.max_timestamp = append_time ? now.milliseconds : inspection->max_timestamp;
-  result.log_append_time = append_time ? now.milliseconds : no_timestamp;
-  if (in_place) {
-    result.batch = records.first(batch.size());
-    set_timestamps(result.batch, rules.timestamp_type, result.max_timestamp);
+  result.max_timestamp = append_time ? now_ : inspection_.max_timestamp;
+  result.log_append_time = append_time ? now_ : no_timestamp;
+  if (!builder_) {
+    result.batch = batch_;
+    set_timestamps(result.batch, rules_.timestamp_type, result.max_timestamp);
   } else {
-    result.rebuilt = builder->finish();
+    result.rebuilt = builder_->finish();
     result.batch = result.rebuilt;
-    if (result.rebuilt.size() > static_cast<uint32_t>(rules.max_message_bytes))
+    if (result.rebuilt.size() > static_cast<uint32_t>(rules_.max_message_bytes))
       return refuse(ErrorCode::MESSAGE_TOO_LARGE, "Message batch size is {} bytes in append to partition {} which exceeds the maximum configured size of {}",
-                    result.rebuilt.size(), rules.topic_partition, rules.max_message_bytes);
+                    result.rebuilt.size(), rules_.topic_partition, rules_.max_message_bytes);
   }
-  if (result.batch.size() > static_cast<uint32_t>(rules.segment_bytes))
+  if (result.batch.size() > static_cast<uint32_t>(rules_.segment_bytes))
     return refuse(ErrorCode::RECORD_LIST_TOO_LARGE, "Message batch size is {} bytes in append to partition {}, which exceeds the maximum configured segment size of {}",
-                  result.batch.size(), rules.topic_partition, rules.segment_bytes);
+                  result.batch.size(), rules_.topic_partition, rules_.segment_bytes);
   return result;
+}
+
+std::expected<ValidatedBatch, ProduceFailure> validate_produce(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client) {
+  ProduceValidator validator(records, rules, now, from_client);
+  validator.step(ProduceValidator::unlimited);
+  return validator.take_result();
 }
 
 }  // namespace castellan::record

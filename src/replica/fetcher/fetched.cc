@@ -55,28 +55,35 @@ bool Fetcher::ends_as_in(Partition& partition, const partition::FetchPosition& a
   return now.offset == asked.offset && now.last_fetched_epoch == asked.last_fetched_epoch;
 }
 
-void Fetcher::take(const Response& response, const Asked& asked) {
+void Fetcher::take(const Response& response, const Asked& asked, const EarlyAppends& early) {
   for (const auto& topic : response.responses) {
     for (const auto& data : topic.partitions) {
       const TopicIdPartition id{TopicId{topic.topic_id}, data.partition_index};
       const auto* position = asked(id);
-      auto* partition = position ? still_followed(id, position->leader_epoch) : nullptr;
+      const auto appended = early.ends.find(id);
+      const EarlyAppends::End* end = appended == early.ends.end() ? nullptr : &appended->second;
+      // Since then it may have been paused, or have left this fetcher and come back.
+      if (end ? !session_.position(id) : !position) continue;
+      auto* partition = still_followed(id, end ? end->leader_epoch : position->leader_epoch);
       if (!partition) continue;
+      const bool is_current =
+          end ? partition->log_id().number == end->log_number && partition->log()->log_end_offset() == end->offset
+              : ends_as_in(*partition, *position);
       // Otherwise the response is late, or the log was replaced by a move. The session needs the new position then too.
-      if (ends_as_in(*partition, *position)) take(*partition, *followed(id), data);
+      if (is_current) take(*partition, *followed(id), data, end != nullptr);
       if (session_.position(id)) session_.set(id, position_of(*partition));  // not when it is paused or offline
     }
   }
 }
 
-void Fetcher::take(Partition& partition, Followed& followed, const PartitionData& data) {
+void Fetcher::take(Partition& partition, Followed& followed, const PartitionData& data, bool is_appended) {
   const TopicIdPartition id = partition.id();
   const auto error = static_cast<ErrorCode>(data.error_code);
   if (error == ErrorCode::OFFSET_OUT_OF_RANGE) return find_place(id);
   if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
   const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
   const auto taken = diverges ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
-                              : append(partition, data);
+                              : append(partition, data, is_appended);
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
     // Only a response tells the replica that it has caught up, and a session has none for a partition without news.
@@ -85,7 +92,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     partition.fetch_lag.store(followed.lag, std::memory_order_relaxed);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
-    if (throttle_.holds_back(partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
+    if (throttle_.holds_back(context_, partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
     else if (!partition.checkpoints_pending.expired() || partition.flush.failed) fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
     return;
@@ -98,11 +105,11 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   pause(id, followed, taken.error());
 }
 
-Result<void> Fetcher::append(Partition& partition, const PartitionData& data) {
+Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bool is_appended) {
   log::Log& log = *partition.log();
   partition.matches_leader_in_epoch = partition.leader_epoch();
   auto appended = [&]() -> Result<void> {
-    if (data.records.view.empty()) return {};
+    if (data.records.view.empty() || is_appended) return {};
     TRY_VOID(partitions_.seal(partition));
     const int64_t start = log.log_start_offset();
     TRY_VOID(make_room_for_first_batch(log, data.records.view));
@@ -171,9 +178,7 @@ void Fetcher::pause(const TopicIdPartition& id, Followed& followed, const Error&
 
 void Fetcher::pause_for(const TopicIdPartition& id, Followed& followed, Duration time) {
   followed.paused = true;
-  session_.remove(id);
-  fresh_.erase(id);
-  apart_.erase(id);
+  stop_asking(id);
   context_.deadlines.add(context_.now().monotonic + time, [weak = weak_from_this(), id] {
     if (const auto self = weak.lock()) self->resume(id);
   });
@@ -183,7 +188,7 @@ void Fetcher::resume(const TopicIdPartition& id) {
   auto* entry = followed(id);
   auto* partition = partitions_.hosted(id);
   if (!entry || !entry->paused || !partition) return;
-  if (throttle_.holds_back(*partition, entry->lag == 0)) return pause_for(id, *entry, throttle_pause);
+  if (throttle_.holds_back(context_, *partition, entry->lag == 0)) return pause_for(id, *entry, throttle_pause);
   entry->paused = false;
   fetch_again(*partition);
 }
@@ -192,9 +197,7 @@ void Fetcher::resume(const TopicIdPartition& id) {
 // behind it, since it has deleted what we lack.
 void Fetcher::find_place(const TopicIdPartition& id) {
   auto* partition = partitions_.hosted(id);
-  session_.remove(id);
-  fresh_.erase(id);
-  apart_.erase(id);
+  stop_asking(id);
   ask_offset(*partition, LeaderClient::Position::latest, [this, id](Partition& there, int64_t leader_end) {
     log::Log& log = *there.log();
     if (leader_end >= log.log_end_offset()) return begin_at_leaders_start(id);

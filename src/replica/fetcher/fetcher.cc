@@ -33,8 +33,7 @@ Fetcher::Followed* Fetcher::followed(const TopicIdPartition& id) {
 
 void Fetcher::add(const TopicIdPartition& id) {
   followed_[id] = {};
-  apart_.erase(id);
-  session_.remove(id);
+  stop_asking(id);
   fetch_again(*partitions_.hosted(id));
 }
 
@@ -62,9 +61,30 @@ void Fetcher::on_flushed(Partition& partition) {
 void Fetcher::remove(const TopicIdPartition& id) {
   followed_.erase(id);
   if (flushing_.erase(id) > 0) send_soon();
+  stop_asking(id);
+}
+
+void Fetcher::stop_asking(const TopicIdPartition& id) {
   fresh_.erase(id);
   apart_.erase(id);
   session_.remove(id);
+  if (auto* partition = partitions_.hosted(id); partition && partition->fetch_permit.fetcher == this)
+    partition->fetch_permit = {};
+}
+
+// A partition that the request does not name keeps its position in the session, and so its permit.
+void Fetcher::permit_early_appends(const wire::FetchRequest& request) {
+  for (const auto& topic : request.topics) {
+    for (const auto& asked : topic.partitions) {
+      auto* partition = partitions_.hosted({TopicId{topic.topic_id}, asked.partition});
+      if (!partition) continue;
+      partition->fetch_permit = {.fetcher = this,
+                                 .log_number = partition->log_id().number,
+                                 .offset = asked.fetch_offset,
+                                 .leader_epoch = asked.current_leader_epoch,
+                                 .last_fetched_epoch = asked.last_fetched_epoch};
+    }
+  }
 }
 
 void Fetcher::on_image() {
@@ -110,9 +130,13 @@ void Fetcher::send_whole() {
   wire::FetchRequest request;
   session_.fill(request);
   in_flight_ = true;
-  ask(std::move(request), [this](const Result<Response>& response) {
+  if (reactors_.balancer) {
+    permit_early_appends(request);
+    reactors_.balancer->place(placement_, context_.clock.monotonic());
+  }
+  ask(std::move(request), placement_.reactor, [this](const Result<Response>& response, const EarlyAppends& early) {
     in_flight_ = false;
-    on_session_response(response);
+    on_session_response(response, early);
   });
 }
 
@@ -129,18 +153,22 @@ void Fetcher::send_apart() {
   once.fill(request);
   request.session_epoch = -1;  // no session: it is asked once
   ++apart_in_flight_;
-  ask(std::move(request), [this, asked = once.positions()](const Result<Response>& response) {
-    --apart_in_flight_;
-    for (const auto& [id, position] : asked) {
-      if (apart_.erase(id) > 0) fresh_.insert(id);  // else the whole request has taken it over
-    }
-    if (!response) return on_no_response(response.error());
-    take(*response, [&asked](const TopicIdPartition& key) {
-      const auto found = asked.find(key);
-      return found == asked.end() ? nullptr : &found->second;
-    });
-    send();
-  });
+  ask(std::move(request), 0,
+      [this, asked = once.positions()](const Result<Response>& response, const EarlyAppends& none) {
+        --apart_in_flight_;
+        for (const auto& [id, position] : asked) {
+          if (apart_.erase(id) > 0) fresh_.insert(id);  // else the whole request has taken it over
+        }
+        if (!response) return on_no_response(response.error());
+        take(
+            *response,
+            [&asked](const TopicIdPartition& key) {
+              const auto found = asked.find(key);
+              return found == asked.end() ? nullptr : &found->second;
+            },
+            none);
+        send();
+      });
 }
 
 // A leader lets a follower into the ISR when a fetch arrives, and no fenced one: a long wait would keep this broker out
@@ -152,13 +180,32 @@ int32_t Fetcher::next_wait_ms() {
   return static_cast<int32_t>(last_wait_ms_);
 }
 
-void Fetcher::ask(wire::FetchRequest request, std::function<void(Result<Response>)> done) {
+void Fetcher::ask(wire::FetchRequest request, size_t reactor, OnResponse done) {
   request.max_wait_ms = next_wait_ms();
   request.min_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.min.bytes"));
-  leaders_.fetch(leader_, std::move(request),
-                 [weak = weak_from_this(), done = std::move(done)](Result<Response> response) {
-                   if (const auto self = weak.lock(); self && !self->stopped_) done(std::move(response));
-                 });
+  struct Arrival {
+    EarlyAppends early;
+    Duration work{};
+  };
+  const auto arrival = std::make_shared<Arrival>();
+  auto on_response = [weak = weak_from_this(), arrival, reactor, done = std::move(done)](Result<Response> response) {
+    const auto self = weak.lock();
+    if (!self || self->stopped_) return;
+    const MonotonicTime begun = self->context_.clock.monotonic();
+    self->metrics_.bytes_in.add(static_cast<uint64_t>(arrival->early.bytes));
+    done(response, arrival->early);
+    // Twice: receiving a response takes about as long as appending it.
+    self->placement_.work += 2 * (reactor == 0 ? self->context_.clock.monotonic() - begun : arrival->work);
+  };
+  if (reactor == 0) return leaders_.fetch(leader_, std::move(request), std::move(on_response));
+  const FetchReactor& other = reactors_.all[reactor];
+  auto on_arrival = [&access = *other.partitions, &partitions = partitions_, fetcher = static_cast<const void*>(this),
+                     arrival](const Response& response) {
+    const MonotonicTime begun = access.context().clock.monotonic();
+    arrival->early = append_early(access, partitions, fetcher, response);
+    arrival->work = access.context().clock.monotonic() - begun;
+  };
+  leaders_.fetch_by(*other.brokers, leader_, std::move(request), std::move(on_arrival), std::move(on_response));
 }
 
 void Fetcher::on_no_response(const Error& error) {
@@ -178,7 +225,7 @@ void Fetcher::on_no_response(const Error& error) {
   });
 }
 
-void Fetcher::on_session_response(const Result<Response>& response) {
+void Fetcher::on_session_response(const Result<Response>& response, const EarlyAppends& early) {
   if (!response) {
     session_.on_no_response();
     return on_no_response(response.error());
@@ -191,7 +238,7 @@ void Fetcher::on_session_response(const Result<Response>& response) {
     return session_only ? send() : on_no_response({error, std::string(error_name(error))});
   }
   failures_ = 0;
-  take(*response, [this](const TopicIdPartition& key) { return session_.asked(key); });
+  take(*response, [this](const TopicIdPartition& key) { return session_.asked(key); }, early);
   // Those that were asked for apart go on here.
   fresh_.merge(apart_);
   apart_.clear();

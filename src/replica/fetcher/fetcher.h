@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Copies partitions from one leader: fetches behind the end of each log, cuts a log where the leader's parts from it,
-// and appends what comes as it is, so that all replicas hold the same bytes.
+// Copies partitions from one leader (Apache Kafka's ReplicaFetcherThread): fetches behind the end of each log, cuts a
+// log where the leader's parts from it, and appends what comes as it is, so that all replicas hold the same bytes.
 //
 //   one request is always under way, which the leader holds until there are records;
 //   a partition that is new, or whose pause is over, does not wait for its answer: it is asked for apart, once, and
 //   joins the next one.
 //
-// Owner: Replication. One loop.
+// Owner: Replication. Reactor 0. Under load the responses arrive on another reactor (early_appends.h).
 
 #pragma once
 
@@ -19,9 +19,11 @@
 
 #include "common/base/result.h"
 #include "log/leader_epochs.h"
+#include "replica/fetcher/early_appends.h"
 #include "replica/fetcher/leader_client.h"
 #include "replica/manager/partition.h"
 #include "replica/state/leader_session.h"
+#include "system/io/reactor_balancer.h"
 
 namespace castellan::store {
 struct Context;
@@ -34,15 +36,21 @@ struct Metrics;
 class Throttle;
 using store::Partition;
 
+struct FetchReactors {
+  std::vector<FetchReactor> all;
+  io::ReactorBalancer* balancer = nullptr;  // none: there is only reactor 0
+};
+
 class Fetcher : public std::enable_shared_from_this<Fetcher> {
  public:
   Fetcher(store::Context& context, store::Partitions& partitions, LeaderClient& leaders, Metrics& metrics,
-          Throttle& throttle, NodeId leader)
+          Throttle& throttle, const FetchReactors& reactors, NodeId leader)
       : context_(context),
         partitions_(partitions),
         leaders_(leaders),
         metrics_(metrics),
         throttle_(throttle),
+        reactors_(reactors),
         leader_(leader) {}
 
   // From now on, under the partition's present leader epoch.
@@ -74,12 +82,16 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void send_whole();
   void send_apart();
   int32_t next_wait_ms();
-  void ask(wire::FetchRequest request, std::function<void(Result<Response>)> done);
-  void on_session_response(const Result<Response>& response);
+  using OnResponse = std::function<void(const Result<Response>&, const EarlyAppends&)>;
+  void ask(wire::FetchRequest request, size_t reactor, OnResponse done);
+  void permit_early_appends(const wire::FetchRequest& request);
+  // It leaves the session, and no response that is in flight is appended to it.
+  void stop_asking(const TopicIdPartition& id);
+  void on_session_response(const Result<Response>& response, const EarlyAppends& early);
   void on_no_response(const Error& error);
-  void take(const Response& response, const Asked& asked);
-  void take(Partition& partition, Followed& followed, const PartitionData& data);
-  Result<void> append(Partition& partition, const PartitionData& data);
+  void take(const Response& response, const Asked& asked, const EarlyAppends& early);
+  void take(Partition& partition, Followed& followed, const PartitionData& data, bool is_appended);
+  Result<void> append(Partition& partition, const PartitionData& data, bool is_appended);
   Result<void> cut(Partition& partition, log::EpochEndOffset leader);
   Result<void> advance_log_start(Partition& partition, int64_t leader_log_start);
   // Its log end is not to be told yet, or it is not to be appended to.
@@ -103,7 +115,9 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   LeaderClient& leaders_;
   Metrics& metrics_;
   Throttle& throttle_;
+  const FetchReactors& reactors_;
   NodeId leader_;
+  io::Placement placement_;
   std::map<TopicIdPartition, Followed> followed_;
   std::set<TopicIdPartition> fresh_;     // to be asked for in the next request, whichever that is
   std::set<TopicIdPartition> apart_;     // asked for apart now

@@ -43,11 +43,21 @@ Result<int64_t> only_offset(const Result<wire::ListOffsetsResponse>& response) {
   return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the leader's response names no offset");
 }
 
+template <class Response>
+Result<Response> decode_response(int16_t version, const Result<Bytes>& body) {
+  auto decoded =
+      body ? wire::decode_exactly<Response>(version, *body, wire::DecodeMode::LENIENT) : unexpected(body.error());
+  // A damaged response says nothing about the leader's log.
+  if (!decoded && decoded.error().code == ErrorCode::CORRUPT_MESSAGE)
+    decoded.error().code = ErrorCode::NETWORK_EXCEPTION;
+  return decoded;
+}
+
 }  // namespace
 
-template <class Response, class Request>
-void LeaderClient::send(NodeId leader, const Request& request, int16_t version, Duration wait,
-                        std::function<void(Result<Response>)> done) {
+template <class Request>
+void LeaderClient::send_by(io::Channel& channel, NodeId leader, const Request& request, int16_t version, Duration wait,
+                           io::Channel::Callback done) {
   const auto* broker = context_.image().cluster.broker(leader);
   const auto* endpoint = broker ? broker->endpoint(context_.static_server().inter_broker_listener_name) : nullptr;
   if (!endpoint) {
@@ -56,21 +66,20 @@ void LeaderClient::send(NodeId leader, const Request& request, int16_t version, 
   }
   auto body = wire::encode_to_bytes(request, version);
   CHECK(body.has_value(), "{}", body.error().message);
-  channel_.send({endpoint->host, endpoint->port}, Request::info().key, version, std::move(*body),
-                wait + context_.server().milliseconds("replica.socket.timeout.ms"),
-                [version, done = std::move(done)](const Result<Bytes>& response) {
-                  auto decoded = response
-                                     ? wire::decode_exactly<Response>(version, *response, wire::DecodeMode::LENIENT)
-                                     : unexpected(response.error());
-                  // A damaged response says nothing about the leader's log.
-                  if (!decoded && decoded.error().code == ErrorCode::CORRUPT_MESSAGE)
-                    decoded.error().code = ErrorCode::NETWORK_EXCEPTION;
-                  done(std::move(decoded));
-                });
+  channel.send({endpoint->host, endpoint->port}, Request::info().key, version, std::move(*body),
+               wait + context_.server().milliseconds("replica.socket.timeout.ms"), std::move(done));
 }
 
-void LeaderClient::fetch(NodeId leader, wire::FetchRequest request,
-                         std::function<void(Result<wire::FetchResponse>)> done) {
+template <class Response, class Request>
+void LeaderClient::send(NodeId leader, const Request& request, int16_t version, Duration wait,
+                        std::function<void(Result<Response>)> done) {
+  send_by(channel_, leader, request, version, wait, [version, done = std::move(done)](const Result<Bytes>& body) {
+    done(decode_response<Response>(version, body));
+  });
+}
+
+// Returns the version.
+int16_t LeaderClient::complete(wire::FetchRequest& request) const {
   const int16_t version = context_.image().features.version_or_minimum().fetch_request_version();
   if (version >= first_fetch_with_replica_state) {
     request.replica_state.replica_id = context_.node_id.value;
@@ -79,7 +88,30 @@ void LeaderClient::fetch(NodeId leader, wire::FetchRequest request,
     request.replica_id = context_.node_id.value;
   }
   request.max_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.response.max.bytes"));
+  return version;
+}
+
+void LeaderClient::fetch(NodeId leader, wire::FetchRequest request,
+                         std::function<void(Result<wire::FetchResponse>)> done) {
+  const int16_t version = complete(request);
   send(leader, request, version, std::chrono::milliseconds(request.max_wait_ms), std::move(done));
+}
+
+void LeaderClient::fetch_by(io::Channel& channel, NodeId leader, wire::FetchRequest request,
+                            std::function<void(const wire::FetchResponse&)> on_arrival,
+                            std::function<void(Result<wire::FetchResponse>)> done) {
+  const int16_t version = complete(request);
+  auto arrived = [&loop = context_.loop, version, on_arrival = std::move(on_arrival),
+                  done = std::move(done)](Result<Bytes> received) mutable {
+    // The records of the response are views of it.
+    auto body = std::make_shared<const Result<Bytes>>(std::move(received));
+    auto response = std::make_shared<Result<wire::FetchResponse>>(decode_response<wire::FetchResponse>(version, *body));
+    if (*response) on_arrival(**response);
+    loop.post([body = std::move(body), response = std::move(response), done = std::move(done)] {
+      done(std::move(*response));
+    });
+  };
+  send_by(channel, leader, request, version, std::chrono::milliseconds(request.max_wait_ms), std::move(arrived));
 }
 
 void LeaderClient::fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,

@@ -32,6 +32,11 @@ class LeaderClient {
 
   // Adds who asks, and the limit of the response.
   void fetch(NodeId leader, wire::FetchRequest request, std::function<void(Result<wire::FetchResponse>)> done);
+  // The same over another reactor's channel. `on_arrival` runs there, with a response that could be decoded, and
+  // returns before `done` is called here.
+  void fetch_by(io::Channel& channel, NodeId leader, wire::FetchRequest request,
+                std::function<void(const wire::FetchResponse&)> on_arrival,
+                std::function<void(Result<wire::FetchResponse>)> done);
   // One partition at any offset, without a session and without waiting. The leader takes the offset for this replica's
   // log end. The partition's error code is an error, and so is a log that diverges: OFFSET_OUT_OF_RANGE.
   void fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,
@@ -39,6 +44,10 @@ class LeaderClient {
   void list_offset(const store::Partition& partition, Position position, std::function<void(Result<int64_t>)> done);
 
  private:
+  int16_t complete(wire::FetchRequest& request) const;
+  template <class Request>
+  void send_by(io::Channel& channel, NodeId leader, const Request& request, int16_t version, Duration wait,
+               io::Channel::Callback done);
   template <class Response, class Request>
   void send(NodeId leader, const Request& request, int16_t version, Duration wait,
             std::function<void(Result<Response>)> done);

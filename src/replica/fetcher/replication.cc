@@ -9,11 +9,13 @@
 
 namespace castellan::replication {
 
-Replication::Replication(store::Context& context, store::Partitions& partitions, io::Channel& channel,
+Replication::Replication(store::Context& context, store::Partitions& partitions, FetchReactors reactors,
                          metrics::Registry& registry)
     : context_(context),
       partitions_(partitions),
-      leaders_(context, channel),
+      reactors_(std::move(reactors)),
+      fetchers_per_leader_(configured_fetchers()),
+      leaders_(context, *reactors_.all.front().brokers),
       metrics_(registry),
       as_leader_(context, Throttle::Side::leader),
       as_follower_(context, Throttle::Side::follower),
@@ -78,12 +80,40 @@ void Replication::follow(Partition& partition) {
   const bool may_repair = !planted(Fault::repair_truncates_first) && !(planted(Fault::damaged_replica_leads) && in_isr);
   if (may_repair && !partition.offline() && repairs_.start(partition)) return unfollow(id);
   if (partition.offline() || followed_.contains(id)) return;
-  auto& fetcher = fetchers_[partition.leader()];
-  if (!fetcher)
-    fetcher = std::make_shared<Fetcher>(context_, partitions_, leaders_, metrics_, as_follower_, partition.leader());
-  followed_[id] = partition.leader();
   partition.has_served = true;
+  add_to_fetcher(id, partition.leader());
+}
+
+void Replication::add_to_fetcher(const TopicIdPartition& id, NodeId leader) {
+  // Not by the index alone: a leader's partitions often have indexes with a common step.
+  const uint64_t mixed = (std::hash<TopicIdPartition>{}(id) * 0x9e3779b97f4a7c15ULL) >> 32;
+  const FetcherId chosen{leader, (mixed * fetchers_per_leader_) >> 32};
+  auto& fetcher = fetchers_[chosen];
+  if (!fetcher)
+    fetcher = std::make_shared<Fetcher>(context_, partitions_, leaders_, metrics_, as_follower_, reactors_, leader);
+  followed_[id] = chosen;
   fetcher->add(id);
+}
+
+// Two thirds of all appends come through fetchers at replication factor 3, and one fetcher uses one core at most.
+size_t Replication::configured_fetchers() const {
+  constexpr size_t max_by_default = 4;
+  constexpr size_t max_fetchers = 96;  // the channel has connections for so many
+  const std::string key = "num.replica.fetchers";
+  const auto& dynamic = context_.image().configs;
+  if (context_.server().given.contains(key) || dynamic.of_cluster().contains(key) ||
+      dynamic.of_broker(context_.node_id).contains(key))
+    return std::min(static_cast<size_t>(context_.server().values.integer(key)), max_fetchers);
+  return std::clamp<size_t>(reactors_.all.size() / 2, 1, max_by_default);
+}
+
+void Replication::on_settings_changed() {
+  const size_t wanted = configured_fetchers();
+  if (stopped_ || std::exchange(fetchers_per_leader_, wanted) == wanted) return;
+  for (const auto& [id, fetcher] : std::exchange(followed_, {})) {
+    fetchers_.at(fetcher)->remove(id);
+    add_to_fetcher(id, fetcher.first);
+  }
 }
 
 void Replication::on_removed(const TopicIdPartition& id) {
@@ -101,11 +131,11 @@ void Replication::unfollow(const TopicIdPartition& id) {
 }
 
 void Replication::on_follower_fetch(Partition& partition, const partition::FollowerFetch& fetch) {
-  partitions_.act(partition, partition.state().on_follower_fetch(context_.now().monotonic, fetch));
+  partitions_.act(partition, partition.state().on_follower_fetch(context_.clock.monotonic(), fetch));
 }
 
-bool Replication::holds_back(const Partition& partition, NodeId follower) {
-  return as_leader_.holds_back(partition, image::contains(partition.state().isr(), follower));
+bool Replication::holds_back(const store::Context& context, const Partition& partition, NodeId follower) {
+  return as_leader_.holds_back(context, partition, image::contains(partition.state().isr(), follower));
 }
 
 void Replication::look_for_laggards() {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Keeps the replicas of partitions equal: copies those that other brokers lead (a Fetcher for each leader), and watches
-// over the followers of those that are led here, with the controller (IsrChanges).
+// Keeps the replicas of partitions equal: copies those that other brokers lead (some Fetchers for each leader), and
+// watches over the followers of those that are led here, with the controller (IsrChanges).
 //
 //   Replication replication(context, partitions, channel, registry);   // listens to the partitions from now on
 //   replication.on_follower_fetch(partition, fetch);                    // a follower asked for records
 //   replication.stop();                                                 // before the logs are closed
 //
-// Owner: Broker. One loop, the partitions': a broker with several loops has one of these for each.
+// Owner: Broker. Reactor 0; the leader's side of a fetch on any reactor that holds the partition's lock.
 
 #pragma once
 
@@ -26,18 +26,20 @@ namespace castellan::replication {
 
 class Replication {
  public:
-  Replication(store::Context& context, store::Partitions& partitions, io::Channel& channel,
+  Replication(store::Context& context, store::Partitions& partitions, FetchReactors reactors,
               metrics::Registry& registry);
 
   // The metadata is another one: brokers may have come, gone or moved.
   void on_image();
+  // num.replica.fetchers may be another number.
+  void on_settings_changed();
   void on_follower_fetch(Partition& partition, const partition::FollowerFetch& fetch);
   // What is in sync is looked at now and then, from now on.
   void start();
   void stop();
 
   // The leader's side: records of this partition for that follower are held back now.
-  bool holds_back(const Partition& partition, NodeId follower);
+  bool holds_back(const store::Context& context, const Partition& partition, NodeId follower);
   void count_for_follower(const Partition& partition, int64_t bytes) { as_leader_.count(partition, bytes); }
 
   Metrics& metrics() { return metrics_; }
@@ -49,10 +51,14 @@ class Replication {
   void on_removed(const TopicIdPartition& id);
   void unfollow(const TopicIdPartition& id);
   void follow(Partition& partition);
+  void add_to_fetcher(const TopicIdPartition& id, NodeId leader);
+  size_t configured_fetchers() const;
   void look_for_laggards();
 
   store::Context& context_;
   store::Partitions& partitions_;
+  FetchReactors reactors_;
+  size_t fetchers_per_leader_;
   LeaderClient leaders_;
   Metrics metrics_;
   Throttle as_leader_;
@@ -60,8 +66,9 @@ class Replication {
   IsrChanges isr_changes_;
   Repairs repairs_;
   BoundaryChecks boundary_checks_;
-  std::map<NodeId, std::shared_ptr<Fetcher>> fetchers_;
-  std::map<TopicIdPartition, NodeId> followed_;  // whom each is copied from
+  using FetcherId = std::pair<NodeId, size_t>;  // its leader, and its number
+  std::map<FetcherId, std::shared_ptr<Fetcher>> fetchers_;
+  std::map<TopicIdPartition, FetcherId> followed_;  // whom each is copied from
   bool stopped_ = false;
 };
 

@@ -8,7 +8,7 @@
 namespace castellan::replication {
 
 Throttle::Throttle(const store::Context& context, Side side)
-    : context_(context),
+    : clock_(context.clock),
       side_(side),
       rate_(static_cast<int>(context.static_server().values.integer("replication.quota.window.num")),
             std::chrono::seconds(context.static_server().values.integer("replication.quota.window.size.seconds"))) {}
@@ -17,15 +17,18 @@ bool Throttle::names(const store::Partition& partition) const {
   return side_ == Side::leader ? partition.throttled_as_leader : partition.throttled_as_follower;
 }
 
-bool Throttle::holds_back(const store::Partition& partition, bool in_sync) {
+bool Throttle::holds_back(const store::Context& context, const store::Partition& partition, bool in_sync) {
   if (in_sync || !names(partition)) return false;
-  const auto limit = context_.server().values.integer(side_ == Side::leader ? "leader.replication.throttled.rate"
-                                                                            : "follower.replication.throttled.rate");
-  return rate_.per_second(context_.now().monotonic) > static_cast<double>(limit);
+  const auto limit = context.server().values.integer(side_ == Side::leader ? "leader.replication.throttled.rate"
+                                                                           : "follower.replication.throttled.rate");
+  const std::lock_guard lock(mutex_);
+  return rate_.per_second(clock_.monotonic()) > static_cast<double>(limit);
 }
 
 void Throttle::count(const store::Partition& partition, int64_t bytes) {
-  if (bytes > 0 && names(partition)) rate_.add(context_.now().monotonic, bytes);
+  if (bytes <= 0 || !names(partition)) return;
+  const std::lock_guard lock(mutex_);
+  rate_.add(clock_.monotonic(), bytes);
 }
 
 }  // namespace castellan::replication

@@ -4,12 +4,15 @@
 // Replication that an operator has slowed down (KIP-73): topics name their throttled replicas, the broker's settings
 // say how many bytes a second all of them together may have. Replicas that are in sync are never held back.
 //
-// Owner: Replication. One loop.
+// Owner: Replication. Any reactor that holds the partition's lock.
 
 #pragma once
 
+#include <mutex>
+
 #include "common/base/byte_rate.h"
 #include "replica/manager/partition.h"
+#include "system/io/clock.h"
 
 namespace castellan::store {
 struct Context;
@@ -23,15 +26,16 @@ class Throttle {
 
   Throttle(const store::Context& context, Side side);
 
-  // Whether this partition's replication must wait now.
-  bool holds_back(const store::Partition& partition, bool in_sync);
+  // Whether this partition's replication must wait now. `context` is the calling reactor's.
+  bool holds_back(const store::Context& context, const store::Partition& partition, bool in_sync);
   void count(const store::Partition& partition, int64_t bytes);
 
  private:
   bool names(const store::Partition& partition) const;
 
-  const store::Context& context_;
+  const io::Clock& clock_;
   Side side_;
+  std::mutex mutex_;
   ByteRate rate_;
 };
 

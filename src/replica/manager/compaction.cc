@@ -29,21 +29,34 @@ Duration Compaction::time_since_last_run() const {
 
 void Compaction::stop() {
   stopped_ = true;
-  *cancelled_ = true;
+  for (const auto& [name, task] : running_) *task.cancelled = true;
+}
+
+size_t Compaction::threads() const {
+  return static_cast<size_t>(std::max<int64_t>(context_.server().values.integer("log.cleaner.threads"), 1));
+}
+
+void Compaction::on_settings_changed() {
+  if (!running_.empty()) clean_next();
 }
 
 void Compaction::try_again(const TopicIdPartition& id) {
   uncleanable_.erase(id);
   failures_.erase(id);
-  if (id == cleaning_) *cancelled_ = true;
+  for (const auto& [name, task] : running_) {
+    if (task.id == id) *task.cancelled = true;
+  }
 }
 
 void Compaction::look_later() {
-  context_.deadlines.add(context_.now().monotonic + context_.server().milliseconds("log.cleaner.backoff.ms"),
-                         [this] { look(); });
+  if (next_look_) return;
+  next_look_ = context_.deadlines.add(
+      context_.now().monotonic + context_.server().milliseconds("log.cleaner.backoff.ms"), [this] { look(); });
 }
 
 void Compaction::look() {
+  if (const auto timer = std::exchange(next_look_, std::nullopt)) context_.deadlines.cancel(*timer);
+  looking_ = true;
   // How old segments are is on disk, and after a start nobody may have read it yet.
   look_up_without_waiting(
       context_,
@@ -55,7 +68,10 @@ void Compaction::look() {
         }
       },
       [this] {
-        if (!stopped_) maintenance_.delete_old_segments(true, [this] { choose(); });
+        const auto is_cleaning = [this](const Partition& partition) {
+          return running_.contains(partition.topic_partition());
+        };
+        if (!stopped_) maintenance_.delete_old_segments(true, [this] { choose(); }, is_cleaning);
       });
 }
 
@@ -66,6 +82,7 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   if (partition.may_have_gap()) return std::nullopt;
   if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
     return std::nullopt;
+  if (running_.contains(partition.topic_partition())) return std::nullopt;
   auto* directory = partitions_.directories().by_path(partition.directory());
   if (!directory || !directory->online()) return std::nullopt;
   const auto& cleaned = directory->state->cleaned;
@@ -90,21 +107,28 @@ void Compaction::choose() {
   context_.metrics.max_dirty_percent.set(100 * max_dirty_ratio);
   std::ranges::sort(due);
   for (const auto& one : due) due_.push_back(std::get<TopicIdPartition>(one));
-  cleaned_any_ = false;
+  cleaned_any_ = looking_ = false;
   clean_next();
 }
 
 void Compaction::clean_next() {
+  if (stopped_ || looking_) return;
   last_run_ = context_.now().monotonic;
-  while (!stopped_ && !due_.empty()) {
+  context_.cleaners.set_threads(threads());
+  while (running_.size() < threads() && !due_.empty()) {
     auto* partition = partitions_.hosted(due_.front());
     due_.pop_front();
     const auto found = partition ? candidate(*partition) : std::nullopt;
-    if (found && *found && (*found)->due(partition->log()->config())) return clean(*partition, **found);
+    if (found && *found && (*found)->due(partition->log()->config())) clean(*partition, **found);
   }
-  if (stopped_) return;
+  if (running_.size() >= threads()) return;
   if (cleaned_any_) look();
   else look_later();
+}
+
+void Compaction::end(const log::TopicPartition& name) {
+  running_.erase(name);
+  clean_next();
 }
 
 bool Compaction::backs_off(const Partition& partition) const {
@@ -157,27 +181,31 @@ log::CleanTask::Pace pace_of(double rate, const io::Clock& clock, const std::ato
 }  // namespace
 
 void Compaction::clean(Partition& partition, const log::CleanCandidate& candidate) {
+  const log::TopicPartition name = partition.topic_partition();
+  const auto cancelled =
+      running_.emplace(name, Running{partition.id(), context_.now().monotonic}).first->second.cancelled;
   auto begun = partition.log()->begin_clean(candidate, context_.now().wall);
   if (!begun) {
     on_failed(partition, begun.error());
-    return context_.loop.post([this] { clean_next(); });
+    return context_.loop.post([this, name] { end(name); });
   }
   std::shared_ptr<log::CleanTask> task = std::move(*begun);
-  const auto memory = static_cast<size_t>(context_.server().values.integer("log.cleaner.dedupe.buffer.size"));
+  const auto memory =
+      static_cast<size_t>(context_.server().values.integer("log.cleaner.dedupe.buffer.size")) / threads();
   const double load = context_.server().values.real("log.cleaner.io.buffer.load.factor");
-  const double rate = context_.server().values.real("log.cleaner.io.max.bytes.per.second");
-  cleaning_ = partition.id();
-  cancelled_ = std::make_shared<std::atomic<bool>>(false);
-  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled = cancelled_, task, memory,
-                         load, rate, id = partition.log_id(), lease = partition.folder_lease]() mutable {
+  const double rate =
+      context_.server().values.real("log.cleaner.io.max.bytes.per.second") / static_cast<double>(threads());
+  context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled, name, task, memory, load,
+                         rate, id = partition.log_id(), lease = partition.folder_lease]() mutable {
     log::OffsetMap map(memory, load);
     std::ignore = task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap tells
-    loop.post([this, task = std::move(task), id, lease = std::move(lease)] {
-      if (stopped_) return;
-      if (begin_swap(id, task)) return;
+    loop.post([this, task = std::move(task), id, name, lease = std::move(lease)] {
+      if (stopped_ || begin_swap(id, task)) return;
       // What was not swapped in goes before the next task begins, whose files have the same names.
-      context_.cleaners.run([task, lease] { task->discard(); });
-      clean_next();
+      context_.cleaners.run([this, &main_loop = context_.loop, task, name, lease] {
+        task->discard();
+        main_loop.post([this, name] { end(name); });
+      });
     });
   });
 }
@@ -196,10 +224,10 @@ bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTa
     return false;
   }
   context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log, stats = task->stats(),
-                         folder = partition->log()->directory()] {
-    loop.post([this, log, stats, synced = files.sync_directory(folder)] {
+                         name = partition->topic_partition(), folder = partition->log()->directory()] {
+    loop.post([this, log, stats, name, synced = files.sync_directory(folder)] {
       finish_swap(log, stats, synced);
-      clean_next();
+      end(name);
     });
   });
   return true;
@@ -213,9 +241,10 @@ void Compaction::finish_swap(const LogId& log, const log::CleanStats& stats, con
   partitions_.collect_removals(*partition);
   failures_.erase(log.partition);
   cleaned_any_ = true;
-  if (*cancelled_) return;  // a truncation has come between
+  const Running& running = running_.at(partition->topic_partition());
+  if (*running.cancelled) return;  // a truncation has come between
   context_.metrics.compactions.add();
-  context_.metrics.clean_seconds.set(std::chrono::duration<double>(time_since_last_run()).count());
+  context_.metrics.clean_seconds.set(std::chrono::duration<double>(context_.now().monotonic - running.begun).count());
   context_.metrics.recopy_percent.set(100.0 * static_cast<double>(stats.bytes_written) /
                                       static_cast<double>(std::max<uint64_t>(stats.bytes_read, 1)));
   spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition->name(),

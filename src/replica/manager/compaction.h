@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Decides which compacted log is cleaned next, and has it cleaned on a worker: the dirtiest first, one at a time, so
-// that memory is bounded by log.cleaner.dedupe.buffer.size. When nothing is due it looks again after
-// log.cleaner.backoff.ms. A log whose compaction failed on its disk is left alone for a while, longer after each
-// failure. Retention of compacted logs (cleanup.policy=compact,delete) goes with each look, as in Apache Kafka: never
-// under a running task, and not at all with log.cleaner.enable=false.
+// Decides which compacted log is cleaned next, and has it cleaned on a worker: the dirtiest first, and
+// log.cleaner.threads at a time, which share log.cleaner.dedupe.buffer.size and the rate. When nothing is due it looks
+// again after log.cleaner.backoff.ms. A log whose compaction failed on its disk is left alone for a while, longer after
+// each failure. Retention of compacted logs (cleanup.policy=compact,delete) goes with each look, as in Apache Kafka:
+// never under a running task, and not at all with log.cleaner.enable=false.
 //
 // Owner: broker/. One loop; only CleanTask::run is elsewhere.
 
@@ -36,8 +36,10 @@ class Compaction {
       : context_(context), partitions_(partitions), maintenance_(maintenance) {}
 
   void start();
-  // The task that runs ends soon, without a result.
+  // The tasks that run end soon, without a result.
   void stop();
+  // log.cleaner.threads may be another number.
+  void on_settings_changed();
   // The partition's log was cut, or is gone: so may be the damage that kept it from being compacted.
   // A task that runs on it is cancelled.
   void try_again(const TopicIdPartition& id);
@@ -52,7 +54,9 @@ class Compaction {
   // Nothing: it is not to be compacted.
   std::optional<Result<log::CleanCandidate>> candidate(Partition& partition);
   void choose();
+  size_t threads() const;
   void clean_next();
+  void end(const log::TopicPartition& name);
   void clean(Partition& partition, const log::CleanCandidate& candidate);
   bool begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task);
   void finish_swap(const LogId& log, const log::CleanStats& stats, const Result<void>& synced);
@@ -72,8 +76,15 @@ class Compaction {
   std::optional<MonotonicTime> last_run_;
   std::deque<TopicIdPartition> due_;  // the dirtiest first
   bool cleaned_any_ = false;          // since the last look
-  TopicIdPartition cleaning_;
-  std::shared_ptr<std::atomic<bool>> cancelled_ = std::make_shared<std::atomic<bool>>(false);  // of its task
+  bool looking_ = false;
+  std::optional<Deadlines::Id> next_look_;
+  struct Running {
+    TopicIdPartition id;
+    MonotonicTime begun;
+    std::shared_ptr<std::atomic<bool>> cancelled = std::make_shared<std::atomic<bool>>(false);
+  };
+  // By name: the task of a topic that was deleted and made again has files of the same names.
+  std::map<log::TopicPartition, Running> running_;
   std::map<TopicIdPartition, Failure> failures_;
   std::set<TopicIdPartition> uncleanable_;  // damaged: said once, left alone until try_again
 };

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What the parts of a broker that live on one loop have in common: the disk, the clock, helpers' threads, the settings
-// and the metadata that they act by. A part takes this and the parts that it works with, nothing else; so a broker may
-// have several loops with partitions, each with a context of its own.
+// What the parts of a broker that live on one reactor have in common: the disk, the clock, helpers' threads, the
+// settings and the metadata that they act by. A part takes this and the parts that it works with, nothing else. All but
+// Produce, Fetch and a follower's appends use reactor 0's.
 //
-// Owner: Broker, which also brings settings and image up to date. One loop.
-
+// Owner: Broker or broker::Processor, which also bring settings and image up to date. One loop.
 #pragma once
 
 #include <memory>
@@ -22,6 +21,7 @@
 #include "system/io/controller_channel.h"
 #include "system/io/file.h"
 #include "system/io/loop.h"
+#include "system/io/parallel_workers.h"
 
 namespace castellan::store {
 
@@ -31,8 +31,9 @@ struct Context {
   io::Clock& clock;
   io::Loop& loop;
   io::Workers& workers;
-  io::Workers& readers;   // for cold reads
-  io::Workers& cleaners;  // for compaction, which takes long: syncs and deletions do not wait behind it
+  io::Workers& readers;              // for cold reads
+  io::ParallelWorkers& cleaners;     // for compaction, which takes long: syncs and deletions do not wait behind it
+  io::ParallelWorkers& log_loaders;  // for opening logs that need recovery
   io::ControllerChannel& controller;
 
   NodeId node_id;
@@ -46,8 +47,10 @@ struct Context {
   Deadlines deadlines;
   OperatorLines lines{clock};
   io::Workers* recovery = nullptr;  // none: workers
+  // The simulator lets other reactors run here.
+  std::function<void()> before_lock;
 
-  // For recoveries, repairs and the scrub, which read whole segments.
+  // For repairs and the scrub, which read whole segments.
   io::Workers& recovery_workers() { return recovery ? *recovery : workers; }
   Now now() const { return clock.now(); }
   const config::ServerConfig& static_server() const { return *static_settings; }

@@ -31,7 +31,20 @@ void Flusher::flush_if_due(Partition& partition) {
   }
 }
 
+void Flusher::pass_to_reactor_0(Partition& partition) {
+  if (std::exchange(partition.flush.posted, true)) return;
+  partitions_.post(partition, [this](Partition& same) {
+    same.flush.posted = false;
+    if (same.awaits_flush()) start(same);
+    else if (same.log()->has_unsynced_sealed_segment() && same.flush.in_flight != same.log_id().number) flush(same);
+  });
+}
+
 void Flusher::flush(Partition& partition) {
+  if (partition.mutex.held_elsewhere()) {
+    if (!partition.flush.queued) pass_to_reactor_0(partition);
+    return;
+  }
   if (partition.flush.failed || std::exchange(partition.flush.queued, true)) return;
   background_.push_back(partition.id());
   start_next_in_background();
@@ -71,6 +84,7 @@ void Flusher::release(const TopicIdPartition& id) {
 }
 
 void Flusher::start(Partition& partition, bool in_background) {
+  if (partition.mutex.held_elsewhere()) return pass_to_reactor_0(partition);
   if (stopped_) return;
   const LogId id = partition.log_id();
   partition.flush.again = partition.flush.in_flight == id.number || partition.flush.holds > 0;

@@ -5,7 +5,7 @@
 // flush.messages or flush.ms ask for a flush, the records are neither committed nor acknowledged before it has ended.
 // A flush that fails for lack of space or descriptors is repeated with backoff.
 //
-// Owner: Partitions. One loop.
+// Owner: Partitions. Reactor 0; flush_if_due and flush on any reactor that holds the partition's lock.
 
 #pragma once
 
@@ -38,6 +38,7 @@ class Flusher {
   void stop() { stopped_ = true; }
 
  private:
+  void pass_to_reactor_0(Partition& partition);
   void start_next_required();
   void start_next_in_background();
   void start(Partition& partition, bool in_background = false);

@@ -76,10 +76,9 @@ void LogRecovery::start(Partition& partition) {
   }
   reopening->running = true;
   ++running_;
-  context_.recovery_workers().run([this, &loop = context_.loop, &files = context_.files, id = partition.id(),
-                                   held = reopening,
-                                   folder = directory->state->folder_path(partition.topic_partition()),
-                                   config = partitions_.log_config_of(partition)]() mutable {
+  context_.log_loaders.run([this, &loop = context_.loop, &files = context_.files, id = partition.id(), held = reopening,
+                            folder = directory->state->folder_path(partition.topic_partition()),
+                            config = partitions_.log_config_of(partition)]() mutable {
     auto opened = std::make_shared<OpenedLog>(attempt_to_open(*held, files, folder, config));
     loop.post(
         [this, id, held = std::move(held), opened = std::move(opened)] { finish(id, *held, std::move(*opened)); });

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Brings offline logs back. Whatever reads whole segments runs here, on a worker, while its partition is offline: the
-// recovery after a crash or after a failed change or sync, a long truncation, the end of a repair. An attempt that
-// fails is repeated with backoff.
+// Brings offline logs back. Whatever reads whole segments runs here, on one of several workers, while its partition is
+// offline: the recovery after a crash or after a failed change or sync, a long truncation, the end of a repair. An
+// attempt that fails is repeated with backoff.
 //
 //   partitions.take_offline_to_reopen(partition, reason, Reopening::Cause::failure, step);
 //   ... later, on the loop: on_opened(partition, log, reopening)

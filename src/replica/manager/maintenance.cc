@@ -44,10 +44,11 @@ void Maintenance::apply_retention() {
       [this] { delete_old_segments(false, [] {}); });
 }
 
-void Maintenance::delete_old_segments(bool compacted, std::function<void()> done) {
+void Maintenance::delete_old_segments(bool compacted, std::function<void()> done, Skip skip) {
   partitions_.for_each_in_slices(
-      [this, compacted](Partition& partition) {
-        if (!partition.offline() && partition.log()->config().cleanup_compact == compacted)
+      [this, compacted, skip = std::move(skip)](Partition& partition) {
+        if (!partition.offline() && partition.log()->config().cleanup_compact == compacted &&
+            !(skip && skip(partition)))
           delete_old_segments(partition);
       },
       std::move(done));

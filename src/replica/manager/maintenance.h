@@ -26,9 +26,10 @@ class Maintenance {
   Maintenance(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
 
   void start();
-  // Retention, of the logs that are compacted or of those that are not. The former's is Compaction's to call, when it
-  // has none in work.
-  void delete_old_segments(bool compacted, std::function<void()> done);
+  // Retention, of the logs that are compacted or of those that are not. The former's is Compaction's to call, which
+  // skips those that it has in work.
+  using Skip = std::function<bool(const Partition&)>;
+  void delete_old_segments(bool compacted, std::function<void()> done, Skip skip = nullptr);
   // A disk is full: retention of all logs, soon, and at most once a second.
   void make_room();
 

@@ -5,7 +5,8 @@
 
 #include <atomic>
 
-#include "metadata/image/cluster.h"
+#include "common/base/planted_fault.h"
+#include "metadata/image/image.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {
@@ -14,9 +15,24 @@ Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, D
     : id_(id), topic_(std::move(topic_name)), state_(self, lag_max), internal_(is_internal_topic(topic_)) {}
 
 ErrorCode Partition::check_leader(int32_t claimed_epoch) const {
-  if (offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (offline()) return removed ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::KAFKA_STORAGE_ERROR;
   if (const auto error = check_leader_epoch(claimed_epoch); error != ErrorCode::NONE) return error;
   return leads() ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+}
+
+std::optional<ErrorCode> Partition::check_replicated(int32_t leader_epoch, int64_t end_offset) const {
+  // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
+  if (check_leader(-1) != ErrorCode::NONE || leader_epoch < state_.leads_since())
+    return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  if (flush.failed && awaits_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
+  return state_.check_replicated(end_offset);
+}
+
+std::optional<ErrorCode> Partition::check_flushed(int32_t leader_epoch, int64_t end_offset) const {
+  if (!leads() || leader_epoch < state_.leads_since()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  if (offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (!awaits_flush(end_offset)) return ErrorCode::NONE;
+  return flush.failed ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
 }
 
 bool Partition::under_replicated() const {
@@ -84,8 +100,14 @@ void Partition::retire(MonotonicTime now) {
 
 void Partition::set_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms) {
   config_ = config;
-  rules_ = produce_rules(config, name());
+  rules_ = std::make_shared<const record::ProduceRules>(produce_rules(config, name()));
   if (log_) log_->set_config(log_config(config, producer_id_expiration_ms));
+}
+
+ErrorCode why_not_hosted(const image::Image& image, TopicId topic, int32_t index) {
+  const auto* known = image.topics.topic(topic);
+  if (!known) return ErrorCode::UNKNOWN_TOPIC_ID;
+  return known->partition(index) ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms) {

@@ -7,7 +7,7 @@
 // What it decides (high watermark, in-sync replicas) is replica/state/partition_state.h; who changes the log tells it
 // so, and hands the effects on: Partitions::act.
 //
-// Owner: Partitions. One loop.
+// Owner: PartitionTable. Any reactor that holds its lock (partition_table.h, partition_access.h).
 
 #pragma once
 
@@ -20,6 +20,7 @@
 #include "log/topic_partition.h"
 #include "metadata/image/partition.h"
 #include "protocol/record/validate.h"
+#include "replica/manager/partition_mutex.h"
 #include "replica/manager/replica_health.h"
 #include "replica/manager/topic_metrics.h"
 #include "replica/manager/waiting.h"
@@ -27,7 +28,8 @@
 
 namespace castellan::image {
 struct Cluster;
-}
+struct Image;
+}  // namespace castellan::image
 
 namespace castellan::store {
 
@@ -46,11 +48,21 @@ struct FlushState {
   uint64_t in_flight = 0;  // the number of the log whose flush is running
   bool queued = false;     // for a background flush
   bool queued_as_required = false;
+  bool posted = false;  // another reactor has asked reactor 0 for one
   bool again = false;   // another one was asked for meanwhile
   bool failed = false;  // the last one did, and the next has not begun
   int holds = 0;        // no flush begins (Flusher::hold)
   Duration backoff{};
   MonotonicTime retry_at;
+};
+
+// What a fetcher has asked its leader for. While the log still ends there, the response may be appended on any reactor.
+struct FetchPermit {
+  const void* fetcher = nullptr;  // null: no permit
+  uint64_t log_number = 0;
+  int64_t offset = 0;
+  int32_t leader_epoch = -1;
+  int32_t last_fetched_epoch = -1;
 };
 
 class Partition {
@@ -89,7 +101,8 @@ class Partition {
   partition::PartitionState& state() { return state_; }
   const partition::PartitionState& state() const { return state_; }
   const config::TopicConfig& config() const { return config_; }
-  const record::ProduceRules& rules() const { return rules_; }
+  // Immutable, for a validation that runs without the lock.
+  const std::shared_ptr<const record::ProduceRules>& rules() const { return rules_; }
   const std::string& directory() const { return directory_; }  // the log directory, not the folder
   bool is_internal() const { return internal_; }
 
@@ -98,6 +111,12 @@ class Partition {
   ErrorCode check_leader_epoch(int32_t claimed) const { return state_.check_epoch(claimed); }
   // For requests that only the leader serves: with the epoch check.
   ErrorCode check_leader(int32_t claimed_epoch) const;
+  // What became of records up to `end_offset` that were appended in that epoch; none while replicas are waited for.
+  std::optional<ErrorCode> check_replicated(int32_t leader_epoch, int64_t end_offset) const;
+  // The same for acks=1: none while they wait for the flush that flush.messages or flush.ms ask for.
+  std::optional<ErrorCode> check_flushed(int32_t leader_epoch, int64_t end_offset) const;
+  // The next append involves more than this partition: the first one, or one after a failure.
+  bool appends_on_reactor_0() const { return !sealed || !log_->end_known() || health.cannot_write || flush.failed; }
   int64_t high_watermark() const { return log_->high_watermark(); }
   int64_t last_stable_offset() const { return log_->last_stable_offset(); }
   // Too few in-sync replicas for acks=all.
@@ -123,7 +142,12 @@ class Partition {
   void set_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);
   std::unique_ptr<log::Log> take_log() { return std::move(log_); }
 
+  // These three are used without the lock.
+  PartitionMutex mutex;
   WaitingList waiting;
+  std::atomic<bool> removed = false;  // from the table
+
+  FetchPermit fetch_permit;
   // The topic's settings name this replica as one whose copying may be slowed down (KIP-73).
   bool throttled_as_leader = false;
   bool throttled_as_follower = false;
@@ -168,9 +192,11 @@ class Partition {
   partition::PartitionState state_;
   bool internal_ = false;
   config::TopicConfig config_;
-  record::ProduceRules rules_;
+  std::shared_ptr<const record::ProduceRules> rules_;
 };
 
+// For a client that asks for a partition which this broker does not keep.
+ErrorCode why_not_hosted(const image::Image& image, TopicId topic, int32_t index);
 log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);
 record::ProduceRules produce_rules(const config::TopicConfig& config, std::string topic_partition);
 

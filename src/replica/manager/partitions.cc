@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds max_purge_wait{300};
 
 }  // namespace
 
-Partitions::Partitions(Context& context)
+Partitions::Partitions(Context& context, size_t reactors)
     : context_(context),
       directories_(context),
       assignments_(context),
@@ -32,7 +32,8 @@ Partitions::Partitions(Context& context)
       flusher_(context, *this),
       recovery_(context, *this),
       new_folders_(context, directories_, checkpoints_),
-      write_back_(context) {
+      write_back_(context),
+      table_(context.loop, reactors > 1) {
   new_folders_.on_failed = [this](auto& directory, const Error& error) { fail_directory(directory, error); };
   checkpoints_.on_failed = new_folders_.on_failed;
   recovery_.on_opened = [this](Partition& partition, auto log) { return on_reopened(partition, std::move(log)); };
@@ -40,9 +41,10 @@ Partitions::Partitions(Context& context)
   recovery_.on_ended = [this] { resume_work(); };
 }
 
-Partition* Partitions::hosted(const TopicIdPartition& id) {
-  const auto found = by_id_.find(id);
-  return found == by_id_.end() ? nullptr : found->second;
+void Partitions::post(const Partition& partition, std::function<void(Partition&)> work) {
+  context_.loop.post([this, id = partition.id(), work = std::move(work)] {
+    if (auto* same = hosted(id); same && !same->offline()) work(*same);
+  });
 }
 
 Partition* Partitions::still_with(const LogId& log) {
@@ -52,20 +54,13 @@ Partition* Partitions::still_with(const LogId& log) {
 
 Partitions::Found Partitions::find(TopicId topic, int32_t index) {
   if (auto* partition = hosted({topic, index})) return {partition, ErrorCode::NONE};
-  const auto* known = context_.image().topics.topic(topic);
-  if (!known) return {nullptr, ErrorCode::UNKNOWN_TOPIC_ID};
-  return {nullptr, known->partition(index) ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
+  return {nullptr, why_not_hosted(context_.image(), topic, index)};
 }
 
 Partitions::Found Partitions::find(std::string_view topic, int32_t index) {
   const auto* known = context_.image().topics.by_name(topic);
   if (!known) return {nullptr, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
   return find(known->id, index);
-}
-
-std::string Partitions::name_of_deleted(TopicId topic) const {
-  const auto found = deleted_.find(topic);
-  return found == deleted_.end() ? std::string() : found->second;
 }
 
 void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()> done) {
@@ -115,7 +110,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   if ((was_downgraded || !before->features.version_or_minimum().directory_assignment_supported()) &&
       after->features.version_or_minimum().directory_assignment_supported()) {
     work_.push_back([this] {
-      for (const auto& [id, partition] : partitions_) {
+      for (const auto& [id, partition] : all()) {
         if (!partition->offline()) report(*partition, directories_.by_path(partition->directory())->id);
         else if (!partition->reopening || partition->reopening->cause == Reopening::Cause::broken)
           step_back(*partition);
@@ -191,10 +186,11 @@ void Partitions::sync_renamed() {
 void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
                                     TopicIdPartition from) {
   const MonotonicTime until = context_.now().monotonic + max_turn_time;
-  for (auto at = partitions_.lower_bound(from); at != partitions_.end();) {
-    visit(*at->second);
-    if (++at == partitions_.end() || context_.now().monotonic < until) continue;
-    return context_.loop.post([this, visit = std::move(visit), done = std::move(done), next = at->first] {
+  while (Partition* partition = hosted_from(from)) {
+    visit(*partition);
+    from = {partition->id().topic, partition->index() + 1};
+    if (context_.now().monotonic < until) continue;
+    return context_.loop.post([this, visit = std::move(visit), done = std::move(done), next = from] {
       for_each_in_slices(visit, done, next);
     });
   }
@@ -206,7 +202,7 @@ log::LogConfig Partitions::log_config_of(const Partition& partition) const {
 }
 
 void Partitions::on_settings_changed() {
-  for (auto& [id, partition] : partitions_) apply_config(*partition);
+  for (const auto& [id, partition] : all()) apply_config(*partition);
 }
 
 void Partitions::apply_config(Partition& partition) {
@@ -232,13 +228,13 @@ void Partitions::apply_config(Partition& partition) {
 
 void Partitions::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
   const TopicIdPartition id{topic.id, index};
-  auto& slot = partitions_[id];
+  Partition* slot = hosted(id);
   const bool fresh = !slot;
   if (fresh) {
-    slot = std::make_unique<Partition>(id, topic.name, context_.node_id,
-                                       context_.server().milliseconds("replica.lag.time.max.ms"));
-    slot->topic_metrics = context_.metrics.of_topic(topic.id);
-    by_id_.emplace(id, slot.get());
+    auto made = std::make_shared<Partition>(id, topic.name, context_.node_id,
+                                            context_.server().milliseconds("replica.lag.time.max.ms"));
+    made->topic_metrics = context_.metrics.of_topic(topic.id);
+    slot = &table_.add(std::move(made));
     apply_config(*slot);
     open_or_create(*slot, metadata, old);
   }
@@ -287,7 +283,7 @@ void Partitions::start_leader_epoch(Partition& partition) {
 }
 
 void Partitions::on_brokers_changed() {
-  for (auto& [id, partition] : partitions_) {
+  for (const auto& [id, partition] : all()) {
     if (!partition->leads() || partition->metadata().replicas().size() < 2) continue;
     act(*partition, partition->set_metadata(context_.now().monotonic, partition->metadata(), context_.image().cluster));
   }
@@ -300,15 +296,8 @@ void Partitions::remove(const TopicIdPartition& id) {
     work_waits_for_ = [reopening = offline->reopening] { return !reopening->running; };
     return work_.push_front([this, id] { remove(id); });
   }
-  auto found = partitions_.extract(id);
-  if (found.empty()) return;
-  by_id_.erase(id);
-  auto partition = std::move(found.mapped());
-  constexpr size_t deleted_remembered = 10'000;
-  if (!context_.image().topics.topic(id.topic)) {
-    if (deleted_.size() >= deleted_remembered) deleted_.clear();
-    deleted_.emplace(id.topic, partition->topic());
-  }
+  const auto partition = table_.remove(id, !context_.image().topics.topic(id.topic));
+  if (!partition) return;
   assignments_.forget(id);
   const bool led = partition->leads();
   partition->retire(context_.now().monotonic);

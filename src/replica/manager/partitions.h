@@ -11,14 +11,16 @@
 //
 // A bad partition goes offline with its reason in the node's log; a bad directory takes its partitions with it; the
 // rest is served. A lack of space or descriptors takes no directory offline, and a partition only until its log can be
-// opened again. Owner: Broker. One loop.
+// opened again.
+//
+// Owner: Broker. Reactor 0, where each lookup locks the partition until the handler returns (partition_table.h). The
+// functions marked "any reactor" need the partition's lock, and pass on to reactor 0 what concerns more than that one.
 
 #pragma once
 
 #include <deque>
 #include <map>
 #include <set>
-#include <unordered_map>
 
 #include "replica/manager/checkpoints.h"
 #include "replica/manager/directory_assignments.h"
@@ -27,7 +29,7 @@
 #include "replica/manager/log_directories.h"
 #include "replica/manager/log_recovery.h"
 #include "replica/manager/new_folders.h"
-#include "replica/manager/partition.h"
+#include "replica/manager/partition_table.h"
 #include "replica/manager/write_back.h"
 
 namespace castellan::image {
@@ -42,7 +44,7 @@ using ImagePtr = std::shared_ptr<const image::Image>;
 
 class Partitions {
  public:
-  explicit Partitions(Context& context);
+  Partitions(Context& context, size_t reactors);
 
   Result<void> open_directories() { return directories_.open(); }
   LogDirectories& directories() { return directories_; }
@@ -70,20 +72,24 @@ class Partitions {
   };
   Found find(std::string_view topic, int32_t index);
   Found find(TopicId topic, int32_t index);
-  Partition* hosted(const TopicIdPartition& id);
+  Partition* hosted(const TopicIdPartition& id) { return table_.claim(id); }
+  // The first one from `id` on, or null.
+  Partition* hosted_from(const TopicIdPartition& id) { return table_.claim_from(id); }
   // For work that comes back from another thread: null when that log is no longer served, and its outcome means
   // nothing.
   Partition* still_with(const LogId& log);
-  // Of a topic that was deleted while this process ran (of the last ones): a fetch session may still ask for it. Else
-  // empty.
-  std::string name_of_deleted(TopicId topic) const;
-  const std::map<TopicIdPartition, std::unique_ptr<Partition>>& all() const { return partitions_; }
+  // This holds up the other reactors until the handler has returned.
+  const PartitionTable::Map& all() { return table_.claim_all(); }
+  const PartitionTable& table() const { return table_; }
+  // Any reactor: `work` runs later on reactor 0, unless the partition is gone or offline by then.
+  void post(const Partition& partition, std::function<void(Partition&)> work);
   // Visits each partition, with turns of the loop in between when it takes long, and then calls `done`.
   void for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
                           TopicIdPartition from = {});
   log::LogConfig log_config_of(const Partition& partition) const;
 
-  // To a partition that this broker leads. An error of the disk has been through on_append_error.
+  // To a partition that this broker leads. An error of the disk goes to on_append_error. Any reactor, unless
+  // Partition::appends_on_reactor_0.
   Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,
                                    log::AppendOrigin origin);
 
@@ -95,11 +101,10 @@ class Partitions {
                                 record::EndTransactionMarker marker, int transaction_version);
   // What became of records up to `end_offset` that were appended in that epoch; none while replicas are waited for.
   std::optional<ErrorCode> check_replicated(const TopicIdPartition& id, int32_t leader_epoch, int64_t end_offset);
-  // The same for acks=1: none while they wait for the flush that flush.messages or flush.ms ask for.
-  std::optional<ErrorCode> check_flushed(const TopicIdPartition& id, int32_t leader_epoch, int64_t end_offset);
 
   // --- what changed a partition's log, or what is known of its replicas
   // A leader's log grew: the high watermark moves as far as the in-sync replicas allow, and who waits gets a look.
+  // Any reactor, as the next one.
   void after_append(Partition& partition);
   // The same of a follower's, which now also knows how far its leader is committed.
   void after_fetch(Partition& partition, int64_t leader_high_watermark);
@@ -110,15 +115,18 @@ class Partitions {
   // A follower's log was truncated.
   void after_truncation(Partition& partition);
   // Does what the partition's state says that follows from a change of it. Waiting requests and coordinators run after
-  // the current handler has returned, so this and the three above leave the partition and its log in place.
+  // the current handler has returned, so this and the three above leave the partition and its log in place. Any
+  // reactor.
   void act(Partition& partition, partition::Effects effects);
 
   // What every failed file operation of a log ends in. A disk that fails takes its whole directory offline. After a
   // lack of space or descriptors the log stays, or is recovered if it has failed: the partition may be offline
   // afterwards.
   void on_storage_error(Partition& partition, const Error& error);
-  // The same of an append. On a full disk the replica also resigns, where another one is in sync.
+  // The same of an append. On a full disk the replica also resigns, where another one is in sync. Any reactor.
   void on_append_error(Partition& partition, const Error& error);
+  // The same of a read, which may also have found damage. Any reactor.
+  void on_read_error(Partition& partition, const Error& error);
   // Tells the controller if the replica should resign, or need not any longer (replica/manager/replica_health.h).
   void update_resignation(Partition& partition);
   // The task has finished. The partition is offline until its log is open again, with the repaired segment.
@@ -166,7 +174,7 @@ class Partitions {
   // --- who wants to hear of it; set before the first image
   // With each partition of an internal topic that this broker begins or ceases to lead, after the change.
   std::function<void(Partition& partition, bool leads)> on_leadership;
-  // The high watermark of such a partition moved.
+  // The high watermark of such a partition moved. On any reactor, with the partition's lock.
   std::function<void(Partition& partition)> on_committed;
   // The partition has another leader or leader epoch, or no log any more.
   std::function<void(Partition& partition)> on_new_leader;
@@ -271,10 +279,8 @@ class Partitions {
   LogRecovery recovery_;
   NewFolders new_folders_;
   WriteBack write_back_;
-  std::map<TopicIdPartition, std::unique_ptr<Partition>> partitions_;
-  std::unordered_map<TopicIdPartition, Partition*> by_id_;  // a follower's every fetch looks up all that it follows
+  PartitionTable table_;
   std::vector<std::unique_ptr<log::Log>> retired_logs_;
-  std::map<TopicId, std::string> deleted_;  // and their names
   // What is left to do until all is as the image says, each of it short, and whom to tell then.
   std::deque<std::function<void()>> work_;
   std::function<void()> work_done_;

@@ -33,7 +33,7 @@ bool needs_recovery(const Partition& partition, const LogDirectories::Directory&
 }  // namespace
 
 void Partitions::note_offsets(LogDirectories::Directory& directory) {
-  for (auto& [id, partition] : partitions_) {
+  for (const auto& [id, partition] : all()) {
     auto* log = partition->log();
     if (!log || partition->directory() != directory.path) continue;
     const auto name = partition->topic_partition();
@@ -84,7 +84,7 @@ void Partitions::close(int64_t broker_epoch) {
     // A stop before all logs are open leaves some that nobody has looked at since the last one, which may have been a crash.
     bool clean = all_opened_ || directory->state->clean_shutdown();
     std::vector<Partition*> open;
-    for (auto& [id, partition] : partitions_) {
+    for (const auto& [id, partition] : all()) {
       if (partition->directory() == directory->path && partition->log()) open.push_back(partition.get());
       if (partition->log() || !needs_recovery(*partition, *directory, context_.files)) continue;
       spdlog::warn("{} is offline, so the next start recovers the logs of {}", partition->name(), directory->path);
@@ -108,8 +108,12 @@ void Partitions::close(int64_t broker_epoch) {
   }
   work_.clear();
   work_done_ = nullptr;
-  by_id_.clear();
-  partitions_.clear();
+  while (const Partition* first = hosted_from({})) {
+    const auto closed = table_.remove(first->id(), false);
+    closed->retire(context_.now().monotonic);
+    closed->take_log();
+    closed->reopening.reset();
+  }
 }
 
 }  // namespace castellan::store

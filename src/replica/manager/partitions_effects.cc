@@ -27,7 +27,12 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
     if (partition.is_internal() && on_committed) on_committed(partition);
   }
   if (effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved) partition.waiting.look();
-  if (effects.alter && on_isr_wanted) on_isr_wanted(partition, std::move(*effects.alter));
+  if (!effects.alter || !on_isr_wanted) return;
+  if (!partition.mutex.held_elsewhere()) return on_isr_wanted(partition, std::move(*effects.alter));
+  post(partition, [this, wanted = std::move(*effects.alter)](Partition& same) {
+    // Reactor 0 may have asked for another ISR meanwhile, which this one must not replace.
+    if (same.state().is_pending(wanted)) on_isr_wanted(same, wanted);
+  });
 }
 
 Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
@@ -38,6 +43,7 @@ Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uin
                            : unexpected(sealed.error());
     if (appended || appended.error().code != ErrorCode::KAFKA_STORAGE_ERROR) return appended;
     on_append_error(partition, appended.error());
+    if (partition.mutex.held_elsewhere()) return appended;
     // The other logs have closed their files now.
     if (!first || partition.offline() || !io::is_too_many_open_files(appended.error())) return appended;
   }
@@ -59,21 +65,7 @@ Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer
 std::optional<ErrorCode> Partitions::check_replicated(const TopicIdPartition& id, int32_t leader_epoch,
                                                       int64_t end_offset) {
   const Partition* partition = hosted(id);
-  // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
-  if (!partition || partition->check_leader(-1) != ErrorCode::NONE || leader_epoch < partition->state().leads_since())
-    return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (partition->flush.failed && partition->awaits_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
-  return partition->state().check_replicated(end_offset);
-}
-
-std::optional<ErrorCode> Partitions::check_flushed(const TopicIdPartition& id, int32_t leader_epoch,
-                                                   int64_t end_offset) {
-  const Partition* partition = hosted(id);
-  if (!partition || !partition->leads() || leader_epoch < partition->state().leads_since())
-    return ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (partition->offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
-  if (!partition->awaits_flush(end_offset)) return ErrorCode::NONE;
-  return partition->flush.failed ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
+  return partition ? partition->check_replicated(leader_epoch, end_offset) : ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
 
 void Partitions::write_out(Partition& partition) {
@@ -127,6 +119,16 @@ void Partitions::lower_checkpoints(Partition& partition) {
   partition.checkpoints_pending = pending;
   checkpoints_.store(
       partition.directory(), files, [pending](const Result<void>& /*stored*/) {}, Checkpoints::Wait::until_stored);
+}
+
+void Partitions::on_read_error(Partition& partition, const Error& error) {
+  if (partition.mutex.held_elsewhere()) {
+    return post(partition, [this, error, log = partition.log_id()](Partition& same) {
+      if (still_with(log)) on_read_error(same, error);
+    });
+  }
+  if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) on_storage_error(partition, error);
+  note_damage(partition);
 }
 
 void Partitions::note_damage(Partition& partition) {

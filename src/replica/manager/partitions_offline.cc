@@ -35,6 +35,11 @@ void Partitions::on_storage_error(Partition& partition, const Error& error) {
 }
 
 void Partitions::on_append_error(Partition& partition, const Error& error) {
+  if (partition.mutex.held_elsewhere()) {
+    return post(partition, [this, error, log = partition.log_id()](Partition& same) {
+      if (still_with(log)) on_append_error(same, error);
+    });
+  }
   auto* directory = directories_.by_path(partition.directory());
   if (io::is_no_space(error) && directory && directory->online()) {
     // Below metadata.version 3.7-IV2 the replicas in sync can take over only when this broker gives the directory up.
@@ -64,7 +69,7 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
 }
 
 void Partitions::release_files() {
-  for (auto& [id, partition] : partitions_) {
+  for (const auto& [id, partition] : all()) {
     if (partition->log()) partition->log()->let_go();
   }
 }
@@ -83,7 +88,7 @@ void Partitions::take_offline(Partition& partition, std::string reason) {
 
 void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
   directories_.set_offline(directory, error.message);
-  for (auto& [id, partition] : partitions_) {
+  for (const auto& [id, partition] : all()) {
     if (partition->directory() != directory.path) continue;
     if (partition->reopening) partition->reopening->cancelled = true;
     if (partition->offline()) continue;

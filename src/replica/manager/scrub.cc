@@ -28,12 +28,11 @@ void Scrub::next_in(Duration delay) {
 
 void Scrub::next() {
   if (stopped_) return;
-  const auto& all = partitions_.all();
-  for (auto at = all.lower_bound(at_); at != all.end(); ++at) {
-    Partition& partition = *at->second;
+  for (; Partition* next = partitions_.hosted_from(at_); at_ = {next->id().topic, next->index() + 1}) {
+    Partition& partition = *next;
     auto begun = partition.offline() ? std::nullopt : partition.log()->begin_scrub(scrub_piece_bytes);
     if (!begun) continue;
-    at_ = at->first;
+    at_ = partition.id();
     auto task = std::make_shared<log::VerifyTask>(std::move(*begun));
     context_.recovery_workers().run([this, &loop = context_.loop, task, log = partition.log_id()]() mutable {
       task->run();

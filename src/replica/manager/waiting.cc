@@ -9,54 +9,50 @@
 
 namespace castellan::store {
 
-WaitingLink::WaitingLink(WaitingLink&& other) noexcept
-    : owner(std::move(other.owner)), tag(other.tag), changed(other.changed) {
-  link_before(other);
-  other.unlink();
+bool WaitingList::empty() const {
+  const std::lock_guard lock(shared_->mutex);
+  return !shared_->others.next->owner && !shared_->followers.next->owner;
 }
 
-void WaitingLink::link_before(WaitingLink& other) {
-  previous = std::exchange(other.previous, this);
-  previous->next = this;
-  next = &other;
-}
+void WaitingList::look() { mark(false); }
 
-void WaitingLink::unlink() {
-  previous->next = next;
-  next->previous = previous;
-  previous = next = this;
-}
+void WaitingList::look_at_log_end() { mark(true); }
 
-WaitingList::~WaitingList() {
-  for (WaitingLink* head : {&followers_, &others_}) {
-    while (const WaitingPtr owner = std::move(head->next->owner)) head->next->unlink();
-  }
-}
-
-void WaitingList::look() {
-  Waiting::mark_all(followers_);
-  Waiting::mark_all(others_);
-}
-
-void WaitingList::look_at_log_end() { Waiting::mark_all(followers_); }
-
-void Waiting::mark_all(WaitingLink& head) {
+void WaitingList::mark(bool followers_only) {
   std::vector<WaitingPtr> at_once;
-  for (WaitingLink* link = head.next; link != &head; link = link->next) {
-    Waiting& waiting = *link->owner;
-    if (!std::exchange(link->changed, true))
-      waiting.changed_.push_back(static_cast<size_t>(link - waiting.links_.data()));
-    if (planted(Fault::completion_reenters)) at_once.push_back(link->owner);
-    else waiting.look_later();
+  {
+    const std::lock_guard lock(shared_->mutex);
+    shared_->changes.store(changes() + 1, std::memory_order_relaxed);
+    for (Link* head : {&shared_->followers, &shared_->others}) {
+      for (Link* link = head->next; link != head; link = link->next) {
+        link->owner->note_change(*link);
+        if (planted(Fault::completion_reenters)) at_once.push_back(link->owner->shared_from_this());
+        else link->owner->look_later();
+      }
+      if (followers_only) break;
+    }
   }
   for (const WaitingPtr& waiting : at_once) waiting->look();
 }
 
-void Waiting::watch(WaitingList& list, size_t tag) {
-  WaitingLink& link = links_.emplace_back();
-  link.owner = shared_from_this();
+void Waiting::note_change(Link& link) {
+  const std::lock_guard lock(mutex_);
+  if (!std::exchange(link.changed, true)) changed_.push_back(&link);
+}
+
+void Waiting::watch(WaitingList& list, size_t tag, std::optional<uint64_t> seen) {
+  if (!links_) links_.emplace();
+  Link& link = links_->emplace_back();
+  link.owner = this;
+  link.list = list.shared_;
   link.tag = tag;
-  link.link_before(sees_ == Sees::log_end ? list.followers_ : list.others_);
+  const std::lock_guard lock(link.list->mutex);
+  link.next = sees_ == Sees::log_end ? &link.list->followers : &link.list->others;
+  link.previous = std::exchange(link.next->previous, &link);
+  link.previous->next = &link;
+  if (!seen || *seen == list.changes() || planted(Fault::waiter_registered_late)) return;
+  note_change(link);
+  look_later();
 }
 
 void Waiting::start(Deadlines& deadlines, MonotonicTime due) {
@@ -84,25 +80,37 @@ void Waiting::look() {
 }
 
 void Waiting::look_later() {
-  if (done_ || std::exchange(deferred_, true)) return;
-  loop_.defer([self = shared_from_this()] {
+  if (deferred_.exchange(true)) return;
+  // Weak, so that a request is never destroyed by the thread that marks it.
+  loop_.defer([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
     self->deferred_ = false;
     self->look();
   });
 }
 
 std::vector<size_t> Waiting::take_changed() {
-  std::vector<size_t> tags = std::exchange(changed_, {});
-  for (size_t& entry : tags) {
-    links_[entry].changed = false;
-    entry = links_[entry].tag;
+  std::vector<size_t> tags;
+  const std::lock_guard lock(mutex_);
+  tags.reserve(changed_.size());
+  for (Link* link : changed_) {
+    link->changed = false;
+    tags.push_back(link->tag);
   }
+  changed_.clear();
   return tags;
 }
 
 void Waiting::leave() {
+  if (!links_) return;
+  for (Link& link : *links_) {
+    const std::lock_guard lock(link.list->mutex);
+    link.previous->next = link.next;
+    link.next->previous = link.previous;
+  }
   changed_.clear();
-  links_.clear();
+  links_.reset();
 }
 
 }  // namespace castellan::store

@@ -1,19 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A request that waits for a change of some partitions: a fetch for records, a produce for replication, a deletion of
-// records for the followers. A change only marks the request. It is checked after the handler that made the change has
-// returned (io::Loop::defer), once for any number of changes, and at its deadline.
+// A request that waits for a change of some partitions (Apache Kafka's DelayedOperation): a fetch for records, a
+// produce for replication, a deletion of records for the followers. A change only marks the request. It is checked on
+// its own reactor after the handler that made the change has returned, once for any number of changes, and at its
+// deadline.
 //
 //   struct WaitingFetch : Waiting { bool try_complete() override; void expire() override; };
 //   fetch->watch(partition.waiting);
 //   fetch->start(deadlines, due);
 //
-// Owner: the lists that it watches and its deadline; gone when it has completed or expired. One loop.
-
+// Owner: its deadline; gone when it has completed or expired. A Waiting belongs to one reactor, a WaitingList to any.
 #pragma once
 
+#include <atomic>
+#include <deque>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <vector>
 
 #include "common/base/deadlines.h"
@@ -24,39 +28,48 @@ namespace castellan::store {
 class Waiting;
 using WaitingPtr = std::shared_ptr<Waiting>;
 
-// A node of a circular list, so that a request leaves a list in constant time. The head of a list has no owner.
-struct WaitingLink {
-  WaitingLink() = default;
-  WaitingLink(WaitingLink&& other) noexcept;
-  WaitingLink& operator=(WaitingLink&&) = delete;
-  ~WaitingLink() { unlink(); }
-  void link_before(WaitingLink& other);
-  void unlink();
-
-  WaitingLink* previous = this;
-  WaitingLink* next = this;
-  WaitingPtr owner;
-  size_t tag = 0;
-  bool changed = false;
-};
-
 // The requests that watch one partition, oldest first: of a share group's members the first to wait is served first.
+// A request outlives a list that it watches.
 class WaitingList {
  public:
-  WaitingList() = default;
-  WaitingList(const WaitingList&) = delete;
-  // A request that also waits elsewhere continues to wait.
-  ~WaitingList();
-  bool empty() const { return !others_.next->owner && !followers_.next->owner; }
+  bool empty() const;
   // The partition has changed. No request runs inside this call.
   void look();
   // Only the log end offset has changed, which concerns only followers.
   void look_at_log_end();
+  // Grows with each change. Read it while the partition is locked.
+  uint64_t changes() const { return shared_->changes.load(std::memory_order_relaxed); }
+
+  WaitingList() = default;
+  WaitingList(const WaitingList&) = delete;
 
  private:
   friend class Waiting;
-  WaitingLink followers_;
-  WaitingLink others_;
+  struct Shared;
+
+  // A node of a circular list, so that a request leaves a list in constant time. The head of a list has no owner.
+  struct Link {
+    Link() = default;
+    Link(const Link&) = delete;
+
+    Link* previous = this;  // these two under the list's mutex
+    Link* next = this;
+    Waiting* owner = nullptr;
+    std::shared_ptr<Shared> list;
+    size_t tag = 0;
+    bool changed = false;  // under the owner's mutex
+  };
+
+  struct Shared {
+    std::mutex mutex;
+    Link followers;
+    Link others;
+    std::atomic<uint64_t> changes = 0;
+  };
+
+  void mark(bool followers_only);
+
+  std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
 
 class Waiting : public std::enable_shared_from_this<Waiting> {
@@ -65,18 +78,20 @@ class Waiting : public std::enable_shared_from_this<Waiting> {
   enum class Sees { committed, log_end };
 
   explicit Waiting(io::Loop& loop, Sees sees = Sees::committed) : loop_(loop), sees_(sees) {}
-  virtual ~Waiting() = default;
+  virtual ~Waiting() { leave(); }
+
   // True when the response has been sent.
   virtual bool try_complete() = 0;
   // The deadline has passed: respond with what there is.
   virtual void expire() = 0;
 
-  // `tag` names the list in take_changed().
-  void watch(WaitingList& list, size_t tag = 0);
+  // `tag` names the list in take_changed(). `seen` is list.changes() as it was when the request last looked at the
+  // partition. Without it, the caller still holds the partition's lock, or calls look() afterwards.
+  void watch(WaitingList& list, size_t tag = 0, std::optional<uint64_t> seen = std::nullopt);
   void start(Deadlines& deadlines, MonotonicTime due);
   // Tries now; a completed request leaves all lists. For the request's own handler and callbacks.
   void look();
-  // Tries after the current handler has returned.
+  // Tries after the current handler has returned. Any thread.
   void look_later();
   bool done() const { return done_; }
 
@@ -86,18 +101,21 @@ class Waiting : public std::enable_shared_from_this<Waiting> {
 
  private:
   friend class WaitingList;
-  static void mark_all(WaitingLink& head);
+  using Link = WaitingList::Link;
+
+  void note_change(Link& link);
   void leave();
 
   io::Loop& loop_;
   Sees sees_;
-  std::vector<WaitingLink> links_;
-  std::vector<size_t> changed_;  // positions in links_
+  std::optional<std::deque<Link>> links_;  // most requests never wait, and an empty deque allocates
+  std::mutex mutex_;                       // taken after a list's
+  std::vector<Link*> changed_;
+  std::atomic<bool> deferred_ = false;
   Deadlines* deadlines_ = nullptr;
   Deadlines::Id deadline_{};
   bool done_ = false;
   bool looking_ = false;
-  bool deferred_ = false;
 };
 
 }  // namespace castellan::store

@@ -105,15 +105,24 @@ TEST_F(WaitingTest, goes_on_where_it_still_waits_when_a_partition_goes) {
   EXPECT_TRUE(a.empty());
 }
 
-TEST_F(WaitingTest, is_freed_with_its_last_list) {
-  const std::weak_ptr<Probe> weak = probe;
-  {
-    WaitingList goes;
-    probe->watch(goes), probe->watch(goes);
-    probe.reset();
-    EXPECT_FALSE(weak.expired());
-  }
-  EXPECT_TRUE(weak.expired());
+TEST_F(WaitingTest, leaves_its_lists_when_it_is_destroyed) {
+  probe->watch(a), probe->watch(a);
+  a.look();
+  probe.reset();
+  EXPECT_TRUE(a.empty());
+  run();
+}
+
+TEST_F(WaitingTest, a_change_between_its_look_and_its_registration_counts) {
+  const uint64_t seen_a = a.changes(), seen_b = b.changes();
+  b.look();
+  probe->watch(a, 1, seen_a);
+  run();
+  EXPECT_EQ(probe->looks, 0);
+  probe->watch(b, 2, seen_b);
+  run();
+  EXPECT_EQ(probe->looks, 1);
+  EXPECT_EQ(probe->take_changed(), std::vector<size_t>{2});
 }
 
 }  // namespace waiting_test

@@ -12,7 +12,7 @@ WriteBack::WriteBack(Context& context) : WriteBack(context.loop, context.workers
 
 void WriteBack::after_append(log::Log& log) {
   for (auto piece = log.take_filled_piece(); piece.file; piece = log.take_filled_piece())
-    add(piece.file, piece.position, piece.length);
+    loop_.post([this, piece] { add(piece.file, piece.position, piece.length); });
 }
 
 void WriteBack::add(const std::shared_ptr<const io::File>& file, uint64_t position, uint64_t length) {

@@ -32,7 +32,7 @@ class WriteBack {
   // Both outlive it, and the loop runs nothing after it is gone.
   WriteBack(io::Loop& loop, io::Workers& workers) : loop_(loop), workers_(workers) {}
 
-  // After an append to `log`. Costs a comparison unless that has filled a piece.
+  // After an append to `log`. Costs a comparison unless that has filled a piece. Any reactor.
   void after_append(log::Log& log);
   // One piece of a file, in bytes.
   void add(const std::shared_ptr<const io::File>& file, uint64_t position, uint64_t length);

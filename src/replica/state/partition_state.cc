@@ -139,11 +139,14 @@ Effects PartitionState::on_time(MonotonicTime now) {
   return effects;
 }
 
+bool PartitionState::is_pending(const AlterPartition& asked) const {
+  return pending_ && role_ == Role::LEADER && asked.partition_epoch == metadata_.partition_epoch &&
+         std::ranges::equal(asked.isr, *pending_, {}, &ReplicaInfo::id);
+}
+
 Effects PartitionState::on_altered(MonotonicTime now, const AlterPartition& asked, const AlterPartitionResult& result) {
   Effects effects;
-  if (!pending_ || role_ != Role::LEADER) return effects;  // the metadata was faster
-  // So it was here, and something else has been asked for since.
-  if (asked.partition_epoch != metadata_.partition_epoch || !std::ranges::equal(asked.isr, *pending_, {}, &ReplicaInfo::id)) return effects;
+  if (!is_pending(asked)) return effects;  // the metadata was faster, and something else may have been asked for since
   switch (result.error) {
     case ErrorCode::NONE:
       if (result.leader_epoch < metadata_.leader_epoch || result.partition_epoch < metadata_.partition_epoch) {

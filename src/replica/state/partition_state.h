@@ -130,6 +130,8 @@ class PartitionState {
     return found == followers_.end() ? nullptr : &found->second;
   }
   bool is_altering() const { return pending_.has_value(); }
+  // It is the request whose response this leader waits for.
+  bool is_pending(const AlterPartition& asked) const;
   // The lowest log start among the replicas that are alive, which is how far a DeleteRecords has come.
   int64_t low_watermark(int64_t own_log_start) const;
 

@@ -15,6 +15,7 @@ class BrokerListener : public net::RequestSink {
  public:
   explicit BrokerListener(broker::Broker& broker) : broker_(broker), stalled_(broker) {}
   void on_request(net::Request request) override;
+  bool serves_on_any_reactor(wire::ApiKey key) const override { return broker::Broker::serves_on_any_reactor(key); }
   void on_closed(const net::ConnectionInfo& info) override {
     stalled_.on_closed(info.number);
     broker_.on_closed(info.number);

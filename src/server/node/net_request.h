@@ -3,7 +3,7 @@
 
 // A listener's request as broker/ takes it, answers it and charges it to its client's quotas.
 //
-// Thread: its reactor's.
+// Thread: as net::Request.
 
 #pragma once
 
@@ -30,6 +30,7 @@ class NetRequest : public broker::Request {
   void mute(Duration time) override { request_.mute(time); }
   void count_errors(const void* response) override { request_.count_errors(response); }
   void count_errors(BytesView body) override { request_.count_errors(body); }
+  void count_work(Duration time) override { request_.count_work(time); }
   void send(wire::OutputChain frame) override {
     if (charge) request_.count_network_time([counted = charge](Duration time) { counted->add_time(time); });
     if (logs_requests()) log_request(request_, &frame);

@@ -24,7 +24,9 @@ constexpr std::chrono::seconds start_is_over{5};
 int run_server(const config::ServerConfig& config, config::ConfigMap unresolved) {
   // One heap for all threads. glibc's heaps of single threads grow page by page, a system call and a fault each, and what one
   // thread frees another cannot use; the metadata goes from thread to thread, and would live in all of them.
-  ::mallopt(M_ARENA_MAX, 1);
+  // Many reactors would wait for that heap's lock, so then there is one for each.
+  const size_t reactors = reactor_count(config);
+  ::mallopt(M_ARENA_MAX, reactors <= 2 ? 1 : static_cast<int>(reactors));
   raise_descriptor_limit();
   set_up_log(config);
   StopSignals signals;

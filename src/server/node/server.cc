@@ -153,8 +153,10 @@ void Server::shut_threads() {
     thread.join();
   };
   shut(reactor_, reactor_thread_, broker_listeners_, broker_channel_.get());
+  broker_threads_.stop_reactors();
   shut(quorum_reactor_, quorum_reactor_thread_, controller_listeners_, quorum_channel_.get());
   for (auto* thread : {&reader_thread_, &recovery_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
+  broker_threads_.stop_workers();
 }
 
 }  // namespace castellan::node

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The parts of a running server, and the threads that they live on: the quorum's connections and its core on one reactor, the broker on
-// another, the metadata, syncs and other disk work on threads of their own.
+// others, the metadata, syncs and other disk work on threads of their own.
 //
 //   Server server(config);
 //   TRY_VOID(server.open());      // directories are claimed and ports taken; nothing runs yet
@@ -33,6 +33,7 @@
 #include "system/net/tcp_channel.h"
 #include "system/net/tcp_connector.h"
 #include "server/forwarding/active_controller.h"
+#include "server/node/broker_threads.h"
 #include "server/node/directories.h"
 #include "server/node/dynamic_listeners.h"
 #include "server/node/heartbeat_keeper.h"
@@ -65,6 +66,7 @@ class Server : public io::Loop {
   // io::Loop
   void post(std::function<void()> task) override { reactor_.post(std::move(task)); }
   void defer(std::function<void()> task) override { reactor_.defer(std::move(task)); }
+  void after_handler(std::function<void()> task) override { reactor_.turns().after_handler(std::move(task)); }
   void run_timed(const std::function<void()>& task) override { reactor_.turns().run(task); }
   void wake_at(MonotonicTime due) override { reactor_.arm(due); }
 
@@ -105,6 +107,7 @@ class Server : public io::Loop {
   // In this order: work that waits in the broker's loop may hold connections of the other.
   net::Reactor quorum_reactor_;
   net::Reactor reactor_;
+  BrokerThreads broker_threads_{reactor_, *config_, *clock_, entropy_->next()};
   ReactorExecutor raft_{quorum_reactor_, *clock_};
   std::thread reactor_thread_;
   std::thread quorum_reactor_thread_;
@@ -139,6 +142,7 @@ class Server : public io::Loop {
   struct Late : net::RequestSink {
     std::unique_ptr<net::RequestSink> sink;
     void on_request(net::Request request) override { sink->on_request(std::move(request)); }
+    bool serves_on_any_reactor(wire::ApiKey key) const override { return sink->serves_on_any_reactor(key); }
     void on_closed(const net::ConnectionInfo& info) override {
       if (sink) sink->on_closed(info);
     }

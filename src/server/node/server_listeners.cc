@@ -41,6 +41,7 @@ Result<std::unique_ptr<net::Listener>> Server::open_listener(const config::Liste
   };
   if (&reactor == &reactor_) {
     options.group = broker_listener_group_;
+    options.reactors = broker_threads_.pool();
     options.privileged = listener.name == config_->inter_broker_listener_name && config_->broker_listeners.size() > 1;
     options.address_rates = &broker_address_rates_;
   } else {

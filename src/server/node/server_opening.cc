@@ -174,10 +174,10 @@ Result<void> Server::open_broker() {
       reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}", config_->node_id), .post = as_turn("a response of the controller"),
                                        .make_transport = security_->towards_controllers(), .handshake_pool = &quorum_logins_,
                                        .watched = {heartbeat_key, [this] { reactor_.defer([this] { broker_->on_controller_disconnected(); }); }}});
-  replica_channel_ = std::make_unique<net::TcpChannel>(
-      reactor_, net::TcpChannelOptions{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
-                                       .connections_max = 32,  // eight for fetches, the others for coordinator::Peers
-                                       .make_transport = security_->towards_brokers(), .handshake_pool = &broker_logins_});
+  const net::TcpChannelOptions to_brokers{.client_id = fmt::format("broker-{}-fetcher-0", config_->node_id), .post = as_turn("a response of another broker"),
+                                          .connections_max = 512,  // up to five for each fetcher, and those of coordinator::Peers
+                                          .make_transport = security_->towards_brokers(), .handshake_pool = &broker_logins_};
+  replica_channel_ = std::make_unique<net::TcpChannel>(reactor_, to_brokers);
   controller_ = std::make_unique<ActiveController>(*metadata_, *this, *broker_channel_, [this](const io::Endpoint& leader) { broker_channel_->keep_only(leader); }, *clock_,
                                                    ActiveController::Limits{.client_patience = config_->milliseconds("request.timeout.ms"),
                                                                             .own_timeout = config_->milliseconds("controller.socket.timeout.ms")});
@@ -208,9 +208,14 @@ Result<void> Server::open_broker() {
     broker_sink_.wants_network_time = broker::limits_request_time(image);
     limit_addresses(broker_address_rates_, image, config);
   };
-  broker_ = std::make_unique<broker::Broker>(
-      broker::Surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_, .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_},
-      std::move(options));
+  broker::Surroundings surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
+                                    .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
+  broker_threads_.add_to(surroundings, to_brokers);
+  broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
+  broker_threads_.on_started = [this](size_t index, net::Reactor& reactor) {
+    loop_metrics_.add(fmt::format("broker-{}", index), EventLoopMetrics::Role::broker, reactor.turns());
+  };
+  broker_threads_.on_alarm = [this](size_t reactor) { broker_->tick(reactor); };
   TRY_VOID(broker_->open_directories());
   broker_sink_.sink = std::make_unique<BrokerListener>(*broker_);
   reactor_.on_alarm([this] {

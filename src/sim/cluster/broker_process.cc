@@ -3,6 +3,8 @@
 
 #include "sim/cluster/broker_process.h"
 
+#include "sim/cluster/lost_wakeups.h"
+
 namespace castellan::sim::cluster {
 
 using std::chrono::microseconds;
@@ -120,7 +122,15 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
       failed_(std::move(failed)),
       loop_(environment.schedule.lane({microseconds(1), microseconds(60)}, environment.random)),
       channel_(std::make_unique<Channel>(*this)),
-      connections_(environment, *this, [this](broker::RequestPtr request) { broker_->handle(std::move(request)); }),
+      reactors_(std::make_unique<BrokerReactors>(
+          environment.schedule, environment.random, environment.plan.reactors, *channel_,
+          BrokerReactors::Owner{.run = std::bind_front(&BrokerProcess::run_on_reactor, this),
+                                .tick = [this](size_t reactor) { broker_->tick(reactor); },
+                                .before_lock = std::bind_front(&BrokerProcess::before_lock, this)})),
+      connections_(environment, *this,
+                   [this](broker::RequestPtr request, io::Placement& placement) {
+                     reactors_->handle(*broker_, std::move(request), placement);
+                   }),
       helper_(std::make_unique<Thread>(*this, "helper")),
       cleaner_(std::make_unique<Thread>(*this, "cleaner")),
       reader_(std::make_unique<Thread>(*this, "reader")),
@@ -136,16 +146,24 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
   options.incarnation = IncarnationId{environment_.random.uuid()};
   options.seed = environment_.random.next();
   options.advertised_listeners = config_->advertised_broker_listeners;
-  broker_ = std::make_unique<broker::Broker>(broker::Surroundings{.files = disk_,
-                                                                  .clock = observer_.clock(),
-                                                                  .loop = *this,
-                                                                  .workers = *helper_,
-                                                                  .controller = *controller_,
-                                                                  .brokers = *channel_,
-                                                                  .readers = reader_.get(),
-                                                                  .cleaners = cleaner_.get(),
-                                                                  .recovery = recovery_.get()},
-                                             std::move(options));
+  broker::Surroundings surroundings{.files = disk_,
+                                    .clock = observer_.clock(),
+                                    .loop = *this,
+                                    .workers = *helper_,
+                                    .controller = *controller_,
+                                    .brokers = *channel_,
+                                    .readers = reader_.get(),
+                                    .cleaners = cleaner_.get(),
+                                    .recovery = recovery_.get(),
+                                    .threads = std::bind_front(&BrokerProcess::thread, this)};
+  reactors_->add_to(surroundings);
+  broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
+  if (reactors_->count() > 1) {
+    connections_.on_fetched = [this](broker::Request& request, MonotonicTime since, BytesView response) {
+      if (*alive_ && !was_preempted_)
+        check_fetch_was_woken(environment_, *broker_, request, environment_.schedule.now() - since, response);
+    };
+  }
   disk_.before_operation = std::bind_front(&BrokerProcess::before_file_operation, this);
 }
 
@@ -155,6 +173,9 @@ BrokerProcess::~BrokerProcess() {
   disk_.before_operation = nullptr;
   if (images_) observer_.metadata().remove_reader(images_.get());
   loop_.reset();
+  reactors_->stop();
+  reactors_->end_handler();
+  for (const auto& [name, more] : more_threads_) more->clear();
   channel_->clear();
   for (Thread* thread : {helper_.get(), cleaner_.get(), reader_.get(), recovery_.get()}) thread->clear();
 }
@@ -174,6 +195,9 @@ void BrokerProcess::on_image() {
   const auto image = images_->take();
   if (!image) return;
   broker_->on_image(image, [this, image] {
+    if (Published<broker::Broker::State>::Reader(broker_->published())->image->last_offset < image->last_offset)
+      environment_.report.violate("image on every reactor", "broker {} has applied an image that only reactor 0 has",
+                                  observer_.id());
     images_->applied(*image);
     controller_->on_image(image->last_offset);
   });
@@ -193,6 +217,7 @@ void BrokerProcess::pause_until(MonotonicTime time) {
   paused_until_ = std::max(paused_until_, time);
   stalled_until_ = std::max(stalled_until_, time);
   loop_->hold_until(time);
+  reactors_->hold_all_until(time);
 }
 
 void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
@@ -204,12 +229,40 @@ void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNod
 void BrokerProcess::post(std::function<void()> task) {
   if (!*alive_) return;
   loop_->post([this, task = std::move(task)] {
-    if (!*alive_) return;
-    environment_.running_broker = observer_.id();
-    on_loop_ = true;
-    task();
-    on_loop_ = false;
+    run_on_reactor(task);
+    reactors_->end_handler();
   });
+}
+
+void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
+  if (!*alive_) return;
+  environment_.running_broker = observer_.id();
+  on_loop_ = true;
+  was_preempted_ = false;
+  task();
+  on_loop_ = false;
+}
+
+// The other reactors, and all the rest of the world, run between two holds of a partition's lock.
+void BrokerProcess::before_lock(size_t reactor) {
+  const Plan& plan = environment_.plan;
+  if (!environment_.can_interleave() || !environment_.random.chance(plan.preemption)) return;
+  const Duration time = microseconds(environment_.random.between(1, plan.max_preemption_ms * 1000));
+  const MonotonicTime until = environment_.schedule.now() + time + Duration(1);
+  if (reactor == 0) loop_->hold_until(until);
+  else reactors_->hold_until(reactor, until);
+  stalled_until_ = std::max(stalled_until_, until);
+  environment_.coverage.count(Feature::preempted_reactors);
+  on_loop_ = false;
+  environment_.interleave(time);
+  on_loop_ = was_preempted_ = true;
+}
+
+io::Workers* BrokerProcess::thread(std::string_view kind, size_t number) {
+  if (number >= reactors_->count()) return nullptr;
+  auto& more = more_threads_[{kind, number}];
+  if (!more) more = std::make_unique<Thread>(*this, kind);
+  return more.get();
 }
 
 // As net::Reactor::arm: one alarm, at the earliest time asked for since it last rang.

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // One life of a simulated broker: broker::Broker and node::ActiveController, wired as node::Server wires them, over an
-// observer of the quorum. The event loop is a lane. The background threads are queues whose tasks let the rest
+// observer of the quorum. Each reactor is a lane. The background threads are queues whose tasks let the rest
 // of the world run between their file operations.
 //
 // Owner: BrokerMachine. One thread.
@@ -11,6 +11,7 @@
 
 #include "broker/broker.h"
 #include "server/forwarding/active_controller.h"
+#include "sim/broker_reactors.h"
 #include "sim/cluster/connections.h"
 #include "sim/cluster/data_disk.h"
 #include "sim/node.h"
@@ -40,6 +41,7 @@ class BrokerProcess final : public io::Loop {
 
   // io::Loop
   void post(std::function<void()> task) override;
+  void after_handler(std::function<void()> task) override { reactors_->after_handler(std::move(task)); }
   void wake_at(MonotonicTime due) override;
 
  private:
@@ -47,6 +49,9 @@ class BrokerProcess final : public io::Loop {
   class Thread;
 
   void before_file_operation(FileOperation operation, FileKind kind);
+  void before_lock(size_t reactor);
+  void run_on_reactor(const std::function<void()>& task);
+  io::Workers* thread(std::string_view kind, size_t number);
   void on_image();
 
   Environment& environment_;
@@ -58,8 +63,11 @@ class BrokerProcess final : public io::Loop {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::unique_ptr<Schedule::Lane> loop_;
   std::unique_ptr<Channel> channel_;
+  std::unique_ptr<BrokerReactors> reactors_;
   Connections connections_;
   std::unique_ptr<Thread> helper_, cleaner_, reader_, recovery_;
+  std::map<std::pair<std::string_view, size_t>, std::unique_ptr<Thread>> more_threads_;
+  bool was_preempted_ = false;        // the task that is running
   Thread* running_thread_ = nullptr;  // null: the loop
   bool on_loop_ = false;              // a task of the loop is running, and not a checker
   bool stopping_ = false;

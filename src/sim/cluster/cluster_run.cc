@@ -120,7 +120,7 @@ std::vector<std::unique_ptr<ClusterRun>>& abandoned_runs() {
 }  // namespace
 
 Outcome run_cluster(const Options& options) {
-  Plan plan = make_plan(options.seed, options.without_disturbances);
+  Plan plan = make_plan(options.seed, options.without_disturbances, options.reactors);
   if (options.steps) plan.steps = *options.steps;
   auto run = std::make_unique<ClusterRun>(options, std::move(plan));
   Environment& environment = run->environment;

@@ -13,18 +13,22 @@
 #include "broker/request.h"
 #include "sim/cluster/environment.h"
 #include "system/io/loop.h"
+#include "system/io/reactor_balancer.h"
 #include "system/io/request_order.h"
 
 namespace castellan::sim::cluster {
 
 class Connections {
  public:
-  using Handler = std::function<void(broker::RequestPtr)>;
+  using Handler = std::function<void(broker::RequestPtr, io::Placement&)>;
+  // Called before a Fetch response is sent, with the time at which the request was handed over.
+  using FetchWitness = std::function<void(broker::Request&, MonotonicTime since, BytesView response)>;
   Connections(Environment& environment, io::Loop& loop, Handler handle)
       : environment_(environment), loop_(loop), handle_(std::move(handle)) {}
 
   // On the broker's loop.
   void receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply);
+  FetchWitness on_fetched;
   // The process is gone: nothing is sent or handled any more.
   void close() { closed_ = true; }
   // Since when the oldest Produce request has been waiting for its response.
@@ -41,6 +45,7 @@ class Connections {
   std::map<std::string, ConnectionPtr> by_client_id_;
   std::list<MonotonicTime> produces_;
   uint64_t last_number_ = 0;
+  io::Placement placement_;  // of the next request: a connection may be anywhere by then
   int responding_ = 0;
   bool closed_ = false;
 };

@@ -19,6 +19,7 @@ enum class Feature : uint8_t {
   committed_transactions,
   pipelined_requests,
   interleaved_steps,
+  preempted_reactors,
   segments_created,
   segments_deleted,
   segments_compacted,

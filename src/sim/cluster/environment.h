@@ -24,6 +24,7 @@ class Environment {
   void at_top_level(Duration delay, std::function<void()> work);
   // Lets everything else run for that time. False if another task is doing so already.
   bool interleave(Duration time);
+  bool can_interleave() const { return !interleaving_; }
   // True when `done` holds. False after the timeout, or at a violation. `done` is evaluated every 20 ms.
   bool run_until(const std::function<bool()>& done, Duration timeout);
   void run_for(Duration time);

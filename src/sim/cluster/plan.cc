@@ -7,6 +7,7 @@
 
 #include "common/base/prng.h"
 #include "replica/manager/topic_names.h"
+#include "sim/broker_reactors.h"
 #include "sim/transactions/client_side.h"
 
 namespace castellan::sim::cluster {
@@ -105,7 +106,7 @@ std::optional<Disturbance> find_disturbance(std::string_view name) {
   return static_cast<Disturbance>(found - disturbance_names.begin());
 }
 
-Plan make_plan(uint64_t seed, Disturbances without) {
+Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors) {
   Prng random(seed ^ 0x1f83d9abfb41bd6bULL);
   const auto members = [&](double chance) {
     return random.chance(chance) ? static_cast<int>(random.between(1, 3)) : 0;
@@ -132,6 +133,9 @@ Plan make_plan(uint64_t seed, Disturbances without) {
   plan_topics(plan, random);
   plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
   plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});
+  plan.reactors = reactors.value_or(reactors_of_seed(seed));
+  plan.preemption = one_of(random, {0.0, 0.01, 0.1});
+  plan.max_preemption_ms = one_of(random, {1, 10, 40});
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (without.test(kind)) plan.weights[kind] = 0;
   }
@@ -150,6 +154,7 @@ std::string Plan::broker_properties() const {
   std::string text = quorum_properties();
   text += fmt::format("replica.lag.time.max.ms={}\nreplica.fetch.wait.max.ms={}\nreplica.socket.timeout.ms={}\n",
                       slow_timers ? 3000 : 1200, slow_timers ? 1000 : 200, slow_timers ? 2000 : 700);
+  text += fmt::format("log.cleaner.threads={0}\nnum.recovery.threads.per.data.dir={0}\n", reactors);
   for (const char* key : {"log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.segment.delete.delay.ms",
                           "transaction.abort.timed.out.transaction.cleanup.interval.ms"})
     text += fmt::format("{}={}\n", key, period);
@@ -178,9 +183,9 @@ std::vector<std::string> Plan::directories() const {
 }
 
 std::string Plan::text() const {
-  std::string text =
-      fmt::format("{} controllers, {} brokers with {} log directories, replication factor {}, pages of {} bytes;",
-                  controllers, brokers, log_directories, replication_factor, page_bytes);
+  std::string text = fmt::format(
+      "{} controllers, {} brokers with {} reactors and {} log directories, replication factor {}, pages of {} bytes;",
+      controllers, brokers, reactors, log_directories, replication_factor, page_bytes);
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (weights[kind] > 0) text += fmt::format(" {}", disturbance_names[kind]);
   }

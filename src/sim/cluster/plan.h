@@ -70,7 +70,10 @@ struct Plan {
   int min_isr = 2;
   uint64_t page_bytes = 256;  // the unit in which a disk gives space to files
   double interleaving = 0;    // the chance that the event loop runs between two file operations of a background task
-  bool slow_timers = false;   // an idle broker has nothing to do for longer than half a session timeout
+  size_t reactors = 1;        // of each broker; it has as many cleaners and recovery threads
+  double preemption = 0;      // the chance that a reactor is suspended before it takes a partition's lock
+  int max_preemption_ms = 1;
+  bool slow_timers = false;  // an idle broker has nothing to do for longer than half a session timeout
 
   int segment_bytes = 1024;
   int index_interval_bytes = 4096;
@@ -104,6 +107,6 @@ struct Plan {
 };
 
 // Leaving out a kind of disturbance changes nothing else in the plan.
-Plan make_plan(uint64_t seed, Disturbances without);
+Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reactors = std::nullopt);
 
 }  // namespace castellan::sim::cluster

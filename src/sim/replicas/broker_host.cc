@@ -77,13 +77,14 @@ class BrokerHost::Helpers final : public io::Workers {
 };
 
 BrokerHost::BrokerHost(Schedule& schedule, Network& network, Prng& random, const Trace& trace,
-                       const ControllerHost& controller, int id, const std::string& properties)
+                       const ControllerHost& controller, int id, size_t reactors, const std::string& properties)
     : schedule_(schedule),
       network_(network),
       random_(random),
       trace_(trace),
       controller_(controller),
       id_(id),
+      reactor_count_(reactors),
       config_(parsed(id, properties)),
       clock_(schedule.now_source(), 0) {
   network_.add(id, this);
@@ -111,13 +112,18 @@ void BrokerHost::start() {
   options.incarnation = IncarnationId{random_.uuid()};
   options.seed = random_.next();
   options.advertised_listeners = config_->advertised_broker_listeners;
-  broker_ = std::make_unique<broker::Broker>(broker::Surroundings{.files = disk_,
-                                                                  .clock = clock_,
-                                                                  .loop = *this,
-                                                                  .workers = *workers_,
-                                                                  .controller = *this,
-                                                                  .brokers = network_.channel(id_)},
-                                             std::move(options));
+  reactors_ = std::make_unique<BrokerReactors>(
+      schedule_, random_, reactor_count_, network_.channel(id_),
+      BrokerReactors::Owner{.run = [](const auto& task) { task(); },
+                            .tick = [this](size_t reactor) { broker_->tick(reactor); }});
+  broker::Surroundings surroundings{.files = disk_,
+                                    .clock = clock_,
+                                    .loop = *this,
+                                    .workers = *workers_,
+                                    .controller = *this,
+                                    .brokers = network_.channel(id_)};
+  reactors_->add_to(surroundings);
+  broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
   if (trace_) trace_("broker {} starts, life {}", id_, life_);
   if (auto opened = broker_->open_directories(); !opened) {
     failure_ = opened.error().message;
@@ -145,6 +151,14 @@ void BrokerHost::follow_metadata() {
                              });
 }
 
+void BrokerHost::post(std::function<void()> task) {
+  if (reactor_count_ == 1) return loop_->post(std::move(task));
+  loop_->post([this, task = std::move(task)] {
+    task();
+    reactors_->end_handler();
+  });
+}
+
 void BrokerHost::wake_at(MonotonicTime due) {
   const Duration delay = std::max<Duration>(due - schedule_.now(), Duration(1));
   if (due == MonotonicTime::never()) return;
@@ -159,7 +173,9 @@ void BrokerHost::call(io::ControllerRequest request, io::ControllerChannel::Call
 }
 
 void BrokerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
-  post([this, request = std::make_shared<Arrived>(std::move(request), std::move(reply))] { broker_->handle(request); });
+  post([this, request = std::make_shared<Arrived>(std::move(request), std::move(reply))] {
+    reactors_->handle(*broker_, request, placement_);
+  });
 }
 
 // Work first: nothing may run for a broker that is gone.
@@ -167,7 +183,12 @@ void BrokerHost::drop() {
   ending_ = false;
   loop_.reset();
   helpers_.reset();
+  if (reactors_) {
+    reactors_->stop();
+    reactors_->end_handler();
+  }
   broker_.reset();
+  reactors_.reset();
   workers_.reset();
   network_.gone(id_);
 }
@@ -202,6 +223,7 @@ void BrokerHost::pause_until(MonotonicTime time) {
   if (trace_) trace_("broker {} stands still", id_);
   loop_->hold_until(time);
   helpers_->hold_until(time);
+  reactors_->hold_all_until(time);
 }
 
 store::Partition* BrokerHost::partition(TopicId topic, int32_t index) {

@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "broker/broker.h"
+#include "sim/broker_reactors.h"
 #include "sim/replicas/controller_host.h"
 #include "system/io/memory/memory_file_system.h"
 
@@ -19,7 +20,7 @@ namespace castellan::sim {
 class BrokerHost final : public Host, private io::Loop, private io::ControllerChannel {
  public:
   BrokerHost(Schedule& schedule, Network& network, Prng& random, const Trace& trace, const ControllerHost& controller,
-             int id, const std::string& properties);
+             int id, size_t reactors, const std::string& properties);
   ~BrokerHost() override;
 
   void start();
@@ -34,7 +35,7 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   bool running() const override { return broker_ != nullptr; }
   int life() const override { return life_; }
   void deliver(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) override;
-  void tell(std::function<void()> work) override { loop_->post(std::move(work)); }
+  void tell(std::function<void()> work) override { post(std::move(work)); }
 
   int id() const { return id_; }
   bool ending() const { return ending_; }
@@ -47,7 +48,8 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   class Helpers;
 
   // io::Loop
-  void post(std::function<void()> task) override { loop_->post(std::move(task)); }
+  void post(std::function<void()> task) override;
+  void after_handler(std::function<void()> task) override { reactors_->after_handler(std::move(task)); }
   void wake_at(MonotonicTime due) override;
   // io::ControllerChannel
   void call(io::ControllerRequest request, io::ControllerChannel::Callback done) override;
@@ -61,11 +63,14 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   const Trace& trace_;
   const ControllerHost& controller_;
   const int id_;
+  const size_t reactor_count_;
   config::ServerConfigPtr config_;
   SkewedClock clock_;
   io::MemoryFileSystem disk_;
   std::unique_ptr<Schedule::Lane> loop_, helpers_;
   std::unique_ptr<Helpers> workers_;
+  std::unique_ptr<BrokerReactors> reactors_;
+  io::Placement placement_;  // of the next request
   std::unique_ptr<broker::Broker> broker_;
   int life_ = 0;
   bool ending_ = false;

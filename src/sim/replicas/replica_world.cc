@@ -45,7 +45,7 @@ config::ServerConfigPtr controller_config() {
 
 }  // namespace
 
-ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, bool with_transactions,
+ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, bool with_transactions, size_t reactors,
                            std::function<void(const std::string&)> sink)
     : trace(schedule.now_source(), std::move(sink)),
       random(seed ^ 0x510e527fade682d1ull),
@@ -59,7 +59,7 @@ ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, bool with_transactions,
   const int brokers = 3 + static_cast<int>(random.below(2));
   for (int id = 1; id <= brokers; ++id) {
     brokers_.push_back(std::make_unique<BrokerHost>(
-        schedule, network, random, trace, *controller_, id,
+        schedule, network, random, trace, *controller_, id, reactors,
         fmt::format("{}{}", broker_properties, with_transactions ? transaction_properties : "")));
   }
 }

@@ -17,7 +17,8 @@ namespace castellan::sim {
 
 class ReplicaWorld {
  public:
-  ReplicaWorld(uint64_t seed, int steps, bool with_transactions, std::function<void(const std::string&)> sink);
+  ReplicaWorld(uint64_t seed, int steps, bool with_transactions, size_t reactors,
+               std::function<void(const std::string&)> sink);
 
   void go();
 

@@ -19,8 +19,10 @@ class Loop {
   virtual void post(std::function<void()> task) = 0;
   // Runs `task` after the current handler has returned, and never inside this call: for completions and all else that
   // must not see a half-done change. Cheaper than post, but other handlers may run first, and no order is promised.
-  // The loop's thread.
+  // From another thread it is the same as post.
   virtual void defer(std::function<void()> task) { post(std::move(task)); }
+  // Runs `task` when the current handler has returned, before any other handler of this loop. The loop's thread.
+  virtual void after_handler(std::function<void()> task) { defer(std::move(task)); }
   // Runs `task` now. If it stalls the loop, the log names it instead of the caller. The loop's thread.
   virtual void run_timed(const std::function<void()>& task) { task(); }
   // What waits for a time (common/base/deadlines.h) must be looked at by `due`, or earlier. The loop's thread.

@@ -22,14 +22,13 @@ constexpr size_t taken_in_a_row = 1 << 20;
 }  // namespace
 
 Connection::Connection(std::shared_ptr<Listener::Core> listener, asio::ip::tcp::socket socket, std::unique_ptr<io::Transport> transport, ConnectionInfo info)
-    : listener_(std::move(listener)), socket_(std::move(socket)), transport_(std::move(transport)), info_(std::move(info)) {}
+    : listener_(std::move(listener)), reactor_(&listener_->reactor), placement_{.since = now()}, socket_(std::move(socket)), transport_(std::move(transport)), info_(std::move(info)) {}
 
 void Connection::wait(io::Transport::Outcome wanted, void (Connection::*then)()) {
   const auto what = wanted == io::Transport::Outcome::wants_write ? asio::ip::tcp::socket::wait_write : asio::ip::tcp::socket::wait_read;
   socket_.async_wait(what, [self = shared_from_this(), then](const error_code& error) {
     if (self->state_ == State::closed) return;
-    self->listener_->reactor.turns().run([&] { error ? self->close({}) : (self.get()->*then)(); },
-                                         [&] { return "reading or writing " + self->info_.text; });
+    self->as_turn([&] { error ? self->close({}) : (self.get()->*then)(); });
   });
 }
 
@@ -37,8 +36,8 @@ void Connection::wait(io::Transport::Outcome wanted, void (Connection::*then)())
 void Connection::read() {
   read_pending_ = true;
   if (!transport_->holds_bytes()) return wait(read_wants_, &Connection::on_readable);
-  listener_->reactor.post([self = shared_from_this()] {
-    if (self->state_ != State::closed) self->on_readable();
+  reactor().post([self = shared_from_this()] {
+    if (self->state_ != State::closed) self->as_turn([&self] { self->on_readable(); });
   });
 }
 
@@ -57,7 +56,7 @@ void Connection::on_readable() {
       break;
   }
   if (state_ == State::lingering) return read();
-  listener_->touch(*this);
+  touch();
   serve();
 }
 
@@ -117,7 +116,7 @@ bool Connection::rest_is_there() {
 }
 
 bool Connection::reserve_memory() {
-  if (reserved_ > 0 || stranger_) return true;  // strangers have a memory of their own
+  if (reserved_ > 0 || stranger_ || !listener_->options.group->limits_memory()) return true;  // strangers have a memory of their own
   const size_t bytes = load_big_endian<uint32_t>(in_.bytes().data());
   if (listener_->options.group->reserve(*this, bytes)) reserved_ = bytes;
   else state_ = State::queued;
@@ -125,12 +124,12 @@ bool Connection::reserve_memory() {
 }
 
 void Connection::on_memory(size_t bytes) {
-  reserved_ = bytes;
-  listener_->reactor.post([self = shared_from_this()] {
-    if (self->state_ != State::queued) return;
-    self->state_ = State::reading;
-    self->listener_->touch(*self);
-    self->serve();
+  post([bytes](Connection& self) {
+    if (self.state_ != State::queued) return self.listener_->options.group->release(bytes);
+    self.reserved_ = bytes;
+    self.state_ = State::reading;
+    self.touch();
+    self.serve();
   });
 }
 
@@ -153,24 +152,44 @@ void Connection::hand_over() {
   times_ = {.received = last_active_, .started = now()};
   answer_bytes_ = 0;
   if (listener_->metrics) listener_->metrics->bytes_in.add(size);
-  listener_->reactor.turns().run(
-      [&] { listener_->sink.on_request(Request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position())); },
-      [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
+  Request request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position());
+  if (listener_->options.reactors) {
+    constexpr int remembered_requests = 16;
+    const bool movable = listener_->sink.serves_on_any_reactor(api_->key);
+    movable_requests_ = std::clamp(movable_requests_ + (movable ? 1 : -1), -remembered_requests, remembered_requests);
+    if (!movable && !is_on_listener_reactor()) return send_to_listener_reactor(std::move(request));
+  }
+  reactor().turns().run([&] { listener_->sink.on_request(std::move(request)); },
+                        [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
   if (state_ == State::working) times_.handled = now();
 }
 
 void Connection::wait_for_input() {
-  if (state_ == State::reading) read();
+  if (state_ != State::reading) return;
+  // In a task of its own: nothing on this stack may touch the connection once it has left.
+  if (leaving_) return reactor().post([self = shared_from_this()] { self->move(); });
+  read();
 }
 
-bool Connection::should_yield() { return listener_->reactor.turns().should_yield(); }
+bool Connection::should_yield() { return reactor().turns().should_yield(); }
 
 void Connection::serve_deferred() {
-  listener_->reactor.defer([self = shared_from_this()] { self->serve(); });
+  reactor().defer([self = shared_from_this()] { self->as_turn([&self] { self->serve(); }); });
 }
 
 void Connection::serve_posted() {
-  listener_->reactor.post([self = shared_from_this()] { self->serve(); });
+  reactor().post([self = shared_from_this()] { self->as_turn([&self] { self->serve(); }); });
+}
+
+void Connection::touch() {
+  last_active_ = now();
+  if (is_on_listener_reactor()) listener_->relist(*this, last_active_);
+}
+
+void Connection::on_request_ended(Request::Ending ending) {
+  muted_until_ = std::max(muted_until_, ending.muted_until);
+  count_network_time_ = std::move(ending.count_network_time);
+  placement_.work += ending.work;
 }
 
 void Connection::respond(wire::OutputChain response) {
@@ -180,7 +199,9 @@ void Connection::respond(wire::OutputChain response) {
   answer_bytes_ = response.size();
   out_.load(std::move(response));
   state_ = State::writing;
+  if (serving() || !listener_->options.reactors) return write();
   write();
+  placement_.work += now() - times_.responded;
 }
 
 void Connection::respond_nothing() {
@@ -206,7 +227,7 @@ void Connection::write() {
 }
 
 void Connection::write_on() {
-  listener_->touch(*this);
+  touch();
   write();
 }
 
@@ -217,25 +238,27 @@ void Connection::report_network_time() {
 
 void Connection::written() {
   if (api_) report_network_time();  // that of a login goes to the request behind it
+  const MonotonicTime ended = now();
   if (listener_->metrics) {
     listener_->metrics->bytes_out.add(answer_bytes_);
-    if (api_) listener_->metrics->answered(*api_, times_, now(), muted_until_);
+    if (api_) listener_->metrics->answered(*api_, times_, ended, muted_until_);
   }
   state_ = State::reading;
   if (linger_when_written_) return linger();
-  if (muted_until_ > listener_->now()) return wait_muted();
+  if (muted_until_ > ended) return wait_muted();
+  if (api_ && listener_->options.reactors) consider_moving(ended);
   on_completed();
 }
 
 void Connection::wait_muted() {
   state_ = State::muted;
-  mute_timer_ = std::make_unique<asio::steady_timer>(listener_->reactor.core().io, std::chrono::steady_clock::time_point(std::chrono::nanoseconds(muted_until_.nanoseconds)));
+  mute_timer_ = std::make_unique<asio::steady_timer>(reactor().core().io, std::chrono::steady_clock::time_point(std::chrono::nanoseconds(muted_until_.nanoseconds)));
   mute_timer_->async_wait([self = shared_from_this()](const error_code&) {
     if (self->state_ != State::muted) return;
     self->mute_timer_.reset();
     self->state_ = State::reading;
-    self->listener_->touch(*self);
-    self->listener_->reactor.turns().run([&self] { self->serve(); });
+    self->touch();
+    self->as_turn([&self] { self->serve(); });
   });
 }
 
@@ -259,71 +282,25 @@ void Connection::close(const std::string& reason) {
   if (!reason.empty() && listener_->metrics) listener_->metrics->refused.add();
   if (!reason.empty()) listener_->complain(fmt::format("closed {} of listener {}: {}", info_.text, info_.listener, reason));
   auto self = shared_from_this();  // the list may hold the last pointer
-  listener_->remove(*this);
+  idle_timer_.reset();
+  const bool is_remote = !is_on_listener_reactor();
+  if (!is_remote) listener_->remove(*this);
   if (aside_ && listener_->options.handshake_pool->withdraw(this)) aside_ = false;
   // A greeter still has the descriptor: its number must not become another connection's.
   if (error_code ignored; aside_) socket_.shutdown(asio::ip::tcp::socket::shutdown_both, ignored);
   else close_socket();
   out_.clear();
-  listener_->sink.on_closed(info_);
+  if (!is_remote) return listener_->sink.on_closed(info_);
+  listener_->reactor.post([self = std::move(self)] {
+    self->listener_->remove(*self);
+    self->listener_->sink.on_closed(self->info_);
+  });
 }
 
 void Connection::close_socket() {
   transport_->say_goodbye();
   error_code ignored;
   socket_.close(ignored);
-}
-
-Request::Request(std::shared_ptr<Connection> connection, Buffer frame, wire::RequestStart start, size_t body_start)
-    : connection_(std::move(connection)),
-      frame_(std::move(frame)),
-      start_(std::move(start)),
-      body_start_(body_start),
-      received_(connection_->last_active()) {}
-
-Request::~Request() {
-  if (connection_) connection_->abandoned();
-}
-
-const ConnectionInfo& Request::info() const { return connection_->info(); }
-
-std::function<void()> Request::closer() const {
-  return [weak = std::weak_ptr(connection_)] {
-    if (const auto connection = weak.lock(); connection && connection->may_be_idle()) connection->close({});
-  };
-}
-
-void Request::mute(Duration time) {
-  CHECK(connection_, "a request was answered twice");
-  connection_->mute_until(connection_->now() + time);
-}
-
-void Request::count_network_time(std::function<void(Duration)> count) {
-  CHECK(connection_, "a request was answered twice");
-  connection_->count_network_time(std::move(count));
-}
-
-void Request::count_errors(const void* response) {
-  if (auto* metrics = connection_->metrics()) metrics->count_errors(*start_.api, start_.version_supported ? start_.version : 0, response);
-}
-
-void Request::count_errors(BytesView body) {
-  if (auto* metrics = connection_->metrics()) metrics->count_errors(*start_.api, start_.version_supported ? start_.version : 0, body);
-}
-
-void Request::respond(wire::OutputChain response) {
-  CHECK(connection_, "a request was answered twice");
-  std::exchange(connection_, nullptr)->respond(std::move(response));
-}
-
-void Request::respond_nothing() {
-  CHECK(connection_, "a request was answered twice");
-  std::exchange(connection_, nullptr)->respond_nothing();
-}
-
-void Request::close(const std::string& reason) {
-  CHECK(connection_, "a request was answered twice");
-  std::exchange(connection_, nullptr)->close(reason);
 }
 
 }  // namespace castellan::net

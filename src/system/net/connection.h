@@ -12,6 +12,9 @@
 //
 // While working or writing nothing is read: the client's window fills and it waits.
 //
+// It starts on its listener's reactor, and may move to another between two requests (connection_move.cc). All functions belong to the
+// thread of its present reactor, unless they say otherwise.
+//
 // Internal to net/. Owned by shared pointers: its listener's list, its pending operations, its request.
 
 #pragma once
@@ -20,6 +23,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <list>
 
+#include "system/io/reactor_balancer.h"
 #include "system/io/request_order.h"
 #include "system/net/frame_buffer.h"
 #include "system/net/listener_core.h"
@@ -34,8 +38,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void start();
   void respond(wire::OutputChain response);
   void respond_nothing();
-  void mute_until(MonotonicTime time) { muted_until_ = time; }
-  void count_network_time(std::function<void(Duration)> count) { count_network_time_ = std::move(count); }
+  // Comes before the response, or whatever else ends the request.
+  void on_request_ended(Request::Ending ending);
   // `reason` empty: nothing to log (the client's own doing).
   void close(const std::string& reason);
   // Ends the stream to the client once the answer on its way is out, and reads off what it still sends: a close with unread bytes
@@ -43,9 +47,16 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void linger();
   // The request in work was dropped without an answer.
   void abandoned();
-  // The memory that it has waited for is its own now.
+  // The memory that it has waited for is its own now. Any thread.
   void on_memory(size_t bytes);
 
+  // Any thread.
+  Reactor& reactor() const { return *reactor_.load(std::memory_order_acquire); }
+  bool is_on_listener_reactor() const { return &reactor() == &listener_->reactor; }
+  // From the listener's reactor: runs `task` at once if the connection is there too, else later on its own.
+  void dispatch(std::function<void(Connection&)> task);
+
+  size_t reactor_index() const { return placement_.reactor; }
   const ConnectionInfo& info() const { return info_; }
   // It waits for its client; or it is muted, and its client has gone.
   bool may_be_idle();
@@ -55,6 +66,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
 
  private:
   friend struct Listener::Core;
+  friend class ListenerGroup;
   enum class State { greeting, logging_in, reading, queued, working, writing, muted, lingering, closed };
 
   // One step of the handshake. It does not count as activity: who never comes to its end is closed like one who is silent.
@@ -73,7 +85,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void on_readable();
   // Into in_ what the transport has, as much as there is room for.
   io::Transport::Outcome receive();
-  bool has_request() override { return state_ == State::reading && (frame_complete() || rest_is_there()); }
+  bool has_request() override { return state_ == State::reading && !leaving_ && (frame_complete() || rest_is_there()); }
   bool has_input() const override { return in_.size() > 0; }
   void wait_for_input() override;
   bool should_yield() override;
@@ -92,6 +104,22 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void written();
   void wait_muted();
   void report_network_time();
+  void touch();
+
+  // --- connection_move.cc
+  // Any thread. Follows the connection if it moves before `task` has run.
+  void post(std::function<void(Connection&)> task);
+  void send_to_listener_reactor(Request request);
+  // Between two requests.
+  void consider_moving(MonotonicTime now);
+  void move();
+  void wait_until_idle();
+  // Runs `work` as a turn that counts as this connection's load.
+  template <class Work>
+  void as_turn(const Work& work) {
+    const Duration took = reactor().turns().run(work, [this] { return "reading or writing " + info_.text; });
+    placement_.work += took;
+  }
   // What `work` takes is network time, if `counts`.
   template <class Work>
   auto timed(bool counts, const Work& work) {
@@ -103,6 +131,12 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   }
 
   std::shared_ptr<Listener::Core> listener_;
+  std::atomic<Reactor*> reactor_;
+  io::Placement placement_;
+  bool leaving_ = false;  // for placement_.reactor
+  // Requests that any reactor serves, less the others, within bounds.
+  int movable_requests_ = 0;
+  std::unique_ptr<boost::asio::steady_timer> idle_timer_;  // while it is not on its listener's reactor
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<io::Transport> transport_;
   std::unique_ptr<io::Authenticator> authenticator_;  // none: no SASL
@@ -126,7 +160,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   const wire::ApiInfo* api_ = nullptr;
   RequestTimes times_;
   size_t answer_bytes_ = 0;
-  std::list<std::shared_ptr<Connection>>::iterator place_;  // in the listener's list, the longest silent first
+
+  // These belong to the listener's reactor.
+  std::optional<std::list<std::shared_ptr<Connection>>::iterator> place_;  // in the listener's list, the longest silent first
+  MonotonicTime listed_at_;                                                // last_active_, as far as the listener knows
 };
 
 }  // namespace castellan::net

@@ -37,7 +37,7 @@ void Connection::aside(bool takes_time, std::function<void()> step, std::functio
     if (self->state_ == State::closed) return self->close_socket();
     then();
   };
-  handshake_pool->run(listener_->reactor, this, std::move(step), std::move(back), std::exchange(was_aside_, true));
+  handshake_pool->run(reactor(), this, std::move(step), std::move(back), std::exchange(was_aside_, true));
 }
 
 void Connection::greet() {
@@ -49,7 +49,7 @@ void Connection::greet() {
   const auto outcome = std::make_shared<io::Transport::Outcome>();
   aside(
       transport_->handshake_takes_time(),
-      [this, outcome, counts = listener_->sink.wants_network_time] {
+      [this, outcome, counts = listener_->sink.wants_network_time.load()] {
         *outcome = timed(counts, [this] { return transport_->handshake().outcome; });
       },
       [this, outcome] {
@@ -60,7 +60,7 @@ void Connection::greet() {
         if (*outcome != moved) return wait(*outcome, &Connection::greet);
         if (stranger_ && !authenticator_) know({transport_->principal()});
         state_ = State::reading;
-        listener_->touch(*this);
+        touch();
         read();
       });
 }
@@ -75,7 +75,7 @@ void Connection::know(const io::Identity& identity) {
   info_.principal = identity.principal;
   info_.by_token = identity.by_token;
   if (listener_->metrics) (stranger_ ? listener_->metrics->authenticated : listener_->metrics->reauthenticated).add();
-  listener_->unauthenticated.remove(*this);
+  if (stranger_) listener_->unauthenticated.remove(*this);
   stranger_ = false;
 }
 
@@ -106,14 +106,14 @@ void Connection::refuse(io::Authenticator::Step step) {
   if (state_ == State::greeting) transport_ = std::make_unique<io::PlainTransport>(socket_.native_handle());
   state_ = State::logging_in;
   const Duration delay = step.answer.empty() ? Duration::zero() : listener_->options.failed_login_delay;
-  listener_->reactor.after(delay, [weak = weak_from_this(), answer = std::move(step.answer)] {
+  reactor().after(delay, [weak = weak_from_this(), answer = std::move(step.answer)] {
     const auto self = weak.lock();
     if (!self || self->state_ == State::closed) return;
     self->state_ = State::working;
     self->linger_when_written_ = true;
     self->respond(wire::OutputChain(answer));
   });
-  listener_->reactor.after(delay + final_request_timeout, [weak = weak_from_this()] {
+  reactor().after(delay + final_request_timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->close({});
   });
 }

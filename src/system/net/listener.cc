@@ -48,6 +48,7 @@ MonotonicTime Listener::Core::now() const {
 }
 
 void Listener::Core::complain(const std::string& line) {
+  const std::lock_guard lock(complaints_mutex);
   if (auto admitted = complaints.admit(now(), line); !admitted.empty()) logging::network.warn("{}", admitted);
 }
 
@@ -144,7 +145,7 @@ void Listener::Core::admit(tcp::socket socket) {
   if (options.send_buffer_bytes > 0) socket.set_option(tcp::socket::send_buffer_size(options.send_buffer_bytes), error);
   auto transport = options.make_transport ? options.make_transport(socket.native_handle()) : std::make_unique<io::PlainTransport>(socket.native_handle());
   auto connection = std::make_shared<Connection>(shared_from_this(), std::move(socket), std::move(transport), std::move(info));
-  connection->last_active_ = now();
+  connection->last_active_ = connection->listed_at_ = now();
   connections.push_back(connection);
   connection->place_ = std::prev(connections.end());
   if (metrics) {
@@ -165,18 +166,31 @@ void Listener::Core::hold_off(tcp::socket socket, Duration wait, const Connectio
   timer->async_wait([self = shared_from_this(), timer, socket = std::move(socket)](const error_code&) { --self->held_off; });
 }
 
-void Listener::Core::touch(Connection& connection) {
-  connection.last_active_ = now();
-  connections.splice(connections.end(), connections, connection.place_);
+void Listener::Core::relist(Connection& connection, MonotonicTime now) {
+  if (!connection.place_) return;
+  connection.listed_at_ = now;
+  connections.splice(connections.end(), connections, *connection.place_);
+}
+
+void Listener::Core::close(Connection& connection, const std::string& reason) {
+  const auto held = connection.shared_from_this();
+  connection.dispatch([reason](Connection& same) { same.close(reason); });
+  remove(connection);
+}
+
+void Listener::Core::close_all() {
+  while (!connections.empty()) close(*connections.front(), {});
 }
 
 void Listener::Core::remove(Connection& connection) {
+  const auto place = std::exchange(connection.place_, std::nullopt);
+  if (!place) return;
   unauthenticated.remove(connection);
   auto& per_address = options.group->per_address;
   if (auto found = per_address.find(connection.info().remote_host); found != per_address.end() && --found->second == 0) {
     per_address.erase(found);
   }
-  connections.erase(connection.place_);
+  connections.erase(*place);
   if (metrics) metrics->connections.set(static_cast<double>(connections.size()));
   check_drained();
   options.group->accept_waiting();
@@ -201,7 +215,7 @@ void Listener::Core::arm_stranger_timer() {
 void Listener::Core::arm_idle_timer() {
   if (idle_timer_armed || connections.empty() || options.idle_limit <= Duration::zero()) return;
   idle_timer_armed = true;
-  const auto due = connections.front()->last_active() + options.idle_limit;
+  const auto due = connections.front()->listed_at_ + options.idle_limit;
   idle_timer.expires_at(std::chrono::steady_clock::time_point(std::chrono::nanoseconds(due.nanoseconds)));
   idle_timer.async_wait([self = shared_from_this()](const error_code& error) {
     self->idle_timer_armed = false;
@@ -211,14 +225,16 @@ void Listener::Core::arm_idle_timer() {
 
 void Listener::Core::close_idle() {
   const auto now_ = now();
-  while (!connections.empty() && connections.front()->last_active() + options.idle_limit <= now_) {
+  while (!connections.empty() && connections.front()->listed_at_ + options.idle_limit <= now_) {
     auto oldest = connections.front();
-    if (oldest->may_be_idle()) {
+    if (!oldest->is_on_listener_reactor()) {
+      relist(*oldest, now_);  // it has a timer of its own
+    } else if (oldest->last_active() + options.idle_limit <= now_ && oldest->may_be_idle()) {
       logging::network.log(logging::Level::debug, "{}: closed after {} ms without a request", oldest->info().text,
                     std::chrono::duration_cast<std::chrono::milliseconds>(now_ - oldest->last_active()).count());
       oldest->close({});
     } else {
-      touch(*oldest);  // it waits for us, not we for it
+      oldest->touch();  // it waits for us, not we for it
     }
   }
   arm_idle_timer();
@@ -287,14 +303,10 @@ void Listener::Core::check_drained() {
 void Listener::drain(Duration patience, std::function<void()> done) {
   stop_accepting();
   core_->on_drained = std::move(done);
-  for (const auto& connection : std::list(core_->connections)) connection->linger();
+  for (const auto& connection : std::list(core_->connections)) connection->dispatch(&Connection::linger);
   core_->retry_timer.expires_after(patience);
   core_->retry_timer.async_wait([core = core_](const error_code& stopped) {
-    if (stopped) return;
-    while (!core->connections.empty()) {
-      auto connection = core->connections.front();
-      connection->close({});
-    }
+    if (!stopped) core->close_all();
   });
   core_->check_drained();
 }
@@ -303,10 +315,7 @@ void Listener::close() {
   stop_accepting();
   core_->idle_timer.cancel();
   core_->options.group->leave(*core_);
-  while (!core_->connections.empty()) {
-    auto connection = core_->connections.front();
-    connection->close({});
-  }
+  core_->close_all();
 }
 
 const std::string& Listener::name() const { return core_->options.name; }

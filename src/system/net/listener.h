@@ -45,6 +45,7 @@ struct ConnectionLimits {
 class AddressRates;
 class HandshakePool;
 class ListenerGroup;
+class ReactorPool;
 
 struct ListenerOptions {
   std::string name;
@@ -64,6 +65,7 @@ struct ListenerOptions {
   int send_buffer_bytes = 102400;     // -1: the system's
   int receive_buffer_bytes = 102400;  // -1: the system's
   ConnectionLimits limits;
+  ReactorPool* reactors = nullptr;       // to which its connections may move; its own reactor is the first. None: they stay
   std::shared_ptr<ListenerGroup> group;  // none: one of its own
   bool privileged = false;               // not held to of_group and per_second_of_group: others make way for it
   AddressRates* address_rates = nullptr;  // outlives the listener; none: no limit

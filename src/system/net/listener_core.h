@@ -2,13 +2,14 @@
 // Castellan authors
 
 // The inside of a Listener: its socket, its connections in order of their last activity, its one idle timer.
-// Internal to net/.
+// Internal to net/. The listener's reactor; connections on other reactors read the options, and use `metrics`, `draining` and complain().
 
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <list>
+#include <mutex>
 #include <optional>
 
 #include "common/base/complaints.h"
@@ -29,8 +30,12 @@ struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   // False when connections have come faster than they may: tries again when one more may come.
   bool rate_allows();
   // The connection was active: moves it to the end of the order.
-  void touch(Connection& connection);
+  void relist(Connection& connection, MonotonicTime now);
+  // Harmless when it is not listed.
   void remove(Connection& connection);
+  // Wherever it is. It leaves the list at once.
+  void close(Connection& connection, const std::string& reason);
+  void close_all();
   void add_stranger(Connection& connection);
   void arm_stranger_timer();
   void arm_idle_timer();
@@ -52,13 +57,14 @@ struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   UnauthenticatedConnections unauthenticated;
   bool stranger_timer_armed = false;
   size_t held_off = 0;
+  std::mutex complaints_mutex;
   Complaints complaints;
   MonotonicTime room_wanted_next;  // options.make_room is not called before
   ConnectionCredit credit;
   bool accepting = false;   // wanted
   bool accept_pending = false;
   bool idle_timer_armed = false;
-  bool draining = false;
+  std::atomic<bool> draining = false;
   std::function<void()> on_drained;
 };
 

@@ -37,12 +37,15 @@ void ListenerGroup::make_way_for(const Listener::Core& listener) {
   std::shared_ptr<Connection> oldest;
   for (const auto* other : listeners_) {
     if (other->options.privileged || other->connections.empty()) continue;
-    const auto& first = other->connections.front();
-    if (!oldest || first->last_active() < oldest->last_active()) oldest = first;
+    // One on another reactor is busy, and its place in the list says nothing.
+    const auto local = std::ranges::find_if(other->connections, &Connection::is_on_listener_reactor);
+    const auto& first = local == other->connections.end() ? other->connections.front() : *local;
+    if (!oldest || first->listed_at_ < oldest->listed_at_) oldest = first;
   }
   if (!oldest) return;
-  oldest->close(fmt::format("max.connections is {}, and the inter-broker listener {} needs its place",
-                            listener.options.limits.of_group, listener.options.name));
+  oldest->listener_->close(*oldest,
+                           fmt::format("max.connections is {}, and the inter-broker listener {} needs its place",
+                                       listener.options.limits.of_group, listener.options.name));
 }
 
 void ListenerGroup::accept_waiting() {
@@ -53,6 +56,7 @@ void ListenerGroup::accept_waiting() {
 }
 
 bool ListenerGroup::reserve(Connection& connection, size_t bytes) {
+  const std::lock_guard lock(memory_mutex_);
   if (!has_memory()) {
     waiting_.emplace_back(&connection, bytes);
     return false;
@@ -62,6 +66,7 @@ bool ListenerGroup::reserve(Connection& connection, size_t bytes) {
 }
 
 void ListenerGroup::release(size_t bytes) {
+  const std::lock_guard lock(memory_mutex_);
   reserved_ -= bytes;
   while (!waiting_.empty() && has_memory()) {
     const auto [connection, wanted] = waiting_.front();
@@ -72,6 +77,7 @@ void ListenerGroup::release(size_t bytes) {
 }
 
 void ListenerGroup::stop_waiting(const Connection& connection) {
+  const std::lock_guard lock(memory_mutex_);
   std::erase_if(waiting_, [&](const auto& each) { return each.first == &connection; });
 }
 

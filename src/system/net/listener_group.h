@@ -6,11 +6,13 @@
 //
 //   options.group = std::make_shared<ListenerGroup>(queued_max_request_bytes);   // the same for each of them
 //
-// Owned by its listeners, which are all on one reactor. Everything but the constructor is for net/ only.
+// Owned by its listeners, which are all on one reactor; the memory is used from any. Everything but the constructor is
+// for net/ only.
 
 #pragma once
 
 #include <deque>
+#include <mutex>
 #include <string_view>
 #include <vector>
 
@@ -46,6 +48,7 @@ class ListenerGroup {
 
   // Memory is given for a whole frame while any is left, so a large request is not starved by small ones, and the
   // limit is exceeded by one request at most. False: Connection::on_memory is called in its turn.
+  bool limits_memory() const { return request_bytes_max_ > 0; }
   bool reserve(Connection& connection, size_t bytes);
   void release(size_t bytes);
   void stop_waiting(const Connection& connection);
@@ -59,7 +62,8 @@ class ListenerGroup {
   bool has_memory() const { return request_bytes_max_ <= 0 || reserved_ < static_cast<size_t>(request_bytes_max_); }
 
   std::vector<Listener::Core*> listeners_;
-  int64_t request_bytes_max_;
+  const int64_t request_bytes_max_;
+  std::mutex memory_mutex_;
   size_t reserved_ = 0;
   std::deque<std::pair<Connection*, size_t>> waiting_;
 };

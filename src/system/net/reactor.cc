@@ -20,7 +20,7 @@ namespace asio = boost::asio;
 
 Inbox::Inbox(asio::io_context& io, Turns& turns) : turns_(turns), wake_(io) {
   const int descriptor = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  CHECK(descriptor >= 0, "no eventfd: {}", std::strerror(errno));
+  if (descriptor < 0) throw std::system_error(errno, std::generic_category(), "eventfd");  // as Asio does for its own
   wake_.assign(descriptor);
   wake_.non_blocking(true);
 }
@@ -28,11 +28,19 @@ Inbox::Inbox(asio::io_context& io, Turns& turns) : turns_(turns), wake_(io) {
 void Inbox::put(std::function<void()> task) {
   {
     const std::lock_guard lock(mutex_);
+    if (discards_) return;
     tasks_.push_back(std::move(task));
     if (tasks_.size() > 1) return;  // the loop has been told
   }
   const uint64_t once = 1;
   CHECK(::write(wake_.native_handle(), &once, sizeof once) == sizeof once, "an eventfd takes no more: {}", std::strerror(errno));
+}
+
+void Inbox::discard() {
+  std::vector<std::function<void()>> dropped;
+  const std::lock_guard lock(mutex_);
+  discards_ = true;
+  dropped.swap(tasks_);
 }
 
 void Inbox::watch() {
@@ -62,9 +70,16 @@ void Reactor::run() {
   core_->inbox.watch();
   auto work = asio::make_work_guard(core_->io);
   core_->io.run();
+  core_->thread = std::thread::id();
 }
 
 void Reactor::stop() { core_->io.stop(); }
+
+void Reactor::discard() {
+  core_->inbox.discard();
+  core_->turns.discard();
+  core_->io.shutdown();
+}
 
 void Reactor::post(std::function<void()> task) {
   if (in_loop()) asio::post(core_->io, [core = core_.get(), task = std::move(task)] { core->turns.run(task); });

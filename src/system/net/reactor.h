@@ -32,6 +32,8 @@ class Reactor {
 
   void run();
   void stop();
+  // After run() has returned: destroys all tasks and pending handlers, which may own sockets of another reactor.
+  void discard();
   void post(std::function<void()> task);
   // At once when called on the loop's thread, else like post.
   void dispatch(std::function<void()> task);

@@ -27,6 +27,8 @@ class Inbox {
   void put(std::function<void()> task);
   // On the loop's thread, once.
   void watch();
+  // Drops what waits, and all that comes later.
+  void discard();
 
  private:
   void empty();
@@ -34,13 +36,18 @@ class Inbox {
   Turns& turns_;
   boost::asio::posix::stream_descriptor wake_;  // an eventfd
   uint64_t times_ = 0;
+  bool discards_ = false;
   std::mutex mutex_;
   std::vector<std::function<void()>> tasks_;
   std::vector<std::function<void()>> running_;
 };
 
 struct Reactor::Core {
-  boost::asio::io_context io{1};
+  struct Context : boost::asio::io_context {
+    using io_context::io_context;
+    using io_context::shutdown;  // destroys the pending handlers
+  };
+  Context io{1};
   Turns turns{[this](Turns::Task task) { boost::asio::post(io, std::move(task)); }};
   Inbox inbox{io, turns};
   boost::asio::steady_timer alarm{io};

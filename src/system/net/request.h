@@ -13,10 +13,11 @@
 // The next request never starts inside respond(): it runs after the current handler has returned.
 // A Request destroyed without an answer closes its connection.
 //
-// Threads: the reactor's thread only.
+// Threads: one at a time, that of its connection's reactor or that of its listener's.
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -59,6 +60,10 @@ class Request {
   // When the whole frame was there.
   MonotonicTime received() const { return received_; }
 
+  // The index of its connection's reactor in ListenerOptions::reactors.
+  size_t reactor() const { return reactor_; }
+  // That reactor has worked for it outside of on_request. This counts when connections are spread over the reactors.
+  void count_work(Duration time) { ending_.work += time; }
   // The client has gone beyond a quota: behind the answer to this request nothing of the connection is read before so long is over.
   void mute(Duration time);
 
@@ -79,7 +84,21 @@ class Request {
   void close(const std::string& reason);     // logged with the connection's ends, at a bounded rate
 
  private:
+  friend class Connection;
+
+  // What the connection is told together with the response.
+  struct Ending {
+    MonotonicTime muted_until;
+    std::function<void(Duration)> count_network_time;
+    Duration work{};
+  };
+
+  template <class Action>
+  void end(Action action);
+
   std::shared_ptr<Connection> connection_;
+  size_t reactor_;
+  Ending ending_;
   Buffer frame_;
   wire::RequestStart start_;
   size_t body_start_;
@@ -89,11 +108,14 @@ class Request {
 class RequestSink {
  public:
   virtual ~RequestSink() = default;
+  // On the listener's reactor, unless serves_on_any_reactor says otherwise.
   virtual void on_request(Request request) = 0;
-  // The connection has ended; nothing of it will come any more.
+  // Such a request is handed over on its connection's reactor. Any thread.
+  virtual bool serves_on_any_reactor(wire::ApiKey) const { return false; }
+  // The connection has ended; nothing of it will come any more. On the listener's reactor.
   virtual void on_closed(const ConnectionInfo&) {}
 
-  bool wants_network_time = false;  // else no clock is read for it, and it is zero
+  std::atomic<bool> wants_network_time = false;  // else no clock is read for it, and it is zero
 };
 
 }  // namespace castellan::net

@@ -161,8 +161,8 @@ void Link::wait(io::Transport::Outcome wanted, void (Link::*then)()) {
   const auto what = wanted == io::Transport::Outcome::wants_write ? tcp::socket::wait_write : tcp::socket::wait_read;
   socket_.async_wait(what, [self = shared_from_this(), then](const error_code& error) {
     if (self->state_ == State::closed) return;
-    if (error) return self->on_end(error.message());
-    (self.get()->*then)();
+    self->channel_->reactor.turns().run([&] { error ? self->on_end(error.message()) : (self.get()->*then)(); },
+                                        [&] { return "reading or writing a connection to " + self->name(); });
   });
 }
 

@@ -41,12 +41,36 @@ void Turns::defer(Task task) {
   post_backlog();
 }
 
+void Turns::after_handler(Task task) {
+  if (depth_ == 0) return post_([this, task = std::move(task)] { run(task); });
+  after_handler_.push_back(std::move(task));
+}
+
+void Turns::end_handler() {
+  // By index: a task may add another.
+  for (size_t i = 0; i < after_handler_.size(); ++i) std::exchange(after_handler_[i], nullptr)();
+  after_handler_.clear();
+}
+
+void Turns::discard() {
+  while (!deferred_.empty() || !backlog_.empty()) {
+    std::exchange(deferred_, {});
+    std::exchange(backlog_, {});
+  }
+}
+
+Duration Turns::busy_so_far() const {
+  const auto now = now_();
+  return busy() + (now - std::min(now, running_since_.load(std::memory_order_relaxed)));
+}
+
 void Turns::run_for_a_slice(std::deque<Task>& tasks) {
   const auto end = last_reading_ + slice;
   while (!tasks.empty() && last_reading_ <= end) {
     const Task task = std::move(tasks.front());
     tasks.pop_front();
     run(task);
+    end_handler();
   }
 }
 
@@ -60,6 +84,7 @@ void Turns::post_backlog() {
 }
 
 void Turns::end_turn() {
+  end_handler();
   run_for_a_slice(deferred_);
   if (!deferred_.empty()) {
     std::ranges::move(deferred_, std::back_inserter(backlog_));
@@ -68,6 +93,7 @@ void Turns::end_turn() {
   }
 
   const Duration took = last_reading_ - turn_begun_;
+  running_since_.store(Clock::time_point::max(), std::memory_order_relaxed);
   busy_.store(busy() + took, std::memory_order_relaxed);
   const int64_t number = minute_of(last_reading_);
   Minute& minute = minutes_[static_cast<size_t>(number) % minutes_.size()];

@@ -10,7 +10,7 @@
 //   turns.run([&] { handle(request); }, [&] { return fmt::format("a {} request", name); });
 //   turns.defer([&] { complete(request); });
 //
-// Owner: Reactor. Thread: the loop's; longest(), stalls() and busy() from any.
+// Owner: Reactor. Thread: the loop's; longest(), stalls(), busy() and busy_so_far() from any.
 
 #pragma once
 
@@ -20,6 +20,7 @@
 #include <deque>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "common/base/time.h"
 
@@ -38,23 +39,33 @@ class Turns {
       : post_(std::move(post)), now_(now) {}
 
   // Runs `work` now, as a turn or as part of the current one. `describe` is called only when the work was slow.
+  // Returns the time that `work` took.
   template <class Work, class Describe>
-  void run(const Work& work, const Describe& describe) {
+  Duration run(const Work& work, const Describe& describe) {
     const auto begun = now_();
-    if (depth_++ == 0) turn_begun_ = last_reading_ = begun;
+    if (depth_++ == 0) {
+      turn_begun_ = last_reading_ = begun;
+      running_since_.store(begun, std::memory_order_relaxed);
+    }
     work();
     last_reading_ = now_();
     // Twice: work is not named instead of a part of it that took most of its time.
-    if (const Duration took = last_reading_ - begun; took > stall / 10 && took > 2 * slowest_time_) {
+    const Duration took = last_reading_ - begun;
+    if (took > stall / 10 && took > 2 * slowest_time_) {
       slowest_time_ = took;
       slowest_ = describe();
     }
     if (depth_ == 1) end_turn();
     --depth_;
+    return took;
   }
   // The same, described by the name of the function that created the task.
   void run(const Task& task);
   void defer(Task task);
+  // Runs `task` when no handler is on the stack any more, before the next deferred task.
+  void after_handler(Task task);
+  // Drops all tasks. The loop has stopped.
+  void discard();
 
   // The current turn has used its time slice: work that can continue in a later turn should do so.
   bool should_yield() const { return last_reading_ - turn_begun_ > slice; }
@@ -64,6 +75,8 @@ class Turns {
   uint64_t stalls() const { return stalls_.load(std::memory_order_relaxed); }
   // The sum of all turns that have ended.
   Duration busy() const { return busy_.load(std::memory_order_relaxed); }
+  // The same with the turn that is running. For a moment it may be too low by that turn.
+  Duration busy_so_far() const;
 
  private:
   struct Minute {
@@ -72,6 +85,7 @@ class Turns {
   };
 
   void run_for_a_slice(std::deque<Task>& tasks);
+  void end_handler();
   void post_backlog();
   void end_turn();
 
@@ -83,6 +97,8 @@ class Turns {
   std::deque<Task> deferred_;  // by the current turn
   std::deque<Task> backlog_;   // by earlier turns; kept apart so that other clients do not wait behind it
   bool backlog_posted_ = false;
+  std::vector<Task> after_handler_;
+  std::atomic<Clock::time_point> running_since_{Clock::time_point::max()};
   Duration slowest_time_{0};
   std::string slowest_;
   std::array<Minute, 2> minutes_;

@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""How many records per second does a node serve with all cores, and how much of its work is serial?
+
+bench/cores.py [rates] [replicated] [serial] [recovery]. BENCH_SECONDS sets the length of a turn.
+"""
+
+import json
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+
+from figures import KINDS, PRESET, ROOT, Cluster, Figures, Node, cluster_of, rounds
+from lib import secure, wire
+
+SECONDS = float(os.environ.get("BENCH_SECONDS", "2"))
+CONNECTIONS = 8
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+NO_DELAY = {"file_delete_delay_ms": 0, "retention_ms": -1}
+figures = Figures("with all cores")
+generator_cores: dict[str, float] = {}
+
+
+def replay(
+    verb: str, topic: str, codec: str, targets: list[str], seconds: float, acks: int = 1, tls: bool = False
+) -> dict[str, float]:
+    words = [verb, topic, codec, str(seconds), str(acks), "tls" if tls else "plain", *targets]
+    run = subprocess.run([ROOT / "build" / PRESET / "bench_replay", *words], stdout=subprocess.PIPE, check=True)
+    return dict(json.loads(run.stdout))
+
+
+def note(row: str, nodes: Sequence[Node], cpu_before: float, result: dict[str, float]) -> None:
+    kind, cpu = nodes[0].kind, sum(node.cpu_seconds() for node in nodes) - cpu_before
+    figures.add(row, kind, result["records"] / result["seconds"] / 1e6)
+    figures.add(f"{row}, per CPU second", kind, result["records"] / cpu / 1e6)
+    if kind == "castellan":
+        generator_cores[row] = result["cpu_seconds"] / result["seconds"]
+
+
+def one_node_turn(node: Node, tls_port: int, number: int) -> None:
+    """Turn 0 is longer, and only warms the server."""
+    for codec, tls in [*((codec, False) for codec in CODECS), ("none", True)]:
+        topic = node.create_topic(f"{codec}-{tls}-{number}", CONNECTIONS, **NO_DELAY)
+        targets = [f"{tls_port if tls else node.port}:{partition}" for partition in range(CONNECTIONS)]
+        for verb in ("produce", "fetch") if codec == "none" else ("produce",):
+            before = node.cpu_seconds()
+            seconds = SECONDS * (1 if number else 2 if node.kind == "kafka" else 0.2)
+            result = replay(verb, topic, codec, targets, seconds, tls=tls)
+            if number:
+                note(f"{verb} {codec}{', TLS' if tls else ''}", [node], before, result)
+        with node.connect() as connection:
+            connection.delete_topic(topic)
+
+
+def rates() -> None:
+    with tempfile.TemporaryDirectory(prefix="castellan-cores-") as folder:
+        authority, running = secure.Authority(Path(folder)), []
+        for kind in KINDS:
+            node = Node(kind, {"log.segment.delete.delay.ms": "0"}, start=False, full_speed=True)
+            port = secure.listen(node, TLS=("SSL", secure.stores(authority.issue(kind), authority)))["TLS"]
+            node.format()
+            running.append((node.start(timeout=120), port))
+        for number in range(rounds(3) + 1):
+            for node, port in running:
+                one_node_turn(node, port, number)
+        for node, _ in running:
+            node.close()
+
+
+def targets_in(cluster: Cluster, topic: str, partitions: int) -> list[str]:
+    cluster.create(topic, partitions, **NO_DELAY)
+    cluster.wait_all_in_sync()
+    leaders = [cluster.leader(topic, partition) for partition in range(partitions)]
+    for partition, leader in enumerate(leaders):
+        leader.produce(topic, partition, wire.record_batch([(None, b"first")]))
+    return [f"{leader.port}:{partition}" for partition, leader in enumerate(leaders)]
+
+
+def replicated() -> None:
+    clusters = [cluster_of(kind) for kind in KINDS]
+    for number in range(rounds(3) + 1):
+        for cluster in clusters:
+            targets = targets_in(cluster, f"t-{number}", 12)
+            before = sum(node.cpu_seconds() for node in cluster.nodes)
+            warming = not number and cluster.nodes[0].kind == "kafka"
+            result = replay("produce", f"t-{number}", "lz4", targets, SECONDS * (10 if warming else 1), acks=-1)
+            if number:
+                note("produce lz4, 3 replicas", cluster.nodes, before, result)
+            cluster.ask(lambda connection, topic=f"t-{number}": connection.delete_topic(topic) == 0)
+    for cluster in clusters:
+        cluster.__exit__()
+
+
+def serial() -> bool:
+    """The CPU time of a node divided by that of its busiest thread bounds the speed-up on a larger machine."""
+    with Cluster(["castellan"] * 3, {"castellan.reactors": "8"}) as cluster:
+        targets = targets_in(cluster, "t", 3 * 64)
+        before = [node.thread_seconds() for node in cluster.nodes]
+        replay("produce", "t", "lz4", targets, 5 * SECONDS, acks=-1)
+        ratios = []
+        for node, earlier in zip(cluster.nodes, before, strict=True):
+            spent = [seconds - earlier.get(name, 0) for name, seconds in node.thread_seconds().items()]
+            ratios.append(sum(spent) / max(spent))
+    print(f"8 reactors, 64 connections a node, 3 replicas: {min(ratios):.1f} times the busiest thread's CPU (aim 6)")
+    return bool(min(ratios) >= 6)
+
+
+def recovery() -> bool:
+    """From the start after kill -9 until the node serves 5,000 partitions of 400 kB."""
+    seconds: dict[int, list[float]] = {1: [], 2: []}
+    with Node("castellan") as node:
+        node.create_topic("t", 5000)
+        batch = wire.record_batch([(None, bytes(200))] * 2000)
+        with node.connect() as connection:
+            assert all(connection.produce("t", partition, batch)[0] == 0 for partition in range(5000))
+        node.kill()
+        crashed = node.data.rename(node.folder / "crashed")
+        for _ in range(rounds(3)):
+            for threads, times in seconds.items():
+                subprocess.run(["cp", "-a", crashed, node.data], check=True)
+                os.sync()
+                node.properties["num.recovery.threads.per.data.dir"] = str(threads)
+                times.append(node.start(timeout=300).seconds_to_ready)
+                node.kill()
+                shutil.rmtree(node.data)
+    one, two = (statistics.median(times) for times in seconds.values())
+    print(f"recovery of 5,000 partitions: {one:.2f} s with one thread, {two:.2f} s with two: {one / two:.2f} (aim 1.6)")
+    return one / two >= 1.6
+
+
+parts = sys.argv[1:] or ["rates", "replicated", "serial", "recovery"]
+met = [part() for part in (serial, recovery) if part.__name__ in parts]
+for measure in (rates, replicated):
+    if measure.__name__ in parts:
+        measure()
+for name, cores in generator_cores.items():
+    print(f"{name}: the load generator used {cores:.2f} cores")
+figures.report(
+    {row: "M/CPU s" if "CPU" in row else "M/s" for row in figures.order},
+    dict.fromkeys(figures.order, "more"),
+    dict.fromkeys(generator_cores, 1),
+)
+sys.exit(not all(met))

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/processor.h"
+
+#include "broker/lease.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::broker {
+
+void ValidationSlots::release() {
+  if (waiting_.empty()) {
+    --taken_;
+    return;
+  }
+  loop_.post(std::move(waiting_.front()));
+  waiting_.pop_front();
+}
+
+Processor::Processor(Broker& broker, std::unique_ptr<store::Context> own_context)
+    : broker_(broker),
+      own_context_(std::move(own_context)),
+      context_(own_context_ ? *own_context_ : broker.context()),
+      partitions_(context_, broker.partitions().table(), is_reactor_0()),
+      state_(broker.published()),
+      lease_(broker.lease().published()),
+      validation_slots_(context_.loop) {
+  context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
+}
+
+void Processor::refresh() {
+  if (!state_.refresh() || is_reactor_0()) return;
+  context_.metadata = state_->image;
+  context_.settings = state_->settings;
+}
+
+void Processor::pass_to_reactor_0(std::function<void(Processor&)> task) {
+  context_.loop.defer([&main = broker_.processor(0), task = std::move(task)]() mutable {
+    main.context_.loop.post([&main, task = std::move(task)] { task(main); });
+  });
+}
+
+void Processor::tick() { run_timer(now().monotonic); }
+
+// One at a time, so that the loop can serve clients between them.
+void Processor::run_timer(MonotonicTime due_by) {
+  refresh();
+  const auto action = is_stopped() ? nullptr : context_.deadlines.take_due(due_by);
+  if (!action) return;
+  context_.loop.run_timed(action);
+  if (context_.deadlines.next() > due_by) return run_timer(due_by);  // only sets the alarm
+  context_.loop.defer([this, due_by] { run_timer(due_by); });
+}
+
+}  // namespace castellan::broker

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One reactor's part of a broker: it serves Produce and Fetch for the connections of that reactor, on any partition. In
+// Apache Kafka a Processor and a KafkaRequestHandler share this work. See doc/internals/decisions/0002-reactors.md.
+//
+// A handler that gets a Processor uses the broker's other parts only as far as their headers say "any reactor", or
+// after it has moved to reactor 0:
+//
+//   if (!processor.is_reactor_0()) return processor.pass_to_reactor_0([job](Processor& main) { job->go_on(main); });
+//
+// Owner: Broker. Its reactor.
+#pragma once
+
+#include <deque>
+
+#include "broker/broker.h"
+#include "replica/manager/partition_access.h"
+#include "replica/state/lease_term.h"
+
+namespace castellan::broker {
+
+// Bounds the validations that are suspended on one reactor, since each holds a decompressor's window.
+class ValidationSlots {
+ public:
+  explicit ValidationSlots(io::Loop& loop) : loop_(loop) {}
+  bool has_room() const { return taken_ < slots; }
+  bool try_take() { return has_room() && ++taken_ > 0; }
+  // There is no room. `then` is called later, with a slot taken for it.
+  void wait(std::function<void()> then) { waiting_.push_back(std::move(then)); }
+  void release();
+
+ private:
+  static constexpr int slots = 4;
+  io::Loop& loop_;
+  int taken_ = 0;
+  std::deque<std::function<void()>> waiting_;
+};
+
+class Processor {
+ public:
+  // With no `own_context` it is reactor 0's, and uses the broker's.
+  Processor(Broker& broker, std::unique_ptr<store::Context> own_context);
+
+  bool is_reactor_0() const { return !own_context_; }
+  Broker& broker() { return broker_; }
+  store::Context& context() { return context_; }
+  store::PartitionAccess& partitions() { return partitions_; }
+  ValidationSlots& validation_slots() { return validation_slots_; }
+  Now now() const { return context_.now(); }
+
+  // Takes over the newest image, settings and authorizer. Each handler begins with it; references to the old ones end.
+  void refresh();
+  const image::Image& image() const { return context_.image(); }
+  const config::ServerConfig& server() const { return context_.server(); }
+  bool has_authorizer() const { return state_->authorizer != nullptr; }
+  bool is_stopped() const { return state_->stopped; }
+  Rights rights(const Request& request) {
+    if (!has_authorizer()) return {};
+    return Rights(state_->authorizer.get(), request.principal(), request.client_host(), &recent_answers_,
+                  request.connection())
+        .for_api(request.start().api->name);
+  }
+  // As it is at this moment.
+  bool has_lease(Now now) {
+    lease_.refresh();
+    return lease_->is_held(now);
+  }
+
+  // `task` runs there after the current handler here has returned, so it may take over what that handler uses.
+  void pass_to_reactor_0(std::function<void(Processor&)> task);
+  // At Loop::wake_at, or earlier.
+  void tick();
+
+ private:
+  void run_timer(MonotonicTime due_by);
+
+  Broker& broker_;
+  std::unique_ptr<store::Context> own_context_;
+  store::Context& context_;
+  store::PartitionAccess partitions_;
+  Published<Broker::State>::Reader state_;
+  Published<partition::LeaseTerm>::Reader lease_;
+  security::RecentAnswers recent_answers_;
+  ValidationSlots validation_slots_;
+};
+
+}  // namespace castellan::broker

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/produce_job.h"
+
+#include "broker/charge.h"
+#include "broker/metrics.h"
+#include "broker/processor.h"
+#include "broker/produce_append.h"
+#include "broker/produce_claim.h"
+#include "broker/waiting_produce.h"
+#include "protocol/record/produce_validator.h"
+#include "replica/manager/cold_reads.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::broker {
+namespace {
+
+using record::ProduceValidator;
+
+constexpr std::chrono::microseconds produce_slice{300};
+constexpr size_t validation_step_cost = 64 << 10;
+// A larger batch is likely to need more than one slice.
+constexpr size_t small_batch_bytes = 16 << 10;
+// Of recompressed batches that wait for a verification.
+constexpr size_t max_rebuilt_bytes = 64 << 20;
+
+// Takes the partitions from the back of `ids`, a few in each turn of the loop.
+void read_log_ends(Broker& broker, const std::shared_ptr<std::vector<TopicIdPartition>>& ids,
+                   std::function<void()> done) {
+  constexpr size_t ends_per_turn = 128;
+  const size_t rest = ids->size() - std::min(ids->size(), ends_per_turn);
+  store::look_up_without_waiting(
+      broker.context(),
+      [&broker, ids, rest] {
+        for (const TopicIdPartition& id : std::span(*ids).subspan(rest)) {
+          auto* partition = broker.partitions().hosted(id);
+          if (partition && !partition->offline()) partition->log()->read_end();
+        }
+      },
+      [&broker, ids, rest, done = std::move(done)] {
+        if (rest == 0) return done();
+        ids->resize(rest);
+        broker.context().loop.post([&broker, ids, done] { read_log_ends(broker, ids, done); });
+      });
+}
+
+class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
+ public:
+  ProduceJob(Processor& processor, ProduceState state) : processor_(&processor), state_(std::move(state)) {}
+
+  // With `verdicts` it does not yield: no marker may come between a verification and the append.
+  void run(const coordinator::Verdicts* verdicts = nullptr) {
+    begun_ = clock().monotonic();
+    may_yield_ = verdicts == nullptr;
+    if (validator_ && !continue_validation()) return;
+    if (validating_ahead_) return validate_ahead_and_verify();
+    for (const size_t first = next_; next_ < state_.batches.size(); ++next_) {
+      if (state_.batches[next_].records.empty()) continue;
+      if (next_ > first && should_yield()) return continue_later();
+      if (!append_next(verdicts)) return;
+    }
+    finish();
+  }
+
+ private:
+  const io::Clock& clock() const { return processor_->context().clock; }
+  bool should_yield() const { return may_yield_ && clock().monotonic() > begun_ + produce_slice; }
+
+  // False if the job continues elsewhere or later.
+  bool append_next(const coordinator::Verdicts* verdicts) {
+    for (;;) {
+      const AppendStep step = try_append(*processor_, state_, state_.batches[next_], verdicts, rules_);
+      if (step == AppendStep::done) return true;
+      if (step == AppendStep::needs_validation) {
+        if (!begin_validation(next_)) return false;
+        continue;
+      }
+      if (step == AppendStep::needs_verification) validate_ahead_and_verify();
+      else if (step == AppendStep::needs_log_end) read_ends();
+      else move_to_reactor_0();
+      return false;
+    }
+  }
+
+  // --- validation; these return true when the batch has its result
+
+  bool begin_validation(size_t index) {
+    validating_ = index;
+    const std::span<uint8_t> records = state_.batches[index].records;
+    if (may_yield_ && !has_slot_ && records.size() > small_batch_bytes && !slots().has_room()) return wait_for_slot();
+    validator_.emplace(records, *rules_, clock().wall());
+    return continue_validation();
+  }
+
+  bool continue_validation() {
+    for (;;) {
+      const auto progress = validator_->step(may_yield_ ? validation_step_cost : ProduceValidator::unlimited);
+      if (progress == ProduceValidator::Progress::done) break;
+      if (progress == ProduceValidator::Progress::more && !should_yield()) continue;
+      has_slot_ = has_slot_ || slots().try_take();
+      if (!has_slot_) return wait_for_slot();
+      if (progress == ProduceValidator::Progress::more) continue_later();
+      else validate_on_worker();
+      return false;
+    }
+    state_.batches[validating_].validated = validator_->take_result();
+    validator_.reset();
+    if (std::exchange(has_slot_, false)) slots().release();
+    return true;
+  }
+
+  ValidationSlots& slots() { return processor_->validation_slots(); }
+
+  // The validation starts over then.
+  bool wait_for_slot() {
+    validator_.reset();
+    count_time();
+    slots().wait([self = shared_from_this()] {
+      self->has_slot_ = true;
+      self->validator_.emplace(self->state_.batches[self->validating_].records, *self->rules_, self->clock().wall());
+      self->resume();
+    });
+    return false;
+  }
+
+  void validate_on_worker() {
+    count_time();
+    // After the current handler, which still uses the job.
+    processor_->context().loop.defer([self = shared_from_this()]() mutable {
+      io::Workers& validators = self->processor_->broker().validators();
+      validators.run([self = std::move(self)]() mutable {
+        const MonotonicTime begun = self->clock().monotonic();
+        self->validator_->step(ProduceValidator::unlimited);
+        if (const auto& charge = self->state_.request->charge) charge->add_time(self->clock().monotonic() - begun);
+        io::Loop& loop = self->processor_->context().loop;
+        loop.post([self = std::move(self)] { self->resume(); });
+      });
+    });
+  }
+
+  // --- transactions
+
+  // What follows the verification cannot yield, and runs on reactor 0. So the other batches are validated first.
+  void validate_ahead_and_verify() {
+    if (!std::exchange(validating_ahead_, true)) ahead_ = std::max(ahead_, next_);
+    for (; ahead_ < state_.batches.size() && rebuilt_bytes_ < max_rebuilt_bytes; ++ahead_) {
+      ProducedBatch& batch = state_.batches[ahead_];
+      if (!batch.records.empty() && !batch.validated) {
+        if (should_yield()) return continue_later();
+        const AppendStep step = try_append(*processor_, state_, batch, nullptr, rules_);
+        if (step == AppendStep::needs_validation && !begin_validation(ahead_)) return;
+      }
+      if (batch.validated && *batch.validated) rebuilt_bytes_ += (*batch.validated)->rebuilt.size();
+    }
+    if (!processor_->is_reactor_0()) return move_to_reactor_0();
+    validating_ahead_ = false;
+    count_time();
+    ProduceClaim claim(state_.transactional_id.value_or(""), state_.request->version());
+    for (const ProducedBatch& batch : std::span(state_.batches).subspan(next_)) claim.add(batch.id, batch.records);
+    processor_->broker().transaction_verifier().verify(
+        claim.take(), [self = shared_from_this()](const coordinator::Verdicts& verdicts) { self->resume(&verdicts); });
+  }
+
+  // --- where it continues
+
+  // The first records after a start: what their logs' ends look like is still on disk.
+  void read_ends() {
+    count_time();
+    Broker& broker = processor_->broker();
+    auto ids = std::make_shared<std::vector<TopicIdPartition>>();
+    for (const ProducedBatch& batch : std::span(state_.batches).subspan(next_)) {
+      const auto* partition = batch.records.empty() ? nullptr : broker.partitions().hosted(batch.id);
+      if (partition && !partition->offline() && !partition->log()->end_known()) ids->push_back(batch.id);
+    }
+    read_log_ends(broker, ids, [self = shared_from_this()] { self->resume(); });
+  }
+
+  void move_to_reactor_0() {
+    count_time();
+    processor_->pass_to_reactor_0([self = shared_from_this()](Processor& main) {
+      self->processor_ = &main;
+      self->resume();
+    });
+  }
+
+  void continue_later() {
+    count_time();
+    processor_->context().loop.post([self = shared_from_this()] { self->resume(); });
+  }
+
+  void resume(const coordinator::Verdicts* verdicts = nullptr) {
+    processor_->refresh();
+    resumed_ = true;
+    run(verdicts);
+  }
+
+  // The first slice is counted by the caller of the handler.
+  void count_time() {
+    if (!resumed_) return;
+    const Duration time = clock().monotonic() - begun_;
+    state_.request->count_work(time);
+    if (state_.request->charge) state_.request->charge->add_time(time);
+  }
+
+  void finish() {
+    count_time();
+    for (const ProducedBatch& batch : state_.batches) {
+      processor_->broker().metrics().count_produce(processor_->partitions().hosted(batch.id).topic_metrics(),
+                                                   batch.response.error_code, batch.bytes);
+    }
+    if (std::ranges::any_of(state_.batches, [](const auto& batch) { return batch.required_offset >= 0; }))
+      return wait_for_acknowledgement(*processor_, std::move(state_));
+    state_.respond(*processor_);
+  }
+
+  Processor* processor_;
+  ProduceState state_;
+  size_t next_ = 0;        // the batch to append
+  size_t validating_ = 0;  // the batch of validator_
+  size_t ahead_ = 0;       // the batch to validate before a verification
+  size_t rebuilt_bytes_ = 0;
+  std::shared_ptr<const record::ProduceRules> rules_;
+  std::optional<ProduceValidator> validator_;
+  MonotonicTime begun_;  // this slice
+  bool may_yield_ = true;
+  bool resumed_ = false;
+  bool has_slot_ = false;
+  bool validating_ahead_ = false;
+};
+
+}  // namespace
+
+void run_produce(Processor& processor, ProduceState state) {
+  std::make_shared<ProduceJob>(processor, std::move(state))->run();
+}
+
+}  // namespace castellan::broker

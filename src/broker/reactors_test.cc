@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Produce and Fetch on reactor 1, with reactor 0 running between two holds of a partition's lock.
+
+#include "broker/test_broker.h"
+#include "broker/test_requests.h"
+#include "protocol/wire/messages/partition_change_record.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::broker {
+namespace reactors_test {
+
+using enum ErrorCode;
+using std::chrono::milliseconds;
+
+struct Others {
+  struct Thread : io::Workers {
+    void run(std::function<void()> task) override { tasks.post(std::move(task)); }
+    TestLoop tasks;
+  };
+  TestLoop other;
+  TestChannel other_brokers;
+  std::map<std::string, Thread> threads;
+  // Runs once, before reactor 1 takes a lock for the nth time from now.
+  int locks_until_interruption = 0;
+  std::function<void()> interruption;
+};
+
+struct TwoReactors : Others, TestBroker {
+  explicit TwoReactors(config::ConfigMap settings = {})
+      : TestBroker(std::move(settings), nullptr, [this](Surroundings& surroundings) {
+          surroundings.other_reactors.push_back({&other, &other_brokers, [this] {
+                                                   if (--locks_until_interruption == 0) interruption();
+                                                 }});
+          surroundings.threads = [this](std::string_view kind, size_t number) {
+            return &threads[fmt::format("{}-{}", kind, number)];
+          };
+        }) {
+    start();
+    topic = create_topic("t", 1);
+    produce("t", 1'700'000'000'000);
+  }
+
+  template <class Body>
+  std::shared_ptr<TestRequest> begin(const Body& body, int16_t version) {
+    auto request = std::make_shared<TestRequest>(Body::info(), &body, version);
+    request->reactor = 1;
+    broker->handle(request);
+    return request;
+  }
+  std::shared_ptr<TestRequest> write(const Bytes& batch, const std::string& name = "t", int16_t acks = -1) {
+    return begin(broker::produce(name, 0, batch, acks), 9);
+  }
+  void settle() {
+    while (!loop.tasks.empty() || !other.tasks.empty()) loop.run(), other.run();
+  }
+  void interrupt_at(int lock, std::function<void()> action) {
+    locks_until_interruption = lock;
+    interruption = std::move(action);
+  }
+  int64_t log_end() { return broker->partitions().table().find({topic, 0})->log()->log_end_offset(); }
+  static ErrorCode error(const std::shared_ptr<TestRequest>& request) {
+    return error_of(read<wire::ProduceResponse>(*request));
+  }
+
+  TopicId topic;
+};
+
+Bytes large_batch(int records, size_t value_bytes) {
+  record::BatchBuilder builder({.compression = record::Compression::zstd});
+  for (int i = 0; i < records; ++i) builder.append(1'700'000'000'000, std::nullopt, Bytes(value_bytes, 'a'));
+  return builder.finish();
+}
+
+TEST(Reactors, an_ordinary_produce_and_fetch_need_nothing_of_reactor_0) {
+  TwoReactors test;
+  EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NONE);
+  const auto fetched = test.begin(fetch("t", 0, 1), 12);
+  EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*fetched)), std::vector<std::string>{"a"});
+  EXPECT_TRUE(test.loop.tasks.empty());
+}
+
+TEST(Reactors, a_new_topic_is_known_at_once_and_its_first_append_moves_to_reactor_0) {
+  TwoReactors test;
+  test.create_topic("new", 1);
+  const auto request = test.write(batch_of({"a"}), "new");
+  test.other.run();
+  EXPECT_FALSE(request->answered());
+  test.settle();
+  EXPECT_EQ(test.error(request), NONE);
+}
+
+TEST(Reactors, a_fetch_is_woken_by_an_append_after_its_read_and_before_it_waits) {
+  TwoReactors test;
+  test.create_topic("u", 1);
+  auto both = fetch("t", 0, 1);
+  both.topics.push_back(fetch("u", 0, 0).topics.front());
+  test.interrupt_at(2, [&] { test.produce("t", 1'700'000'000'000); });
+  const auto request = test.begin(both, 12);
+  test.settle();
+  ASSERT_TRUE(request->answered());
+  EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*request)).size(), 1U);
+}
+
+TEST(Reactors, a_waiting_fetch_is_completed_and_expired_by_its_own_reactor) {
+  TwoReactors test;
+  const auto woken = test.begin(fetch("t", 0, 1), 12);
+  test.produce("t", 1'700'000'000'000);
+  EXPECT_FALSE(woken->answered());
+  test.other.run();
+  EXPECT_TRUE(woken->answered());
+  const auto expired = test.begin(fetch("t", 0, 2), 12);
+  test.pass(milliseconds(600));
+  EXPECT_FALSE(expired->answered());
+  test.broker->tick(1);
+  EXPECT_TRUE(expired->answered());
+}
+
+TEST(Reactors, records_are_refused_when_the_leadership_ends_during_their_validation) {
+  TwoReactors test;
+  test.interrupt_at(2, [&] {
+    test.apply(wire::PartitionChangeRecord{.topic_id = test.topic.value, .leader = -1}, 0);
+    test.publish();
+  });
+  EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(test.log_end(), 1);
+}
+
+TEST(Reactors, a_partition_that_is_deleted_after_its_lookup_is_refused_and_its_successor_found) {
+  for (const int lock : {1, 2}) {
+    TwoReactors test;
+    test.interrupt_at(lock, [&] { test.delete_topic(test.topic); });
+    EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NOT_LEADER_OR_FOLLOWER);
+    test.topic = test.create_topic("t", 1);
+    const auto request = test.write(batch_of({"b"}));
+    test.settle();
+    EXPECT_EQ(test.error(request), NONE);
+    EXPECT_EQ(test.log_end(), 1);
+  }
+}
+
+TEST(Reactors, records_of_a_transaction_that_ends_during_their_validation_are_verified_again) {
+  TwoReactors test;
+  const auto transactional = [](int32_t sequence) {
+    return batch_of({"a"}, {.producer_id = 7, .producer_epoch = 0, .base_sequence = sequence, .transactional = true});
+  };
+  auto& partitions = test.broker->partitions();
+  Bytes first = transactional(0);
+  TestBroker::must(partitions.append_own(*partitions.hosted({test.topic, 0}), first));
+  test.settle();
+  test.interrupt_at(2, [&] {
+    TestBroker::must(partitions.append_marker(*partitions.hosted({test.topic, 0}), 7, 0, {}, 1));
+    test.loop.run();
+  });
+  const Bytes second = transactional(1);
+  auto body = produce("t", 0, second);
+  body.transactional_id = "id";
+  const auto request = test.begin(body, 9);
+  test.settle();
+  EXPECT_EQ(test.error(request), NOT_ENOUGH_REPLICAS) << "there is no coordinator to confirm it";
+  EXPECT_EQ(test.log_end(), 3);
+}
+
+TEST(Reactors, the_append_time_is_that_of_the_append_and_not_of_the_validation) {
+  TwoReactors test(config::ConfigMap{{"log.message.timestamp.type", "LogAppendTime"}});
+  test.interrupt_at(2, [&] { test.clock.advance(milliseconds(5)); });
+  const auto response = test.read<wire::ProduceResponse>(*test.write(batch_of({"a"})));
+  EXPECT_EQ(response.responses[0].partition_responses[0].log_append_time_ms, test.clock.wall().milliseconds);
+  const auto fetched = test.begin(fetch("t", 0, 1), 12);
+  EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*fetched)).size(), 1U) << "its checksum is right";
+}
+
+TEST(Reactors, a_flush_that_records_wait_for_is_started_by_reactor_0) {
+  TwoReactors test(config::ConfigMap{{"log.flush.interval.messages", "1"}});
+  const auto request = test.write(batch_of({"a"}), "t", 1);
+  test.other.run();
+  EXPECT_FALSE(request->answered());
+  test.settle();
+  EXPECT_EQ(test.error(request), NONE);
+  EXPECT_EQ(test.broker->partitions().table().find({test.topic, 0})->log()->recovery_point(), 2);
+}
+
+TEST(Reactors, a_request_after_the_shutdown_gets_no_response) {
+  TwoReactors test;
+  EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NONE);
+  bool stopped = false;
+  test.broker->begin_shutdown([&] { stopped = true; });
+  test.settle();
+  ASSERT_TRUE(stopped);
+  const auto request = test.write(batch_of({"b"}));
+  test.settle();
+  EXPECT_FALSE(request->answered());
+}
+
+TEST(Fairness, a_small_request_passes_large_ones_and_all_are_appended) {
+  TwoReactors test;
+  test.clock.each_look = std::chrono::microseconds(100);
+  std::vector<std::shared_ptr<TestRequest>> large(10);  // more than may be suspended at a time
+  for (auto& request : large) request = test.write(large_batch(2000, 1000));
+  const auto small = test.write(batch_of({"a"}));
+  EXPECT_EQ(test.read<wire::ProduceResponse>(*small).responses[0].partition_responses[0].base_offset, 1);
+  test.settle();
+  for (const auto& request : large) EXPECT_EQ(test.error(request), NONE);
+  EXPECT_EQ(test.log_end(), 20'002);
+}
+
+TEST(Fairness, a_record_that_is_too_large_for_a_slice_is_validated_on_a_worker) {
+  TwoReactors test;
+  const auto request = test.write(large_batch(1, 8 << 20));
+  test.settle();
+  EXPECT_FALSE(request->answered());
+  test.threads["validator-0"].tasks.run();
+  test.settle();
+  EXPECT_EQ(test.error(request), NONE);
+}
+
+TEST(Fairness, a_partition_may_go_while_its_records_wait_for_their_validation) {
+  TwoReactors test;
+  test.clock.each_look = std::chrono::microseconds(100);
+  std::vector<std::shared_ptr<TestRequest>> large(6);
+  for (auto& request : large) request = test.write(large_batch(2000, 1000));
+  test.delete_topic(test.topic);
+  test.settle();
+  for (const auto& request : large) EXPECT_EQ(test.error(request), NOT_LEADER_OR_FOLLOWER);
+}
+
+}  // namespace reactors_test
+}  // namespace castellan::broker

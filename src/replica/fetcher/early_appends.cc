@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/fetcher/early_appends.h"
+
+#include "replica/manager/partitions.h"
+
+namespace castellan::replication {
+namespace {
+
+bool is_permitted(const store::Partition& partition, const void* fetcher) {
+  const store::FetchPermit& permit = partition.fetch_permit;
+  if (permit.fetcher != fetcher || partition.offline() || partition.leads()) return false;
+  const log::Log& log = *partition.log();
+  const auto latest = log.leader_epochs().latest();
+  return permit.log_number == partition.log_id().number && permit.leader_epoch == partition.leader_epoch() &&
+         permit.offset == log.log_end_offset() && permit.last_fetched_epoch == (latest ? latest->epoch : -1);
+}
+
+// An empty log may have to start elsewhere. A log that must be flushed holds up the fetcher's next request.
+bool is_ordinary(const store::Partition& partition) {
+  const log::Log& log = *partition.log();
+  return !partition.appends_on_reactor_0() && log.log_end_offset() > log.log_start_offset() &&
+         log.config().flush_messages == INT64_MAX && log.config().flush_ms == INT64_MAX && !partition.awaits_flush() &&
+         partition.checkpoints_pending.expired();
+}
+
+}  // namespace
+
+EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& partitions, const void* fetcher,
+                          const wire::FetchResponse& response) {
+  EarlyAppends done;
+  if (response.error_code != 0) return done;
+  for (const auto& topic : response.responses) {
+    for (const auto& data : topic.partitions) {
+      const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
+      if (data.error_code != 0 || diverges || data.records.view.empty()) continue;
+      const auto found = access.hosted({TopicId{topic.topic_id}, data.partition_index});
+      if (!found) continue;
+      const auto partition = access.lock(found);
+      if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
+      log::Log& log = *partition->log();
+      partition->matches_leader_in_epoch = partition->leader_epoch();
+      const auto appended =
+          log.append_as_follower(data.records.view, access.context().clock.wall(), partition->leader_epoch() + 1);
+      if (!appended) {
+        // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.
+        if (appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
+          partitions.on_append_error(*partition, appended.error());
+        continue;
+      }
+      partitions.after_fetch(*partition, data.high_watermark);
+      done.ends[partition->id()] = {partition->log_id().number, partition->leader_epoch(), log.log_end_offset()};
+      done.bytes += appended->bytes;
+    }
+  }
+  return done;
+}
+
+}  // namespace castellan::replication

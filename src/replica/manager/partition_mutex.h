@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The lock of one partition (doc/internals/decisions/0002-reactors.md).
+//
+// Reactor 0 may hold many, and may lock one again that it holds. Every other reactor holds one at most, and waits for
+// no other meanwhile. So there is no cycle.
+//
+// Owner: Partition. Used by PartitionTable and PartitionAccess only.
+#pragma once
+
+#include <mutex>
+
+namespace castellan::store {
+
+class PartitionMutex {
+ public:
+  void lock(bool on_reactor_0) {
+    if (!on_reactor_0 || depth_ == 0) mutex_.lock();
+    if (on_reactor_0) ++depth_;
+    else held_elsewhere_ = true;
+  }
+
+  void unlock() {
+    if (held_elsewhere_) held_elsewhere_ = false;
+    else if (--depth_ > 0) return;
+    mutex_.unlock();
+  }
+
+  // For the holder: it is not reactor 0.
+  bool held_elsewhere() const { return held_elsewhere_; }
+
+  bool claimed = false;  // by reactor 0 until the end of its handler
+
+ private:
+  std::mutex mutex_;
+  int depth_ = 0;  // only reactor 0 uses it
+  bool held_elsewhere_ = false;
+};
+
+}  // namespace castellan::store

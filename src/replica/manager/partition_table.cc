@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/manager/partition_table.h"
+
+#include <utility>
+
+namespace castellan::store {
+
+Partition* PartitionTable::claim(Partition* partition) {
+  if (!is_shared_ || !partition || std::exchange(partition->mutex.claimed, true)) return partition;
+  partition->mutex.lock(true);
+  claimed_.push_back(partition);
+  if (claimed_.size() == 1) loop_.after_handler([this] { release_claims(); });
+  return partition;
+}
+
+void PartitionTable::release_claims() {
+  for (Partition* partition : claimed_) {
+    partition->mutex.claimed = false;
+    partition->mutex.unlock();
+  }
+  claimed_.clear();
+  removed_.clear();
+}
+
+Partition* PartitionTable::claim(const TopicIdPartition& id) { return claim(find(id)); }
+
+Partition* PartitionTable::claim_from(const TopicIdPartition& id) {
+  const auto found = ordered_.lower_bound(id);
+  return found == ordered_.end() ? nullptr : claim(found->second.get());
+}
+
+const PartitionTable::Map& PartitionTable::claim_all() {
+  if (is_shared_ && claimed_.size() - removed_.size() < ordered_.size()) {
+    for (const auto& [id, partition] : ordered_) claim(partition.get());
+  }
+  return ordered_;
+}
+
+Partition& PartitionTable::add(std::shared_ptr<Partition> partition) {
+  Partition& added = *claim(partition.get());
+  by_id_.emplace(added.id(), &added);
+  const std::lock_guard lock(mutex_);
+  ordered_.emplace(added.id(), std::move(partition));
+  return added;
+}
+
+std::shared_ptr<Partition> PartitionTable::remove(const TopicIdPartition& id, bool topic_is_deleted) {
+  if (!claim(id)) return nullptr;
+  by_id_.erase(id);
+  const std::lock_guard lock(mutex_);
+  auto partition = std::move(ordered_.extract(id).mapped());
+  if (topic_is_deleted) {
+    constexpr size_t deleted_remembered = 10'000;
+    if (deleted_.size() >= deleted_remembered) deleted_.clear();
+    deleted_.emplace(partition->id().topic, partition->topic());
+  }
+  partition->removed = true;
+  removals_.fetch_add(1, std::memory_order_release);
+  if (is_shared_) removed_.push_back(partition);
+  return partition;
+}
+
+std::shared_ptr<Partition> PartitionTable::share(const TopicIdPartition& id) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = ordered_.find(id);
+  return found == ordered_.end() ? nullptr : found->second;
+}
+
+std::string PartitionTable::name_of_deleted(TopicId topic) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = deleted_.find(topic);
+  return found == deleted_.end() ? std::string() : found->second;
+}
+
+}  // namespace castellan::store

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "system/io/reactor_balancer.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+
+namespace castellan::io {
+namespace reactor_balancer_test {
+
+// Each user wants a share of one reactor's time, and gets less when the reactor is saturated.
+struct World : Reactors {
+  explicit World(size_t reactors) : busy(reactors), balancer(*this, reactors) {}
+
+  Duration busy_time(size_t reactor) override { return busy[reactor]; }
+  bool start(size_t reactor) override {
+    if (can_start) started.insert(reactor);
+    return can_start;
+  }
+
+  void add(size_t count, double demand) {
+    for (size_t i = 0; i < count; ++i) users.push_back({{.since = now}, demand});
+  }
+
+  void run(int windows) {
+    for (int i = 0; i < windows; ++i) {
+      std::vector<double> wanted(busy.size());
+      for (const User& user : users) wanted[user.placement.reactor] += user.demand;
+      for (User& user : users) {
+        const double share = user.demand / std::max(1.0, wanted[user.placement.reactor]);
+        const auto work = std::chrono::duration_cast<Duration>(ReactorBalancer::window * share);
+        user.placement.work += work;
+        busy[user.placement.reactor] += work;
+      }
+      now = now + ReactorBalancer::window;
+      for (User& user : users) moves += balancer.place(user.placement, now);
+    }
+  }
+
+  std::vector<int> spread() const {
+    std::vector<int> counts(busy.size());
+    for (const User& user : users) ++counts[user.placement.reactor];
+    return counts;
+  }
+
+  struct User {
+    Placement placement;
+    double demand = 0;
+  };
+  std::vector<Duration> busy;
+  ReactorBalancer balancer;
+  std::vector<User> users;
+  std::set<size_t> started;
+  MonotonicTime now;
+  bool can_start = true;
+  int moves = 0;
+};
+
+TEST(ReactorBalancer, a_light_load_starts_no_reactor) {
+  World world(4);
+  world.add(50, 0.01);
+  world.run(100);
+  EXPECT_TRUE(world.started.empty());
+}
+
+TEST(ReactorBalancer, spreads_a_heavy_load_evenly_and_then_leaves_it) {
+  World world(8);
+  world.add(64, 1);
+  world.run(50);
+  for (const int users : world.spread()) EXPECT_NEAR(users, 8, 2);
+  const int moves = world.moves;
+  world.run(100);
+  EXPECT_EQ(world.moves, moves);
+}
+
+TEST(ReactorBalancer, spreads_users_that_come_when_all_reactors_are_saturated) {
+  World world(2);
+  world.add(2, 1);
+  world.run(10);
+  EXPECT_EQ(world.spread(), (std::vector{1, 1}));
+  world.add(18, 1);
+  world.run(50);
+  EXPECT_NEAR(world.spread()[1], 10, 2);
+}
+
+TEST(ReactorBalancer, one_heavy_user_stays_and_a_light_one_moves_out_of_its_way) {
+  World world(4);
+  world.add(1, 1);
+  world.add(1, 0.01);
+  world.run(100);
+  EXPECT_EQ(world.moves, 1);
+  EXPECT_NE(world.users[1].placement.reactor, 0U);
+}
+
+TEST(ReactorBalancer, all_return_to_reactor_0_when_the_node_is_quiet) {
+  World world(4);
+  world.add(8, 1);
+  world.run(10);
+  for (auto& user : world.users) user.demand = 0.01;
+  world.run(10);
+  EXPECT_LT(world.spread()[0], 8);
+  world.run(30);
+  EXPECT_EQ(world.spread()[0], 8);
+}
+
+TEST(ReactorBalancer, nothing_moves_to_a_reactor_that_cannot_start) {
+  World world(2);
+  world.can_start = false;
+  world.add(4, 1);
+  world.run(10);
+  EXPECT_EQ(world.moves, 0);
+  world.can_start = true;
+  world.run(30);
+  EXPECT_EQ(world.spread(), (std::vector{2, 2}));
+}
+
+}  // namespace reactor_balancer_test
+}  // namespace castellan::io

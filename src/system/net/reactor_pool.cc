@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "system/net/reactor_pool.h"
+
+#include <pthread.h>
+
+#include "common/logging/logger.h"
+
+namespace castellan::net {
+
+ReactorPool::ReactorPool(Reactor& main, Options options)
+    : options_(std::move(options)), slots_(options_.size), balancer_(*this, options_.size, options_.random_seed) {
+  slots_[0].running = &main;
+}
+
+// Tasks of one reactor own connections and listeners of others, so no reactor is destroyed while any has tasks.
+ReactorPool::~ReactorPool() {
+  stop();
+  if (std::ranges::none_of(slots_, [](const Slot& slot) { return slot.reactor != nullptr; })) return;
+  for (size_t i = 0; i < size(); ++i) {
+    if (Reactor* reactor = find(i)) reactor->discard();
+  }
+}
+
+Duration ReactorPool::busy_time(size_t index) {
+  Reactor* reactor = find(index);
+  return reactor ? reactor->turns().busy_so_far() : Duration::zero();
+}
+
+bool ReactorPool::start(size_t index) {
+  const std::lock_guard lock(mutex_);
+  Slot& slot = slots_[index];
+  if (stopped_ || slot.reactor) return !stopped_;
+  try {
+    auto reactor = std::make_unique<Reactor>();
+    if (options_.prepare) options_.prepare(index, *reactor);
+    slot.thread = std::thread([reactor = reactor.get(), name = fmt::format("reactor-{}", index)] {
+      ::pthread_setname_np(::pthread_self(), name.c_str());
+      reactor->run();
+    });
+    slot.reactor = std::move(reactor);
+  } catch (const std::runtime_error& error) {
+    if (!std::exchange(warned_, true)) {
+      logging::network.warn(
+          "reactor {} cannot start: {}. The others serve its share. Raise the limits of open files and threads", index,
+          error.what());
+    }
+    return false;
+  }
+  slot.running.store(slot.reactor.get(), std::memory_order_release);
+  return true;
+}
+
+void ReactorPool::stop(const std::function<void(size_t)>& last) {
+  {
+    const std::lock_guard lock(mutex_);
+    stopped_ = true;
+  }
+  for (size_t i = 1; i < size(); ++i) {
+    Slot& slot = slots_[i];
+    if (!slot.thread.joinable()) continue;
+    slot.reactor->post([&slot, &last, i] {
+      if (last) last(i);
+      slot.reactor->stop();
+    });
+    slot.thread.join();
+  }
+}
+
+}  // namespace castellan::net
