@@ -120,7 +120,7 @@ TEST(Reactors, a_waiting_fetch_is_completed_and_expired_by_its_own_reactor) {
 TEST(Reactors, records_are_refused_when_the_leadership_ends_during_their_validation) {
   TwoReactors test;
   test.interrupt_at(2, [&] {
-    test.apply(wire::PartitionChangeRecord{.topic_id = test.topic.value, .leader = -1}, 0);
+    test.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = test.topic.value, .leader = -1}, 0);
     test.publish();
   });
   EXPECT_EQ(test.error(test.write(batch_of({"a"}))), NOT_LEADER_OR_FOLLOWER);
