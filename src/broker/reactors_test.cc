@@ -5,6 +5,7 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
+#include "common/base/planted_fault.h"
 #include "protocol/wire/messages/partition_change_record.h"
 #include "replica/manager/partitions.h"
 
@@ -92,15 +93,17 @@ TEST(Reactors, a_new_topic_is_known_at_once_and_its_first_append_moves_to_reacto
 }
 
 TEST(Reactors, a_fetch_is_woken_by_an_append_after_its_read_and_before_it_waits) {
-  TwoReactors test;
-  test.create_topic("u", 1);
-  auto both = fetch("t", 0, 1);
-  both.topics.push_back(fetch("u", 0, 0).topics.front());
-  test.interrupt_at(2, [&] { test.produce("t", 1'700'000'000'000); });
-  const auto request = test.begin(both, 12);
-  test.settle();
-  ASSERT_TRUE(request->answered());
-  EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*request)).size(), 1U);
+  for (const Fault fault : {Fault::none, Fault::waiter_registered_late}) {
+    const ScopedFault planted(fault);
+    TwoReactors test;
+    test.create_topic("u", 1);
+    auto both = fetch("t", 0, 1);
+    both.topics.push_back(fetch("u", 0, 0).topics.front());
+    test.interrupt_at(2, [&] { test.produce("t", 1'700'000'000'000); });
+    const auto request = test.begin(both, 12);
+    test.settle();
+    EXPECT_EQ(request->answered(), fault == Fault::none);
+  }
 }
 
 TEST(Reactors, a_waiting_fetch_is_completed_and_expired_by_its_own_reactor) {

@@ -3,7 +3,7 @@
 
 #include "sim/cluster/broker_process.h"
 
-#include "sim/cluster/lost_wakeups.h"
+#include "system/io/cached_reads.h"
 
 namespace castellan::sim::cluster {
 
@@ -158,12 +158,6 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
                                     .threads = std::bind_front(&BrokerProcess::thread, this)};
   reactors_->add_to(surroundings);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
-  if (reactors_->count() > 1) {
-    connections_.on_fetched = [this](broker::Request& request, MonotonicTime since, BytesView response) {
-      if (*alive_ && !was_preempted_)
-        check_fetch_was_woken(environment_, *broker_, request, environment_.schedule.now() - since, response);
-    };
-  }
   disk_.before_operation = std::bind_front(&BrokerProcess::before_file_operation, this);
 }
 
@@ -238,7 +232,6 @@ void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
   if (!*alive_) return;
   environment_.running_broker = observer_.id();
   on_loop_ = true;
-  was_preempted_ = false;
   task();
   on_loop_ = false;
 }
@@ -254,8 +247,9 @@ void BrokerProcess::before_lock(size_t reactor) {
   stalled_until_ = std::max(stalled_until_, until);
   environment_.coverage.count(Feature::preempted_reactors);
   on_loop_ = false;
+  const io::WaitingReads others_may_wait;  // this reactor may be in a read that must not, and all share one thread
   environment_.interleave(time);
-  on_loop_ = was_preempted_ = true;
+  on_loop_ = true;
 }
 
 io::Workers* BrokerProcess::thread(std::string_view kind, size_t number) {

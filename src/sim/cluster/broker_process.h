@@ -67,7 +67,6 @@ class BrokerProcess final : public io::Loop {
   Connections connections_;
   std::unique_ptr<Thread> helper_, cleaner_, reader_, recovery_;
   std::map<std::pair<std::string_view, size_t>, std::unique_ptr<Thread>> more_threads_;
-  bool was_preempted_ = false;        // the task that is running
   Thread* running_thread_ = nullptr;  // null: the loop
   bool on_loop_ = false;              // a task of the loop is running, and not a checker
   bool stopping_ = false;

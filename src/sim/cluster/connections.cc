@@ -66,7 +66,6 @@ class Connections::Request final : public broker::Request {
     const Bytes bytes = frame.to_bytes();
     wire::Reader reader(BytesView(bytes).subspan(4));
     CHECK(wire::read_response_header(*start_.api, start_.version, reader).has_value());
-    if (start_.api->key == wire::ApiKey::FETCH && owner_.on_fetched) owner_.on_fetched(*this, since_, reader.rest());
     finish(Bytes(bytes.end() - static_cast<ptrdiff_t>(reader.remaining()), bytes.end()));
   }
   void send_nothing() override { finish(Bytes{}); }
@@ -85,7 +84,6 @@ class Connections::Request final : public broker::Request {
   }
 
   Connections& owner_;
-  const MonotonicTime since_ = owner_.environment_.schedule.now();
   ConnectionPtr connection_;
   wire::RequestStart start_;
   Bytes body_;

@@ -21,14 +21,11 @@ namespace castellan::sim::cluster {
 class Connections {
  public:
   using Handler = std::function<void(broker::RequestPtr, io::Placement&)>;
-  // Called before a Fetch response is sent, with the time at which the request was handed over.
-  using FetchWitness = std::function<void(broker::Request&, MonotonicTime since, BytesView response)>;
   Connections(Environment& environment, io::Loop& loop, Handler handle)
       : environment_(environment), loop_(loop), handle_(std::move(handle)) {}
 
   // On the broker's loop.
   void receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply);
-  FetchWitness on_fetched;
   // The process is gone: nothing is sent or handled any more.
   void close() { closed_ = true; }
   // Since when the oldest Produce request has been waiting for its response.
