@@ -24,7 +24,7 @@ SOAK_SEEDS = {
 }
 
 
-def unit(program: Path, timeout_s: float) -> Job:
+def unit(program: Path, timeout_s: float, emulator: Sequence[Path] = ()) -> Job:
     """A gtest program; its tests are counted one by one, and a crash is a failure of its own."""
 
     def count(ended: Ended) -> Tally:
@@ -49,7 +49,8 @@ def unit(program: Path, timeout_s: float) -> Job:
             print(ended.output[-6000:], flush=True)
         return tally
 
-    return Job(program.name, [program, "--gtest_brief=1", "--gtest_output=json:{folder}/gtest.json"], count, timeout_s)
+    command: list[str | Path] = [*emulator, program, "--gtest_brief=1", "--gtest_output=json:{folder}/gtest.json"]
+    return Job(program.name, command, count, timeout_s)
 
 
 def script(name: str, command: Sequence[str | Path], timeout_s: float = 900, idle: bool = False) -> Job:

@@ -14,7 +14,7 @@ namespace start_up_code_test {
 // Of files that are mapped readable and not writable, in KiB.
 int64_t resident_code() {
   std::ifstream maps("/proc/self/smaps");
-  const std::regex head("[0-9a-f]+-[0-9a-f]+ r-xp .* /.*");
+  const std::regex head("[0-9a-f]+-[0-9a-f]+ r-.p .* /.*");  // qemu maps its guest's code as r--p
   const std::regex other("[0-9a-f]+-[0-9a-f]+ .*");
   int64_t sum = 0;
   bool code = false;

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+#
+# The toolchain that cross-compiles for ARM64 on x86-64. `scripts/setup arm64` provides the compiler, the sysroot and qemu.
+get_filename_component(CASTELLAN_TOP ${CMAKE_CURRENT_LIST_DIR} DIRECTORY)
+
+set(CMAKE_SYSTEM_NAME Linux)
+set(CMAKE_SYSTEM_PROCESSOR aarch64)
+set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_SYSROOT ${CASTELLAN_TOP}/build/sysroot/arm64)
+if(NOT EXISTS ${CMAKE_SYSROOT})
+  message(FATAL_ERROR "The sysroot ${CMAKE_SYSROOT} is missing. Run scripts/setup arm64.")
+endif()
+set(CMAKE_CROSSCOMPILING_EMULATOR ${CASTELLAN_TOP}/scripts/qemu-arm64)   # runs schemac during the build
+
+# Programs come from this machine, and everything else from the sysroot.
+set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
+set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
+set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
+set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
+set(ENV{PKG_CONFIG_PATH} "")
+set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
+set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
+# The compiler preloads this library (CMakeLists.txt), so it must be this machine's.
+find_file(MIMALLOC libmimalloc.so.2 PATHS /usr/lib/x86_64-linux-gnu NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
