@@ -8,14 +8,23 @@
 #   make test-all             both, in one pool of jobs and with one total
 #   make install PREFIX=DIR   DIR/bin/castellan, and Kafka's script names beside it
 #   make sim                  the optimised simulator, build/release/castellan-sim
-#   make package              a .deb and a .tar.gz, in build/packages
-#   make image                a container image, in build/packages
+#   make package              a .deb and a .tar.gz for each of ARCHITECTURES, in build/packages
+#   make image                one container image for all ARCHITECTURES, in build/packages
 # HACKING.md has the rest.
 
 PREFIX ?= /usr/local
 SHELL := /bin/bash
 
-.PHONY: run cluster build test interop test-all test-programs test-server test-peers sim install package image check asan tsan fuzz bench proof lint clean
+# x86-64 builds for both architectures by default, and ARM64 for itself.
+NATIVE = $(shell dpkg --print-architecture)
+SUPPORTED = $(sort $(NATIVE) arm64)
+ARCHITECTURES ?= $(SUPPORTED)
+UNSUPPORTED = $(filter-out $(SUPPORTED),$(ARCHITECTURES))
+CROSS = $(filter-out $(NATIVE),$(ARCHITECTURES))
+PRESETS = $(if $(filter $(NATIVE),$(ARCHITECTURES)),release) $(CROSS)
+PROGRAMS = $(PRESETS:%=--program build/%/castellan)
+
+.PHONY: run cluster build test interop test-all test-programs test-server test-peers sim install package-programs package image check asan tsan fuzz bench proof lint clean
 
 # The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
 test interop test-all asan tsan proof: export PATH := /usr/bin:$(PATH)
@@ -65,16 +74,19 @@ install:
 	@scripts/build -p release castellan
 	@scripts/install-tree "$(DESTDIR)$(PREFIX)"
 
-package:
-	@scripts/setup build package
-	@scripts/build -p release castellan
-	@packaging/deb/build
-	@packaging/tarball/build
+package-programs:
+	$(if $(UNSUPPORTED),$(error This machine cannot build for $(UNSUPPORTED). Choose ARCHITECTURES from: $(SUPPORTED)))
+	@scripts/setup build $(CROSS)
+	@for preset in $(PRESETS); do scripts/build -p $$preset castellan || exit; done
 
-image:
-	@scripts/setup build image
-	@scripts/build -p release castellan
-	@packaging/image/build
+package: package-programs
+	@scripts/setup package
+	@packaging/deb/build $(PROGRAMS)
+	@packaging/tarball/build $(PROGRAMS)
+
+image: package-programs
+	@scripts/setup image
+	@packaging/image/build $(PROGRAMS)
 
 check:
 	@scripts/layers
@@ -93,7 +105,7 @@ bench:
 	@bench/run
 
 proof:
-	@scripts/setup build test interop package proof
+	@scripts/setup build test interop package proof $(filter-out $(NATIVE),arm64)
 	@scripts/proof
 
 lint:

@@ -44,6 +44,8 @@ def debian_12():
 
 def glibc_2_28():
     """Nothing but that library, a shell and a few commands."""
+    if os.uname().machine != "x86_64":
+        skip("the system with glibc 2.28 is one for x86-64")
     prefix, root = INTEROP / "glibc-2.28", folder / "old"
     fetched(prefix, *"micromamba create -y -c conda-forge sysroot_linux-64=2.28 bash coreutils -p".split(), prefix)
     for name in ("usr/bin", "usr/lib", "etc", "dev", "proc", "tmp"):
