@@ -88,7 +88,11 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   bool begin_validation(size_t index) {
     validating_ = index;
     const std::span<uint8_t> records = state_.batches[index].records;
-    if (may_yield_ && !has_slot_ && records.size() > small_batch_bytes && !slots().has_room()) return wait_for_slot();
+    // The slots bound the memory of decompressors and of rebuilt batches.
+    needs_slot_ = records.size() >= record::batch_header_size &&
+                  (record::BatchView(records).codec_number() != 0 ||
+                   rules_->compression.value_or(record::Compression::none) != record::Compression::none);
+    if (may_yield_ && needs_slot_ && records.size() > small_batch_bytes && !slots().has_room()) return wait_for_slot();
     validator_.emplace(records, *rules_, clock().wall());
     return continue_validation();
   }
@@ -98,8 +102,8 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       const auto progress = validator_->step(may_yield_ ? validation_step_cost : ProduceValidator::unlimited);
       if (progress == ProduceValidator::Progress::done) break;
       if (progress == ProduceValidator::Progress::more && !should_yield()) continue;
-      has_slot_ = has_slot_ || slots().try_take();
-      if (!has_slot_) return wait_for_slot();
+      has_slot_ = has_slot_ || (needs_slot_ && slots().try_take());
+      if (needs_slot_ && !has_slot_) return wait_for_slot();
       if (progress == ProduceValidator::Progress::more) continue_later();
       else validate_on_worker();
       return false;
@@ -225,6 +229,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   MonotonicTime begun_;  // this slice
   bool may_yield_ = true;
   bool resumed_ = false;
+  bool needs_slot_ = false;
   bool has_slot_ = false;
   bool validating_ahead_ = false;
 };

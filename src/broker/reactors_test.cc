@@ -208,6 +208,18 @@ TEST(Fairness, a_small_request_passes_large_ones_and_all_are_appended) {
   EXPECT_EQ(test.log_end(), 20'002);
 }
 
+TEST(Fairness, an_uncompressed_batch_does_not_wait_for_the_validation_of_compressed_ones) {
+  TwoReactors test;
+  std::vector<std::shared_ptr<TestRequest>> on_workers(4);
+  for (auto& request : on_workers) request = test.write(large_batch(1, 8 << 20));
+  const auto request = test.write(batch_of({std::string(100'000, 'a')}));
+  test.settle();
+  EXPECT_EQ(test.error(request), NONE);
+  for (auto& [name, thread] : test.threads) thread.tasks.run();
+  test.settle();
+  for (const auto& large : on_workers) EXPECT_EQ(test.error(large), NONE);
+}
+
 TEST(Fairness, a_record_that_is_too_large_for_a_slice_is_validated_on_a_worker) {
   TwoReactors test;
   const auto request = test.write(large_batch(1, 8 << 20));

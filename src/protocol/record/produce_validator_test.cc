@@ -42,6 +42,14 @@ TEST(ProduceValidator, a_record_that_is_too_large_for_a_step_waits_for_an_unlimi
   EXPECT_TRUE(validator.take_result());
 }
 
+TEST(ProduceValidator, a_rebuilt_batch_stops_growing_at_its_limit) {
+  const ProduceRules rules{.compression = Compression::none, .max_message_bytes = 10'000};
+  Bytes batch = batch_of(Compression::zstd, 1000, 1000);
+  const auto failure = validate_produce(batch, rules, now).error().error;
+  EXPECT_EQ(failure.code, ErrorCode::MESSAGE_TOO_LARGE);
+  EXPECT_TRUE(failure.message.contains("at least 10151 bytes")) << failure.message;
+}
+
 TEST(ProduceValidator, errors_of_all_steps_are_reported) {
   const ProduceRules rules{.compacted = true};
   Bytes batch = batch_of(Compression::gzip, 500, 100);

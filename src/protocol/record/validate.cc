@@ -188,7 +188,9 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
     check_record(batch, record, index, rules_, now_, inspection_);
     inspection_.max_timestamp = std::max(inspection_.max_timestamp, record.timestamp);
     if (record.offset_delta != index) inspection_.offsets_consecutive = false;
-    if (builder_ && inspection_.errors.empty()) builder_->append_record(index, record);
+    // A batch that is too large already is refused in the end. It must not take more memory until then.
+    if (builder_ && inspection_.errors.empty() && builder_->size() <= static_cast<uint32_t>(rules_.max_message_bytes))
+      builder_->append_record(index, record);
   }
   TRY_VOID(reader_->finish());
   return Progress::done;
@@ -206,7 +208,7 @@ std::expected<ValidatedBatch, ProduceFailure> ProduceValidator::conclude() {
     result.rebuilt = builder_->finish();
     result.batch = result.rebuilt;
     if (result.rebuilt.size() > static_cast<uint32_t>(rules_.max_message_bytes))
-      return refuse(ErrorCode::MESSAGE_TOO_LARGE, "Message batch size is {} bytes in append to partition {} which exceeds the maximum configured size of {}",
+      return refuse(ErrorCode::MESSAGE_TOO_LARGE, "Message batch size is at least {} bytes in append to partition {} which exceeds the maximum configured size of {}",
                     result.rebuilt.size(), rules_.topic_partition, rules_.max_message_bytes);
   }
   if (result.batch.size() > static_cast<uint32_t>(rules_.segment_bytes))
