@@ -108,7 +108,9 @@ class Reactors(unittest.TestCase):
     def test_each_fetcher_has_a_session_and_their_number_changes_at_run_time(self):
         def sessions():
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30) as page:
-                return float(re.search(r"^kafka_server_fetchsessioncache_numincr\S+ (.*)", page.read().decode(), re.M)[1])
+                return float(
+                    re.search(r"^kafka_server_fetchsessioncache_numincr\S+ (.*)", page.read().decode(), re.M)[1]
+                )
 
         port = free_ports(1)[0]
         with Cluster(["castellan"] * 3, {"num.replica.fetchers": "1"}, start=False) as cluster:
