@@ -20,6 +20,7 @@ std::string endpoint_text(const io::Endpoint& address) { return address_text(add
 
 std::vector<int32_t> voter_ids(const QuorumDescription& quorum) {
   std::vector<int32_t> ids;
+  ids.reserve(quorum.current_voters.size());
   for (const auto& voter : quorum.current_voters) ids.push_back(voter.replica_id);
   std::ranges::sort(ids);
   return ids;
@@ -116,6 +117,7 @@ class QuorumChecks {
     for (const ControllerProbe& leader : leaders_) check_same_quorum(leader);
     check_own_id(quorum);
     std::vector<int32_t> configured;
+    configured.reserve(config_.static_voters.size());
     for (const auto& [id, voter] : config_.static_voters) configured.push_back(id.value);
     if (configured.empty() || configured == voter_ids(quorum)) return;
     report_.add(config_.is_controller && subject_.stored.kraft_version == 0 ? Severity::error : Severity::warning,

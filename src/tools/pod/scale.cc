@@ -128,8 +128,8 @@ std::string how_to_move_replicas(const Survey& survey, const Parsed& parsed) {
   for (const auto& [broker, count] : survey.replicas)
     text += fmt::format("Broker {} still holds {} replicas.\n", broker, count);
   std::vector<int64_t> remaining;
-  for (int64_t ordinal = 0; ordinal < parsed.number("--brokers", 0); ++ordinal)
-    remaining.push_back(parsed.number("--first-broker-id", 0) + ordinal);
+  const int64_t first = parsed.number("--first-broker-id", 0);
+  while (std::ssize(remaining) < parsed.number("--brokers", 0)) remaining.push_back(first + std::ssize(remaining));
   constexpr std::string_view tool = "kafka-reassign-partitions.sh --bootstrap-server HOST:PORT";
   return text + fmt::format(R"(Move them while those brokers run, then upgrade again:
   echo '{{"version":1,"topics":[{{"topic":"{0}"}}]}}' > /tmp/topics.json
@@ -151,8 +151,8 @@ Result<void> remove_voter(Admin& admin, const LeavingVoter& voter, const std::st
   TRY_VOID(client::outcome(removed.error_code, removed.error_message));
   // An older metadata.version refuses this. The registration that then remains does not affect the quorum.
   const wire::UnregisterControllerRequest unregister{.controller_id = voter.id};
-  static_cast<void>(
-      admin.ask<wire::UnregisterControllerResponse>("unregisterController", Route::controller(), unregister));
+  [[maybe_unused]] const auto response =
+      admin.ask<wire::UnregisterControllerResponse>("unregisterController", Route::controller(), unregister);
   return {};
 }
 
