@@ -149,10 +149,13 @@ class TlsTest(SecuredNodeTest):
             self.assertEqual(controller.set_configs(4, "1", odd), 0)
         self.node.restart()
         self.logged("listener BRANCH has the stores and settings of its file")
-        self.assertRaises(OSError, self.who, "BRANCH", self.ca)
-        self.assertEqual(self.who("ASKS", self.ca, self.alice), "CN=alice")
+        self.assertRaises(ConnectionRefusedError, self.who, "BRANCH", self.ca)
+        self.assertRaises(ConnectionRefusedError, self.who, "ASKS", self.ca, self.alice)
         with wire.Connection(self.node.controller_port) as controller:
             self.assertEqual(controller.set_configs(4, "1", dict.fromkeys(odd)), 0)
+        self.logged("listener ASKS (SSL) is added")
+        self.logged("listener BRANCH (SSL) is added")
+        self.assertEqual(self.who("ASKS", self.ca, self.alice), "CN=alice")
 
     def test_open_listeners_and_the_certificates_time_are_told(self):
         self.logged("listener ASKS is open to everybody")

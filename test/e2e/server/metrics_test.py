@@ -34,7 +34,7 @@ HELD_RECOVERY = """
 ssize_t preadv2(int fd, const void* to, int count, off_t at, int flags) {
   char name[16];
   prctl(PR_GET_NAME, name);
-  while (!strcmp(name, "recovery") && !access(getenv("GATE"), F_OK)) usleep(10000);
+  while (!strncmp(name, "recovery", 8) && !access(getenv("GATE"), F_OK)) usleep(10000);
   return ((ssize_t (*)(int, const void*, int, off_t, int))dlsym(RTLD_NEXT, "preadv2"))(fd, to, count, at, flags);
 }
 """
