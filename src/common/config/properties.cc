@@ -6,6 +6,8 @@
 #include "common/base/latin1.h"
 #include "common/base/words.h"
 #include "common/config/loggable_key.h"
+#include "common/config/synonyms.h"
+#include "common/config/table.h"
 
 namespace castellan::config {
 namespace {
@@ -45,13 +47,20 @@ std::optional<uint32_t> parse_hex4(std::string_view text, size_t at) {
 struct LogicalLine {
   size_t number = 0;  // of its first line in the file, from 1
   std::string text;
+  std::string_view joined_secret;  // the key of a secret setting that one of its later lines starts with
 };
+
+bool is_secret_key(std::string_view name) {
+  const Key* key = find_key(Scope::broker, broker_synonyms(name).back());
+  return key != nullptr && key->sensitive();
+}
 
 // Joins lines whose end is escaped, drops comments and empty lines. A logical line keeps its escapes.
 std::vector<LogicalLine> logical_lines(std::string_view text) {
   std::vector<LogicalLine> lines;
   size_t number = 0, first_number = 0;
   std::string current;
+  std::string_view joined_secret;
   bool continued = false;
   size_t at = 0;
   while (at < text.size() || continued) {
@@ -64,6 +73,7 @@ std::vector<LogicalLine> logical_lines(std::string_view text) {
     if (!continued) words::skip(line, "\xef\xbb\xbf");  // a byte order mark; concatenated files have it on later lines too
     while (!line.empty() && is_blank(line.front())) line.remove_prefix(1);
     if (!continued && (line.empty() || line.front() == '#' || line.front() == '!')) continue;
+    if (const auto word = line.substr(0, line.find_first_of(" \t\f=:")); continued && is_secret_key(word)) joined_secret = word;
     size_t backslashes = 0;
     while (backslashes < line.size() && line[line.size() - 1 - backslashes] == '\\') ++backslashes;
     continued = backslashes % 2 == 1 && at <= text.size();
@@ -71,7 +81,8 @@ std::vector<LogicalLine> logical_lines(std::string_view text) {
     current += line;
     if (!continued) {
       // Line by line, so that a Latin-1 comment does not change the meaning of a UTF-8 value.
-      lines.push_back({first_number, is_valid_utf8(current) ? std::move(current) : latin1_to_utf8(current)});
+      lines.push_back({first_number, is_valid_utf8(current) ? std::move(current) : latin1_to_utf8(current), joined_secret});
+      joined_secret = {};
       current.clear();
     }
   }
@@ -119,7 +130,7 @@ Result<ConfigMap> parse_properties(std::string_view text, std::string_view name)
     return fail(ErrorCode::INVALID_CONFIG, "{}: the file is UTF-16 or binary; save it as UTF-8", name);
   }
   ConfigMap map;
-  for (const auto& [number, line] : logical_lines(text)) {
+  for (const auto& [number, line, joined_secret] : logical_lines(text)) {
     size_t end = 0;  // of the key: the first blank, '=' or ':' that is not escaped
     while (end < line.size() && !is_blank(line[end]) && line[end] != '=' && line[end] != ':') end += line[end] == '\\' ? 2 : 1;
     end = std::min(end, line.size());
@@ -132,6 +143,11 @@ Result<ConfigMap> parse_properties(std::string_view text, std::string_view name)
     if (!key || !text_of_value) {  // the line is not quoted: it may hold a password
       return fail(ErrorCode::INVALID_CONFIG, "{}, line {}: malformed \\uxxxx in {}: four hexadecimal digits have to follow. Write a backslash as \\\\", name, number,
                   key ? "the value of " + loggable_key(*key) : "the key");
+    }
+    // Messages and DescribeConfigs show the values of other settings. JAAS options may have the names of settings.
+    if (!joined_secret.empty() && !is_secret_key(*key) && !key->contains("jaas")) {
+      return fail(ErrorCode::INVALID_CONFIG, "{}, line {}: a backslash at the end of a line makes {}=[hidden] part of the value of {}. Remove the backslash", name, number,
+                  loggable_key(joined_secret), loggable_key(*key));
     }
     map.insert_or_assign(std::move(*key), std::move(*text_of_value));
   }

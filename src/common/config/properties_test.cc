@@ -30,6 +30,16 @@ TEST(Properties, a_backslash_at_the_end_joins_lines) {
   EXPECT_EQ(parse("a=1,\\\n   2,\\\r\n\t3\nb=x\\\\\nc=last\\"), (ConfigMap{{"a", "1,2,3"}, {"b", "x\\"}, {"c", "last"}}));
 }
 
+TEST(Properties, a_secret_setting_is_not_joined_to_a_value_that_may_be_shown) {
+  for (const char* secret : {"ssl.keystore.password = two words", "ssl.key.password: two words", "  listener.name.a.plain.sasl.jaas.config two words"}) {
+    const auto map = parse_properties(fmt::format("a=1\nlog.dirs=/a,\\\n/b\\\n{}\n", secret), "f");
+    ASSERT_FALSE(map) << secret;
+    const std::string& message = map.error().message;
+    EXPECT_TRUE(message.starts_with("f, line 2: a backslash") && message.contains("the value of log.dirs") && !message.contains("words")) << message;
+  }
+  EXPECT_EQ(parse("sasl.jaas.config=m \\\nssl.truststore.password=a\nown.jaas=m \\\nssl.key.password=b\nc=\\\n1\nssl.key.password=d").size(), 4U);
+}
+
 TEST(Properties, a_comment_line_is_not_continued) { EXPECT_EQ(parse("# a \\\nb=1"), (ConfigMap{{"b", "1"}})); }
 
 TEST(Properties, escapes_are_resolved_in_keys_and_values) {

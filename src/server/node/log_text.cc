@@ -17,7 +17,11 @@ constexpr size_t message_bytes_max = 2048;
 bool is_control_character(std::string_view character) {
   const auto first = static_cast<uint8_t>(character.front());
   if (character.size() == 1) return first < ' ' || first >= 0x7f;
-  return (first == 0xc2 && static_cast<uint8_t>(character[1]) < 0xa0) || character == "\u2028" || character == "\u2029";
+  if (first == 0xc2) return static_cast<uint8_t>(character[1]) < 0xa0;
+  if (first != 0xe2 || character.size() != 3) return false;
+  // The line and paragraph separators, and the characters that reverse the direction of the following text.
+  const int code = 0x2000 | (character[1] & 0x3f) << 6 | (character[2] & 0x3f);
+  return (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
 }
 
 std::string escaped_for_log(std::string_view text) {

@@ -28,5 +28,10 @@ TEST(LogText, long_text_loses_its_middle_and_keeps_the_reason) {
   }
 }
 
+TEST(LogText, a_name_cannot_reverse_the_rest_of_the_line) {
+  const std::string right_to_left_override = {'\xe2', '\x80', '\xae'}, isolate = {'\xe2', '\x81', '\xa7'};
+  EXPECT_EQ(safe_log_text(right_to_left_override + isolate + "\u20ac"), "\\xe2\\x80\\xae\\xe2\\x81\\xa7\u20ac");
+}
+
 }  // namespace log_text_test
 }  // namespace castellan::node

@@ -96,6 +96,8 @@ class Operating(unittest.TestCase):
         said.append(
             tool(*"storage format -t id -c".split(), path, "-S", "SCRAM-SHA-256=[name=a,", f"password={PASSWORD}]")
         )
+        path.write_text(f"{good}num.partitions=1\\\nssl.keystore.password = {PASSWORD}\n")
+        said += [tool("doctor", path), tool(*"storage format -t id -c".split(), path)]
         for code, text in said:
             self.assertTrue(code == 1 and "password=[hidden]" in text and PASSWORD not in text, text)
 
