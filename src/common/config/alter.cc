@@ -7,6 +7,7 @@
 #include "common/config/client_metrics_checks.h"
 #include "common/config/dynamic_listeners.h"
 #include "common/config/group_checks.h"
+#include "common/config/listener_prefixes.h"
 #include "common/config/remote_storage_checks.h"
 #include "common/config/security_settings.h"
 #include "common/config/server_checks.h"
@@ -148,6 +149,7 @@ Result<void> validate_settings(const Resource& resource, const ConfigMap& before
 Result<void> refuse_unchangeable(const ConfigMap& before, const ConfigMap& after) {
   for (const auto& [name, value] : after) {
     if (const auto was = before.find(name); was != before.end() && was->second == value) continue;
+    TRY_VOID(validate_listener_prefix(name));
     if (changes_at_run_time(name)) continue;
     return fail(ErrorCode::INVALID_REQUEST, "{} cannot be changed while this node runs. Set it in server.properties and restart the node.", name);
   }

@@ -3,6 +3,8 @@
 
 #include "common/config/dynamic_listeners.h"
 
+#include "common/base/parse_number.h"
+#include "common/base/trimmed.h"
 #include "common/base/upper_case.h"
 #include "common/base/words.h"
 #include "common/config/security_settings.h"
@@ -12,6 +14,8 @@ namespace castellan::config {
 namespace {
 
 constexpr std::string_view listener_key_start = "listener.name.";
+constexpr std::string_view protocol_map_key = "listener.security.protocol.map";
+constexpr std::string_view login_size_key = "sasl.server.max.receive.size";
 
 std::string key_prefix_of(const std::string& listener) {
   return fmt::format("{}{}.", listener_key_start, words::lower_case(listener));
@@ -31,7 +35,7 @@ bool is_listener_setting(std::string_view key) {
   if (key.starts_with(listener_key_start)) return is_security_key(broker_synonyms(key).back());
   const Key* known = find_key(Scope::broker, key);
   if (!known || known->dynamic == Dynamic::read_only || names_a_store(key)) return false;
-  return key == "listeners" || key == "listener.security.protocol.map" || is_security_key(key);
+  return key == "listeners" || key == protocol_map_key || is_security_key(key);
 }
 
 // The settings with this listener's prefix, except its stores.
@@ -55,6 +59,70 @@ Result<void> require_same_protocol(const Listener& before, const Listener& after
   return fail(ErrorCode::INVALID_REQUEST,
               "Security protocol cannot be updated for existing listener {}: it is {}. Create a new listener",
               before.name, security_protocol_name(before.protocol));
+}
+
+Result<ServerConfig> apply_over_file(const ServerConfig& file, ConfigMap given) {
+  if (given.empty()) return file;
+  given.insert(file.given.begin(), file.given.end());
+  auto server = ServerConfig::parse(given);
+  if (!server) return fail(ErrorCode::INVALID_REQUEST, "{}", server.error().message);
+  for (const Listener& advertised : file.advertised_broker_listeners) {
+    const Listener* kept = find_listener(server->listeners, advertised.name);
+    if (!kept) {
+      return fail(ErrorCode::INVALID_REQUEST,
+                  "Advertised listeners must be a subset of listeners, and {} is missing. Remove it from "
+                  "server.properties and restart the broker",
+                  advertised.name);
+    }
+    TRY_VOID(require_same_protocol(advertised, *kept));
+  }
+  return server;
+}
+
+// No request can remove an advertised listener or change its protocol. Where the stored settings lack one or disagree,
+// the file was edited after them, and it wins.
+void add_advertised_listeners(const ServerConfig& file, ConfigMap& dynamic) {
+  const auto name_in = [](const std::string& entry) {
+    return upper_case(trimmed(entry.substr(0, entry.find(':')), " \t"));
+  };
+  const auto listeners = dynamic.find("listeners");
+  const auto protocols = dynamic.find(protocol_map_key);
+  for (const std::string& entry : file.values.list("listeners")) {
+    const Listener* advertised = find_listener(file.advertised_broker_listeners, name_in(entry));
+    if (!advertised) continue;
+    const auto has_its_name = [&](const std::string& other) { return name_in(other) == advertised->name; };
+    if (listeners != dynamic.end() && std::ranges::none_of(split_list(listeners->second), has_its_name))
+      listeners->second += "," + entry;
+    if (protocols == dynamic.end()) continue;
+    std::vector<std::string> pairs = split_list(protocols->second);
+    std::erase_if(pairs, has_its_name);
+    pairs.push_back(fmt::format("{}:{}", advertised->name, security_protocol_name(advertised->protocol)));
+    protocols->second = fmt::format("{}", fmt::join(pairs, ","));
+  }
+}
+
+bool is_changed(const ConfigMap& before, const ConfigMap& after, std::string_view key) {
+  const auto was = before.find(key), is = after.find(key);
+  return is != after.end() && (was == before.end() || was->second != is->second);
+}
+
+// A listener takes this limit when it opens.
+Result<void> validate_login_sizes(const std::vector<Listener>& existing, const ConfigMap& before,
+                                  const ConfigMap& after) {
+  constexpr int32_t min_bytes = 1024;  // the limit also applies to ApiVersions and SaslHandshake
+  for (const auto& [key, value] : after) {
+    if (!key.starts_with(listener_key_start) || !key.ends_with(login_size_key) || !is_changed(before, after, key))
+      continue;
+    if (parse_number<int32_t>(trimmed(value, " \t\r\n")).value_or(0) < min_bytes)
+      return fail(ErrorCode::INVALID_REQUEST, "{} must be at least {}, or nobody could log in", key, min_bytes);
+  }
+  for (const Listener& listener : existing) {
+    const std::string key = key_prefix_of(listener.name).append(login_size_key);
+    if (!is_changed(before, after, key)) continue;
+    return fail(ErrorCode::INVALID_REQUEST,
+                "{} cannot be changed for an existing listener. Set it in server.properties and restart the node", key);
+  }
+  return {};
 }
 
 }  // namespace
@@ -82,28 +150,18 @@ ConfigMap security_settings_in(const ServerConfig& file, ConfigMap dynamic, cons
 
 Result<ServerConfig> with_listener_settings(const ServerConfig& file, const ConfigMap& dynamic) {
   ConfigMap given = listener_settings_in(dynamic);
-  if (given.empty()) return file;
-  given.insert(file.given.begin(), file.given.end());
-  auto server = ServerConfig::parse(given);
-  if (!server) return fail(ErrorCode::INVALID_REQUEST, "{}", server.error().message);
-  for (const Listener& advertised : file.advertised_broker_listeners) {
-    const Listener* kept = find_listener(server->listeners, advertised.name);
-    if (!kept) {
-      return fail(ErrorCode::INVALID_REQUEST,
-                  "Advertised listeners must be a subset of listeners, and {} is missing. Remove it from "
-                  "server.properties and restart the broker",
-                  advertised.name);
-    }
-    TRY_VOID(require_same_protocol(advertised, *kept));
-  }
-  return server;
+  add_advertised_listeners(file, given);
+  return apply_over_file(file, std::move(given));
 }
 
 Result<void> validate_listener_change(const ServerConfig& file, const ConfigMap& before, const ConfigMap& after) {
   if (listener_settings_in(before) == listener_settings_in(after)) return {};
+  if (is_changed(before, after, "listeners") || is_changed(before, after, protocol_map_key))
+    TRY_VOID(apply_over_file(file, listener_settings_in(after)));
   TRY(const ServerConfig next, with_listener_settings(file, after));
   // A controller stores settings without validation. Invalid ones were not applied, and may be corrected.
   const auto applied = with_listener_settings(file, before);
+  TRY_VOID(validate_login_sizes(applied ? applied->listeners : file.listeners, before, after));
   if (!applied) return {};
   for (const std::string& name : file.controller_listener_names) {
     const ConfigMap settings = prefixed_settings(next, name);

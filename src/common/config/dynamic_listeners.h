@@ -19,8 +19,8 @@ ConfigMap listener_settings_in(ConfigMap dynamic);
 // Those that secure one listener: with its prefix, or without any. A controller listener takes only its stores.
 ConfigMap security_settings_in(const ServerConfig& file, ConfigMap dynamic, const std::string& listener);
 
-// The file with the listener settings applied. INVALID_REQUEST if they contradict it, or take away a listener that it
-// advertises.
+// The file with the listener settings applied. The listeners that it advertises stay, with their protocols.
+// INVALID_REQUEST if the result is invalid.
 Result<ServerConfig> with_listener_settings(const ServerConfig& file, const ConfigMap& dynamic);
 
 // Whether a running broker accepts this change. INVALID_REQUEST.

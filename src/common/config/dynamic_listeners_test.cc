@@ -72,6 +72,28 @@ TEST(DynamicListeners, invalid_stored_settings_hold_up_no_other_change) {
   EXPECT_EQ(refusal(invalid, {}), "");
 }
 
+TEST(DynamicListeners, the_login_size_is_set_only_for_a_new_listener_and_admits_a_login) {
+  const std::string key = "listener.name.new.sasl.server.max.receive.size";
+  EXPECT_EQ(refusal({}, with({{key, "65536"}}, added)), "");
+  EXPECT_TRUE(refusal({}, with({{key, "10"}}, added)).contains("at least 1024"));
+  EXPECT_TRUE(refusal({}, {{key, "-1"}}).contains("at least 1024"));
+  EXPECT_TRUE(refusal(added, with({{key, "65536"}}, added)).contains("existing listener"));
+  EXPECT_EQ(refusal(with({{key, "10"}}, added), added), "");
+}
+
+TEST(DynamicListeners, a_later_edit_of_the_file_keeps_the_dynamic_listeners) {
+  const ServerConfig edited = file(
+      {{"listeners", fixed + ",later://:5"}, {map_key, "IN:PLAINTEXT,OUT:SASL_SSL,CONTROLLER:PLAINTEXT,LATER:SSL"}});
+  EXPECT_EQ(with_listener_settings(edited, added).value().broker_listeners,
+            (std::vector<Listener>{{"IN", "h", 1},
+                                   {"OUT", "h", 2, SecurityProtocol::SASL_SSL},
+                                   {"NEW", "h", 4, SecurityProtocol::SSL},
+                                   {"LATER", "", 5, SecurityProtocol::SSL}}));
+  EXPECT_TRUE(validate_listener_change(edited, added, with({{"listener.name.new.ssl.client.auth", "none"}}, added)));
+  EXPECT_TRUE(validate_listener_change(edited, added, {}));
+  EXPECT_FALSE(validate_listener_change(edited, added, with({{"listeners", fixed}}, added)));
+}
+
 TEST(DynamicListeners, a_controller_listener_takes_only_its_stores) {
   const ConfigMap store{{"listener.name.controller.ssl.keystore.location", "k"}}, all{{"ssl.client.auth", "none"}};
   const ConfigMap dynamic =

@@ -5,6 +5,7 @@
 
 #include "common/base/address_text.h"
 #include "common/config/dynamic_listeners.h"
+#include "common/config/listener_prefixes.h"
 #include "common/logging/logger.h"
 #include "server/node/host_names.h"
 
@@ -16,6 +17,20 @@ Duration listener_retry_backoff(int failures) { return std::chrono::milliseconds
 
 bool has_listener(const std::vector<config::Listener>& listeners, const config::Listener& listener) {
   return std::ranges::count(listeners, listener) > 0;
+}
+
+// The advertised port is not moved along, because it may be that of a proxy or a port mapping.
+void warn_about_advertised_ports(const config::ServerConfig& file, const std::vector<config::Listener>& listeners) {
+  if (file.values.is_null("advertised.listeners")) return;
+  for (const config::Listener& advertised : file.advertised_broker_listeners) {
+    const auto former = std::ranges::find(file.listeners, advertised.name, &config::Listener::name);
+    const auto moved = std::ranges::find(listeners, advertised.name, &config::Listener::name);
+    if (moved == listeners.end() || moved->port == former->port || advertised.port != former->port) continue;
+    logging::network.warn(
+        "the dynamic setting listeners moves listener {} to port {}, but advertised.listeners still has port {}. "
+        "Correct server.properties, unless that port is forwarded",
+        advertised.name, moved->port, advertised.port);
+  }
 }
 
 }  // namespace
@@ -42,6 +57,11 @@ void DynamicListeners::begin_change() {
   if (!next) {
     logging::network.error("the dynamic listener settings are not applied: {}", next.error().message);
     return finish_change();
+  }
+  if (failures_ == 0) {
+    for (const std::string& message : config::unused_listener_settings(*next, wanted_))
+      logging::network.warn("the dynamic setting {}", message);
+    warn_about_advertised_ports(*parts_.file, next->broker_listeners);
   }
   Plan plan{.all = next->listeners, .of_broker = next->broker_listeners};
   if (!ready_) keep_fixed_addresses(plan);

@@ -11,6 +11,7 @@
 #include "auth/sasl/session.h"
 #include "auth/tls/renewal.h"
 #include "common/config/server_config.h"
+#include "system/io/transport.h"
 
 namespace castellan::node {
 

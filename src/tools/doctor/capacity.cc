@@ -5,6 +5,7 @@
 
 #include <sys/statvfs.h>
 
+#include "common/base/parse_number.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/open_files.h"
 
@@ -85,6 +86,22 @@ void check_replication(const Subject& subject, Report& report) {
   }
 }
 
+// With ELR, the first controller stores its min.insync.replicas as the cluster's default, which overrides every file.
+void check_min_isr(const Subject& subject, Report& report) {
+  constexpr std::string_view key = "min.insync.replicas";
+  const config::ConfigMap& defaults = subject.stored.image.configs.of_cluster();
+  const auto stored = defaults.find(key);
+  const int64_t wanted = subject.config.values.integer(key);
+  if (stored == defaults.end() || parse_number<int64_t>(stored->second).value_or(wanted) >= wanted) return;
+  report.warning(
+      "shadowed-setting",
+      fmt::format("{}: {}={} has no effect, because the cluster's dynamic default is {}", subject.file, key, wanted,
+                  stored->second),
+      fmt::format("Run kafka-configs.sh --alter --entity-type brokers --entity-default --add-config {0}={1}. "
+                  "First give each topic more than {1} replicas",
+                  key, wanted));
+}
+
 }  // namespace
 
 void check_capacity(const Subject& subject, Report& report) {
@@ -92,6 +109,7 @@ void check_capacity(const Subject& subject, Report& report) {
     check_disk(directory, subject.environment.files, report);
   check_open_files(subject, report);
   check_replication(subject, report);
+  check_min_isr(subject, report);
 }
 
 }  // namespace castellan::cli::doctor

@@ -7,6 +7,7 @@
 
 #include "common/config/dynamic_listeners.h"
 #include "common/config/http_address.h"
+#include "common/config/listener_prefixes.h"
 #include "server/node/host_names.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/hosts.h"
@@ -108,13 +109,16 @@ void check_advertised(const config::Listener& advertised, bool between_nodes, co
 void apply_dynamic_listeners(Subject& subject, Report& report) {
   config::ServerConfig& server = subject.config;
   if (!server.is_broker) return;
-  const auto applied = config::with_listener_settings(server, subject.stored.image.configs.of_broker(server.node_id));
+  const config::ConfigMap& dynamic = subject.stored.image.configs.of_broker(server.node_id);
+  const auto applied = config::with_listener_settings(server, dynamic);
   if (!applied) {
     return report.warning(
         "dynamic-setting",
         "The dynamic listener settings contradict the file, and are not applied: " + applied.error().message,
         "Correct or delete them with kafka-configs.sh");
   }
+  for (const std::string& message : config::unused_listener_settings(*applied, dynamic))
+    report.warning("shadowed-setting", "The dynamic setting " + message, "Correct or delete it with kafka-configs.sh");
   server.advertised_broker_listeners = config::listeners_to_advertise(server, applied->broker_listeners);
   server.broker_listeners = applied->broker_listeners;
   server.protocol_of_listener.insert(applied->protocol_of_listener.begin(), applied->protocol_of_listener.end());

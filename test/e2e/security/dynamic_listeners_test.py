@@ -196,6 +196,34 @@ class OneNode(ListenerTest):
         self.expect(self.port, [self.port], login=ALICE)
         self.assertNotIn(PASSWORD, node.log_text())
 
+    def test_a_mistyped_revocation_is_refused_or_logged(self):
+        node = self.start()
+        self.change(node, with_new(node, self.port) | {MECHANISMS: "PLAIN", JAAS: users("alice")})
+        self.expect(self.port, [self.port], login=ALICE)
+        for key in JAAS.replace("new", "NEW"), JAAS.replace("plain", "PLAIN"):
+            self.assertIn(f"Write {JAAS}", alter(node, {key: users("bob")}) or "")
+        self.assertIn("at least 1024", alter(node, {"listener.name.new.sasl.server.max.receive.size": 10}) or "")
+        self.assertNotIn("has no effect", node.log_text())
+        unknown = JAAS.replace("new", "nwe")
+        self.change(node, {unknown: users("bob")})
+        self.logged(node, f"warning the dynamic setting {unknown} has no effect")
+
+    def test_a_listener_that_is_added_to_the_file_opens_beside_the_dynamic_ones(self):
+        node = self.start()
+        self.change(node, with_new(node, self.port) | {MECHANISMS: "PLAIN", JAAS: users("alice")})
+        node.stop()
+        later = secure.listen(node, LATER=("PLAINTEXT", {}))["LATER"]
+        node.start()
+        self.expect(later, [later])
+        self.expect(self.port, [self.port], login=ALICE)
+        self.change(node, {JAAS: users("bob")})
+        self.expect(self.port, None, login=ALICE)
+
+    def test_a_moved_listener_whose_old_port_is_advertised_is_logged(self):
+        node = self.start()
+        self.change(node, {"listeners": node.properties["listeners"].replace(f":{node.port}", f":{self.port}")})
+        self.logged(node, f"to port {self.port}, but advertised.listeners still has port {node.port}")
+
     def test_a_port_in_use_is_tried_again_and_stops_no_start(self):
         node = self.start()
         with socket.create_server(("127.0.0.1", self.port)):

@@ -208,9 +208,21 @@ class Broken(WithPeers):
         with socket.create_server(("127.0.0.1", port)):
             self.assert_finds(node, "error port-in-use", "ADDED")
         for key in ("listeners", "advertised.listeners"):
-            node.properties[key] += f",NEW://127.0.0.1:{free_ports(1)[0]}"
+            node.properties[key] += f",NEW://127.0.0.1:{port}"
         node.properties["listener.security.protocol.map"] += ",NEW:PLAINTEXT"
-        self.assert_finds(node, "warning dynamic-setting", "contradict", "NEW")
+        self.assert_finds(node, "warning dynamic-setting", "contradict", port)
+
+    def test_a_dynamic_setting_for_a_listener_that_does_not_exist(self):
+        node = self.node().start()
+        alter = ["configs", "--bootstrap-server", node.bootstrap, "--alter", "--broker", "1", "--add-config"]
+        tool(*alter, "listener.name.plaintxt.max.connections=100")
+        self.assert_finds(node, "warning shadowed-setting", "listener.name.plaintxt.max.connections", "no listener")
+
+    def test_the_cluster_keeps_the_min_isr_that_it_was_formed_with(self):
+        node = self.node().start()
+        self.joining(node).start()
+        node.properties["min.insync.replicas"] = "2"
+        self.assert_finds(node, "warning shadowed-setting", "dynamic default is 1", "min.insync.replicas=2")
 
     def test_a_feature_level_that_is_not_supported(self):
         node = self.node({"unstable.feature.versions.enable": "true"}, formatted=False)
