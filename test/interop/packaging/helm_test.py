@@ -150,6 +150,7 @@ class CombinedNodes(Release):
                 step()
                 self.wait_for_progress()
         self.assert_nothing_is_lost()
+        self.roll_back_while_the_cluster_is_down()
         self.reinstall_over_kept_volumes()
         self.assert_nothing_is_lost()
         self.lose_all_volumes()
@@ -248,10 +249,16 @@ class CombinedNodes(Release):
             f"castellan cluster list-endpoints --bootstrap-server {self.bootstrap} --include-fenced-brokers"
         )
         self.assertEqual(re.findall(r"life-(\d)\.", brokers), ["0", "1", "2"])
-        # A later rollback to this revision removes no pod, so a broken cluster must not block it.
-        hooks = api.helm("get", "hooks", "life", "-n", "life").stdout.split("\n---")
-        events = [re.search(r"helm.sh/hook: (.*)", hook)[1] for hook in hooks if "--shrinks" in hook]
-        self.assertEqual(sorted(events), ["post-upgrade", "pre-upgrade"])
+
+    def roll_back_while_the_cluster_is_down(self):
+        """To the revision that has scaled down. The rollback removes no pod, so it needs no cluster."""
+        pods = [f"life-{ordinal}" for ordinal in range(3)]
+        kubelet.unschedulable |= set(pods)
+        self.delete_pods(*pods)
+        revision = json.loads(api.helm("history", "life", "-n", "life", "-o", "json").stdout)[-1]["revision"]
+        api.helm("rollback", "life", revision, "-n", "life", "--timeout=120s")
+        kubelet.unschedulable.clear()
+        self.wait(lambda: all(kubelet.pods[pod].is_alive() and kubelet.pods[pod].ready for pod in pods), "they return")
 
     def reinstall_over_kept_volumes(self):
         """At its worst: pod 0 has lost its volume, the others are down, and then the record is deleted too."""
@@ -435,6 +442,9 @@ class SecuredNodes(Release):
             f"EXTERNAL://192.0.2.1:{port}",
             self.tool("configs", "--describe --all --entity-type brokers --entity-name 1"),
         )
+        for count in 2, 3:
+            upgrade = f"upgrade plain {CHART} -n plain --reuse-values --dry-run=server --set replicaCount={count}"
+            self.assertEqual("keeps its min.insync.replicas" in api.helm(*upgrade.split()).stdout, count == 3)
 
 
 if __name__ == "__main__":
