@@ -12,7 +12,6 @@ its loopback interface and a bridge for pods, and no route to anything else.
 
 import contextlib
 import ctypes
-import fcntl
 import http.client
 import json
 import os
@@ -24,9 +23,9 @@ import tempfile
 import threading
 from pathlib import Path
 
-from lib import secure
+from lib import conda, secure
 from lib.node import wait_until
-from lib.paths import INTEROP, ROOT, need_program, skip
+from lib.paths import ROOT, skip
 
 CHART = ROOT / "packaging/helm/castellan"
 ADDRESS = "192.0.2.1"  # of the bridge
@@ -36,21 +35,8 @@ CLONE_NEWNET = 0x40000000
 
 
 def programs():
-    """The folder with helm, etcd and the Kubernetes servers. micromamba installs them once."""
-    prefix = INTEROP / "kubernetes"
-    INTEROP.mkdir(parents=True, exist_ok=True)
-    with open(INTEROP / "kubernetes.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / "installed").exists():
-            command = [need_program("micromamba"), "create", "-y", "-q", "-p", prefix]
-            shutil.rmtree(prefix, ignore_errors=True)
-            done = subprocess.run(
-                [*command, "--override-channels", "-c", "conda-forge", *PACKAGES], capture_output=True, timeout=900
-            )
-            if done.returncode:
-                skip(f"needs {PACKAGES} from conda-forge: {done.stderr[-300:]}")
-            (prefix / "installed").touch()
-    return prefix / "bin"
+    """The folder with helm, etcd and the Kubernetes servers."""
+    return conda.environment("kubernetes", PACKAGES) / "bin"
 
 
 def helm(folder, *arguments, check=True):

@@ -2,7 +2,7 @@
 # Castellan authors
 """The .deb and the tarball on fresh systems, and the image as other tools read it. Only with PACKAGES=1.
 
-Debian 12 comes by debootstrap from where apt takes it, glibc 2.28 from conda-forge by micromamba. EARLIER_DEB names
+Debian 12 comes by debootstrap from where apt takes it, glibc 2.28 from conda-forge. EARLIER_DEB names
 the package to upgrade from; without it, that is today's with an earlier revision.
 """
 
@@ -16,8 +16,8 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib import containers, secure
-from lib.debian import debootstrap, fetched
+from lib import conda, containers, secure
+from lib.debian import debootstrap
 from lib.node import CLUSTER_ID, wait_until
 from lib.paths import INTEROP, need_program, skip
 from lib.secure import run
@@ -46,8 +46,7 @@ def glibc_2_28():
     """Nothing but that library, a shell and a few commands."""
     if os.uname().machine != "x86_64":
         skip("the system with glibc 2.28 is one for x86-64")
-    prefix, root = INTEROP / "glibc-2.28", folder / "old"
-    fetched(prefix, *"micromamba create -y -c conda-forge sysroot_linux-64=2.28 bash coreutils -p".split(), prefix)
+    prefix, root = conda.environment("glibc-2.28", ["sysroot_linux-64=2.28", "bash", "coreutils"]), folder / "old"
     for name in ("usr/bin", "usr/lib", "etc", "dev", "proc", "tmp"):
         (root / name).mkdir(parents=True)
     run("cp", "-a", f"{prefix}/x86_64-conda-linux-gnu/sysroot/lib64/.", root / "lib64")
