@@ -88,6 +88,13 @@ class Manual(unittest.TestCase):
         self.assertGreater(len(named), 10)
         self.assertEqual([name for name in sorted(named) if f"`{name}`" not in reference], [])
 
+    def test_each_metric_of_the_alerts_is_in_the_reference(self):
+        reference = (ROOT / "doc/reference/metrics.md").read_text()
+        alerts = (ROOT / "packaging/monitoring/alerts.yml").read_text()
+        named = set(re.findall(r"\b(?:kafka|castellan|process)_\w+", alerts))
+        self.assertGreater(len(named), 10)
+        self.assertEqual([name for name in sorted(named) if f"`{name}`" not in reference], [])
+
     def test_each_alert_links_to_its_own_runbook(self):
         rules = (ROOT / "packaging/monitoring/alerts.yml").read_text().split("- alert: ")[1:]
         self.assertTrue(rules)
