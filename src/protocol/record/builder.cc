@@ -40,9 +40,12 @@ void store(Bytes& batch, size_t at, T value) {
 
 }  // namespace
 
-BatchBuilder::BatchBuilder(const BatchOptions& options, Bytes memory) : options_(options), out_(std::move(memory)), last_offset_(options.base_offset - 1) {
+BatchBuilder::BatchBuilder(const BatchOptions& options, Bytes memory)
+    : BatchBuilder(options, options.compression == Compression::none ? nullptr : make_compressor(options.compression, options.level), std::move(memory)) {}
+
+BatchBuilder::BatchBuilder(const BatchOptions& options, std::unique_ptr<Compressor> compressor, Bytes memory)
+    : options_(options), compressor_(std::move(compressor)), out_(std::move(memory)), last_offset_(options.base_offset - 1) {
   out_.assign(batch_header_size, 0);
-  if (options.compression != Compression::none) compressor_ = make_compressor(options.compression, options.level);
 }
 
 BatchBuilder::~BatchBuilder() = default;

@@ -36,6 +36,8 @@ class BatchBuilder {
  public:
   // `memory`: of a batch that is no longer needed, to be used again.
   explicit BatchBuilder(const BatchOptions& options, Bytes memory = {});
+  // `compressor` has the codec of `options`. It is null if that is none.
+  BatchBuilder(const BatchOptions& options, std::unique_ptr<Compressor> compressor, Bytes memory);
   ~BatchBuilder();
   BatchBuilder(BatchBuilder&&) noexcept;
 

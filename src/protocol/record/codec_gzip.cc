@@ -3,6 +3,7 @@
 
 // gzip (RFC 1952): one or more members back to back. libdeflate is the fastest, but needs room for the whole output. ISA-L reads what is
 // larger, and says what is wrong with the rest. zlib compresses, with the levels that Apache Kafka has.
+// Both readers accept some invalid streams, so validation uses strict_gzip.cc.
 
 #include <isa-l/igzip_lib.h>
 #include <libdeflate.h>
@@ -15,6 +16,7 @@ namespace castellan::record {
 namespace {
 
 constexpr size_t smallest_gzip_member = 18;
+enum GzipFlag : uint8_t { gzip_header_crc = 2, gzip_extra = 4, gzip_name = 8, gzip_comment = 16, gzip_reserved = 0xe0 };
 
 bool starts_gzip_member(BytesView bytes) { return bytes.size() >= smallest_gzip_member && bytes[0] == 0x1f && bytes[1] == 0x8b; }
 
@@ -32,10 +34,7 @@ class GzipDecompressor final : public Decompressor {
  public:
   explicit GzipDecompressor(BytesView input) : input_(input) {}
 
-  // The trailer of the last member, which is the only one as a rule.
-  size_t claimed_size() const override {
-    return starts_gzip_member(input_) ? __builtin_bswap32(load_big_endian<uint32_t>(input_.last(4).data())) : 0;
-  }
+  size_t claimed_size() const override { return gzip_claimed_size(input_); }
 
   Result<size_t> read(std::span<uint8_t> out) override {
     if (ended_) return 0;
@@ -62,11 +61,9 @@ class GzipDecompressor final : public Decompressor {
   }
 
  private:
-  enum Flag : uint8_t { header_crc = 2, extra = 4, name = 8, comment = 16, reserved = 0xe0 };
-
   std::optional<size_t> read_whole(std::span<uint8_t> out) {
     // It does not check the header's checksum, and Java clients do.
-    if (!starts_gzip_member(input_) || (input_[3] & header_crc) || claimed_size() > out.size()) return std::nullopt;
+    if (!starts_gzip_member(input_) || (input_[3] & gzip_header_crc) || claimed_size() > out.size()) return std::nullopt;
     thread_local const std::unique_ptr<libdeflate_decompressor, void (*)(libdeflate_decompressor*)> library(libdeflate_alloc_decompressor(),
                                                                                                              libdeflate_free_decompressor);
     size_t taken = 0, size = 0;
@@ -78,19 +75,7 @@ class GzipDecompressor final : public Decompressor {
 
   // The header is skipped here, so that both libraries accept the same ones.
   Result<void> begin_member(std::span<uint8_t> room) {
-    if (!starts_gzip_member(input_) || input_[2] != 8 || (input_[3] & reserved)) return broken_stream("gzip", "incorrect header check");
-    const uint8_t flags = input_[3];
-    size_t at = 10;
-    if (flags & extra) at += 2 + input_[at] + (size_t{input_[at + 1]} << 8);
-    for (const uint8_t text : {name, comment}) {
-      while ((flags & text) && at < input_.size() && input_[at++] != 0) {}
-    }
-    if (at + 2 >= input_.size()) return broken_stream("gzip", "it ends early");
-    if (flags & header_crc) {
-      const auto stored = static_cast<uint16_t>(input_[at] | input_[at + 1] << 8);
-      if (stored != static_cast<uint16_t>(libdeflate_crc32(0, input_.data(), at))) return broken_stream("gzip", "header crc mismatch");
-      at += 2;
-    }
+    TRY(const size_t at, gzip_header_size(input_));
     isal_inflate_init(stream_.get());
     stream_->next_out = room.data();
     stream_->avail_out = static_cast<uint32_t>(room.size());
@@ -134,6 +119,25 @@ class GzipCompressor final : public Compressor {
 };
 
 }  // namespace
+
+Result<size_t> gzip_header_size(BytesView input) {
+  if (!starts_gzip_member(input) || input[2] != 8 || (input[3] & gzip_reserved)) return broken_stream("gzip", "incorrect header check");
+  const uint8_t flags = input[3];
+  size_t at = 10;
+  if (flags & gzip_extra) at += 2 + input[at] + (size_t{input[at + 1]} << 8);
+  for (const uint8_t text : {gzip_name, gzip_comment}) {
+    while ((flags & text) && at < input.size() && input[at++] != 0) {}
+  }
+  if (at + 2 >= input.size()) return broken_stream("gzip", "it ends early");
+  if (flags & gzip_header_crc) {
+    const auto stored = static_cast<uint16_t>(input[at] | input[at + 1] << 8);
+    if (stored != static_cast<uint16_t>(libdeflate_crc32(0, input.data(), at))) return broken_stream("gzip", "header crc mismatch");
+    at += 2;
+  }
+  return at;
+}
+
+size_t gzip_claimed_size(BytesView input) { return starts_gzip_member(input) ? load_little_endian32(input.last(4).data()) : 0; }
 
 std::unique_ptr<Decompressor> make_gzip_decompressor(BytesView input) { return std::make_unique<GzipDecompressor>(input); }
 std::unique_ptr<Compressor> make_gzip_compressor(int level) { return std::make_unique<GzipCompressor>(level); }

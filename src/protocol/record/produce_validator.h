@@ -10,6 +10,8 @@
 // functions are in validate.cc.
 #pragma once
 
+#include <atomic>
+
 #include "common/base/check.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/reader.h"
@@ -23,14 +25,22 @@ class ProduceValidator {
     done,
     more,
     large_record,  // the next record alone costs more than max_step_cost: only an unlimited step takes it
+    over_limit,    // the next record would pass the cost limit: no step takes it before the limit is raised
   };
   // Costs are in bytes to decompress, of which a megabyte takes about a millisecond.
   static constexpr size_t unlimited = SIZE_MAX;
   static constexpr size_t max_step_cost = 1 << 20;
 
-  ProduceValidator(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client = true);
+  // Any thread may set `cancelled`, and none may clear it. A step then ends soon, also inside a record, and the result
+  // is NOT_LEADER_OR_FOLLOWER.
+  ProduceValidator(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client = true,
+                   const std::atomic<bool>* cancelled = nullptr);
 
   Progress step(size_t budget);
+  // Of all steps together.
+  void set_cost_limit(size_t limit) { cost_limit_ = limit; }
+  // After over_limit: the lowest limit that admits the next record.
+  size_t needed_cost() const { return needed_cost_; }
   // Once, when it is done.
   std::expected<ValidatedBatch, ProduceFailure> take_result() {
     CHECK(result_.has_value(), "the validation of a batch has not ended");
@@ -53,6 +63,10 @@ class ProduceValidator {
 
   const ProduceRules& rules_;
   int64_t now_;
+  const std::atomic<bool>* cancelled_;
+  size_t cost_ = 0;
+  size_t cost_limit_ = unlimited;
+  size_t needed_cost_ = 0;
   std::span<uint8_t> batch_;
   std::optional<RecordReader> reader_;
   std::optional<BatchBuilder> builder_;

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/record/cancellable.h"
+
 namespace castellan::record {
 namespace produce_validator_test {
 
@@ -40,6 +42,61 @@ TEST(ProduceValidator, a_record_that_is_too_large_for_a_step_waits_for_an_unlimi
   EXPECT_EQ(validator.step(10'000), Progress::large_record);
   EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::done);
   EXPECT_TRUE(validator.take_result());
+}
+
+TEST(ProduceValidator, no_step_passes_the_cost_limit) {
+  const ProduceRules rules;
+  Bytes batch = batch_of(Compression::zstd, 10, 1000);
+  ProduceValidator validator(batch, rules, now);
+  validator.set_cost_limit(5000);
+  EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::over_limit);
+  EXPECT_EQ(validator.step(100), Progress::over_limit);
+  EXPECT_NEAR(static_cast<double>(validator.needed_cost()), 5150, 50);
+  validator.set_cost_limit(11'000);
+  EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::done);
+  EXPECT_TRUE(validator.take_result());
+}
+
+TEST(ProduceValidator, a_cancelled_validation_never_succeeds) {
+  for (const Compression source : {Compression::none, Compression::zstd}) {
+    const ProduceRules rules{.compression = Compression::zstd, .max_message_bytes = 4 << 20};
+    Bytes batch = batch_of(source, 1, 3 << 20);
+    std::atomic<bool> cancelled = false;
+    ProduceValidator validator(batch, rules, now, true, &cancelled);
+    EXPECT_EQ(validator.step(10'000), Progress::large_record);
+    cancelled = true;
+    EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::done);
+    EXPECT_EQ(validator.take_result().error().error.code, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  }
+}
+
+TEST(Cancellable, decompression_stops_inside_a_record) {
+  const Bytes bytes = batch_of(Compression::zstd, 1, 3 << 20);
+  const BatchView batch(bytes);
+  std::atomic<bool> cancelled = false;
+  RecordReader reader(batch, cancellable(make_decompressor(Compression::zstd, batch.payload()), &cancelled),
+                      Detail::sizes);
+  ASSERT_TRUE(reader.next_size());
+  cancelled = true;
+  Record record;
+  EXPECT_EQ(reader.next(record).error().code, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+}
+
+TEST(Cancellable, compression_stops_inside_a_record) {
+  struct Copier : Compressor {
+    void write(BytesView bytes, Bytes& out) override {
+      out.insert(out.end(), bytes.begin(), bytes.end());
+      *cancelled = out.size() >= 1 << 20;
+    }
+    void finish(Bytes& /*out*/) override {}
+    std::atomic<bool>* cancelled = nullptr;
+  };
+  std::atomic<bool> cancelled = false;
+  auto copier = std::make_unique<Copier>();
+  copier->cancelled = &cancelled;
+  Bytes out;
+  cancellable(std::move(copier), &cancelled)->write(Bytes(3 << 20), out);
+  EXPECT_EQ(out.size(), 1U << 20);
 }
 
 TEST(ProduceValidator, a_rebuilt_batch_stops_growing_at_its_limit) {

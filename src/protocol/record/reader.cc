@@ -23,6 +23,11 @@ std::unexpected<Error> invalid(fmt::format_string<Args...> format, Args&&... arg
   return fail(ErrorCode::INVALID_RECORD, format, std::forward<Args>(args)...);
 }
 
+std::unique_ptr<Decompressor> usual_decompressor(BatchView batch) {
+  if (batch.codec_number() == 0 || batch.codec_number() > static_cast<int>(Compression::zstd)) return nullptr;
+  return make_decompressor(batch.compression(), batch.payload());
+}
+
 }  // namespace
 
 std::vector<Header> Record::headers() const {
@@ -46,13 +51,15 @@ std::vector<Header> Record::headers() const {
 }
 
 RecordReader::RecordReader(BatchView batch, Detail detail, size_t record_limit)
-    : batch_(batch), detail_(detail), record_limit_(record_limit), left_(batch.records_count()) {
+    : RecordReader(batch, usual_decompressor(batch), detail, record_limit) {}
+
+RecordReader::RecordReader(BatchView batch, std::unique_ptr<Decompressor> decompressor, Detail detail, size_t record_limit)
+    : batch_(batch), detail_(detail), record_limit_(record_limit), left_(batch.records_count()), more_(std::move(decompressor)) {
   const BytesView payload = batch.payload();
   if (batch.codec_number() == 0) {
     at_ = payload.data();
     end_ = at_ + payload.size();
-  } else if (batch.codec_number() <= static_cast<int>(Compression::zstd)) {
-    more_ = make_decompressor(batch.compression(), payload);
+  } else if (more_) {
     const size_t claimed = more_->claimed_size();
     step_ = claimed <= max_whole_window ? std::max(claimed, window_step) : window_step;
     if (idle_windows.empty()) return;

@@ -57,6 +57,8 @@ class RecordReader {
   static constexpr size_t default_record_limit = 128 << 20;
 
   explicit RecordReader(BatchView batch, Detail detail = Detail::whole, size_t record_limit = default_record_limit);
+  // `decompressor` reads the batch's payload. It is null if the batch is not compressed.
+  RecordReader(BatchView batch, std::unique_ptr<Decompressor> decompressor, Detail detail, size_t record_limit = default_record_limit);
   ~RecordReader();
   RecordReader(RecordReader&&) noexcept;
 

@@ -4,7 +4,9 @@
 #include "protocol/record/validate.h"
 
 #include "common/base/saturating.h"
+#include "protocol/record/cancellable.h"
 #include "protocol/record/produce_validator.h"
+#include "protocol/record/strict.h"
 
 namespace castellan::record {
 namespace {
@@ -59,6 +61,7 @@ std::expected<BatchView, ProduceFailure> check_shape(BytesView records, const Pr
     return refuse(ErrorCode::CORRUPT_MESSAGE, "The codec number {} in the append to {} names no codec", batch.codec_number(), rules.topic_partition);
   if (batch.compression() == Compression::lz4 && !lz4_readable_by_all(batch.payload()))
     return refuse(ErrorCode::CORRUPT_MESSAGE, "The LZ4 frame in the append to {} has linked blocks or a dictionary, which Java clients cannot read", rules.topic_partition);
+  if (auto framing = check_framing(batch.compression(), batch.payload()); !framing) return refuse(std::move(framing).error(), rules);
   if (!from_client) return batch;
 
   if (batch.last_offset_delta() < 0)
@@ -122,8 +125,9 @@ BatchOptions rebuilt_options(const BatchView& batch, const ProduceRules& rules, 
 
 }  // namespace
 
-ProduceValidator::ProduceValidator(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client)
-    : rules_(rules), now_(now.milliseconds) {
+ProduceValidator::ProduceValidator(std::span<uint8_t> records, const ProduceRules& rules, WallTime now, bool from_client,
+                                   const std::atomic<bool>* cancelled)
+    : rules_(rules), now_(now.milliseconds), cancelled_(cancelled) {
   auto shape = check_shape(records, rules, from_client);
   if (!shape) {
     result_ = std::unexpected(std::move(shape).error());
@@ -137,14 +141,20 @@ ProduceValidator::ProduceValidator(std::span<uint8_t> records, const ProduceRule
 
 void ProduceValidator::begin_pass(bool rebuilds) {
   const BatchView batch(batch_);
-  if (rebuilds) builder_.emplace(rebuilt_options(batch, rules_, rules_.compression.value_or(batch.compression()), now_));
-  reader_.emplace(batch, rebuilds ? Detail::whole : Detail::sizes);
+  if (rebuilds) {
+    const BatchOptions options = rebuilt_options(batch, rules_, rules_.compression.value_or(batch.compression()), now_);
+    auto compressor = options.compression == Compression::none ? nullptr : make_compressor(options.compression, options.level);
+    builder_.emplace(options, cancellable(std::move(compressor), cancelled_), Bytes());
+  }
+  auto decompressor = batch.compression() == Compression::none ? nullptr : make_strict_decompressor(batch.compression(), batch.payload());
+  reader_.emplace(batch, cancellable(std::move(decompressor), cancelled_), rebuilds ? Detail::whole : Detail::sizes);
   inspection_ = {};
 }
 
 ProduceValidator::Progress ProduceValidator::step(size_t budget) {
   while (!result_) {
     auto progress = inspect(budget);
+    if (cancelled_ && *cancelled_) progress = validation_cancelled();  // the builder may have lost bytes
     if (progress && *progress != Progress::done) return *progress;
     if (!progress) {
       result_ = refuse(std::move(progress).error(), rules_);
@@ -167,13 +177,13 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
   const size_t byte_cost = builder_ ? compression_cost : batch.compression() == Compression::none ? 0 : 1;
   const bool is_limited = budget != unlimited;
   Record record;
-  for (size_t spent = 0;; ++inspection_.records) {
-    if (is_limited) {
-      if (spent > budget) return Progress::more;
-      TRY(const size_t next_size, reader_->next_size());
-      if (next_size * byte_cost > max_step_cost) return Progress::large_record;
-      spent += record_cost + next_size * byte_cost;
-    }
+  for (const size_t cost_before = cost_;; ++inspection_.records) {
+    if (cost_ - cost_before > budget) return Progress::more;
+    TRY(const size_t next_size, reader_->next_size());
+    needed_cost_ = cost_ + record_cost + next_size * byte_cost;
+    if (needed_cost_ > cost_limit_) return Progress::over_limit;
+    if (is_limited && next_size * byte_cost > max_step_cost) return Progress::large_record;
+    cost_ = needed_cost_;
     TRY(const bool more, reader_->next(record));
     if (!more) break;
     if (inspection_.errors.size() >= errors_limit) return Progress::done;
