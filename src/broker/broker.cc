@@ -55,7 +55,6 @@ Broker::Broker(Surroundings surroundings, Options options)
       own_registry_(options_.metrics ? nullptr : std::make_unique<metrics::Registry>()),
       cleaners_(threads_of(surroundings, "cleaner", surroundings.cleaners)),
       log_loaders_(threads_of(surroundings, "recovery", surroundings.recovery)),
-      validators_(threads_of(surroundings, "validator", nullptr)),
       context_{.files = surroundings.files,
                .clock = surroundings.clock,
                .loop = surroundings.loop,
@@ -156,7 +155,7 @@ void Broker::make_processors(const Surroundings& surroundings) {
     fetch_reactors.all.push_back({&processors_.back()->partitions(), reactor.brokers});
     fetch_reactors.balancer = surroundings.balancer;
   }
-  validators_.set_threads(processors_.size());
+  for (const ValidationTier& tier : validation_tiers) validators_.emplace_back(threads_of(surroundings, tier.threads, nullptr)).set_threads(processors_.size());
   replication_ = std::make_unique<replication::Replication>(context_, *partitions_, std::move(fetch_reactors),
                                                             options_.metrics ? *options_.metrics : *own_registry_);
 }
@@ -331,6 +330,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
       [this, done = std::move(done)] {
         stopped_ = true;
         publish();
+        validations_cancelled_ = true;
         peers_->stop();
         replication_->stop();
         moves_->stop();

@@ -16,6 +16,8 @@
 
 #pragma once
 
+#include <atomic>
+#include <deque>
 #include <memory>
 
 #include "common/base/published.h"
@@ -83,7 +85,7 @@ struct Surroundings {
   io::Workers* readers = nullptr;   // for cold reads; none: workers
   io::Workers* cleaners = nullptr;  // for compaction, behind which nothing else should wait; none: workers
   io::Workers* recovery = nullptr;  // for recoveries, repairs and the scrub; none: workers
-  // Further threads, asked for by any thread when they are first needed: "cleaner" and "recovery" from number 1 on, "validator" from 0 on.
+  // Further threads, asked for by any thread when they are first needed: "cleaner" and "recovery" from number 1 on, those of validation_tiers from 0 on.
   // None, or null: there is no such thread.
   std::function<io::Workers*(std::string_view kind, size_t number)> threads;
 
@@ -164,7 +166,9 @@ class Broker {
   const Published<State>& published() const { return published_; }
   Processor& processor(size_t reactor) { return *processors_[reactor]; }
   // For validations that cannot be split into short steps. Any reactor.
-  io::Workers& validators() { return validators_; }
+  io::Workers& validators(size_t tier) { return validators_[tier]; }
+  // Set by the shutdown. Any thread.
+  const std::atomic<bool>& validations_cancelled() const { return validations_cancelled_; }
   store::Context& context() { return context_; }
   Now now() const { return context_.now(); }
   const image::Image& image() const { return context_.image(); }
@@ -215,7 +219,9 @@ class Broker {
 
   Options options_;
   std::unique_ptr<metrics::Registry> own_registry_;
-  io::ParallelWorkers cleaners_, log_loaders_, validators_;
+  io::ParallelWorkers cleaners_, log_loaders_;
+  std::deque<io::ParallelWorkers> validators_;  // by tier
+  std::atomic<bool> validations_cancelled_ = false;
   store::Context context_;
   bool following_ = false;  // the image is applied to the partitions
   bool applying_ = false;

@@ -8,23 +8,14 @@
 
 namespace castellan::broker {
 
-void ValidationSlots::release() {
-  if (waiting_.empty()) {
-    --taken_;
-    return;
-  }
-  loop_.post(std::move(waiting_.front()));
-  waiting_.pop_front();
-}
-
 Processor::Processor(Broker& broker, std::unique_ptr<store::Context> own_context)
     : broker_(broker),
       own_context_(std::move(own_context)),
       context_(own_context_ ? *own_context_ : broker.context()),
       partitions_(context_, broker.partitions().table(), is_reactor_0()),
       state_(broker.published()),
-      lease_(broker.lease().published()),
-      validation_slots_(context_.loop) {
+      lease_(broker.lease().published()) {
+  for (size_t tier = 0; tier < validation_tiers.size(); ++tier) validation_slots_.emplace_back(context_.loop, tier);
   context_.deadlines.on_earlier = [this](MonotonicTime due) { context_.loop.wake_at(due); };
 }
 

@@ -12,30 +12,12 @@
 // Owner: Broker. Its reactor.
 #pragma once
 
-#include <deque>
-
 #include "broker/broker.h"
+#include "broker/validation_slots.h"
 #include "replica/manager/partition_access.h"
 #include "replica/state/lease_term.h"
 
 namespace castellan::broker {
-
-// Bounds the validations that are suspended on one reactor, since each holds a decompressor's window.
-class ValidationSlots {
- public:
-  explicit ValidationSlots(io::Loop& loop) : loop_(loop) {}
-  bool has_room() const { return taken_ < slots; }
-  bool try_take() { return has_room() && ++taken_ > 0; }
-  // There is no room. `then` is called later, with a slot taken for it.
-  void wait(std::function<void()> then) { waiting_.push_back(std::move(then)); }
-  void release();
-
- private:
-  static constexpr int slots = 4;
-  io::Loop& loop_;
-  int taken_ = 0;
-  std::deque<std::function<void()>> waiting_;
-};
 
 class Processor {
  public:
@@ -46,7 +28,7 @@ class Processor {
   Broker& broker() { return broker_; }
   store::Context& context() { return context_; }
   store::PartitionAccess& partitions() { return partitions_; }
-  ValidationSlots& validation_slots() { return validation_slots_; }
+  ValidationSlots& validation_slots(size_t tier) { return validation_slots_[tier]; }
   Now now() const { return context_.now(); }
 
   // Takes over the newest image, settings and authorizer. Each handler begins with it; references to the old ones end.
@@ -82,7 +64,7 @@ class Processor {
   Published<Broker::State>::Reader state_;
   Published<partition::LeaseTerm>::Reader lease_;
   security::RecentAnswers recent_answers_;
-  ValidationSlots validation_slots_;
+  std::deque<ValidationSlots> validation_slots_;  // by tier
 };
 
 }  // namespace castellan::broker

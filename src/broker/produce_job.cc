@@ -87,20 +87,33 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
 
   bool begin_validation(size_t index) {
     validating_ = index;
+    tier_ = 0;
     const std::span<uint8_t> records = state_.batches[index].records;
     // The slots bound the memory of decompressors and of rebuilt batches.
     needs_slot_ = records.size() >= record::batch_header_size &&
                   (record::BatchView(records).codec_number() != 0 ||
                    rules_->compression.value_or(record::Compression::none) != record::Compression::none);
     if (may_yield_ && needs_slot_ && records.size() > small_batch_bytes && !slots().has_room()) return wait_for_slot();
-    validator_.emplace(records, *rules_, clock().wall());
+    make_validator();
     return continue_validation();
+  }
+
+  void make_validator() {
+    validator_.emplace(state_.batches[validating_].records, *rules_, clock().wall(), true,
+                       &processor_->broker().validations_cancelled());
+    if (may_yield_ && needs_slot_) validator_->set_cost_limit(validation_tiers[tier_].max_cost);
   }
 
   bool continue_validation() {
     for (;;) {
       const auto progress = validator_->step(may_yield_ ? validation_step_cost : ProduceValidator::unlimited);
       if (progress == ProduceValidator::Progress::done) break;
+      if (progress == ProduceValidator::Progress::over_limit) {
+        release_slot();
+        while (validation_tiers[tier_].max_cost < validator_->needed_cost()) ++tier_;
+        validator_->set_cost_limit(validation_tiers[tier_].max_cost);
+        continue;
+      }
       if (progress == ProduceValidator::Progress::more && !should_yield()) continue;
       has_slot_ = has_slot_ || (needs_slot_ && slots().try_take());
       if (needs_slot_ && !has_slot_) return wait_for_slot();
@@ -110,11 +123,15 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
     }
     state_.batches[validating_].validated = validator_->take_result();
     validator_.reset();
-    if (std::exchange(has_slot_, false)) slots().release();
+    release_slot();
     return true;
   }
 
-  ValidationSlots& slots() { return processor_->validation_slots(); }
+  ValidationSlots& slots() { return processor_->validation_slots(tier_); }
+
+  void release_slot() {
+    if (std::exchange(has_slot_, false)) slots().release();
+  }
 
   // The validation starts over then.
   bool wait_for_slot() {
@@ -122,7 +139,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
     count_time();
     slots().wait([self = shared_from_this()] {
       self->has_slot_ = true;
-      self->validator_.emplace(self->state_.batches[self->validating_].records, *self->rules_, self->clock().wall());
+      self->make_validator();
       self->resume();
     });
     return false;
@@ -132,7 +149,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
     count_time();
     // After the current handler, which still uses the job.
     processor_->context().loop.defer([self = shared_from_this()]() mutable {
-      io::Workers& validators = self->processor_->broker().validators();
+      io::Workers& validators = self->processor_->broker().validators(self->tier_);
       validators.run([self = std::move(self)]() mutable {
         const MonotonicTime begun = self->clock().monotonic();
         self->validator_->step(ProduceValidator::unlimited);
@@ -222,6 +239,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   ProduceState state_;
   size_t next_ = 0;        // the batch to append
   size_t validating_ = 0;  // the batch of validator_
+  size_t tier_ = 0;        // of that validation
   size_t ahead_ = 0;       // the batch to validate before a verification
   size_t rebuilt_bytes_ = 0;
   std::shared_ptr<const record::ProduceRules> rules_;

@@ -230,6 +230,60 @@ TEST(Fairness, a_record_that_is_too_large_for_a_slice_is_validated_on_a_worker) 
   EXPECT_EQ(test.error(request), NONE);
 }
 
+TEST(Fairness, slow_validations_hold_up_no_cheaper_ones) {
+  TwoReactors test;
+  test.clock.each_look = std::chrono::microseconds(100);
+  const Bytes slow_batch = large_batch(1, 20 << 20);
+  std::vector<std::shared_ptr<TestRequest>> slow(6);
+  for (auto& request : slow) request = test.write(slow_batch);
+  const auto in_slices = test.write(large_batch(2000, 1000));
+  const auto on_worker = test.write(large_batch(1, 2 << 20));
+  test.settle();
+  ASSERT_TRUE(in_slices->answered());
+  EXPECT_EQ(test.error(in_slices), NONE);
+  test.threads["validator-0"].tasks.run();
+  test.settle();
+  ASSERT_TRUE(on_worker->answered());
+  EXPECT_EQ(test.error(on_worker), NONE);
+  for (const int done : {2, 4, 6}) {  // two slots, in the order of arrival
+    for (auto& [name, thread] : test.threads) thread.tasks.run();
+    test.settle();
+    EXPECT_EQ(std::ranges::partition_point(slow, [](auto& request) { return request->answered(); }) - slow.begin(),
+              done);
+  }
+  for (const auto& request : slow) EXPECT_EQ(test.error(request), NONE);
+}
+
+TEST(Fairness, a_validation_in_slices_gives_up_its_slot_when_it_turns_out_to_be_slow) {
+  TwoReactors test;
+  test.clock.each_look = std::chrono::microseconds(100);
+  const Bytes slow_batch = large_batch(400, 100'000);
+  std::vector<std::shared_ptr<TestRequest>> slow(4);
+  for (auto& request : slow) request = test.write(slow_batch);
+  const auto cheap = test.write(large_batch(2000, 1000));
+  test.settle();
+  const auto offset = [&](const auto& request) {
+    return test.read<wire::ProduceResponse>(*request).responses[0].partition_responses[0].base_offset;
+  };
+  EXPECT_EQ(offset(cheap), 1);
+  EXPECT_EQ(test.log_end(), 1 + 2000 + 4 * 400);
+}
+
+TEST(Fairness, the_shutdown_cancels_a_validation_on_a_worker) {
+  for (const bool shuts_down : {false, true}) {
+    TwoReactors test(config::ConfigMap{{"log.message.timestamp.type", "LogAppendTime"}});
+    const auto request = test.write(large_batch(1, 8 << 20));
+    const Bytes received = to_bytes(request->body());
+    test.settle();
+    if (shuts_down) test.broker->begin_shutdown([] {});
+    test.settle();
+    test.threads["validator-0"].tasks.run();
+    EXPECT_EQ(std::ranges::equal(request->body(), received), shuts_down) << "a complete validation sets the time";
+    test.settle();
+    EXPECT_EQ(test.error(request), shuts_down ? NOT_LEADER_OR_FOLLOWER : NONE);
+  }
+}
+
 TEST(Fairness, a_partition_may_go_while_its_records_wait_for_their_validation) {
   TwoReactors test;
   test.clock.each_look = std::chrono::microseconds(100);
