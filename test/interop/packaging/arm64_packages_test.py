@@ -5,6 +5,7 @@
 import json
 import re
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -26,7 +27,9 @@ def setUpModule():
 
 def build_both(kind):
     programs = ["--program", castellan_binary(), "--program", arm64.binary()]
-    return list(map(Path, run(ROOT / "packaging" / kind / "build", *programs, "--output", folder).decode().split()))
+    command = [ROOT / "packaging" / kind / "build", *programs, "--output", folder]
+    # Compressing two optimised programs with their debug information takes minutes on a busy machine.
+    return list(map(Path, subprocess.check_output(command, text=True, timeout=900).split()))
 
 
 def elf_files(root):
@@ -78,14 +81,16 @@ class Image(Package):
     @classmethod
     def setUpClass(cls):
         containers.need_containers()
+        need_program("skopeo")
+        need_program("umoci")
         [cls.archive] = build_both("image")
 
     def unpack(self, architecture):
         """The image that an engine on that architecture picks."""
         home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         source, layout = f"oci-archive:{self.archive}", f"{home}/layout:image"
-        run(need_program("skopeo"), "--override-arch", architecture, "copy", source, f"oci:{layout}")
-        run(need_program("umoci"), "unpack", "--image", layout, home / "bundle")
+        run("skopeo", "--override-arch", architecture, "copy", source, f"oci:{layout}")
+        run("umoci", "unpack", "--image", layout, home / "bundle")
         image = containers.System(home / "bundle/rootfs")
         document = json.loads(run("skopeo", "inspect", "--config", f"oci:{layout}"))
         self.assertEqual(document["architecture"], architecture)
