@@ -142,10 +142,16 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   if (from_follower && !limits.compares && std::ranges::any_of(partition.damage(), lacks_offset)) return refuse(ErrorCode::CORRUPT_MESSAGE);
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
-  // On another reactor the client gets the error and backs off, while reactor 0 closes files.
-  if (!read && io::is_too_many_open_files(read.error()) && processor.is_reactor_0()) {
-    broker.partitions().release_files();
-    read = log.read(target.offset, most, limit, first);
+  if (!read && io::is_too_many_open_files(read.error())) {
+    if (processor.is_reactor_0()) {
+      broker.partitions().release_files();
+      read = log.read(target.offset, most, limit, first);
+    } else if (!limits.files_released || result.bytes > 0) {
+      // Only reactor 0 closes files. After that, a response with other records leaves these to the next fetch.
+      result.needs_files = !limits.files_released;
+      result.at_once = true;
+      return data;
+    }
   }
   if (!read) {
     if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory

@@ -35,6 +35,7 @@ class Processor {
   void refresh();
   const image::Image& image() const { return context_.image(); }
   const config::ServerConfig& server() const { return context_.server(); }
+  int64_t fetch_max_bytes() const { return fetch_max_bytes_; }
   bool has_authorizer() const { return state_->authorizer != nullptr; }
   bool is_stopped() const { return state_->stopped; }
   Rights rights(const Request& request) {
@@ -63,6 +64,7 @@ class Processor {
   store::PartitionAccess partitions_;
   Published<Broker::State>::Reader state_;
   Published<partition::LeaseTerm>::Reader lease_;
+  const int64_t fetch_max_bytes_;  // a lookup by name costs 4 % of a small Fetch
   security::RecentAnswers recent_answers_;
   std::deque<ValidationSlots> validation_slots_;  // by tier
 };

@@ -47,7 +47,8 @@ class LockedAppend {
     const bool lacks_lease = !is_only_replica() && !processor_.has_lease(now);
     if (!processor_.is_reactor_0() && (lacks_lease || partition_.appends_on_reactor_0() || partition_.is_internal()))
       return AppendStep::needs_reactor_0;
-    if (!partition_.log()->end_known()) return AppendStep::needs_log_end;
+    if (!partition_.log()->end_known())
+      return processor_.is_reactor_0() ? AppendStep::needs_log_end : AppendStep::needs_reactor_0;
     if (lacks_lease && broker_.lease().is_isolated(partition_, now))
       return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(no_lease_message)});
     if (state_.transactional_id && !verdicts && needs_verification(partition_, batch_.records))

@@ -15,13 +15,17 @@ namespace reactors_test {
 using enum ErrorCode;
 using std::chrono::milliseconds;
 
-struct Others {
+struct Others : io::Reactors {
+  Duration busy_time(size_t /*reactor*/) override { return {}; }
+  bool start(size_t /*reactor*/) override { return true; }
+
   struct Thread : io::Workers {
     void run(std::function<void()> task) override { tasks.post(std::move(task)); }
     TestLoop tasks;
   };
   TestLoop other;
   TestChannel other_brokers;
+  io::ReactorBalancer balancer{*this, 2, 1};  // moves the fetchers at random
   std::map<std::string, Thread> threads;
   // Runs once, before reactor 1 takes a lock for the nth time from now.
   int locks_until_interruption = 0;
@@ -34,11 +38,12 @@ struct TwoReactors : Others, TestBroker {
           surroundings.other_reactors.push_back({&other, &other_brokers, [this] {
                                                    if (--locks_until_interruption == 0) interruption();
                                                  }});
+          surroundings.balancer = &balancer;
           surroundings.threads = [this](std::string_view kind, size_t number) {
             return &threads[fmt::format("{}-{}", kind, number)];
           };
         }) {
-    start();
+    TestBroker::start();
     topic = create_topic("t", 1);
     produce("t", 1'700'000'000'000);
   }
@@ -194,6 +199,103 @@ TEST(Reactors, a_request_after_the_shutdown_gets_no_response) {
   const auto request = test.write(batch_of({"b"}));
   test.settle();
   EXPECT_FALSE(request->answered());
+}
+
+// Opening a segment of `topic` fails so many times, as at the limit of open files.
+void refuse_opens(TwoReactors& test, const std::string& topic, int times) {
+  test.broker->partitions().release_files();
+  test.settle();
+  test.files->fail_when([topic, times](auto operation, const std::string& path) mutable {
+    const bool opens = operation == io::MemoryFileSystem::Operation::open && path.contains("/" + topic + "-0/");
+    return opens && times-- > 0 ? std::optional(EMFILE) : std::nullopt;
+  });
+}
+
+TEST(Reactors, a_fetch_at_the_limit_of_open_files_reads_again_when_reactor_0_has_closed_files) {
+  TwoReactors test;
+  refuse_opens(test, "t", 1);
+  const auto request = test.begin(fetch("t", 0, 0), 12);
+  test.other.run();
+  EXPECT_FALSE(request->answered());
+  test.settle();
+  EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*request)).size(), 1U);
+}
+
+TEST(Reactors, a_fetch_without_descriptors_gets_an_error_only_if_it_has_no_records) {
+  for (const int64_t offset : {0, 1}) {
+    TwoReactors test;
+    test.create_topic("u", 1);
+    test.produce("u", 1'700'000'000'000);
+    refuse_opens(test, "u", 1000);
+    auto both = fetch("t", 0, offset);
+    both.topics.push_back(fetch("u", 0, 0).topics.front());
+    const auto request = test.begin(both, 12);
+    test.settle();
+    const auto response = test.read<wire::FetchResponse>(*request);
+    EXPECT_EQ(values_of(response).size(), offset == 0 ? 1U : 0U);
+    EXPECT_EQ(ErrorCode{response.responses.at(1).partitions.at(0).error_code},
+              offset == 0 ? NONE : KAFKA_STORAGE_ERROR);
+  }
+}
+
+// Broker 1 follows a partition of broker 2, whose responses the test writes.
+struct Follower : TwoReactors {
+  Follower() {
+    wire::RegisterBrokerRecord leader{.broker_id = 2, .incarnation_id = Uuid{6, 6}, .broker_epoch = 11};
+    leader.end_points.push_back({.name = "PLAINTEXT", .host = "127.0.0.1", .port = 9094});
+    leader.fenced = false;
+    apply(leader, 3);
+    apply(wire::TopicRecord{.name = "followed", .topic_id = id.topic.value}, 0);
+    wire::PartitionRecord partition{.partition_id = 0, .topic_id = id.topic.value, .leader = 2};
+    partition.replicas = partition.isr = {2, 1};
+    partition.leader_epoch = partition.partition_epoch = 0;
+    partition.directories = {Uuid{7, 7}, test_directory};
+    apply(partition, 1);
+    publish();
+    do respond(brokers.sent.empty() ? other_brokers : brokers), settle();
+    while (other_brokers.sent.empty());
+  }
+
+  // With one record at the end of the follower's log.
+  void respond(TestChannel& channel) {
+    CHECK(!channel.sent.empty(), "the follower does not fetch");
+    Bytes batch = batch_of({"a"});
+    record::set_base_offset(batch, end());
+    record::set_leader_epoch(batch, 0);
+    wire::FetchResponse response;
+    auto& responded = response.responses.emplace_back();
+    responded.topic_id = id.topic.value;
+    responded.partitions.emplace_back().records = wire::Records::of(batch);
+    const TestChannel::Sent sent = std::move(channel.sent.front());
+    channel.sent.pop_front();
+    sent.done(wire::encode_to_bytes(response, sent.version));
+  }
+  int64_t end() { return broker->partitions().table().find(id)->log()->log_end_offset(); }
+
+  const TopicIdPartition id{TopicId{Uuid{8, 8}}, 0};
+};
+
+TEST(Reactors, a_follower_appends_on_the_reactor_of_its_fetcher) {
+  Follower test;
+  const int64_t before = test.end();
+  test.respond(test.other_brokers);
+  EXPECT_EQ(test.end(), before + 1) << "reactor 0 has not run yet";
+  test.settle();
+  EXPECT_EQ(test.end(), before + 1);
+}
+
+TEST(Reactors, a_follower_appends_nothing_that_it_fetched_before_a_new_leader_epoch) {
+  for (const int32_t leader : {-1, 1, 2}) {
+    Follower test;
+    const int64_t before = test.end();
+    test.interrupt_at(1, [&] {
+      test.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = test.id.topic.value, .leader = leader}, 0);
+      test.publish();
+    });
+    test.respond(test.other_brokers);
+    test.settle();
+    EXPECT_EQ(test.end(), before) << leader;
+  }
 }
 
 TEST(Fairness, a_small_request_passes_large_ones_and_all_are_appended) {

@@ -14,6 +14,7 @@
 #include "broker/shared_fetch_sessions.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
+#include "replica/manager/partitions.h"
 #include "protocol/wire/messages/fetch_request.h"
 
 namespace castellan::broker {
@@ -68,6 +69,7 @@ class WaitingFetch : public store::Waiting {
   // Right after the first look.
   void wait_for_all() {
     limits_.has_waited = true;
+    processor_.partitions().between_locks();
     for (size_t i = 0; i < targets_.size(); ++i) {
       if (targets_[i].partition) watch(targets_[i].partition.waiting(), i, targets_[i].changes_seen);
     }
@@ -111,16 +113,29 @@ class WaitingFetch : public store::Waiting {
     if (!std::exchange(just_located_, false)) locate(processor_, targets_);
     if (processor_.has_authorizer()) check_rights(processor_.rights(*request_), limits_.replica_id >= 0, targets_);
     auto result = read_targets(processor_, targets_, limits_);
-    if (result.cold.empty()) return result;
-    if (last_missed_.again(result.cold.front())) {
+    if (!result.cold.empty() && last_missed_.again(result.cold.front())) {
       FetchLimits waiting = limits_;
       waiting.may_block = true;
-      return read_targets(processor_, targets_, waiting);
+      result = read_targets(processor_, targets_, waiting);
     }
+    if (result.needs_files) {
+      wait_for_files();
+      return std::nullopt;
+    }
+    if (result.cold.empty()) return result;
     warming_ = true;
     store::warm_then(processor_.context(), std::move(result.cold),
                      [self = std::static_pointer_cast<WaitingFetch>(shared_from_this())] { self->on_warm(); });
     return std::nullopt;
+  }
+
+  void wait_for_files() {
+    warming_ = limits_.files_released = true;
+    processor_.pass_to_reactor_0([self = std::static_pointer_cast<WaitingFetch>(shared_from_this())](Processor& main) mutable {
+      main.broker().partitions().release_files();
+      io::Loop& loop = self->processor_.context().loop;
+      loop.post([self = std::move(self)] { self->on_warm(); });
+    });
   }
 
   void on_warm() {
@@ -254,7 +269,7 @@ void handle_fetch(Processor& processor, RequestPtr request, wire::FetchRequest& 
     limits.listener = request->listener();
   }
   limits.read_committed = body.isolation_level == 1;
-  limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, processor.server().values.integer("fetch.max.bytes"));
+  limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, processor.fetch_max_bytes());
   if (request->charge) limits.max_bytes = std::min(limits.max_bytes, request->charge->bytes_at_once());
   auto targets = targets_of(processor, context);
   broker.metrics().count_fetch(targets);

@@ -102,7 +102,7 @@ void LeaderClient::fetch_by(io::Channel& channel, NodeId leader, wire::FetchRequ
                             std::function<void(Result<wire::FetchResponse>)> done) {
   const int16_t version = complete(request);
   auto arrived = [&loop = context_.loop, version, on_arrival = std::move(on_arrival),
-                  done = std::move(done)](Result<Bytes> received) mutable {
+                  done = std::move(done)](Result<Bytes>&& received) mutable {
     // The records of the response are views of it.
     auto body = std::make_shared<const Result<Bytes>>(std::move(received));
     auto response = std::make_shared<Result<wire::FetchResponse>>(decode_response<wire::FetchResponse>(version, *body));
@@ -127,7 +127,7 @@ void LeaderClient::fetch_at(const store::Partition& partition, int64_t offset, i
   once.fill(request);
   request.session_epoch = -1;
   fetch(partition.leader(), std::move(request),
-        [done = std::move(done)](Result<wire::FetchResponse> response) { done(only_partition(response)); });
+        [done = std::move(done)](Result<wire::FetchResponse>&& response) { done(only_partition(response)); });
 }
 
 void LeaderClient::list_offset(const store::Partition& partition, Position position,

@@ -46,9 +46,13 @@ PartitionAccess::Found PartitionAccess::find(std::string_view topic, int32_t ind
   return known ? find(known->id, index) : Found{.error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
 }
 
+void PartitionAccess::between_locks() {
+  if (context_.before_lock && !(is_reactor_0_ && table_.has_claims())) context_.before_lock();
+}
+
 LockedPartition PartitionAccess::lock(SharedPartition partition) {
   CHECK(!holds_lock_, "{} is locked while another partition is", partition.partition_->name());
-  if (context_.before_lock && !(is_reactor_0_ && table_.has_claims())) context_.before_lock();
+  between_locks();
   partition.partition_->mutex.lock(is_reactor_0_);
   holds_lock_ = true;
   return {*partition.partition_, holds_lock_};

@@ -77,6 +77,8 @@ class PartitionAccess {
 
   // The partition may have been removed since it was looked up. It is offline then.
   LockedPartition lock(SharedPartition partition);
+  // Marks a point where other reactors may change a partition. The simulator runs them here.
+  void between_locks();
 
  private:
   void forget_removed_soon();
