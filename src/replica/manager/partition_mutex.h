@@ -9,14 +9,18 @@
 // Owner: Partition. Used by PartitionTable and PartitionAccess only.
 #pragma once
 
-#include <mutex>
+#include <pthread.h>
 
 namespace castellan::store {
 
 class PartitionMutex {
  public:
+  PartitionMutex() = default;
+  PartitionMutex(const PartitionMutex&) = delete;
+  ~PartitionMutex() { ::pthread_mutex_destroy(&mutex_); }
+
   void lock(bool on_reactor_0) {
-    if (!on_reactor_0 || depth_ == 0) mutex_.lock();
+    if (!on_reactor_0 || depth_ == 0) ::pthread_mutex_lock(&mutex_);
     if (on_reactor_0) ++depth_;
     else held_elsewhere_ = true;
   }
@@ -24,7 +28,7 @@ class PartitionMutex {
   void unlock() {
     if (held_elsewhere_) held_elsewhere_ = false;
     else if (--depth_ > 0) return;
-    mutex_.unlock();
+    ::pthread_mutex_unlock(&mutex_);
   }
 
   // For the holder: it is not reactor 0.
@@ -33,7 +37,8 @@ class PartitionMutex {
   bool claimed = false;  // by reactor 0 until the end of its handler
 
  private:
-  std::mutex mutex_;
+  // It spins briefly before it sleeps, because a small append is shorter than a sleep and a wake-up.
+  pthread_mutex_t mutex_ = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP;
   int depth_ = 0;  // only reactor 0 uses it
   bool held_elsewhere_ = false;
 };

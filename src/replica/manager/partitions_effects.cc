@@ -79,13 +79,13 @@ void Partitions::write_out(Partition& partition) {
 void Partitions::after_append(Partition& partition) {
   write_out(partition);
   if (std::exchange(partition.health.cannot_write, false)) update_resignation(partition);
-  act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
+  act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
   partition.waiting.look_at_log_end();
 }
 
 void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark) {
   write_out(partition);
-  auto effects = partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset());
+  auto effects = partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset());
   effects.add(partition.state().on_leader_high_watermark(leader_high_watermark));
   act(partition, std::move(effects));
 }
@@ -96,7 +96,7 @@ void Partitions::after_truncation(Partition& partition) {
   flusher_.on_truncated(partition);
   partition.damage_noted = std::min(partition.damage_noted, partition.log()->damaged_ranges().size());
   if (on_truncated) on_truncated(partition);
-  act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
+  act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
   partition.waiting.look();
 }
 

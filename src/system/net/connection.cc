@@ -56,7 +56,7 @@ void Connection::on_readable() {
       break;
   }
   if (state_ == State::lingering) return read();
-  touch();
+  touch(reactor().turns().last_reading());
   serve();
 }
 
@@ -149,7 +149,7 @@ void Connection::hand_over() {
   if (!start) return close(start.error().message);
   state_ = State::working;
   api_ = start->api;
-  times_ = {.received = last_active_, .started = now()};
+  times_ = {.received = last_active_, .started = last_active_};
   answer_bytes_ = 0;
   if (listener_->metrics) listener_->metrics->bytes_in.add(size);
   Request request(shared_from_this(), std::move(frame), std::move(*start), frame_length_bytes + reader.position());
@@ -157,11 +157,18 @@ void Connection::hand_over() {
     constexpr int remembered_requests = 16;
     const bool movable = listener_->sink.serves_on_any_reactor(api_->key);
     movable_requests_ = std::clamp(movable_requests_ + (movable ? 1 : -1), -remembered_requests, remembered_requests);
-    if (!movable && !is_on_listener_reactor()) return send_to_listener_reactor(std::move(request));
+    if (!movable && !is_on_listener_reactor()) {
+      times_.started = now();
+      return send_to_listener_reactor(std::move(request));
+    }
   }
-  reactor().turns().run([&] { listener_->sink.on_request(std::move(request)); },
-                        [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
-  if (state_ == State::working) times_.handled = now();
+  Turns& turns = reactor().turns();
+  const auto handle = [&] {
+    times_.started = turns.last_reading();
+    listener_->sink.on_request(std::move(request));
+  };
+  turns.run(handle, [this, api = api_] { return fmt::format("a {} request of {}", api->name, info_.text); });
+  if (state_ == State::working) times_.handled = turns.last_reading();
 }
 
 void Connection::wait_for_input() {
@@ -181,8 +188,8 @@ void Connection::serve_posted() {
   reactor().post([self = shared_from_this()] { self->as_turn([&self] { self->serve(); }); });
 }
 
-void Connection::touch() {
-  last_active_ = now();
+void Connection::touch(MonotonicTime time) {
+  last_active_ = time;
   if (is_on_listener_reactor()) listener_->relist(*this, last_active_);
 }
 

@@ -104,7 +104,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
   void written();
   void wait_muted();
   void report_network_time();
-  void touch();
+  void touch() { touch(now()); }
+  void touch(MonotonicTime time);
 
   // --- connection_move.cc
   // Any thread. Follows the connection if it moves before `task` has run.

@@ -42,9 +42,9 @@ class Turns {
   // Returns the time that `work` took.
   template <class Work, class Describe>
   Duration run(const Work& work, const Describe& describe) {
-    const auto begun = now_();
+    const auto begun = last_reading_ = now_();
     if (depth_++ == 0) {
-      turn_begun_ = last_reading_ = begun;
+      turn_begun_ = begun;
       running_since_.store(begun, std::memory_order_relaxed);
     }
     work();
@@ -69,6 +69,11 @@ class Turns {
 
   // The current turn has used its time slice: work that can continue in a later turn should do so.
   bool should_yield() const { return last_reading_ - turn_begun_ > slice; }
+
+  // When the innermost work that is running began, or the last one inside it ended. It saves a look at the clock.
+  MonotonicTime last_reading() const {
+    return {std::chrono::duration_cast<std::chrono::nanoseconds>(last_reading_.time_since_epoch()).count()};
+  }
 
   // Of this minute and the previous one.
   Duration longest() const;
