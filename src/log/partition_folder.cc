@@ -20,6 +20,7 @@ bool is_segment(const io::DirectoryEntry& entry) {
 }  // namespace
 
 bool is_partition_folder(const io::FileSystem& files, const std::string& folder) {
+  if (files.exists(io::join(folder, partition_metadata_name))) return true;  // much cheaper than a listing
   const auto entries = files.list(folder);
   if (!entries) return true;
   return std::ranges::any_of(*entries, [](const auto& entry) {

@@ -208,7 +208,10 @@ void Partitions::on_settings_changed() {
 void Partitions::apply_config(Partition& partition) {
   const auto& server = context_.server();
   const auto& settings = context_.image().configs.of_topic(partition.topic());
-  partition.set_config(config::topic_config(server, settings), server.values.integer("producer.id.expiration.ms"));
+  if (std::tuple source{partition.id().topic, context_.image().last_offset, context_.settings};
+      source != last_config_.source)
+    last_config_ = {std::move(source), config::topic_config(server, settings)};
+  partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
   const auto throttled = [&](std::string_view key) {
     const auto found = settings.find(key);
     return found != settings.end() && names_replica(found->second, partition.index(), context_.node_id);

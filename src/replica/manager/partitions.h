@@ -290,6 +290,11 @@ class Partitions {
   bool eligible_in_error_ = false;
   std::map<log::TopicPartition, std::string> unfinished_moves_;
   std::map<log::TopicPartition, std::string> preferred_directories_;
+  // The last result of apply_config, which the topic's next partition uses again.
+  struct {
+    std::tuple<TopicId, Offset, config::ServerConfigPtr> source;
+    config::TopicConfig config;
+  } last_config_;
   std::set<std::string> renamed_in_;  // directories to sync
 };
 
