@@ -81,6 +81,10 @@ void BrokerReactors::handle(broker::Broker& broker, broker::RequestPtr request, 
   other.post([&broker, request = std::move(request)] { broker.handle(request); });
 }
 
+bool BrokerReactors::have_work() const {
+  return std::ranges::any_of(others_, [](const auto& other) { return other->lane && other->lane->has_work(); });
+}
+
 void BrokerReactors::hold_until(size_t reactor, MonotonicTime time) {
   if (const auto& lane = others_[reactor - 1]->lane) lane->hold_until(time);
 }

@@ -35,6 +35,8 @@ class BrokerReactors final : private io::Reactors {
   size_t count() const { return others_.size() + 1; }
   // Handles the request on the reactor of `placement`, which may change first. On reactor 0 that is at once.
   void handle(broker::Broker& broker, broker::RequestPtr request, io::Placement& placement);
+  // Whether a reactor other than reactor 0 has a task queued.
+  bool have_work() const;
   void hold_until(size_t reactor, MonotonicTime time);
   void hold_all_until(MonotonicTime time);
   // Drops their tasks, and all later ones.

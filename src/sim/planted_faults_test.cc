@@ -54,6 +54,7 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::markers_dropped_at_once: return plan.transactions && !plan.keeps_tombstones && plan.min_isr < plan.replication_factor && plan.segment_bytes <= 2048;
     case Fault::silence_taken_for_pause: return plan.has(controller_pause) && (plan.slow_timers || plan.has(pause));
     case Fault::join_protocol_unchecked: return plan.classic_members >= 3;
+    case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.preemption > 0.05 && plan.max_preemption_ms > 1 && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
     case Fault::transaction_checked_early: return plan.preemption > 0.05 && plan.max_preemption_ms > 1 && plan.transactions;
     default: return true;
@@ -63,7 +64,6 @@ bool may_find(Fault fault, uint64_t seed) {
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
-  if (GetParam().fault == Fault::waiter_registered_late) GTEST_SKIP() << "the next change hides it here; broker/reactors_test.cc finds it";
   const Profile profile = GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
   // The other faults need no changes of levels, and keep the seeds on their page without them.
   const bool of_levels = GetParam().fault >= Fault::downgrade_keeps_credentials && GetParam().fault <= Fault::downgrade_keeps_segments;

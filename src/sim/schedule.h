@@ -87,6 +87,7 @@ class Schedule::Lane final : public quorum::Executor {
   void hold_until(MonotonicTime time) { held_until_ = std::max(held_until_, time); }
   void release() { held_until_ = {}; }
   void set_delays(Delays delays) { delays_ = delays; }
+  bool has_work() const { return !work_.empty(); }
   // Pieces of work done so far.
   uint64_t done() const { return done_; }
 

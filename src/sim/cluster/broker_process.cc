@@ -63,6 +63,7 @@ class BrokerProcess::Thread final : public io::Workers {
     if (!std::exchange(busy_, true)) schedule_next();
   }
   void clear() { tasks_.clear(); }
+  bool is_busy() const { return busy_; }
   Duration delay{0};  // before the next task: what a slow sync has taken
 
  private:
@@ -213,6 +214,8 @@ void BrokerProcess::pause_until(MonotonicTime time) {
   loop_->hold_until(time);
   reactors_->hold_all_until(time);
 }
+
+bool BrokerProcess::is_idle() const { return !loop_->has_work() && !reactors_->have_work() && !reader_->is_busy(); }
 
 void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
   post([this, request = std::move(request), reply = std::move(reply)]() mutable {

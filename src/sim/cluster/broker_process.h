@@ -37,6 +37,8 @@ class BrokerProcess final : public io::Loop {
   const Connections& connections() const { return connections_; }
   // When it last went on after a pause or a slow sync, or will.
   MonotonicTime stalled_until() const { return stalled_until_; }
+  // No reactor has a task, and none waits for a read from the disk.
+  bool is_idle() const;
   Duration sync_time_max{0};
 
   // io::Loop

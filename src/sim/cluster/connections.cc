@@ -51,6 +51,7 @@ class Connections::Request final : public broker::Request {
     start_.client_id = request.client_id;
     if (start_.api->key == wire::ApiKey::PRODUCE)
       produce_ = owner_.produces_.insert(owner_.produces_.end(), owner_.environment_.schedule.now());
+    if (start_.api->key == wire::ApiKey::FETCH) owner_.fetches_.push_back(this);
   }
   ~Request() override {
     if (reply_) finish(fail(ErrorCode::NETWORK_EXCEPTION, "the request was dropped without a response"));
@@ -76,6 +77,7 @@ class Connections::Request final : public broker::Request {
     CHECK(reply_ != nullptr, "{} got two responses", start_.api->name);
     const auto reply = std::exchange(reply_, nullptr);
     if (produce_) owner_.produces_.erase(*produce_);
+    owner_.fetches_.remove(this);
     if (owner_.closed_) return;
     reply(std::move(response));
     ++owner_.responding_;
@@ -109,6 +111,13 @@ void Connections::Connection::hand_over() {
   working_ = true;
   owner_.handle_(std::make_shared<Request>(owner_, shared_from_this(), std::move(request), std::move(reply)),
                  owner_.placement_);
+}
+
+std::vector<wire::FetchRequest> Connections::open_fetches() const {
+  std::vector<wire::FetchRequest> decoded;
+  for (Request* request : fetches_)
+    decoded.push_back(wire::decode_exactly<wire::FetchRequest>(request->version(), request->body()).value());
+  return decoded;
 }
 
 std::optional<MonotonicTime> Connections::oldest_produce() const {

@@ -11,6 +11,7 @@
 #include <list>
 
 #include "broker/request.h"
+#include "protocol/wire/messages/fetch_request.h"
 #include "sim/cluster/environment.h"
 #include "system/io/loop.h"
 #include "system/io/reactor_balancer.h"
@@ -30,6 +31,8 @@ class Connections {
   void close() { closed_ = true; }
   // Since when the oldest Produce request has been waiting for its response.
   std::optional<MonotonicTime> oldest_produce() const;
+  // Those that the broker has got and not responded to.
+  std::vector<wire::FetchRequest> open_fetches() const;
 
  private:
   class Request;
@@ -41,6 +44,7 @@ class Connections {
   Handler handle_;
   std::map<std::string, ConnectionPtr> by_client_id_;
   std::list<MonotonicTime> produces_;
+  std::list<Request*> fetches_;
   uint64_t last_number_ = 0;
   io::Placement placement_;  // of the next request: a connection may be anywhere by then
   int responding_ = 0;

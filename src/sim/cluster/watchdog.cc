@@ -24,6 +24,7 @@ void Watchdog::check() {
     check_node(broker->node());
     if (!broker->running() || broker->ending()) continue;
     check_responses(*broker);
+    check_waiting_fetches(*broker);
     check_retention(*broker);
     check_recovered_logs(*broker);
   }
@@ -37,6 +38,20 @@ void Watchdog::check_responses(BrokerMachine& broker) {
   if (environment_.schedule.now() - std::max(*oldest, broker.process().stalled_until()) > produce_time_max)
     environment_.report.violate("timely responses", "broker {} has not responded to a Produce request in {} s",
                                 broker.id(), produce_time_max.count());
+}
+
+// An idle broker has woken every consumer for which it has committed records.
+void Watchdog::check_waiting_fetches(BrokerMachine& broker) {
+  if (!broker.process().is_idle()) return;
+  for (const wire::FetchRequest& fetch : broker.process().connections().open_fetches()) {
+    if (fetch.min_bytes > 1 || fetch.isolation_level != 0 || fetch.replica_id >= 0 || fetch.topics.empty()) continue;
+    const auto& asked = fetch.topics.front().partitions.at(0);
+    const TopicPartition name{fetch.topics.front().topic, asked.partition};
+    const log::Log* log = name.topic == events_topic ? cluster_.log_of(broker.id(), name) : nullptr;
+    if (!log || log->high_watermark() <= asked.fetch_offset || storm_.was_damaged(name)) continue;
+    environment_.report.violate("no lost wake-up", "a Fetch waits at offset {} of {}, but broker {} has committed {}",
+                                asked.fetch_offset, name.text(), broker.id(), log->high_watermark());
+  }
 }
 
 // On a full disk too.
