@@ -8,13 +8,14 @@ bench/cores.py [rates] [replicated] [serial] [recovery]. BENCH_SECONDS sets the 
 
 import json
 import os
-import shutil
 import statistics
+import struct
 import subprocess
 import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 from figures import KINDS, PRESET, ROOT, Cluster, Figures, Node, cluster_of, rounds
 from lib import secure, wire
@@ -97,18 +98,41 @@ def replicated() -> None:
         cluster.__exit__()
 
 
-def serial() -> bool:
-    """The CPU time of a node divided by that of its busiest thread bounds the speed-up on a larger machine."""
-    with Cluster(["castellan"] * 3, {"castellan.reactors": "8"}) as cluster:
+def lock_seconds(path: str) -> dict[int, float]:
+    """By mutex, from a file of bench/lock_times.cc."""
+    return {address: time / 1e9 for address, time in struct.iter_unpack("QQ", Path(path).read_bytes()) if address}
+
+
+def total_to_busiest(locks: str | None) -> float:
+    """Of the node where it is lowest: the CPU time divided by that of the busiest thread, or else lock."""
+    library = ROOT / "build" / PRESET / "bench" / "libbench_lock_times.so"
+    prefix = ["env", f"LD_PRELOAD={library}", f"LOCK_TIMES={locks}"] if locks else []
+
+    def parts_of(node: Node) -> dict[Any, float]:
+        return lock_seconds(f"{locks}.{node.process.pid}") if locks else dict(node.thread_seconds())
+
+    with Cluster(["castellan"] * 3, {"castellan.reactors": "8"}, start=False) as cluster:
+        for node in cluster.nodes:
+            node.format()
+            node.start(wait=False, prefix=prefix)
+        for node in cluster.nodes:
+            node.wait_ready()
         targets = targets_in(cluster, "t", 3 * 64)
-        before = [node.thread_seconds() for node in cluster.nodes]
+        before = [(node.cpu_seconds(), parts_of(node)) for node in cluster.nodes]
         replay("produce", "t", "lz4", targets, 5 * SECONDS, acks=-1)
-        ratios = []
-        for node, earlier in zip(cluster.nodes, before, strict=True):
-            spent = [seconds - earlier.get(name, 0) for name, seconds in node.thread_seconds().items()]
-            ratios.append(sum(spent) / max(spent))
-    print(f"8 reactors, 64 connections a node, 3 replicas: {min(ratios):.1f} times the busiest thread's CPU (aim 6)")
-    return bool(min(ratios) >= 6)
+        return min(
+            float(node.cpu_seconds() - cpu) / max(now - earlier.get(name, 0) for name, now in parts_of(node).items())
+            for node, (cpu, earlier) in zip(cluster.nodes, before, strict=True)
+        )
+
+
+def serial() -> bool:
+    """Both ratios bound the speed-up on a larger machine. Timing the locks costs CPU, so they have separate runs."""
+    with tempfile.TemporaryDirectory(prefix="castellan-locks-") as folder:
+        thread, lock = total_to_busiest(None), total_to_busiest(f"{folder}/node")
+    print(f"8 reactors, 64 connections a node, 3 replicas: {thread:.1f} times the busiest thread's CPU (aim 6)")
+    print(f"8 reactors, 64 connections a node, 3 replicas: {lock:.1f} times the busiest lock's hold time (aim 6)")
+    return min(thread, lock) >= 6
 
 
 def recovery() -> bool:
@@ -119,16 +143,15 @@ def recovery() -> bool:
         batch = wire.record_batch([(None, bytes(200))] * 2000)
         with node.connect() as connection:
             assert all(connection.produce("t", partition, batch)[0] == 0 for partition in range(5000))
-        node.kill()
-        crashed = node.data.rename(node.folder / "crashed")
         for _ in range(rounds(3)):
             for threads, times in seconds.items():
-                subprocess.run(["cp", "-a", crashed, node.data], check=True)
+                node.kill()
+                # The last recovery must not shorten the next one.
+                for path in [*node.data.glob("recovery-point-offset-checkpoint"), *node.data.glob("t-*/*.snapshot")]:
+                    path.unlink()
                 os.sync()
                 node.properties["num.recovery.threads.per.data.dir"] = str(threads)
                 times.append(node.start(timeout=300).seconds_to_ready)
-                node.kill()
-                shutil.rmtree(node.data)
     one, two = (statistics.median(times) for times in seconds.values())
     print(f"recovery of 5,000 partitions: {one:.2f} s with one thread, {two:.2f} s with two: {one / two:.2f} (aim 1.6)")
     return one / two >= 1.6
