@@ -198,6 +198,7 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
   TRY_VOID(write(batch.bytes()));
   next_offset_ = batch.next_offset();
   has_transactions_ |= batch.is_transactional();
+  has_unknown_epoch_ |= batch.leader_epoch() > epoch.value_or(record::no_leader_epoch);
   if (batch.has_producer_id() && !batch.is_transactional() && batch.max_timestamp() > producers_expire_before_) {
     const auto known = last_offsets_.find(batch.producer_id());
     has_unknown_sequences_ |= known == last_offsets_.end() || known->second < batch.last_offset();
@@ -307,7 +308,7 @@ Result<void> RepairTask::install() {
     return io::join(directory_, segment_file_name(base_offset_, suffix));
   };
   // But a scan that misses a commit marker would reopen a transaction that the log knows to have ended.
-  const bool is_whole = (has_transactions_ || has_unknown_sequences_) && !lacks_offsets_;
+  const bool is_whole = (has_transactions_ || has_unknown_sequences_ || has_unknown_epoch_) && !lacks_offsets_;
   if (is_whole || has_unindexed_abort_ || (has_transactions_ && has_open_transaction_))
     TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
   // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.
