@@ -50,7 +50,7 @@ struct ClusterRun {
   void go() {
     if (environment.trace) environment.trace("plan: {}", environment.plan.text());
     cluster.start_all();
-    watchdog.check();
+    watchdog.start();
     await(environment, "start", [&] { return cluster.unhealthy_because(); });
     workloads.admin.create_planned_topics();
     await(environment, "start", [&] {

@@ -113,10 +113,12 @@ void Connections::Connection::hand_over() {
                  owner_.placement_);
 }
 
-std::vector<wire::FetchRequest> Connections::open_fetches() const {
+std::vector<wire::FetchRequest> Connections::open_fetches(int16_t version) const {
   std::vector<wire::FetchRequest> decoded;
-  for (Request* request : fetches_)
-    decoded.push_back(wire::decode_exactly<wire::FetchRequest>(request->version(), request->body()).value());
+  for (Request* request : fetches_) {
+    if (request->version() == version)
+      decoded.push_back(wire::decode_exactly<wire::FetchRequest>(version, request->body()).value());
+  }
   return decoded;
 }
 

@@ -31,8 +31,8 @@ class Connections {
   void close() { closed_ = true; }
   // Since when the oldest Produce request has been waiting for its response.
   std::optional<MonotonicTime> oldest_produce() const;
-  // Those that the broker has got and not responded to.
-  std::vector<wire::FetchRequest> open_fetches() const;
+  // Those of that version that the broker has got and not responded to.
+  std::vector<wire::FetchRequest> open_fetches(int16_t version) const;
 
  private:
   class Request;

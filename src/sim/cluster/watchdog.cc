@@ -14,6 +14,19 @@ constexpr std::chrono::seconds produce_time_max{5};
 
 }  // namespace
 
+void Watchdog::start() {
+  check();
+  check_wake_ups();
+}
+
+// More often than the rest, because the partition's next change hides a lost wake-up.
+void Watchdog::check_wake_ups() {
+  for (const auto& broker : cluster_.brokers) {
+    if (broker->running() && !broker->ending()) check_waiting_fetches(*broker);
+  }
+  environment_.at_top_level(std::chrono::milliseconds(20), [this] { check_wake_ups(); });
+}
+
 void Watchdog::check() {
   const auto check_node = [&](Node& node) {
     if (node.running() && !node.fatal().empty())
@@ -24,7 +37,6 @@ void Watchdog::check() {
     check_node(broker->node());
     if (!broker->running() || broker->ending()) continue;
     check_responses(*broker);
-    check_waiting_fetches(*broker);
     check_retention(*broker);
     check_recovered_logs(*broker);
   }
@@ -42,8 +54,9 @@ void Watchdog::check_responses(BrokerMachine& broker) {
 
 // An idle broker has woken every consumer for which it has committed records.
 void Watchdog::check_waiting_fetches(BrokerMachine& broker) {
+  constexpr int16_t consumer_fetch_version = 12;
   if (!broker.process().is_idle()) return;
-  for (const wire::FetchRequest& fetch : broker.process().connections().open_fetches()) {
+  for (const wire::FetchRequest& fetch : broker.process().connections().open_fetches(consumer_fetch_version)) {
     if (fetch.min_bytes > 1 || fetch.isolation_level != 0 || fetch.replica_id >= 0 || fetch.topics.empty()) continue;
     const auto& asked = fetch.topics.front().partitions.at(0);
     const TopicPartition name{fetch.topics.front().topic, asked.partition};

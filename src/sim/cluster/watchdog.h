@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The checkers that run during the storm, four times a second: what a broker owes even while things go wrong.
+// The checkers that run during the storm, at least four times a second: what a broker owes even while things go wrong.
 // One thread, at the top level.
 
 #pragma once
@@ -16,7 +16,7 @@ class Watchdog {
       : environment_(environment), cluster_(cluster), storm_(storm) {}
 
   // Checks now, and from now on.
-  void check();
+  void start();
 
  private:
   struct Expired {
@@ -25,6 +25,8 @@ class Watchdog {
     std::optional<MonotonicTime> since;  // when it was first seen to be due
   };
 
+  void check();
+  void check_wake_ups();
   void check_responses(BrokerMachine& broker);
   void check_waiting_fetches(BrokerMachine& broker);
   void check_retention(BrokerMachine& broker);
