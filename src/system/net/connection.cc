@@ -251,6 +251,7 @@ void Connection::written() {
     if (api_) listener_->metrics->answered(*api_, times_, ended, muted_until_);
   }
   state_ = State::reading;
+  touch(ended);
   if (linger_when_written_) return linger();
   if (muted_until_ > ended) return wait_muted();
   if (api_ && listener_->options.reactors) consider_moving(ended);

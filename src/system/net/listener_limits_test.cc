@@ -76,6 +76,20 @@ TEST_F(ListenerTest, closes_a_silent_connection_but_not_one_that_waits_for_its_a
   waiting.reset();
 }
 
+TEST_F(ListenerTest, the_idle_time_counts_from_the_response) {
+  constexpr std::chrono::milliseconds idle_limit{300}, response_time{200};
+  open({.idle_limit = idle_limit});
+  sink_.handler = [&](Request request) {
+    reactor_.after(response_time, [held = std::make_shared<Request>(std::move(request))] { Sink::respond(std::move(*held)); });
+  };
+  Client client(listener_->port());
+  const auto begun = std::chrono::steady_clock::now();
+  client.send(frame(4));
+  EXPECT_EQ(correlation(client.response()), 4);
+  EXPECT_TRUE(client.closed_by_peer());
+  EXPECT_GE(std::chrono::steady_clock::now() - begun, response_time + idle_limit);
+}
+
 TEST_F(ListenerTest, limits_may_change_while_it_runs) {
   open();
   Client first(listener_->port());
