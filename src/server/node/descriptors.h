@@ -14,7 +14,7 @@ namespace castellan::node {
 void raise_descriptor_limit();
 
 struct DescriptorShares {
-  int clients;      // connections to a broker's listeners, and what was open before
+  int clients;      // connections to a broker's listeners, its reactors, and what was open before
   int controllers;  // the same, and connections to a controller's: other nodes get in when clients have taken their share
   int partitions;   // the same, and the files of partitions
 };

@@ -143,5 +143,15 @@ TEST_F(ConnectionMoveTest, draining_and_closing_reach_every_reactor) {
   in_loop([&] { EXPECT_EQ(listener_->connections(), 0U); });
 }
 
+TEST(ReactorPool, starts_no_reactor_beyond_its_share_of_descriptors) {
+  for (const int limit : {4, INT_MAX}) {
+    Reactor main;
+    ReactorPool pool(main, {.size = 2, .random_seed = 1, .descriptor_limit = limit});
+    io::Placement placement;
+    for (int i = 0; i < 100; ++i) pool.balancer().place(placement, {});
+    EXPECT_EQ(pool.find(1) != nullptr, limit == INT_MAX);
+  }
+}
+
 }  // namespace connection_move_test
 }  // namespace castellan::net

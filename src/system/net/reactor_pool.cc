@@ -4,10 +4,26 @@
 #include "system/net/reactor_pool.h"
 
 #include <pthread.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #include "common/logging/logger.h"
 
 namespace castellan::net {
+namespace {
+
+// A new descriptor has the lowest free number, so the reactor will get the numbers that these get.
+bool has_descriptors_for_a_reactor(int limit) {
+  std::array<int, 4> probes{};
+  for (int& probe : probes) probe = ::eventfd(0, EFD_CLOEXEC);
+  const bool fit = std::ranges::all_of(probes, [limit](int probe) { return probe >= 0 && probe < limit; });
+  for (const int probe : probes) {
+    if (probe >= 0) ::close(probe);
+  }
+  return fit;
+}
+
+}  // namespace
 
 ReactorPool::ReactorPool(Reactor& main, Options options)
     : options_(std::move(options)), slots_(options_.size), balancer_(*this, options_.size, options_.random_seed) {
@@ -33,6 +49,8 @@ bool ReactorPool::start(size_t index) {
   Slot& slot = slots_[index];
   if (stopped_ || slot.reactor) return !stopped_;
   try {
+    if (!has_descriptors_for_a_reactor(options_.descriptor_limit))
+      throw std::system_error(EMFILE, std::generic_category());  // as the reactor's constructor would
     auto reactor = std::make_unique<Reactor>();
     if (options_.prepare) options_.prepare(index, *reactor);
     slot.thread = std::thread([reactor = reactor.get(), name = fmt::format("reactor-{}", index)] {

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <atomic>
+#include <climits>
 #include <thread>
 
 #include "system/io/reactor_balancer.h"
@@ -24,6 +25,7 @@ class ReactorPool final : private io::Reactors {
   struct Options {
     size_t size = 1;
     std::optional<uint64_t> random_seed;  // see io::ReactorBalancer
+    int descriptor_limit = INT_MAX;       // no reactor starts that would get a descriptor from this number on
     // Called before the reactor runs.
     std::function<void(size_t index, Reactor& reactor)> prepare;
   };
