@@ -237,7 +237,7 @@ void forward_to_controller(Broker& broker, RequestPtr request) {
   call.client_host = request->client_host();
   call.client_id = request->start().client_id;
   // Without a controller the channel answers REQUEST_TIMED_OUT after the request's timeout or this node's request.timeout.ms, in the API's own form.
-  broker.context().controller.call(std::move(call), [request](Result<Bytes> answer) {
+  broker.context().controller.call(std::move(call), [request](const Result<Bytes>& answer) {
     if (!answer) return request->close(fmt::format("{} could not be passed to the controller: {}", request->start().api->name, answer.error().message));
     reply_encoded(*request, *answer);
   });

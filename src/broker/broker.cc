@@ -151,7 +151,7 @@ void Broker::make_processors(const Surroundings& surroundings) {
                                                            .prng = Prng(options_.seed + processors_.size()),
                                                            .metrics = context_.metrics,
                                                            .before_lock = reactor.before_lock});
-    processors_.push_back(std::make_unique<Processor>(*this, std::move(own)));
+    processors_.push_back(std::make_unique<Processor>(*this, std::move(own), surroundings.reactor_0_busy_since));
     fetch_reactors.all.push_back({&processors_.back()->partitions(), reactor.brokers});
     fetch_reactors.balancer = surroundings.balancer;
   }

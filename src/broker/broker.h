@@ -97,6 +97,8 @@ struct Surroundings {
   std::vector<Reactor> other_reactors;      // from number 1 on
   io::ReactorBalancer* balancer = nullptr;  // places the replica fetchers; none: on reactor 0
   std::function<void()> before_lock;        // of reactor 0
+  // When reactor 0's present turn began, or never. Any reactor asks. May be empty.
+  std::function<MonotonicTime()> reactor_0_busy_since;
 };
 
 struct Options {

@@ -30,7 +30,7 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
   void read_partitions(TopicIdPartition from) {
     constexpr std::chrono::milliseconds slice{1};
     const Now now = broker_.now();
-    while (const Partition* partition = broker_.partitions().hosted_from(from)) {
+    while (const Partition* partition = broker_.partitions().unstalled_from(from)) {
       read(*partition, now);
       from = {partition->id().topic, partition->index() + 1};
       if (broker_.context().clock.monotonic() < now.monotonic + slice) continue;

@@ -22,7 +22,8 @@ namespace castellan::broker {
 class Processor {
  public:
   // With no `own_context` it is reactor 0's, and uses the broker's.
-  Processor(Broker& broker, std::unique_ptr<store::Context> own_context);
+  Processor(Broker& broker, std::unique_ptr<store::Context> own_context,
+            std::function<MonotonicTime()> reactor_0_busy_since = nullptr);
 
   bool is_reactor_0() const { return !own_context_; }
   Broker& broker() { return broker_; }
@@ -44,8 +45,10 @@ class Processor {
                   request.connection())
         .for_api(request.start().api->name);
   }
-  // As it is at this moment.
+  // As it is at this moment. While reactor 0 is stalled it applies no election, so the other reactors have no lease.
   bool has_lease(Now now) {
+    constexpr std::chrono::milliseconds stall{100};
+    if (reactor_0_busy_since_ && now.monotonic - std::min(now.monotonic, reactor_0_busy_since_()) > stall) return false;
     lease_.refresh();
     return lease_->is_held(now);
   }
@@ -64,6 +67,7 @@ class Processor {
   store::PartitionAccess partitions_;
   Published<Broker::State>::Reader state_;
   Published<partition::LeaseTerm>::Reader lease_;
+  std::function<MonotonicTime()> reactor_0_busy_since_;
   const int64_t fetch_max_bytes_;  // a lookup by name costs 4 % of a small Fetch
   security::RecentAnswers recent_answers_;
   std::deque<ValidationSlots> validation_slots_;  // by tier

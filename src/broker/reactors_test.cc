@@ -3,6 +3,9 @@
 
 // Produce and Fetch on reactor 1, with reactor 0 running between two holds of a partition's lock.
 
+#include <latch>
+#include <thread>
+
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
 #include "common/base/planted_fault.h"
@@ -30,6 +33,7 @@ struct Others : io::Reactors {
   // Runs once, before reactor 1 takes a lock for the nth time from now.
   int locks_until_interruption = 0;
   std::function<void()> interruption;
+  MonotonicTime reactor_0_busy_since = MonotonicTime::never();
 };
 
 struct TwoReactors : Others, TestBroker {
@@ -39,6 +43,7 @@ struct TwoReactors : Others, TestBroker {
                                                    if (--locks_until_interruption == 0) interruption();
                                                  }});
           surroundings.balancer = &balancer;
+          surroundings.reactor_0_busy_since = [this] { return reactor_0_busy_since; };
           surroundings.threads = [this](std::string_view kind, size_t number) {
             return &threads[fmt::format("{}-{}", kind, number)];
           };
@@ -238,20 +243,68 @@ TEST(Reactors, a_fetch_without_descriptors_gets_an_error_only_if_it_has_no_recor
   }
 }
 
-// Broker 1 follows a partition of broker 2, whose responses the test writes.
-struct Follower : TwoReactors {
-  Follower() {
+TEST(Reactors, periodic_work_skips_a_partition_whose_write_has_stalled) {
+  TwoReactors test(config::ConfigMap{{"log.retention.ms", "1"}, {"log.retention.check.interval.ms", "10000"}});
+  const TopicId other_topic = test.create_topic("u", 1);
+  test.produce("u", 1'700'000'000'000);
+  const auto log_start = [&](TopicId topic) {
+    return test.broker->partitions().table().find({topic, 0})->log()->log_start_offset();
+  };
+  std::latch locked(1), passed(1);
+  std::jthread writer([&, &mutex = test.broker->partitions().table().find({test.topic, 0})->mutex] {
+    mutex.lock(false);
+    locked.count_down();
+    passed.wait();
+    mutex.unlock();
+  });
+  locked.wait();
+  for (int i = 0; i < 31; ++i) test.pass(milliseconds(1000));  // until retention begins
+  EXPECT_EQ(log_start(other_topic), 1);
+  passed.count_down();
+  writer.join();
+  EXPECT_EQ(log_start(test.topic), 0);
+  test.pass(milliseconds(10'000));
+  EXPECT_EQ(log_start(test.topic), 1);
+}
+
+// Brokers 1 and 2 have a partition.
+struct Replicated : TwoReactors {
+  explicit Replicated(int32_t leader_id) {
     wire::RegisterBrokerRecord leader{.broker_id = 2, .incarnation_id = Uuid{6, 6}, .broker_epoch = 11};
     leader.end_points.push_back({.name = "PLAINTEXT", .host = "127.0.0.1", .port = 9094});
     leader.fenced = false;
     apply(leader, 3);
-    apply(wire::TopicRecord{.name = "followed", .topic_id = id.topic.value}, 0);
-    wire::PartitionRecord partition{.partition_id = 0, .topic_id = id.topic.value, .leader = 2};
+    apply(wire::TopicRecord{.name = "replicated", .topic_id = id.topic.value}, 0);
+    wire::PartitionRecord partition{.partition_id = 0, .topic_id = id.topic.value, .leader = leader_id};
     partition.replicas = partition.isr = {2, 1};
     partition.leader_epoch = partition.partition_epoch = 0;
     partition.directories = {Uuid{7, 7}, test_directory};
     apply(partition, 1);
     publish();
+  }
+  int64_t end() { return broker->partitions().table().find(id)->log()->log_end_offset(); }
+
+  const TopicIdPartition id{TopicId{Uuid{8, 8}}, 0};
+};
+
+TEST(Reactors, no_replicated_record_is_acknowledged_while_reactor_0_is_stalled) {
+  Replicated test(1);
+  test.write(batch_of({"first"}), "replicated", 1);
+  test.settle();
+  test.reactor_0_busy_since = test.clock.monotonic();
+  EXPECT_EQ(test.error(test.write(batch_of({"a"}), "replicated", 1)), NONE);
+  test.clock.advance(milliseconds(101));
+  const auto request = test.write(batch_of({"b"}), "replicated", 1);
+  test.other.run();
+  EXPECT_FALSE(request->answered());
+  EXPECT_EQ(test.error(test.write(batch_of({"c"}))), NONE) << "no other broker can be elected for this one";
+  test.settle();
+  EXPECT_EQ(test.error(request), NONE);
+}
+
+// The test writes the responses of the leader.
+struct Follower : Replicated {
+  Follower() : Replicated(2) {
     do respond(brokers.sent.empty() ? other_brokers : brokers), settle();
     while (other_brokers.sent.empty());
   }
@@ -270,9 +323,6 @@ struct Follower : TwoReactors {
     channel.sent.pop_front();
     sent.done(wire::encode_to_bytes(response, sent.version));
   }
-  int64_t end() { return broker->partitions().table().find(id)->log()->log_end_offset(); }
-
-  const TopicIdPartition id{TopicId{Uuid{8, 8}}, 0};
 };
 
 TEST(Reactors, a_follower_appends_on_the_reactor_of_its_fetcher) {

@@ -122,7 +122,7 @@ void alter(Broker& broker, RequestPtr request, RequestBody& body, Form form) {
   broker.context().controller.call(
       {.api_key = RequestBody::info().key, .api_version = version, .body = std::move(*encoded), .principal = request->principal(),
        .client_host = request->client_host(), .client_id = request->start().client_id, .by_token = request->by_token()},
-      [request, response, version, rest = std::move(rest)](Result<Bytes> answer) {
+      [request, response, version, rest = std::move(rest)](const Result<Bytes>& answer) {
         auto decided = answer ? wire::decode_exactly<ResponseBody>(version, *answer, wire::DecodeMode::LENIENT) : unexpected(answer.error());
         if (decided) {
           for (auto& each : decided->responses) response->responses.push_back(std::move(each));

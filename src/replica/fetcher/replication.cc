@@ -141,7 +141,7 @@ bool Replication::holds_back(const store::Context& context, const Partition& par
 void Replication::look_for_laggards() {
   if (stopped_) return;
   const auto now = context_.now().monotonic;
-  for (const auto& [id, partition] : partitions_.all()) {
+  for (Partition* partition : partitions_.unstalled()) {
     if (!partition->offline() && partition->leads() && partition->metadata().replicas().size() > 1)
       partitions_.act(*partition, partition->state().on_time(now));
   }

@@ -61,7 +61,7 @@ void Compaction::look() {
   look_up_without_waiting(
       context_,
       [this] {
-        for (const auto& [id, partition] : partitions_.all()) {
+        for (Partition* partition : partitions_.unstalled()) {
           if (partition->offline() || !partition->log()->config().cleanup_compact) continue;
           std::ignore = partition->log()->count_old_segments(context_.now().wall);
           (void)candidate(*partition);
@@ -97,12 +97,12 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
 void Compaction::choose() {
   std::vector<std::tuple<bool, double, TopicIdPartition>> due;
   double max_dirty_ratio = 0;
-  for (const auto& [id, partition] : partitions_.all()) {
+  for (Partition* partition : partitions_.unstalled()) {
     const auto found = candidate(*partition);
     if (found && *found) max_dirty_ratio = std::max(max_dirty_ratio, (*found)->dirty_ratio());
     if (found && !*found) on_failed(*partition, found->error());
     else if (found && (*found)->due(partition->log()->config()))
-      due.emplace_back(!(*found)->lag_exceeded, -(*found)->dirty_ratio(), id);
+      due.emplace_back(!(*found)->lag_exceeded, -(*found)->dirty_ratio(), partition->id());
   }
   context_.metrics.max_dirty_percent.set(100 * max_dirty_ratio);
   std::ranges::sort(due);

@@ -37,7 +37,7 @@ void Maintenance::apply_retention() {
   look_up_without_waiting(
       context_,
       [this] {
-        for (const auto& [id, partition] : partitions_.all())
+        for (Partition* partition : partitions_.unstalled())
           if (!partition->offline() && !partition->log()->config().cleanup_compact)
             std::ignore = partition->log()->count_old_segments(context_.now().wall);
       },
@@ -125,7 +125,7 @@ void Maintenance::write_high_watermarks() {
   for (auto& directory : partitions_.directories().all()) {
     if (!directory->online()) continue;
     bool changed = false;
-    for (const auto& [id, partition] : partitions_.all()) {
+    for (Partition* partition : partitions_.unstalled()) {
       if (partition->offline() || partition->directory() != directory->path) continue;
       int64_t& offset = directory->state->high_watermarks[partition->topic_partition()];
       changed |= std::exchange(offset, partition->high_watermark()) != partition->high_watermark();

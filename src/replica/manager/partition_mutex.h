@@ -11,6 +11,8 @@
 
 #include <pthread.h>
 
+#include <chrono>
+
 namespace castellan::store {
 
 class PartitionMutex {
@@ -23,6 +25,18 @@ class PartitionMutex {
     if (!on_reactor_0 || depth_ == 0) ::pthread_mutex_lock(&mutex_);
     if (on_reactor_0) ++depth_;
     else held_elsewhere_ = true;
+  }
+
+  // For reactor 0. False if another reactor holds it for longer than `timeout`.
+  bool try_lock_for(std::chrono::nanoseconds timeout) {
+    if (depth_ == 0 && ::pthread_mutex_trylock(&mutex_) != 0) {
+      // By the wall clock, because ThreadSanitizer does not know pthread_mutex_clocklock.
+      const int64_t until = (std::chrono::system_clock::now().time_since_epoch() + timeout).count();
+      const timespec deadline{.tv_sec = until / std::nano::den, .tv_nsec = until % std::nano::den};
+      if (::pthread_mutex_timedlock(&mutex_, &deadline) != 0) return false;
+    }
+    ++depth_;
+    return true;
   }
 
   void unlock() {

@@ -8,11 +8,24 @@
 namespace castellan::store {
 
 Partition* PartitionTable::claim(Partition* partition) {
-  if (!is_shared_ || !partition || std::exchange(partition->mutex.claimed, true)) return partition;
+  if (!is_shared_ || !partition || partition->mutex.claimed) return partition;
   partition->mutex.lock(true);
-  claimed_.push_back(partition);
-  if (claimed_.size() == 1) loop_.after_handler([this] { release_claims(); });
+  note_claim(*partition);
   return partition;
+}
+
+bool PartitionTable::try_claim(Partition& partition) {
+  constexpr std::chrono::milliseconds stall{100};
+  if (!is_shared_ || partition.mutex.claimed) return true;
+  if (!partition.mutex.try_lock_for(stall)) return false;
+  note_claim(partition);
+  return true;
+}
+
+void PartitionTable::note_claim(Partition& partition) {
+  partition.mutex.claimed = true;
+  claimed_.push_back(&partition);
+  if (claimed_.size() == 1) loop_.after_handler([this] { release_claims(); });
 }
 
 void PartitionTable::release_claims() {
@@ -26,9 +39,20 @@ void PartitionTable::release_claims() {
 
 Partition* PartitionTable::claim(const TopicIdPartition& id) { return claim(find(id)); }
 
-Partition* PartitionTable::claim_from(const TopicIdPartition& id) {
-  const auto found = ordered_.lower_bound(id);
-  return found == ordered_.end() ? nullptr : claim(found->second.get());
+Partition* PartitionTable::claim_unstalled_from(const TopicIdPartition& id) {
+  for (auto next = ordered_.lower_bound(id); next != ordered_.end(); ++next) {
+    if (try_claim(*next->second)) return next->second.get();
+  }
+  return nullptr;
+}
+
+std::vector<Partition*> PartitionTable::claim_unstalled() {
+  std::vector<Partition*> claimed;
+  claimed.reserve(ordered_.size());
+  for (const auto& [id, partition] : ordered_) {
+    if (try_claim(*partition)) claimed.push_back(partition.get());
+  }
+  return claimed;
 }
 
 const PartitionTable::Map& PartitionTable::claim_all() {

@@ -27,8 +27,10 @@ class PartitionTable {
   PartitionTable(io::Loop& loop, bool is_shared) : loop_(loop), is_shared_(is_shared) {}
 
   Partition* claim(const TopicIdPartition& id);
-  // The first partition from `id` on, or null.
-  Partition* claim_from(const TopicIdPartition& id);
+  // These two are for periodic work. They skip a partition whose write has stalled on another reactor, since waiting
+  // for it would stop reactor 0 and all partitions that it holds. The first returns null after the last partition.
+  Partition* claim_unstalled_from(const TopicIdPartition& id);
+  std::vector<Partition*> claim_unstalled();
   // This holds up all other reactors until the handler has returned.
   const Map& claim_all();
   bool has_claims() const { return !claimed_.empty(); }
@@ -52,6 +54,8 @@ class PartitionTable {
 
  private:
   Partition* claim(Partition* partition);
+  bool try_claim(Partition& partition);
+  void note_claim(Partition& partition);
   void release_claims();
 
   io::Loop& loop_;

@@ -186,7 +186,7 @@ void Partitions::sync_renamed() {
 void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
                                     TopicIdPartition from) {
   const MonotonicTime until = context_.now().monotonic + max_turn_time;
-  while (Partition* partition = hosted_from(from)) {
+  while (Partition* partition = unstalled_from(from)) {
     visit(*partition);
     from = {partition->id().topic, partition->index() + 1};
     if (context_.now().monotonic < until) continue;

@@ -73,8 +73,9 @@ class Partitions {
   Found find(std::string_view topic, int32_t index);
   Found find(TopicId topic, int32_t index);
   Partition* hosted(const TopicIdPartition& id) { return table_.claim(id); }
-  // The first one from `id` on, or null.
-  Partition* hosted_from(const TopicIdPartition& id) { return table_.claim_from(id); }
+  // For periodic work, which skips a partition whose write has stalled: the first one from `id` on or null, and all.
+  Partition* unstalled_from(const TopicIdPartition& id) { return table_.claim_unstalled_from(id); }
+  std::vector<Partition*> unstalled() { return table_.claim_unstalled(); }
   // For work that comes back from another thread: null when that log is no longer served, and its outcome means
   // nothing.
   Partition* still_with(const LogId& log);
@@ -83,7 +84,7 @@ class Partitions {
   const PartitionTable& table() const { return table_; }
   // Any reactor: `work` runs later on reactor 0, unless the partition is gone or offline by then.
   void post(const Partition& partition, std::function<void(Partition&)> work);
-  // Visits each partition, with turns of the loop in between when it takes long, and then calls `done`.
+  // Visits each unstalled partition, with turns of the loop in between when it takes long, and then calls `done`.
   void for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
                           TopicIdPartition from = {});
   log::LogConfig log_config_of(const Partition& partition) const;

@@ -33,7 +33,7 @@ bool needs_recovery(const Partition& partition, const LogDirectories::Directory&
 }  // namespace
 
 void Partitions::note_offsets(LogDirectories::Directory& directory) {
-  for (const auto& [id, partition] : all()) {
+  for (Partition* partition : unstalled()) {
     auto* log = partition->log();
     if (!log || partition->directory() != directory.path) continue;
     const auto name = partition->topic_partition();
@@ -108,8 +108,8 @@ void Partitions::close(int64_t broker_epoch) {
   }
   work_.clear();
   work_done_ = nullptr;
-  while (const Partition* first = hosted_from({})) {
-    const auto closed = table_.remove(first->id(), false);
+  while (table_.size() > 0) {
+    const auto closed = table_.remove(all().begin()->second->id(), false);
     closed->retire(context_.now().monotonic);
     closed->take_log();
     closed->reopening.reset();

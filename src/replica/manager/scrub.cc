@@ -28,7 +28,7 @@ void Scrub::next_in(Duration delay) {
 
 void Scrub::next() {
   if (stopped_) return;
-  for (; Partition* next = partitions_.hosted_from(at_); at_ = {next->id().topic, next->index() + 1}) {
+  for (; Partition* next = partitions_.unstalled_from(at_); at_ = {next->id().topic, next->index() + 1}) {
     Partition& partition = *next;
     auto begun = partition.offline() ? std::nullopt : partition.log()->begin_scrub(scrub_piece_bytes);
     if (!begun) continue;

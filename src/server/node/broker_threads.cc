@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "server/node/descriptors.h"
 #include "server/node/usable_cpus.h"
 
 namespace castellan::node {
@@ -49,6 +50,7 @@ BrokerThreads::BrokerThreads(net::Reactor& main, const config::ServerConfig& con
       pool_(main, {.size = reactor_count(config),
                    .random_seed =
                        config.values.boolean("castellan.reactors.random.moves") ? std::optional(seed) : std::nullopt,
+                   .descriptor_limit = descriptor_shares().clients,
                    .prepare = std::bind_front(&BrokerThreads::prepare, this)}) {
   for (size_t i = 1; i < pool_.size(); ++i) others_.push_back(std::make_unique<OtherReactor>());
 }
@@ -62,6 +64,7 @@ void BrokerThreads::add_to(broker::Surroundings& surroundings, net::TcpChannelOp
   channel_options_ = std::move(channel);
   surroundings.threads = std::bind_front(&BrokerThreads::worker, this);
   surroundings.balancer = &pool_.balancer();
+  surroundings.reactor_0_busy_since = [&turns = pool_.find(0)->turns()] { return turns.running_since(); };
   for (const auto& other : others_) surroundings.other_reactors.push_back({other.get(), other.get()});
 }
 

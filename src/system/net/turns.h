@@ -10,7 +10,7 @@
 //   turns.run([&] { handle(request); }, [&] { return fmt::format("a {} request", name); });
 //   turns.defer([&] { complete(request); });
 //
-// Owner: Reactor. Thread: the loop's; longest(), stalls(), busy() and busy_so_far() from any.
+// Owner: Reactor. Thread: the loop's; longest(), stalls(), running_since(), busy() and busy_so_far() from any.
 
 #pragma once
 
@@ -71,13 +71,16 @@ class Turns {
   bool should_yield() const { return last_reading_ - turn_begun_ > slice; }
 
   // When the innermost work that is running began, or the last one inside it ended. It saves a look at the clock.
-  MonotonicTime last_reading() const {
-    return {std::chrono::duration_cast<std::chrono::nanoseconds>(last_reading_.time_since_epoch()).count()};
-  }
+  MonotonicTime last_reading() const { return monotonic(last_reading_); }
 
   // Of this minute and the previous one.
   Duration longest() const;
   uint64_t stalls() const { return stalls_.load(std::memory_order_relaxed); }
+  // When the turn that is running began, or never.
+  MonotonicTime running_since() const {
+    const auto since = running_since_.load(std::memory_order_relaxed);
+    return since == Clock::time_point::max() ? MonotonicTime::never() : monotonic(since);
+  }
   // The sum of all turns that have ended.
   Duration busy() const { return busy_.load(std::memory_order_relaxed); }
   // The same with the turn that is running. For a moment it may be too low by that turn.
@@ -89,6 +92,9 @@ class Turns {
     std::atomic<Duration> longest{};
   };
 
+  static MonotonicTime monotonic(Clock::time_point time) {
+    return {std::chrono::duration_cast<std::chrono::nanoseconds>(time.time_since_epoch()).count()};
+  }
   void run_for_a_slice(std::deque<Task>& tasks);
   void end_handler();
   void post_backlog();
