@@ -94,25 +94,26 @@ TEST_F(CompactedRepair, of_a_lost_abort_marker_leaves_its_transaction_aborted) {
 }
 
 TEST_F(CompactedRepair, of_the_first_batch_of_an_epoch_corrects_an_outdated_leader_epoch_cache) {
-  const auto in_epoch = [](int64_t offset, int32_t epoch) {
-    Bytes batch = batch_at(offset);
+  const auto in_epoch = [](int64_t offset, int32_t epoch, std::string_view value = "value") {
+    Bytes batch = batch_at(offset, value);
     record::set_leader_epoch(batch, epoch);
     return batch;
   };
   log_ = bench_.open();
-  for (const Bytes& batch : {in_epoch(0, 0), in_epoch(1, 1), in_epoch(2, 1), in_epoch(3, 4)})
+  for (const Bytes& batch : {in_epoch(0, 0), in_epoch(2, 1), in_epoch(3, 1), in_epoch(4, 4)})
     ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
   const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
   ASSERT_TRUE(file->write_at(2 * batch_at(0).size() - 1, Bytes{0xff}));
   ASSERT_TRUE(bench_.files.replace_file(bench_.path(leader_epochs_name), as_bytes("0\n1\n0 0\n"), ".tmp", true));
   log_ = bench_.open();
-  ASSERT_EQ(log_->leader_epochs().epoch_for_offset(1), 0);
+  ASSERT_EQ(log_->leader_epochs().epoch_for_offset(2), 0);
 
   const auto task = *log_->begin_repair(log_->damaged_ranges().at(0), WallTime{1000});
-  ASSERT_TRUE(task->scan() && task->add(in_epoch(1, 1), false) && task->finish() && log_->close() && task->install());
-  bench_.options = {.clean_shutdown = true, .recovery_point = 4, .high_watermark = 4, .now = WallTime{1000}};
+  ASSERT_TRUE(task->scan() && task->add(joined({in_epoch(2, 1, "v"), in_epoch(3, 1)}), false));
+  ASSERT_TRUE(task->finish() && log_->close() && task->install());
+  bench_.options = {.clean_shutdown = true, .recovery_point = 5, .high_watermark = 5, .now = WallTime{1000}};
   log_ = bench_.open();
-  EXPECT_EQ(log_->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 1}, {4, 3}}));
+  EXPECT_EQ(log_->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 2}, {4, 4}}));
 }
 
 }  // namespace compacted_repair_test

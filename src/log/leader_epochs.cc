@@ -36,6 +36,14 @@ bool LeaderEpochCache::assign(int32_t epoch, int64_t start_offset) {
   return true;
 }
 
+void LeaderEpochCache::insert(EpochEntry entry) {
+  if (epoch_for_offset(entry.start_offset) >= entry.epoch) return;
+  const std::vector later(std::ranges::upper_bound(entries_, entry.epoch, {}, &EpochEntry::epoch), entries_.end());
+  entries_.resize(entries_.size() - later.size());
+  assign(entry.epoch, entry.start_offset);
+  entries_.insert(entries_.end(), later.begin(), later.end());
+}
+
 bool LeaderEpochCache::truncate_from_end(int64_t end_offset) {
   const size_t before = entries_.size();
   while (!entries_.empty() && entries_.back().start_offset >= end_offset) entries_.pop_back();

@@ -44,6 +44,7 @@ class LeaderEpochCache {
   bool assign(int32_t epoch, int64_t start_offset);  // removes entries that it contradicts
   bool truncate_from_end(int64_t end_offset);        // entries that start at or beyond go
   bool truncate_from_start(int64_t start_offset);    // the one that covers start_offset starts there
+  void insert(EpochEntry entry);                     // as assign, but later epochs stay
   void clear() { entries_.clear(); }
 
   // Replaces the checkpoint file; on disk when it returns, unless `sync` is false. Garbage in it is CORRUPT_MESSAGE, an absent file an empty cache.

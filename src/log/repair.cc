@@ -198,7 +198,10 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
   TRY_VOID(write(batch.bytes()));
   next_offset_ = batch.next_offset();
   has_transactions_ |= batch.is_transactional();
-  has_unknown_epoch_ |= batch.leader_epoch() > epoch.value_or(record::no_leader_epoch);
+  if (batch.leader_epoch() > epoch.value_or(record::no_leader_epoch)) {
+    found_epochs_.push_back({batch.leader_epoch(), std::max(batch.base_offset(), log_start_offset_)});
+    epochs_.insert(found_epochs_.back());
+  }
   if (batch.has_producer_id() && !batch.is_transactional() && batch.max_timestamp() > producers_expire_before_) {
     const auto known = last_offsets_.find(batch.producer_id());
     has_unknown_sequences_ |= known == last_offsets_.end() || known->second < batch.last_offset();
@@ -301,14 +304,26 @@ Result<void> RepairTask::finish() {
   return files_->set_modified_ms(copy_->path(), modified_ms_);
 }
 
+// The cache was completed from the log while these batches were unreadable. Recovery rebuilds an empty or corrupt one.
+Result<void> RepairTask::store_found_epochs() {
+  if (found_epochs_.empty()) return {};
+  const std::string path = io::join(directory_, leader_epochs_name);
+  auto cache = LeaderEpochCache::read(*files_, path);
+  if (!cache && cache.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(std::move(cache).error());
+  if (!cache || cache->entries().empty()) return {};
+  for (const EpochEntry& entry : found_epochs_) cache->insert(entry);
+  return cache->write(*files_, path, true);
+}
+
 Result<void> RepairTask::install() {
   source_.reset();
+  TRY_VOID(store_found_epochs());
   // A recovery that passed over the damage has missed these batches, and has taken later transactions for others.
   const auto path_of = [this](std::string_view suffix) {
     return io::join(directory_, segment_file_name(base_offset_, suffix));
   };
   // But a scan that misses a commit marker would reopen a transaction that the log knows to have ended.
-  const bool is_whole = (has_transactions_ || has_unknown_sequences_ || has_unknown_epoch_) && !lacks_offsets_;
+  const bool is_whole = (has_transactions_ || has_unknown_sequences_) && !lacks_offsets_;
   if (is_whole || has_unindexed_abort_ || (has_transactions_ && has_open_transaction_))
     TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
   // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.

@@ -73,6 +73,7 @@ class RepairTask {
   Result<std::optional<record::BatchView>> find_original(BytesView batches) const;
   Result<void> restore_abort_markers(int64_t end);
   Result<void> end_range();
+  Result<void> store_found_epochs();
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
@@ -105,13 +106,13 @@ class RepairTask {
   bool may_lack_tombstones_ = false;    // or markers: the cleaner has had the time to remove later ones
   uint64_t taken_bytes_ = 0;            // of that range, without markers
   bool has_unknown_sequences_ = false;  // a producer's last batch is among those that were taken
-  bool has_unknown_epoch_ = false;      // the leader epoch cache was rebuilt without a batch that was taken
   bool lacks_offsets_ = false;          // compaction has removed them, or they were given up
   bool has_open_transaction_ = false;   // by the log, since before this segment's end
   bool may_have_gaps_ = false;          // the log is compacted, or was
   bool ends_in_gap_ = false;
   bool gap_confirmed_ = false;
   std::vector<DamagedRange> remaining_;
+  std::vector<EpochEntry> found_epochs_;  // of batches that were taken, where the cache had an older epoch
 };
 
 }  // namespace castellan::log
