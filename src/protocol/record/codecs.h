@@ -21,7 +21,7 @@ Result<size_t> gzip_header_size(BytesView input);
 size_t gzip_claimed_size(BytesView input);
 
 std::unique_ptr<Decompressor> make_gzip_decompressor(BytesView input);
-std::unique_ptr<Decompressor> make_strict_gzip_decompressor(BytesView input);
+std::unique_ptr<Decompressor> make_strict_gzip_decompressor(BytesView input, bool limits_blocks);
 std::unique_ptr<Compressor> make_gzip_compressor(int level);
 std::unique_ptr<Decompressor> make_snappy_decompressor(BytesView input);
 std::unique_ptr<Compressor> make_snappy_compressor();

@@ -15,6 +15,7 @@
 #include "common/base/check.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/reader.h"
+#include "protocol/record/strict.h"
 #include "protocol/record/validate.h"
 
 namespace castellan::record {
@@ -24,8 +25,8 @@ class ProduceValidator {
   enum class Progress : uint8_t {
     done,
     more,
-    large_record,  // the next record alone costs more than max_step_cost: only an unlimited step takes it
-    over_limit,    // the next record would pass the cost limit: no step takes it before the limit is raised
+    large_record,  // the next record alone may cost more than max_step_cost: only an unlimited step takes it
+    over_limit,    // the next record would pass the cost limit: every step says so until the limit is raised
   };
   // Costs are in bytes to decompress, of which a megabyte takes about a millisecond.
   static constexpr size_t unlimited = SIZE_MAX;
@@ -67,6 +68,7 @@ class ProduceValidator {
   size_t cost_ = 0;
   size_t cost_limit_ = unlimited;
   size_t needed_cost_ = 0;
+  SmallBlocks small_blocks_ = SmallBlocks::limited;
   std::span<uint8_t> batch_;
   std::optional<RecordReader> reader_;
   std::optional<BatchBuilder> builder_;

@@ -57,6 +57,27 @@ TEST(ProduceValidator, no_step_passes_the_cost_limit) {
   EXPECT_TRUE(validator.take_result());
 }
 
+TEST(ProduceValidator, headers_count_towards_the_limit_of_decompressed_bytes) {
+  const Bytes value(32 << 20);
+  const std::array headers{Header{"h", value}};
+  BatchBuilder builder({.compression = Compression::zstd, .level = 1});
+  for (int i = 0; i < 65; ++i) builder.append(now.milliseconds, std::nullopt, std::nullopt, headers);
+  Bytes batch = builder.finish();
+  const auto result = validate_produce(batch, {}, now);
+  ASSERT_FALSE(result);
+  EXPECT_TRUE(result.error().error.message.contains("when they are decompressed")) << result.error().error.message;
+}
+
+TEST(ProduceValidator, headers_may_lie_across_the_windows_of_the_decompressor) {
+  const Bytes value(200);
+  std::vector<Header> headers(1'000'000);
+  for (size_t i = 0; i < headers.size(); i += 77) headers[i] = {"key", value};
+  BatchBuilder builder({.compression = Compression::zstd});
+  for (int i = 0; i < 2; ++i) builder.append(now.milliseconds, std::nullopt, std::nullopt, headers);
+  Bytes batch = builder.finish();
+  EXPECT_TRUE(validate_produce(batch, {}, now));
+}
+
 TEST(ProduceValidator, a_cancelled_validation_never_succeeds) {
   for (const Compression source : {Compression::none, Compression::zstd}) {
     const ProduceRules rules{.compression = Compression::zstd, .max_message_bytes = 4 << 20};

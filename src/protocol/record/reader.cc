@@ -3,6 +3,8 @@
 
 #include "protocol/record/reader.h"
 
+#include <utility>
+
 #include "common/base/saturating.h"
 #include "common/base/varint.h"
 
@@ -27,6 +29,35 @@ std::unique_ptr<Decompressor> usual_decompressor(BatchView batch) {
   if (batch.codec_number() == 0 || batch.codec_number() > static_cast<int>(Compression::zstd)) return nullptr;
   return make_decompressor(batch.compression(), batch.payload());
 }
+
+// Reads bytes that are in memory. False for whatever is unusual or wrong.
+struct Cursor {
+  bool number(int32_t& value) {
+    uint32_t raw = 0;
+    for (int shift = 0; shift < 28 && at < end; shift += 7) {
+      const uint8_t byte = *at++;
+      raw |= (byte & 0x7fU) << shift;
+      if (byte < 0x80) {
+        value = static_cast<int32_t>(unzigzag(raw));
+        return true;
+      }
+    }
+    return false;
+  }
+  bool field(int32_t& bytes) {
+    if (!number(bytes) || bytes > end - at) return false;
+    bytes = std::max(bytes, -1);
+    at += std::max(bytes, 0);
+    return true;
+  }
+  bool header() {
+    int32_t bytes = 0;
+    return field(bytes) && bytes >= 0 && field(bytes);
+  }
+
+  const uint8_t* at;
+  const uint8_t* end;
+};
 
 }  // namespace
 
@@ -141,45 +172,41 @@ void RecordReader::place(Record& record, int32_t offset_delta, int64_t timestamp
 }
 
 bool RecordReader::take_at_hand(Record& record, size_t size) {
-  const uint8_t* at = at_ + 1;  // behind the attributes
-  const uint8_t* const end = at_ + size;
-  const auto number = [&at, end](int32_t& value) {
-    uint32_t raw = 0;
-    for (int shift = 0; shift < 28 && at < end; shift += 7) {
-      const uint8_t byte = *at++;
-      raw |= (byte & 0x7fU) << shift;
-      if (byte < 0x80) {
-        value = static_cast<int32_t>(unzigzag(raw));
-        return true;
-      }
-    }
-    return false;
-  };
-  const auto field = [&](int32_t& bytes) {
-    if (!number(bytes) || bytes > end - at) return false;
-    bytes = std::max(bytes, -1);
-    at += std::max(bytes, 0);
-    return true;
-  };
+  Cursor cursor{at_ + 1, at_ + size};  // behind the attributes
   const auto view = [&](int32_t bytes) {
-    return bytes < 0 || detail_ == Detail::sizes ? std::nullopt : std::optional(BytesView(at - bytes, static_cast<size_t>(bytes)));
+    return bytes < 0 || detail_ == Detail::sizes ? std::nullopt : std::optional(BytesView(cursor.at - bytes, static_cast<size_t>(bytes)));
   };
   int32_t timestamp_delta = 0, offset_delta = 0;
-  if (!number(timestamp_delta) || !number(offset_delta)) return false;
-  if (!field(record.key_size)) return false;
+  if (!cursor.number(timestamp_delta) || !cursor.number(offset_delta)) return false;
+  if (!cursor.field(record.key_size)) return false;
   record.key = view(record.key_size);
-  if (!field(record.value_size)) return false;
+  if (!cursor.field(record.value_size)) return false;
   record.value = view(record.value_size);
-  if (!number(record.header_count) || record.header_count < 0) return false;
-  const uint8_t* const headers_begin = at;
-  for (int32_t i = 0, bytes = 0; i < record.header_count; ++i) {
-    if (!field(bytes) || bytes < 0 || !field(bytes)) return false;
+  if (!cursor.number(record.header_count) || record.header_count < 0) return false;
+  const uint8_t* const headers_begin = cursor.at;
+  for (int32_t i = 0; i < record.header_count; ++i) {
+    if (!cursor.header()) return false;
   }
-  if (at != end) return false;
-  record.header_bytes = detail_ == Detail::whole ? BytesView(headers_begin, at) : BytesView{};
+  if (cursor.at != cursor.end) return false;
+  record.header_bytes = detail_ == Detail::whole ? BytesView(headers_begin, cursor.at) : BytesView{};
   place(record, offset_delta, timestamp_delta);
-  at_ = at;
+  at_ = cursor.at;
   return true;
+}
+
+Result<void> RecordReader::skip_headers(int64_t count, size_t& left) {
+  while (count > 0) {
+    // A record may have millions, and those in the window must cost no more than their decompression.
+    const uint8_t* good = at_;
+    for (Cursor cursor{at_, at_ + std::min(left, static_cast<size_t>(end_ - at_))}; count > 0 && cursor.header(); --count) good = cursor.at;
+    left -= static_cast<size_t>(good - std::exchange(at_, good));
+    if (count-- == 0) break;
+    int32_t length = 0;
+    TRY_VOID(field(left, length, nullptr, "header key"));
+    if (length < 0) return invalid("invalid negative header key size");
+    TRY_VOID(field(left, length, nullptr, "header value"));
+  }
+  return {};
 }
 
 Result<size_t> RecordReader::next_size() {
@@ -227,12 +254,7 @@ Result<bool> RecordReader::next(Record& record) {
     return invalid("found invalid number of record headers: {}, more than the {} bytes left", header_count, left);
   record.header_count = static_cast<int32_t>(header_count);
   const uint8_t* headers_begin = at_;
-  for (int64_t i = 0; i < header_count; ++i) {
-    int32_t length = 0;
-    TRY_VOID(field(left, length, nullptr, "header key"));
-    if (length < 0) return invalid("invalid negative header key size");
-    TRY_VOID(field(left, length, nullptr, "header value"));
-  }
+  TRY_VOID(skip_headers(header_count, left));
   record.header_bytes = detail_ == Detail::whole ? BytesView(headers_begin, at_) : BytesView{};
   if (left != 0) return invalid("invalid record size: expected to read {} bytes, but {} of them are left over", size, left);
   --left_;

@@ -75,6 +75,7 @@ class RecordReader {
   // A record that lies in the window as a whole and is as it should be, which nearly all are. False, and nothing taken, for any
   // other: next() goes through that step by step and says what is wrong.
   bool take_at_hand(Record& record, size_t size);
+  Result<void> skip_headers(int64_t count, size_t& left);
   void place(Record& record, int32_t offset_delta, int64_t timestamp_delta) const;
   Result<int64_t> number(bool wide, size_t& left);
   Result<void> field(size_t& left, int32_t& size, std::optional<BytesView>* view, const char* what);

@@ -34,11 +34,13 @@ Result<void> check_lz4_framing(BytesView input) {
   constexpr uint32_t uncompressed = 1U << 31, empty_compressed = 1;
   if (input.size() <= 4) return {};
   const uint8_t flags = input[4];
+  bool has_ended = false;
   for (size_t at = flags & has_content_size ? 15 : 7; at + 4 <= input.size();) {
     const uint32_t block = load_little_endian32(&input[at]);
     if (block == 0) break;
-    if (block == uncompressed || block == empty_compressed)
+    if (block == empty_compressed || (has_ended && block != uncompressed))
       return broken_stream("lz4", "it has an empty block, which Java clients cannot read");
+    has_ended = block == uncompressed;
     at += size_t{block & ~uncompressed} + (flags & has_block_checksums ? 8 : 4);
   }
   return {};
@@ -67,8 +69,9 @@ Result<void> check_framing(Compression codec, BytesView input) {
   return {};
 }
 
-std::unique_ptr<Decompressor> make_strict_decompressor(Compression codec, BytesView input) {
-  return codec == Compression::gzip ? make_strict_gzip_decompressor(input) : make_decompressor(codec, input);
+std::unique_ptr<Decompressor> make_strict_decompressor(Compression codec, BytesView input, SmallBlocks small_blocks) {
+  return codec == Compression::gzip ? make_strict_gzip_decompressor(input, small_blocks == SmallBlocks::limited)
+                                    : make_decompressor(codec, input);
 }
 
 }  // namespace castellan::record

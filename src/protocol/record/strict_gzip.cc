@@ -38,7 +38,7 @@ class DeflateHistory {
 
 class StrictGzipDecompressor final : public Decompressor {
  public:
-  explicit StrictGzipDecompressor(BytesView input) : input_(input) {}
+  StrictGzipDecompressor(BytesView input, bool limits_blocks) : input_(input), limits_blocks_(limits_blocks) {}
   StrictGzipDecompressor(const StrictGzipDecompressor&) = delete;
   StrictGzipDecompressor& operator=(const StrictGzipDecompressor&) = delete;
   ~StrictGzipDecompressor() override {
@@ -54,6 +54,11 @@ class StrictGzipDecompressor final : public Decompressor {
       if (size > 0) crc_ = crc32_gzip_refl(crc_, &out[filled], size);
       member_size_ += size;
       filled += size;
+      total_size_ += size;
+      // An empty block with codes of its own takes as long as a kilobyte of output.
+      constexpr size_t free_blocks = 256, min_average_block_size = 1 << 10;
+      if (limits_blocks_ && all_blocks_ > free_blocks + total_size_ / min_average_block_size)
+        return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the gzip stream has too many small blocks");
     }
     return filled;
   }
@@ -100,6 +105,7 @@ class StrictGzipDecompressor final : public Decompressor {
     constexpr size_t free_blocks = 8, min_average_block_bits = 8 << 10;
     const DeflateBlock block = classify_deflate_block(input_, position_);
     is_final_block_ = block.is_final;
+    ++all_blocks_;
     if (!block.is_regular || ++blocks_ > free_blocks + position_ / min_average_block_bits) {
       begin_zlib();
       return 0;
@@ -171,11 +177,13 @@ class StrictGzipDecompressor final : public Decompressor {
   Result<size_t> run_zlib(std::span<uint8_t> out) {
     zlib_->next_out = out.data();
     zlib_->avail_out = static_cast<uInt>(out.size());
-    const int status = inflate(&*zlib_, Z_NO_FLUSH);
+    const int status = inflate(&*zlib_, Z_BLOCK);
+    const bool has_ended_block = zlib_->data_type & 128;
+    all_blocks_ += has_ended_block;
     if (status == Z_STREAM_END) {
       position_ = (input_.size() - zlib_->avail_in) * 8;
       next_ = Next::trailer;
-    } else if (status != Z_OK) {
+    } else if (status != Z_OK && !(status == Z_BUF_ERROR && has_ended_block)) {  // its end may take no new input
       return broken_stream("gzip", zlib_->msg ? zlib_->msg : "it ends early");
     }
     return out.size() - zlib_->avail_out;
@@ -184,6 +192,9 @@ class StrictGzipDecompressor final : public Decompressor {
   BytesView whole_bytes_left() const { return input_.subspan((position_ + 7) / 8); }
 
   BytesView input_;
+  bool limits_blocks_;
+  size_t all_blocks_ = 0;
+  size_t total_size_ = 0;
   size_t position_ = 0;  // in bits; it is not advanced while a library is inside a block
   Next next_ = Next::member;
   bool is_final_block_ = false;
@@ -198,8 +209,8 @@ class StrictGzipDecompressor final : public Decompressor {
 
 }  // namespace
 
-std::unique_ptr<Decompressor> make_strict_gzip_decompressor(BytesView input) {
-  return std::make_unique<StrictGzipDecompressor>(input);
+std::unique_ptr<Decompressor> make_strict_gzip_decompressor(BytesView input, bool limits_blocks) {
+  return std::make_unique<StrictGzipDecompressor>(input, limits_blocks);
 }
 
 }  // namespace castellan::record

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/record/builder.h"
+#include "protocol/record/produce_validator.h"
 #include "protocol/record/test_deflate.h"
 #include "protocol/record/validate.h"
 
@@ -56,6 +57,30 @@ TEST(StrictValidation, gzip_with_an_incomplete_code) {
   expect_verdict(Compression::gzip, after_empty_member({.distances = {{0, 2}}}), "invalid distances set");
 }
 
+TEST(StrictValidation, gzip_with_many_empty_blocks_or_members_is_charged_and_waits_for_an_unlimited_step) {
+  using Progress = ProduceValidator::Progress;
+  TestGzipMember member;
+  for (int i = 0; i < 1000; ++i) member.dynamic(false).end_block();
+  const Bytes blocks = member.stored(true, 0).finish(), empty = compress(Compression::gzip, {});
+  Bytes members;
+  for (int i = 0; i < 1000; ++i) members.insert(members.end(), empty.begin(), empty.end());
+  const ProduceRules rules;
+  for (const Bytes& start : {blocks, members}) {
+    Bytes batch = batch_with(Compression::gzip, joined({start, compress(Compression::gzip, record_bytes())}));
+    ProduceValidator validator(batch, rules, now);
+    validator.set_cost_limit(1 << 20);
+    EXPECT_EQ(validator.step(10'000), Progress::over_limit);
+    validator.set_cost_limit(validator.needed_cost());  // for the blocks, but not for the record
+    EXPECT_EQ(validator.step(10'000), Progress::large_record);
+    EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::over_limit);
+    EXPECT_EQ(validator.step(10'000), Progress::over_limit);
+    validator.set_cost_limit(ProduceValidator::unlimited);
+    EXPECT_EQ(validator.step(10'000), Progress::large_record);
+    EXPECT_EQ(validator.step(ProduceValidator::unlimited), Progress::done);
+    EXPECT_TRUE(validator.take_result());
+  }
+}
+
 TEST(StrictValidation, snappy_with_an_old_or_truncated_header) {
   const Bytes good = compress(Compression::snappy, record_bytes());
   const BytesView header = BytesView(good).first(16);
@@ -76,6 +101,8 @@ TEST(StrictValidation, lz4_with_an_empty_block) {
   expect_verdict(Compression::lz4, after_first_byte({}), "");
   expect_verdict(Compression::lz4, after_first_byte({0, 0, 0, 0x80}), "empty block");
   expect_verdict(Compression::lz4, after_first_byte({1, 0, 0, 0, 0}), "empty block");
+  expect_verdict(Compression::lz4, joined({BytesView(good).first(good.size() - 4), Bytes{0, 0, 0, 0x80}, Bytes(4)}),
+                 "");
 }
 
 TEST(StrictValidation, zstd_with_a_window_above_128_mib) {

@@ -22,6 +22,7 @@ using Inspection = ProduceValidator::Inspection;
 // In the time that decompressing a byte takes.
 constexpr size_t record_cost = 24;
 constexpr size_t compression_cost = 16;
+constexpr size_t small_blocks_cost = 128;  // per compressed byte
 
 template <class... Args>
 std::unexpected<ProduceFailure> refuse(ErrorCode code, fmt::format_string<Args...> format, Args&&... args) {
@@ -146,7 +147,7 @@ void ProduceValidator::begin_pass(bool rebuilds) {
     auto compressor = options.compression == Compression::none ? nullptr : make_compressor(options.compression, options.level);
     builder_.emplace(options, cancellable(std::move(compressor), cancelled_), Bytes());
   }
-  auto decompressor = batch.compression() == Compression::none ? nullptr : make_strict_decompressor(batch.compression(), batch.payload());
+  auto decompressor = batch.compression() == Compression::none ? nullptr : make_strict_decompressor(batch.compression(), batch.payload(), small_blocks_);
   reader_.emplace(batch, cancellable(std::move(decompressor), cancelled_), rebuilds ? Detail::whole : Detail::sizes);
   inspection_ = {};
 }
@@ -156,7 +157,11 @@ ProduceValidator::Progress ProduceValidator::step(size_t budget) {
     auto progress = inspect(budget);
     if (cancelled_ && *cancelled_) progress = validation_cancelled();  // the builder may have lost bytes
     if (progress && *progress != Progress::done) return *progress;
-    if (!progress) {
+    if (!progress && progress.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
+      small_blocks_ = SmallBlocks::allowed;
+      cost_ += batch_.size() * small_blocks_cost;
+      begin_pass(builder_.has_value());
+    } else if (!progress) {
       result_ = refuse(std::move(progress).error(), rules_);
     } else if (!inspection_.errors.empty()) {
       result_ = rejected(std::move(inspection_));
@@ -176,6 +181,11 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
   const BatchView batch(batch_);
   const size_t byte_cost = builder_ ? compression_cost : batch.compression() == Compression::none ? 0 : 1;
   const bool is_limited = budget != unlimited;
+  if (small_blocks_ == SmallBlocks::allowed) {
+    needed_cost_ = std::max(needed_cost_, cost_);  // an unlimited step may have stopped at a record
+    if (needed_cost_ > cost_limit_) return Progress::over_limit;
+    if (is_limited) return Progress::large_record;
+  }
   Record record;
   for (const size_t cost_before = cost_;; ++inspection_.records) {
     if (cost_ - cost_before > budget) return Progress::more;
@@ -192,7 +202,7 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
     if (size > rules_.max_decompressed_bytes)
       return fail(ErrorCode::MESSAGE_TOO_LARGE, "record {} has {} bytes when it is decompressed, max.decompressed.message.bytes allows {}", index, size,
                   rules_.max_decompressed_bytes);
-    inspection_.decompressed += size + 16;
+    inspection_.decompressed += static_cast<int64_t>(next_size) + 8;
     if (inspection_.decompressed > decompressed_limit)
       return fail(ErrorCode::MESSAGE_TOO_LARGE, "the records are more than {} bytes when they are decompressed", decompressed_limit);
     check_record(batch, record, index, rules_, now_, inspection_);
