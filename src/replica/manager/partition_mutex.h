@@ -49,6 +49,7 @@ class PartitionMutex {
   bool held_elsewhere() const { return held_elsewhere_; }
 
   bool claimed = false;  // by reactor 0 until the end of its handler
+  bool skipped = false;  // by reactor 0's periodic work, and not claimed since
 
  private:
   // It spins briefly before it sleeps, because a small append is shorter than a sleep and a wake-up.

@@ -15,15 +15,17 @@ Partition* PartitionTable::claim(Partition* partition) {
 }
 
 bool PartitionTable::try_claim(Partition& partition) {
-  constexpr std::chrono::milliseconds stall{100};
+  // Reactor 0 holds other partitions meanwhile, so it waits long only once for each stall.
+  constexpr std::chrono::milliseconds stall{100}, known_stall{2};
   if (!is_shared_ || partition.mutex.claimed) return true;
-  if (!partition.mutex.try_lock_for(stall)) return false;
+  if (!partition.mutex.try_lock_for(std::exchange(partition.mutex.skipped, true) ? known_stall : stall)) return false;
   note_claim(partition);
   return true;
 }
 
 void PartitionTable::note_claim(Partition& partition) {
   partition.mutex.claimed = true;
+  partition.mutex.skipped = false;
   claimed_.push_back(&partition);
   if (claimed_.size() == 1) loop_.after_handler([this] { release_claims(); });
 }

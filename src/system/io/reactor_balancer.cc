@@ -4,6 +4,7 @@
 #include "system/io/reactor_balancer.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace castellan::io {
@@ -65,6 +66,7 @@ void ReactorBalancer::measure(MonotonicTime now) {
     const Duration before = std::exchange(load.busy_time, reactors_.busy_time(i));
     load.expected = load.measured = std::clamp(share_of(load.busy_time - before, elapsed), 0.0, 1.0);
     load.users = 0.75 * load.users + 0.25 * share_of(std::exchange(load.user_time, {}), elapsed);
+    load.is_stalled = now - std::min(now, reactors_.running_since(i)) > window / 2;
     total += load.measured;
   }
   if (total > quiet_load) last_busy_ = now;
@@ -77,9 +79,11 @@ size_t ReactorBalancer::choose(size_t from, double share, MonotonicTime now) con
   if (own.measured < busy_load || (from != 0 && own.users < 1.5)) return from;
   // Among reactors that never sleep, only the number of users tells which has the shortest queue.
   const auto pressure = [](const Load& load) {
+    if (load.is_stalled) return std::numeric_limits<double>::infinity();  // its users report nothing
     return load.measured < saturated_load ? load.expected : 1 + load.users;
   };
   const auto least = std::ranges::min_element(loads_, {}, pressure);
+  if (least->is_stalled) return from;
   const bool gains = least->measured < saturated_load ? least->expected + share + min_gain < own.expected
                                                       : own.users > 1.1 * least->users + 1.5;
   return gains ? static_cast<size_t>(least - loads_.begin()) : from;

@@ -27,6 +27,8 @@ class Reactors {
   virtual ~Reactors() = default;
   // In total, with the turn that is running. Zero if it has not started.
   virtual Duration busy_time(size_t reactor) = 0;
+  // When the turn that is running began.
+  virtual MonotonicTime running_since(size_t /*reactor*/) { return MonotonicTime::never(); }
   // May be called again. False if the system has no thread or descriptor for it.
   virtual bool start(size_t reactor) = 0;
 };
@@ -57,6 +59,7 @@ class ReactorBalancer {
     double expected = 0;  // the same after the moves since then
     double users = 0;     // connections and fetchers with work, averaged over time
     Duration user_time{};
+    bool is_stalled = false;  // in one turn for half a window
   };
 
   bool review(Placement& placement, MonotonicTime now);

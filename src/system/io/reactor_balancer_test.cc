@@ -15,6 +15,7 @@ struct World : Reactors {
   explicit World(size_t reactors) : busy(reactors), balancer(*this, reactors) {}
 
   Duration busy_time(size_t reactor) override { return busy[reactor]; }
+  MonotonicTime running_since(size_t reactor) override { return reactor == stalled ? MonotonicTime{} : now; }
   bool start(size_t reactor) override {
     if (can_start) started.insert(reactor);
     return can_start;
@@ -34,6 +35,7 @@ struct World : Reactors {
         user.placement.work += work;
         busy[user.placement.reactor] += work;
       }
+      if (stalled) busy[*stalled] += ReactorBalancer::window;
       now = now + ReactorBalancer::window;
       for (User& user : users) moves += balancer.place(user.placement, now);
     }
@@ -54,6 +56,7 @@ struct World : Reactors {
   std::vector<User> users;
   std::set<size_t> started;
   MonotonicTime now;
+  std::optional<size_t> stalled;
   bool can_start = true;
   int moves = 0;
 };
@@ -103,6 +106,15 @@ TEST(ReactorBalancer, all_return_to_reactor_0_when_the_node_is_quiet) {
   EXPECT_LT(world.spread()[0], 8);
   world.run(30);
   EXPECT_EQ(world.spread()[0], 8);
+}
+
+TEST(ReactorBalancer, nothing_moves_to_a_stalled_reactor) {
+  World world(3);
+  world.stalled = 1;
+  world.add(12, 1);
+  world.run(50);
+  EXPECT_EQ(world.spread()[1], 0);
+  EXPECT_NEAR(world.spread()[2], 6, 2);
 }
 
 TEST(ReactorBalancer, nothing_moves_to_a_reactor_that_cannot_start) {

@@ -44,6 +44,11 @@ Duration ReactorPool::busy_time(size_t index) {
   return reactor ? reactor->turns().busy_so_far() : Duration::zero();
 }
 
+MonotonicTime ReactorPool::running_since(size_t index) {
+  Reactor* reactor = find(index);
+  return reactor ? reactor->turns().running_since() : MonotonicTime::never();
+}
+
 bool ReactorPool::start(size_t index) {
   const std::lock_guard lock(mutex_);
   Slot& slot = slots_[index];

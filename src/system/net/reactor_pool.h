@@ -48,6 +48,7 @@ class ReactorPool final : private io::Reactors {
   };
 
   Duration busy_time(size_t index) override;
+  MonotonicTime running_since(size_t index) override;
   bool start(size_t index) override;
 
   Options options_;
