@@ -226,6 +226,24 @@ TEST(Reactors, a_fetch_at_the_limit_of_open_files_reads_again_when_reactor_0_has
   EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*request)).size(), 1U);
 }
 
+TEST(Reactors, a_waiting_fetch_may_meet_the_limit_of_open_files_again) {
+  TwoReactors test;
+  refuse_opens(test, "t", 1);
+  auto large = fetch("t", 0, 0);
+  large.min_bytes = 1 << 20;
+  large.max_wait_ms = 500;
+  const auto request = test.begin(large, 12);
+  test.settle();
+  ASSERT_FALSE(request->answered());
+  test.write(batch_of({"a"}));
+  test.settle();
+  refuse_opens(test, "t", 1);
+  test.pass(milliseconds(1000));
+  test.broker->tick(1);
+  test.settle();
+  EXPECT_EQ(values_of(test.read<wire::FetchResponse>(*request)).size(), 2U);
+}
+
 TEST(Reactors, a_fetch_without_descriptors_gets_an_error_only_if_it_has_no_records) {
   for (const int64_t offset : {0, 1}) {
     TwoReactors test;

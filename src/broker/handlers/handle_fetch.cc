@@ -122,6 +122,7 @@ class WaitingFetch : public store::Waiting {
       wait_for_files();
       return std::nullopt;
     }
+    limits_.files_released &= !result.cold.empty();  // a later wake-up may meet the limit again
     if (result.cold.empty()) return result;
     warming_ = true;
     store::warm_then(processor_.context(), std::move(result.cold),
