@@ -149,12 +149,13 @@ Result<void> Fetcher::advance_log_start(Partition& partition, int64_t leader_log
 }
 
 Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
-  if (leader.end_offset < 0) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "it says that the logs part, but not where");
+  if (leader.end_offset < 0)
+    return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "it reports a diverging epoch without an offset");
   log::Log& log = *partition.log();
   const int64_t end = log.log_end_offset();
   const int64_t to = truncation_offset(log.leader_epochs(), end, leader);
-  spdlog::info("{}: the log parts from that of broker {} at the end of epoch {}: cut from offset {} to {}",
-               partition.name(), leader_, leader.epoch, end, to);
+  spdlog::info("{}: the log diverges from leader {} after epoch {}. Truncating to offset {} removes {} offsets",
+               partition.name(), leader_, leader.epoch, to, std::max<int64_t>(end - to, 0));
   if (to < log.high_watermark()) {
     context_.lines.complain(fmt::format("{}: offsets {} to {} were committed here and are not in the log of leader {}",
                                         partition.name(), to, log.high_watermark() - 1, leader_));
