@@ -78,7 +78,11 @@ void BrokerReactors::handle(broker::Broker& broker, broker::RequestPtr request, 
   }
   if (request->reactor == 0) return broker.handle(std::move(request));
   Other& other = *others_[request->reactor - 1];
-  other.post([&broker, request = std::move(request)] { broker.handle(request); });
+  other.post([this, &broker, request = std::move(request)] {
+    const auto suspended = std::exchange(api_in_handler_, static_cast<int16_t>(request->start().api->key));
+    broker.handle(request);
+    api_in_handler_ = suspended;
+  });
 }
 
 bool BrokerReactors::have_work() const {

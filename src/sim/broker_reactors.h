@@ -35,6 +35,8 @@ class BrokerReactors final : private io::Reactors {
   size_t count() const { return others_.size() + 1; }
   // Handles the request on the reactor of `placement`, which may change first. On reactor 0 that is at once.
   void handle(broker::Broker& broker, broker::RequestPtr request, io::Placement& placement);
+  // Of the request that a reactor other than reactor 0 has just begun to handle.
+  std::optional<int16_t> api_in_handler() const { return api_in_handler_; }
   // Whether a reactor other than reactor 0 has a task queued.
   bool have_work() const;
   void hold_until(size_t reactor, MonotonicTime time);
@@ -57,6 +59,7 @@ class BrokerReactors final : private io::Reactors {
   Owner owner_;
   std::vector<std::shared_ptr<Other>> others_;
   io::ReactorBalancer balancer_;
+  std::optional<int16_t> api_in_handler_;
   std::vector<std::function<void()>> after_handler_;
 };
 

@@ -36,7 +36,7 @@ uint64_t seed_on_page(const PlantedFault& fault) {
 bool may_find(Fault fault, uint64_t seed) {
   using enum cluster::Disturbance;
   using cluster::Ending;
-  const cluster::Plan plan = cluster::make_plan(seed, {});
+  const cluster::Plan plan = cluster::make_plan(seed, {}, 3);
   const bool shortage = plan.has(full_disk) || plan.has(descriptor_limit);
   switch (fault) {
     case Fault::failed_append_kept: return plan.has(full_disk) && plan.index_interval_bytes == 1 && plan.high_rate;
@@ -55,8 +55,8 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::silence_taken_for_pause: return plan.has(controller_pause) && (plan.slow_timers || plan.has(pause));
     case Fault::join_protocol_unchecked: return plan.classic_members >= 3;
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
-    case Fault::leader_checked_early: return plan.preemption > 0.05 && plan.max_preemption_ms > 1 && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
-    case Fault::transaction_checked_early: return plan.preemption > 0.05 && plan.max_preemption_ms > 1 && plan.transactions;
+    case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
+    case Fault::transaction_checked_early: return plan.races_produce() && plan.transactions;
     default: return true;
   }
 }

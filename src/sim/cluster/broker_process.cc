@@ -235,6 +235,7 @@ void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
   if (!*alive_) return;
   environment_.running_broker = observer_.id();
   on_loop_ = true;
+  locks_of_task_ = 0;
   task();
   on_loop_ = false;
 }
@@ -242,7 +243,10 @@ void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
 // The other reactors, and all the rest of the world, run between two holds of a partition's lock.
 void BrokerProcess::before_lock(size_t reactor) {
   const Plan& plan = environment_.plan;
-  if (!environment_.can_interleave() || !environment_.random.chance(plan.preemption)) return;
+  if (plan.preempted_api && plan.preempted_api != reactors_->api_in_handler()) return;
+  // Before its first lock a task has seen little that could change. Reactor 0 has the heartbeats too.
+  const bool is_rare = locks_of_task_++ == 0 || reactor == 0 || environment_.calm;
+  if (!environment_.can_interleave() || !environment_.random.chance(plan.preemption / (is_rare ? 20 : 1))) return;
   const Duration time = microseconds(environment_.random.between(1, plan.max_preemption_ms * 1000));
   const MonotonicTime until = environment_.schedule.now() + time + Duration(1);
   if (reactor == 0) loop_->hold_until(until);
@@ -253,6 +257,7 @@ void BrokerProcess::before_lock(size_t reactor) {
   const io::WaitingReads others_may_wait;  // this reactor may be in a read that must not, and all share one thread
   environment_.interleave(time);
   on_loop_ = true;
+  locks_of_task_ = 1;
 }
 
 io::Workers* BrokerProcess::thread(std::string_view kind, size_t number) {

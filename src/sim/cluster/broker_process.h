@@ -70,7 +70,8 @@ class BrokerProcess final : public io::Loop {
   std::unique_ptr<Thread> helper_, cleaner_, reader_, recovery_;
   std::map<std::pair<std::string_view, size_t>, std::unique_ptr<Thread>> more_threads_;
   Thread* running_thread_ = nullptr;  // null: the loop
-  bool on_loop_ = false;              // a task of the loop is running, and not a checker
+  int locks_of_task_ = 0;
+  bool on_loop_ = false;  // a task of the loop is running, and not a checker
   bool stopping_ = false;
   MonotonicTime alarm_ = MonotonicTime::never();
   MonotonicTime paused_until_;

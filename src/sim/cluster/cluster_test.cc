@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/record/builder.h"
 #include "sim/cluster/data_disk.h"
 #include "sim/run.h"
 #include "sim/workloads/record_ledger.h"
@@ -56,7 +57,7 @@ class ClusterDisk : public testing::Test {
   std::unique_ptr<io::File> create(const std::string& path) { return disk.open(path, io::OpenMode::create).value(); }
 
   Environment environment{1, Plan{.page_bytes = 100}, nullptr};
-  DataDisk disk{environment};
+  DataDisk disk{environment, 1};
 };
 
 TEST_F(ClusterDisk, a_full_directory_takes_what_fits_into_its_pages_and_gets_removed_pages_back) {
@@ -110,6 +111,21 @@ TEST(ClusterLedger, a_record_may_be_missing_only_if_it_was_deleted_or_compacted)
   EXPECT_FALSE(is_clean(events_topic, 0, 0, {{0, first}, {1, second}, {2, second}}));
   EXPECT_TRUE(is_clean(table_topic, 0, 0, {{1, second}}));
   EXPECT_FALSE(is_clean(table_topic, 0, 0, {{0, first}}));
+}
+
+TEST(SegmentWrites, a_follower_may_copy_a_batch_but_not_write_a_new_one) {
+  const auto batch_at = [](int64_t offset) {
+    record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 3});
+    builder.append(0, std::nullopt, as_bytes("v"));
+    return builder.finish();
+  };
+  SegmentWrites writes;
+  Report report;
+  writes.on_write(1, "/data1/t-0/0.log", batch_at(0), report);
+  writes.on_write(2, "/data2/t-0.id-future/0.log", batch_at(0), report);
+  EXPECT_TRUE(report.clean());
+  writes.on_write(2, "/data2/t-0/0.log", batch_at(1), report);
+  EXPECT_FALSE(report.clean());
 }
 
 }  // namespace cluster_test

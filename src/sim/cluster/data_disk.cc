@@ -26,6 +26,8 @@ class DataDisk::OpenFile final : public io::File {
   // As write(2) does: what fits is written, and the rest fails.
   Result<void> write_at(uint64_t position, BytesView bytes) override {
     TRY_VOID(disk_.begin(FileOperation::write, target_));
+    if (Environment& world = disk_.environment_; target_.kind == FileKind::segment)
+      world.segment_writes.on_write(disk_.broker_, path(), bytes, world.report);
     auto& free_pages = target_.faults.free_pages;
     if (!free_pages) return file_->write_at(position, bytes);
     const uint64_t had = disk_.pages(*file_->size());

@@ -21,7 +21,7 @@ class DataDisk final : public io::FileSystem {
     double io_error = 0;                 // the chance that any operation fails with EIO
   };
 
-  explicit DataDisk(Environment& environment) : environment_(environment) {}
+  DataDisk(Environment& environment, int broker) : environment_(environment), broker_(broker) {}
 
   // Without faults and without counting: for the checkers and the storm.
   io::MemoryFileSystem& memory() { return memory_; }
@@ -71,6 +71,7 @@ class DataDisk final : public io::FileSystem {
   static void release_pages(Faults& faults, uint64_t pages);
 
   Environment& environment_;
+  int broker_;
   io::MemoryFileSystem memory_;
   std::map<std::string, Faults, std::less<>> faults_;
   int open_files_ = 0;

@@ -12,6 +12,7 @@
 
 #include "sim/checkers/report.h"
 #include "sim/cluster/coverage.h"
+#include "sim/cluster/segment_writes.h"
 #include "sim/network.h"
 
 namespace castellan::sim::cluster {
@@ -37,6 +38,8 @@ class Environment {
   Report report;
   Network network;
   Coverage coverage;
+  SegmentWrites segment_writes;
+  bool calm = false;       // the storm has ended
   int running_broker = 0;  // whose code runs now, for its lines in the trace
 
  private:

@@ -75,7 +75,7 @@ void ControllerMachine::deliver(quorum::MetadataRequest request, quorum::Metadat
 }
 
 BrokerMachine::BrokerMachine(Environment& environment, int id)
-    : Machine(environment, id), config_(broker_config(environment.plan, id)), disk_(environment) {
+    : Machine(environment, id), config_(broker_config(environment.plan, id)), disk_(environment, id) {
   io::MemoryFileSystem& files = disk_.memory();
   for (const std::string& directory : environment.plan.directories()) {
     const log::MetaProperties identity{

@@ -134,8 +134,10 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
   plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});
   plan.reactors = reactors.value_or(reactors_of_seed(seed));
-  plan.preemption = one_of(random, {0.0, 0.01, 0.1});
-  plan.max_preemption_ms = one_of(random, {1, 10, 40});
+  constexpr int16_t produce_api = 0, fetch_api = 1;
+  if (random.chance(0.5)) plan.preempted_api = random.chance(0.7) ? produce_api : fetch_api;
+  plan.preemption = plan.preempted_api ? one_of(random, {0.2, 0.4}) : one_of(random, {0.0, 0.02, 0.1});
+  plan.max_preemption_ms = plan.preempted_api ? one_of(random, {40, 150}) : one_of(random, {1, 10, 40});
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (without.test(kind)) plan.weights[kind] = 0;
   }

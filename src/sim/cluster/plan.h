@@ -71,8 +71,11 @@ struct Plan {
   uint64_t page_bytes = 256;  // the unit in which a disk gives space to files
   double interleaving = 0;    // the chance that the event loop runs between two file operations of a background task
   size_t reactors = 1;        // of each broker; it has as many cleaners and recovery threads
-  double preemption = 0;      // the chance that a reactor is suspended before it takes a partition's lock
+  double preemption = 0;      // the chance that a reactor is suspended between two holds of partition locks
   int max_preemption_ms = 1;
+  // Only one reactor can be suspended at a time, so some runs keep that for the requests of one API.
+  std::optional<int16_t> preempted_api;
+  bool races_produce() const { return reactors > 1 && preempted_api == 0; }
   bool slow_timers = false;  // an idle broker has nothing to do for longer than half a session timeout
 
   int segment_bytes = 1024;

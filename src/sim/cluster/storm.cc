@@ -13,7 +13,7 @@ Duration Storm::up_to(int64_t milliseconds) { return std::chrono::milliseconds(r
 
 void Storm::later(Duration delay, std::function<void()> work) {
   environment_.at_top_level(delay, [this, work = std::move(work)] {
-    if (!calm_) work();
+    if (!environment_.calm) work();
   });
 }
 
@@ -171,7 +171,7 @@ bool Storm::administer(Disturbance disturbance, const BrokerMachine& victim, con
 }
 
 void Storm::calm() {
-  calm_ = true;
+  environment_.calm = true;
   if (environment_.trace) environment_.trace("storm: calm");
   environment_.network.heal();
   environment_.network.weather = {};

@@ -52,7 +52,6 @@ class Storm {
   Cluster& cluster_;
   Workloads& workloads_;
   Prng random_{0};
-  bool calm_ = false;
   struct Risk {
     int broker = 0;
     std::optional<BrokerEpoch> epoch;  // it has to register again

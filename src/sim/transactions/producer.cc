@@ -65,7 +65,7 @@ void TransactionalProducer::attempt() {
   ended_ = side_.finishing || (!replace_ && step.kind == Kind::INIT);
   if (ended_) return;
   if (step.kind == Kind::COMMIT) side_.ledger.commit_asked(step.written.transaction);
-  if (step.kind != Kind::INIT && side_.random.chance(0.08)) {
+  if (step.kind != Kind::INIT && side_.random.chance(side_.straggler_chance)) {
     straggle(step);
     if (step.kind != Kind::COMMIT && side_.random.chance(0.4)) steps_ = {{Kind::ABORT, identity_}};
   }

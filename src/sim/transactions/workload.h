@@ -27,6 +27,7 @@ class TransactionWorkload : public Workload {
   bool finished() const override;
 
   // When it has finished, in this order.
+  void set_straggler_chance(double chance) { side_.straggler_chance = chance; }
   void add_reader();
   bool read_up_to(int32_t partition, int64_t offset) const;
   void compare();

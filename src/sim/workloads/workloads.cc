@@ -44,6 +44,7 @@ void Workloads::start() {
     transactions =
         std::make_unique<TransactionWorkload>(environment.schedule, environment.network, Prng(clients.random.next()),
                                               clients.metadata, environment.report, true);
+    if (plan.races_produce()) transactions->set_straggler_chance(0.35);
   }
   start_groups();
 }
