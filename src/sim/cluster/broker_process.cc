@@ -3,6 +3,7 @@
 
 #include "sim/cluster/broker_process.h"
 
+#include "common/base/planted_fault.h"
 #include "system/io/cached_reads.h"
 
 namespace castellan::sim::cluster {
@@ -284,7 +285,9 @@ void BrokerProcess::wake_at(MonotonicTime due) {
 
 void BrokerProcess::before_file_operation(FileOperation operation, FileKind kind) {
   Prng& random = environment_.random;
-  if (operation == FileOperation::sync && on_loop_ && !stopping_ && broker_->not_ready_because().empty())
+  // The hooks of these two sync on the loop, but the faults are to be found by the harm that they do.
+  const bool may_sync = stopping_ || planted(Fault::retention_needs_space) || planted(Fault::markers_dropped_at_once);
+  if (operation == FileOperation::sync && on_loop_ && !may_sync && broker_->not_ready_because().empty())
     environment_.report.violate("no sync on the loop", "broker {} syncs on its event loop", observer_.id());
   const bool slow = operation == FileOperation::sync && sync_time_max > Duration::zero();
   if (!slow && !(running_thread_ && random.chance(environment_.plan.interleaving))) return;
