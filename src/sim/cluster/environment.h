@@ -39,8 +39,9 @@ class Environment {
   Network network;
   Coverage coverage;
   SegmentWrites segment_writes;
-  bool calm = false;       // the storm has ended
-  int running_broker = 0;  // whose code runs now, for its lines in the trace
+  int log_start_failures = 0;  // of the brokers' operations on that checkpoint
+  bool calm = false;           // the storm has ended
+  int running_broker = 0;      // whose code runs now, for its lines in the trace
 
  private:
   bool run_one(MonotonicTime until);

@@ -102,11 +102,9 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
     committed_end = std::min(committed_end, log->high_watermark());
     compacted = log->config().cleanup_compact;
   }
-  // A repair waits for a leader that has compacted less. One that catches up with larger segments may never compact.
+  // A repair waits for a leader that has compacted less. One whose segments have grown may never compact again.
   const Plan& plan = environment_.plan;
-  if (compacted && !plan.keeps_tombstones && plan.has(Disturbance::config_change) &&
-      cluster_.metadata(partition).state().isr.size() < replicas.size())
-    return false;
+  if (compacted && !plan.keeps_tombstones && plan.has(Disturbance::config_change)) return false;
   damaged_[partition];
   const size_t first = random_.below(replicas.size());
   for (size_t position = 0; position < replicas.size(); ++position) {

@@ -141,10 +141,13 @@ void Admin::delete_records() {
     request.topics.push_back({.name = ledger.topic, .partitions = {{ledger.index, offset}}});
     send<wire::DeleteRecordsResponse>(
         clients_.leader_of(ledger.topic, ledger.index), request, 2,
-        [this, &ledger, offset, epoch = epoch_with_full_isr(ledger)](const wire::DeleteRecordsResponse& response) {
+        [this, &ledger, offset, epoch = epoch_with_full_isr(ledger),
+         failures = clients_.environment.log_start_failures](const wire::DeleteRecordsResponse& response) {
           if (response.topics.at(0).partitions.at(0).error_code != 0) return;
           // The response does not wait for a replica that is down, and that one may lead next.
-          if (epoch && epoch == epoch_with_full_isr(ledger)) ledger.deletion_acknowledged(offset);
+          // Nor does it wait for space for the checkpoint.
+          if (epoch && epoch == epoch_with_full_isr(ledger) && failures == clients_.environment.log_start_failures)
+            ledger.deletion_acknowledged(offset);
           clients_.count(Feature::records_deleted);
         });
   }
