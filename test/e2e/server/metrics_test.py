@@ -13,7 +13,7 @@ from lib.cluster import Cluster
 from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.page_stage import commit
-from lib.paths import ROOT
+from lib.paths import ROOT, sanitized
 from lib.preload import preload
 from lib.transactions import GROUP, node_of
 from lib.watching import get, metrics, watched
@@ -138,7 +138,8 @@ class OneNode(MetricsCase):
     def test_many_offsets_and_any_group_id_are_reported_once_to_each_scraper(self):
         self.node.create_topic("t", 700)
         self.node.produce("t", 699, TEN)
-        for group in "a", "b", b'"\xff', "x" * 30000, "x" * 30001:
+        long = "x" * (1000 if sanitized() else 30000)  # each of the 700 records repeats it
+        for group in "a", "b", b'"\xff', long, long + "x":
             commit([self.node], group, "t", [3] * 700)
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             for values in pool.map(metrics, [self.node] * 4):

@@ -12,6 +12,7 @@ import unittest
 from lib import wire
 from lib.node import Node
 from lib.page_stage import commit
+from lib.paths import sanitized, skip
 from lib.watching import metrics, watched
 
 PARTITIONS = 10_000
@@ -21,6 +22,8 @@ SCRAPER = "import sys, urllib.request; urllib.request.urlopen(sys.argv[1]).read(
 
 class ScrapeLatency(unittest.TestCase):
     def test_requests_of_both_listeners_are_served_during_a_scrape(self):
+        if sanitized():
+            skip("a sanitizer's latency says nothing")
         node = self.enterContext(watched(Node("castellan", start=False)))
         node.format()
         client = self.enterContext(node.start().connect(timeout=120))

@@ -20,7 +20,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import Node, wait_until  # noqa: E402
-from lib.paths import castellan_binary, need_program  # noqa: E402
+from lib.paths import castellan_binary, need_program, sanitized  # noqa: E402
 from lib.ports import free_ports  # noqa: E402
 from lib.tool_stage import OurTools, Stage  # noqa: E402
 
@@ -198,7 +198,8 @@ class Person(unittest.TestCase):
             self.enterContext(listener.accept()[0])
             process.send_signal(signal.SIGINT)
             self.assertRegex(process.communicate(timeout=30)[1], rf"^Interrupted\. .*{words}.*\n$")
-            self.assertEqual(process.returncode, -signal.SIGINT)
+            # ThreadSanitizer blocks signals in a handler, so the tool exits instead.
+            self.assertIn(process.returncode, (-signal.SIGINT, 130) if sanitized() else (-signal.SIGINT,))
 
     def test_a_terminal_shows_what_is_waited_for(self):
         nobody = f"--bootstrap-server 127.0.0.1:{free_ports(1)[0]}"

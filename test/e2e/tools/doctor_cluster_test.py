@@ -271,7 +271,7 @@ class Sound(WithPeers):
         node.create_topic("orders", 8)
         self.assert_sound(node)
         self.assert_sound(["--bootstrap-server", node.bootstrap])
-        self.assertNotIn(" warning ", node.log_text())
+        self.assertNotRegex(node.log_text(), " warning (?!an event loop stalled)")  # that one depends on the machine
 
     def test_a_stopped_node_and_a_killed_one(self):
         node = self.node().start()

@@ -16,7 +16,7 @@ import unittest
 from lib import secured_cluster, wire
 from lib.cluster import Cluster
 from lib.node import Node, wait_until
-from lib.paths import castellan_binary
+from lib.paths import castellan_binary, sanitized
 from lib.record_tools import Running, command, properties, run
 
 SHORT_SESSIONS = {"group.min.session.timeout.ms": "100", "transaction.state.log.num.partitions": "1"}
@@ -265,8 +265,9 @@ class Failures(unittest.TestCase):
             self.start(f"{reading} {kind} {properties(group_protocol=kind)}", cluster)
             for kind in ("classic", "consumer")
         ]
+        rate = 300 if sanitized() else 3000  # a backlog would outlast the producer's shutdown
         producer = self.start(
-            "producer-perf-test --topic t --num-records 99999999 --throughput 3000 --payload-monotonic "
+            f"producer-perf-test --topic t --num-records 99999999 --throughput {rate} --payload-monotonic "
             "--key-distribution range --record-key-range 10 --command-property batch.size=200 linger.ms=0",
             cluster,
         )
