@@ -69,6 +69,21 @@ function(castellan_embed OUTPUT)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/${OUTPUT} CONTENT "@CONSTANTS@" @ONLY)
 endfunction()
 
+# The names and types of one scope's settings, sorted, as the array SCOPE_declarations. Appends it to the variable OUTPUT.
+function(castellan_declare_keys OUTPUT SCOPE)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
+  set(ROWS)
+  foreach(FILE ${ARGN})
+    file(READ ${FILE} TEXT)
+    string(REGEX MATCHALL "\n(key|hidden)\\(\"[^\"]+\", [A-Z]+" FOUND "${TEXT}")
+    list(APPEND ROWS ${FOUND})
+  endforeach()
+  list(TRANSFORM ROWS REPLACE "^\n[a-z]+\\((.+), ([A-Z]+)$" "    {\\1, Type::\\2},\n")
+  list(SORT ROWS)
+  list(JOIN ROWS "" ROWS)
+  set(${OUTPUT} "${${OUTPUT}}inline constexpr KeyDeclaration ${SCOPE}_declarations[] = {\n${ROWS}};\n" PARENT_SCOPE)
+endfunction()
+
 add_library(castellan_flags INTERFACE)
 target_compile_options(castellan_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wno-invalid-offsetof -Werror=return-type -Werror=switch
   -fno-omit-frame-pointer -fsigned-char)   # on ARM a char is unsigned by default

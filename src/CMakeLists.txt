@@ -4,6 +4,16 @@
 
 castellan_library(base LINK fmt::fmt PkgConfig::ISAL)
 castellan_library(metrics LINK fmt::fmt)
+
+# What common/config/typed_key.h checks names against.
+set(KEYS ${CMAKE_CURRENT_SOURCE_DIR}/common/config/keys)
+file(GLOB BROKER_KEYS CONFIGURE_DEPENDS ${KEYS}_*.inc)
+list(REMOVE_ITEM BROKER_KEYS ${KEYS}_topic.inc ${KEYS}_group_settings.inc ${KEYS}_client_metrics.inc)
+castellan_declare_keys(DECLARATIONS broker ${BROKER_KEYS})
+castellan_declare_keys(DECLARATIONS topic ${KEYS}_topic.inc)
+castellan_declare_keys(DECLARATIONS group ${KEYS}_group_settings.inc)
+castellan_declare_keys(DECLARATIONS client_metrics ${KEYS}_client_metrics.inc)
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/common/config/key_declarations.inc CONTENT "@DECLARATIONS@" @ONLY)
 castellan_library(config)
 castellan_library(logging LINK spdlog::spdlog)
 

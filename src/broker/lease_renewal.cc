@@ -18,8 +18,8 @@ namespace castellan::broker {
 
 namespace {
 
-constexpr std::string_view session_timeout_key = "broker.session.timeout.ms";
-constexpr std::string_view quorum_fetch_timeout_key = "controller.quorum.fetch.timeout.ms";
+constexpr config::IntegerKey session_timeout_key = "broker.session.timeout.ms";
+constexpr config::IntegerKey quorum_fetch_timeout_key = "controller.quorum.fetch.timeout.ms";
 
 partition::LeaseSettings own_lease_settings(const config::ServerConfig& server) {
   return {.session_timeout = server.milliseconds(session_timeout_key),

@@ -14,7 +14,7 @@ namespace castellan::client {
 Result<io::ClientTransportFactory> transport_of(const config::ConfigMap& properties) {
   TRY(auto resolved, jvm::resolve_providers(properties));
   TRY(const auto settings, config::SecuritySettings::of(std::move(resolved)));
-  const std::string given = settings.text_or_null("security.protocol").value_or("PLAINTEXT");
+  const std::string given = settings.client_property("security.protocol").value_or("PLAINTEXT");
   const std::string protocol = upper_case(given);
   if (protocol != "PLAINTEXT" && protocol != "SSL" && protocol != "SASL_PLAINTEXT" && protocol != "SASL_SSL") {
     return fail(ErrorCode::INVALID_CONFIG,
@@ -31,7 +31,7 @@ Result<io::ClientTransportFactory> transport_of(const config::ConfigMap& propert
   }
   if (!protocol.starts_with("SASL")) return factory;
   static const auto clock = io::make_system_clock();
-  return sasl::with_login(std::move(factory), settings.text_or_null("sasl.mechanism").value_or("GSSAPI"), settings,
+  return sasl::with_login(std::move(factory), settings.client_property("sasl.mechanism").value_or("GSSAPI"), settings,
                           *clock);
 }
 

@@ -12,6 +12,7 @@
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
 #include "common/config/table.h"
+#include "common/config/typed_key.h"
 #include "system/io/posix/small_file.h"
 
 namespace castellan::jvm {
@@ -24,7 +25,7 @@ struct Provider {
 };
 using Providers = std::map<std::string, Provider, std::less<>>;
 
-std::string given(const config::ConfigMap& settings, const std::string& key) {
+std::string given(const config::ConfigMap& settings, std::string_view key) {
   const auto found = settings.find(key);
   return found == settings.end() ? "" : std::string(trimmed(found->second));
 }
@@ -32,7 +33,7 @@ std::string given(const config::ConfigMap& settings, const std::string& key) {
 Result<Providers> providers_of(const config::ConfigMap& settings) {
   constexpr std::string_view allowed = "org.apache.kafka.automatic.config.providers";
   Providers providers;
-  for (const std::string& name : config::split_list(given(settings, "config.providers"))) {
+  for (const std::string& name : config::split_list(given(settings, config::AnyKey("config.providers")))) {
     const std::string prefix = "config.providers." + name;
     const std::string type = given(settings, prefix + ".class");
     if (type.empty()) continue;

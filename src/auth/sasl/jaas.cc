@@ -115,7 +115,8 @@ bool expand_properties(std::string& value) {
 }
 
 Result<std::vector<LoginModule>> configured_modules(const config::SecuritySettings& settings) {
-  constexpr std::string_view key = "sasl.jaas.config", property = "java.security.auth.login.config";
+  constexpr config::TextKey key = "sasl.jaas.config";
+  constexpr std::string_view property = "java.security.auth.login.config";
   if (settings.has_own(key)) {
     auto module = parse_jaas_line(settings.text(key));
     if (!module) return settings.refuse(key, module.error().message);

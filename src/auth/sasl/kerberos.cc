@@ -207,7 +207,7 @@ std::string keytab_of(const LoginModule& module) {
 }  // namespace
 
 Result<Acceptor> kerberos_acceptor(const Setup& setup) {
-  constexpr std::string_view rules = "sasl.kerberos.principal.to.local.rules";
+  constexpr config::ListKey rules = "sasl.kerberos.principal.to.local.rules";
   use_kerberos_configuration();
   auto names = KerberosNames::parse(setup.settings.list(rules), default_kerberos_realm());
   if (!names) return setup.settings.refuse(rules, names.error().message);
@@ -224,7 +224,7 @@ Result<Acceptor> kerberos_acceptor(const Setup& setup) {
 }
 
 Result<Initiator> kerberos_initiator(const Setup& setup) {
-  constexpr std::string_view key = "sasl.kerberos.service.name";
+  constexpr config::TextKey key = "sasl.kerberos.service.name";
   use_kerberos_configuration();
   auto account = std::make_shared<KerberosAccount>();
   account->principal = setup.module.option("principal");

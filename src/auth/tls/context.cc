@@ -27,8 +27,8 @@ Result<Store> read_store(std::string_view key, const std::string& path, const Pa
 }
 
 // The one that stands in the properties or in a file; none when neither is named.
-Result<std::optional<Store>> store_of(const SecuritySettings& settings, std::string_view location,
-                                      std::string_view inline_key, const std::string& inline_text,
+Result<std::optional<Store>> store_of(const SecuritySettings& settings, config::TextKey location,
+                                      config::TextKey inline_key, const std::string& inline_text,
                                       const Passwords& passwords) {
   const std::string path = settings.text(location);
   if (inline_text.empty()) {
@@ -49,7 +49,7 @@ Result<std::vector<KeyEntry>> keys_of(const SecuritySettings& settings, Use use)
   TRY(auto store, store_of(settings, "ssl.keystore.location", "ssl.keystore.key", pem,
                            {password, settings.text_or_null("ssl.key.password").value_or(password.value_or(""))}));
   auto keys = store ? std::move(store->keys) : std::vector<KeyEntry>();
-  const auto* key = pem.empty() ? "ssl.keystore.location" : "ssl.keystore.key";
+  const auto key = pem.empty() ? config::TextKey("ssl.keystore.location") : config::TextKey("ssl.keystore.key");
   if (!keys.empty() && keys.front().chain.empty()) return settings.refuse(key, "the key has no certificate beside it");
   if (!keys.empty() || !use.accepts) return keys;
   return settings.refuse(key, store ? "the store has no private key with its certificate; is it the truststore?"
@@ -57,7 +57,8 @@ Result<std::vector<KeyEntry>> keys_of(const SecuritySettings& settings, Use use)
 }
 
 Result<std::vector<Certificate>> trusted_of(const SecuritySettings& settings) {
-  constexpr std::string_view pem = "ssl.truststore.certificates", property = "javax.net.ssl.trustStore";
+  constexpr config::TextKey pem = "ssl.truststore.certificates";
+  constexpr std::string_view property = "javax.net.ssl.trustStore";
   TRY(auto store, store_of(settings, "ssl.truststore.location", pem, settings.text(pem),
                            {settings.text_or_null("ssl.truststore.password")}));
   if (const auto path = jvm::system_property(property); !store && path) {
@@ -65,7 +66,7 @@ Result<std::vector<Certificate>> trusted_of(const SecuritySettings& settings) {
   }
   if (!store) return {};
   if (store->trusted.empty())
-    return settings.refuse(settings.text(pem).empty() ? "ssl.truststore.location" : pem,
+    return settings.refuse(settings.text(pem).empty() ? config::TextKey("ssl.truststore.location") : pem,
                            "the store has no certificate");
   return std::move(store->trusted);
 }
@@ -221,7 +222,7 @@ Result<ContextPtr> Context::load(const SecuritySettings& settings, Use use) {
   auto context = std::make_shared<Context>();
   TRY(context->keys, keys_of(settings, use));
   TRY(context->trusted, trusted_of(settings));
-  constexpr std::string_view identification = "ssl.endpoint.identification.algorithm";
+  constexpr config::TextKey identification = "ssl.endpoint.identification.algorithm";
   const std::string algorithm = words::lower_case(settings.text(identification));
   context->checks_host = !algorithm.empty();
   if (use.connects && context->checks_host && algorithm != "https" && algorithm != "ldap" && algorithm != "ldaps") {

@@ -15,12 +15,13 @@ namespace {
 // Differs whenever the stores may differ. It holds secrets: it is only compared.
 std::string stamp_of(const Result<config::SecuritySettings>& settings) {
   if (!settings) return settings.error().message;
+  constexpr config::TextKey files[] = {"ssl.keystore.location", "ssl.truststore.location"};
+  constexpr config::TextKey texts[] = {
+      "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates", "ssl.keystore.password",
+      "ssl.key.password", "ssl.truststore.password"};
   std::string stamp;
-  for (const char* key : {"ssl.keystore.location", "ssl.truststore.location"})
-    stamp += io::file_stamp(settings->text(key)) + '\0';
-  for (const char* key : {"ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates",
-                          "ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"})
-    stamp += settings->text(key) + '\0';
+  for (const config::TextKey key : files) stamp += io::file_stamp(settings->text(key)) + '\0';
+  for (const config::TextKey key : texts) stamp += settings->text(key) + '\0';
   return stamp;
 }
 

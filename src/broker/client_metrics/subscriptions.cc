@@ -12,6 +12,7 @@
 #include "common/base/re2_syntax.h"
 #include "common/base/trimmed.h"
 #include "common/config/table.h"
+#include "common/config/typed_key.h"
 
 namespace castellan::telemetry {
 
@@ -20,7 +21,7 @@ Subscriptions::Subscriptions(SubscriptionSettings settings) : settings_(std::mov
 }
 
 void Subscriptions::add(const std::string& name, const config::ConfigMap& settings) {
-  const auto text_of = [&](const char* key) {
+  const auto text_of = [&](config::ClientMetricsKey<> key) {
     const auto found = settings.find(key);
     return found == settings.end() ? std::string_view() : trimmed(found->second);
   };

@@ -16,7 +16,7 @@ namespace castellan::delivery {
 
 namespace {
 
-constexpr const char* takes_letters_key = "errors.deadletterqueue.group.enable";
+constexpr config::TopicKey<bool> takes_letters_key = "errors.deadletterqueue.group.enable";
 // Without progress. Longer than it takes to find a new leader for a killed one.
 constexpr std::chrono::seconds post_timeout{30};
 constexpr std::chrono::milliseconds post_pause{200};
@@ -67,9 +67,10 @@ class Post : public std::enable_shared_from_this<Post> {
     }
     const auto& given = context_.image().configs.of_topic(name);
     const auto own = config::Values::parse(config::Scope::topic, given);
-    if (!own || !own->boolean(takes_letters_key)) return give_up(fmt::format("it needs {}=true", takes_letters_key));
+    if (!own || !own->of_topic(takes_letters_key)) return give_up(fmt::format("it needs {}=true", takes_letters_key));
+    constexpr config::TopicKey<int64_t> max_bytes_key = "max.message.bytes";
     const int64_t max_bytes =
-        given.contains("max.message.bytes") ? own->integer("max.message.bytes") : broker.integer("message.max.bytes");
+        given.contains(max_bytes_key) ? own->of_topic(max_bytes_key) : broker.integer("message.max.bytes");
     produce(*topic,
             share::dead_letter_batch({key_.group, (*origin)->topic(), key_.partition}, letters_, originals_,
                                      static_cast<size_t>(std::min(max_bytes, max_letters_bytes)), context_.now().wall));
@@ -81,7 +82,7 @@ class Post : public std::enable_shared_from_this<Post> {
     auto& topic = request.topics.emplace_back();
     topic.name = settings_.dead_letter_topic;
     topic.num_partitions = topic.replication_factor = -1;
-    topic.configs = {{.name = takes_letters_key, .value = "true"},
+    topic.configs = {{.name = std::string(takes_letters_key), .value = "true"},
                      {.name = "message.timestamp.type", .value = "CreateTime"}};
     surroundings_.peers.ask<wire::CreateTopicsResponse>(
         context_.node_id, std::move(request), [self = shared_from_this()](const auto& response) {

@@ -185,7 +185,7 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
                                 "remote.log.manager.follower.thread.pool.size"}) {
     auto found = after.find(name);
     if (found == after.end()) continue;
-    int64_t now = server.values.integer(name);
+    int64_t now = server.values.integer(IntegerKey::named(name));
     int64_t then = std::get<int64_t>(*parse_value(*find_key(Scope::broker, name), found->second));
     if (then < 1) return fail(ErrorCode::INVALID_REQUEST, "Dynamic thread count update validation failed for {}={}: value should be at least 1", name, then);
     if (then < now / 2) {

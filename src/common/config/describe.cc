@@ -94,7 +94,7 @@ std::vector<Entry> describe_broker(const ServerConfig& server, const DynamicSett
     }
   }
   for (const Key& key : keys_of(Scope::broker)) {
-    if (!key.internal || values.contains(key.name)) values.insert_or_assign(std::string(key.name), value_text(effective.values.value(key.name)));
+    if (!key.internal || values.contains(key.name)) values.insert_or_assign(std::string(key.name), value_text(effective.values.value(AnyKey::named(key.name))));
   }
   std::vector<Entry> entries;
   for (auto& [name, value] : values) {
@@ -135,10 +135,10 @@ std::vector<Entry> describe_group(const ServerConfig& server, const DynamicSetti
     if (own != group.end()) {
       value = text_in_force(key, own->second);
     } else if (key.name == "streams.assignor.name") {
-      const auto& assignors = effective.values.list(*behind);
+      const auto& assignors = effective.values.list(ListKey::named(*behind));
       if (!assignors.empty()) value = assignors.front();
     } else {
-      value = value_text(behind ? effective.values.value(*behind) : default_value(key));
+      value = value_text(behind ? effective.values.value(AnyKey::named(*behind)) : default_value(key));
     }
     std::vector<Synonym> chain;
     if (behind) {

@@ -14,8 +14,8 @@ namespace castellan::config {
 namespace {
 
 constexpr std::string_view listener_key_start = "listener.name.";
-constexpr std::string_view protocol_map_key = "listener.security.protocol.map";
-constexpr std::string_view login_size_key = "sasl.server.max.receive.size";
+constexpr AnyKey protocol_map_key = "listener.security.protocol.map";
+constexpr AnyKey login_size_key = "sasl.server.max.receive.size";
 
 std::string key_prefix_of(const std::string& listener) {
   return fmt::format("{}{}.", listener_key_start, words::lower_case(listener));
@@ -85,7 +85,7 @@ void add_advertised_listeners(const ServerConfig& file, ConfigMap& dynamic) {
   const auto name_in = [](const std::string& entry) {
     return upper_case(trimmed(entry.substr(0, entry.find(':')), " \t"));
   };
-  const auto listeners = dynamic.find("listeners");
+  const auto listeners = dynamic.find(AnyKey("listeners"));
   const auto protocols = dynamic.find(protocol_map_key);
   for (const std::string& entry : file.values.list("listeners")) {
     const Listener* advertised = find_listener(file.advertised_broker_listeners, name_in(entry));

@@ -9,8 +9,8 @@ namespace {
 // A group's key, and the broker's keys that bound it.
 struct Bound {
   std::string_view key;
-  std::string_view minimum;  // may be empty
-  std::string_view maximum;
+  IntegerKey minimum;  // may be empty
+  IntegerKey maximum;
 };
 
 constexpr Bound bounds[] = {
@@ -25,10 +25,10 @@ constexpr Bound bounds[] = {
     {"share.assignment.interval.ms", "group.share.min.assignment.interval.ms", "group.share.max.assignment.interval.ms"},
     {"streams.heartbeat.interval.ms", "group.streams.min.heartbeat.interval.ms", "group.streams.max.heartbeat.interval.ms"},
     {"streams.session.timeout.ms", "group.streams.min.session.timeout.ms", "group.streams.max.session.timeout.ms"},
-    {"streams.num.standby.replicas", "", "group.streams.max.standby.replicas"},
+    {"streams.num.standby.replicas", {}, "group.streams.max.standby.replicas"},
     {"streams.assignment.interval.ms", "group.streams.min.assignment.interval.ms", "group.streams.max.assignment.interval.ms"},
-    {"streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms", ""},
-    {"streams.num.warmup.replicas", "", "group.streams.max.warmup.replicas"},
+    {"streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms", {}},
+    {"streams.num.warmup.replicas", {}, "group.streams.max.warmup.replicas"},
 };
 
 Result<void> check_bound(const Bound& bound, int64_t value, const Values& broker) {
@@ -72,7 +72,7 @@ Result<void> validate_group(const ConfigMap& after, const ServerConfig& server) 
   for (std::string kind : {"consumer.", "share.", "streams."}) {
     std::string session = kind + "session.timeout.ms", heartbeat = kind + "heartbeat.interval.ms";
     if (!values.contains(session) && !values.contains(heartbeat)) continue;
-    auto effective = [&](const std::string& key) { return values.contains(key) ? std::get<int64_t>(values[key]) : server.values.integer("group." + key); };
+    auto effective = [&](const std::string& key) { return values.contains(key) ? std::get<int64_t>(values[key]) : server.values.integer(IntegerKey::named("group." + key)); };
     if (effective(session) <= effective(heartbeat)) return fail(ErrorCode::INVALID_CONFIG, "{} must be greater than {}", session, heartbeat);
   }
   if (auto topic = after.find("errors.deadletterqueue.topic.name"); topic != after.end() && topic->second.starts_with("__")) {

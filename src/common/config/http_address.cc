@@ -6,7 +6,7 @@
 namespace castellan::config {
 
 Result<std::optional<HostPort>> http_address(const Values& values) {
-  constexpr std::string_view key = "castellan.http.address";
+  constexpr TextKey key = "castellan.http.address";
   const std::string text = values.text(key);
   if (text.empty()) return std::nullopt;
   auto address = text.find("://") == std::string::npos ? parse_host_port(text) : std::nullopt;

@@ -90,46 +90,50 @@ SecuritySettings SecuritySettings::of_mechanism(std::string_view mechanism) cons
   return settings;
 }
 
-std::string SecuritySettings::own_name(std::string_view key) const {
+std::string SecuritySettings::prefixed(std::string_view key) const {
   return listener_.empty() ? std::string(key) : fmt::format("listener.name.{}.{}{}", listener_, mechanism_, key);
 }
 
-std::string SecuritySettings::name_of(std::string_view key) const {
-  if (listener_.empty() || has_own(key)) return own_name(key);
+std::string SecuritySettings::spelling_of(std::string_view key) const {
+  if (listener_.empty() || given_->contains(prefixed(key))) return prefixed(key);
   std::string name = fmt::format("listener.name.{}.{}", listener_, key);
   return given_->contains(name) ? name : std::string(key);
 }
 
-std::optional<std::string> SecuritySettings::text_or_null(std::string_view key) const {
+std::optional<std::string> SecuritySettings::text_or_null(AnyKey key) const {
   if (const auto found = given_->find(name_of(key)); found != given_->end()) return found->second;
-  const Key* known = find_key(Scope::broker, key);
-  if (known && known->default_text) return known->default_text;
-  return std::nullopt;
+  const char* default_text = keys_of(Scope::broker)[key.index()].default_text;
+  return default_text ? std::optional<std::string>(default_text) : std::nullopt;
 }
 
-std::string SecuritySettings::text(std::string_view key) const { return text_or_null(key).value_or(""); }
+std::optional<std::string> SecuritySettings::client_property(std::string_view name) const {
+  const auto found = given_->find(spelling_of(name));
+  return found == given_->end() ? std::nullopt : std::optional(found->second);
+}
 
-Value SecuritySettings::value(std::string_view key) const {
+std::string SecuritySettings::text(AnyKey key) const { return text_or_null(key).value_or(""); }
+
+Value SecuritySettings::value(AnyKey key) const {
   const Key* known = security_key(key, listener_);
   CHECK(known, "no security setting {}", key);
   const auto given = text_or_null(key);
   return given ? parse_value(*known, *given).value() : Value();  // of() has tried it
 }
 
-int64_t SecuritySettings::integer(std::string_view key) const {
+int64_t SecuritySettings::integer(IntegerKey key) const {
   const Value found = value(key);
   return std::holds_alternative<int64_t>(found) ? std::get<int64_t>(found) : 0;
 }
 
-std::chrono::milliseconds SecuritySettings::milliseconds(std::string_view key) const {
+std::chrono::milliseconds SecuritySettings::milliseconds(IntegerKey key) const {
   return std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(integer(key)), {}, std::chrono::years(100));
 }
 
-double SecuritySettings::real(std::string_view key) const { return std::get<double>(value(key)); }
+double SecuritySettings::real(RealKey key) const { return std::get<double>(value(key)); }
 
-bool SecuritySettings::boolean(std::string_view key) const { return words::lower_case(text(key)) == "true"; }
+bool SecuritySettings::boolean(BooleanKey key) const { return words::lower_case(text(key)) == "true"; }
 
-std::unexpected<Error> SecuritySettings::refuse(std::string_view key, std::string_view why) const {
+std::unexpected<Error> SecuritySettings::refuse(AnyKey key, std::string_view why) const {
   return fail(ErrorCode::INVALID_CONFIG, "{}: {}", name_of(key), why);
 }
 

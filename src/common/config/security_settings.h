@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "common/config/properties.h"
-#include "common/config/table.h"
+#include "common/config/typed_key.h"
 
 namespace castellan::config {
 
@@ -30,25 +30,29 @@ class SecuritySettings {
 
   const std::string& listener() const { return listener_; }  // in lower case
   // The spelling that holds, for messages; the key itself when it is not given.
-  std::string name_of(std::string_view key) const;
+  std::string name_of(AnyKey key) const { return spelling_of(key); }
   // The most particular spelling, and whether it is given so.
-  std::string own_name(std::string_view key) const;
-  bool has_own(std::string_view key) const { return given_->contains(own_name(key)); }
+  std::string own_name(AnyKey key) const { return prefixed(key); }
+  bool has_own(AnyKey key) const { return given_->contains(own_name(key)); }
 
   // Without blanks at its ends, as Kafka has even passwords. Null is empty.
-  std::string text(std::string_view key) const;
-  std::optional<std::string> text_or_null(std::string_view key) const;
-  std::vector<std::string> list(std::string_view key) const { return split_list(text(key)); }
-  int64_t integer(std::string_view key) const;                         // null is 0
-  std::chrono::milliseconds milliseconds(std::string_view key) const;  // none to a hundred years
-  double real(std::string_view key) const;
-  bool boolean(std::string_view key) const;
+  std::string text(AnyKey key) const;
+  std::optional<std::string> text_or_null(AnyKey key) const;
+  std::vector<std::string> list(ListKey key) const { return split_list(text(key)); }
+  int64_t integer(IntegerKey key) const;                         // null is 0
+  std::chrono::milliseconds milliseconds(IntegerKey key) const;  // none to a hundred years
+  double real(RealKey key) const;
+  bool boolean(BooleanKey key) const;
+  // A property that only clients have, such as sasl.mechanism. The table lacks it, so it has no default.
+  std::optional<std::string> client_property(std::string_view name) const;
 
   // INVALID_CONFIG: "the.key: why".
-  std::unexpected<Error> refuse(std::string_view key, std::string_view why) const;
+  std::unexpected<Error> refuse(AnyKey key, std::string_view why) const;
 
  private:
-  Value value(std::string_view key) const;
+  std::string prefixed(std::string_view key) const;
+  std::string spelling_of(std::string_view key) const;
+  Value value(AnyKey key) const;
 
   std::shared_ptr<const ConfigMap> given_;
   std::string listener_;

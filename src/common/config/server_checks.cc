@@ -155,17 +155,18 @@ Result<void> check_network(const ServerConfig& server) {
 
 // A group key's default has to lie between the bounds that a group may set, and a heartbeat within a session.
 Result<void> check_groups(const Values& v) {
+  const auto number = [&](std::string_view name) { return v.integer(IntegerKey::named(name)); };
   auto between = [&](std::string_view low, std::string_view middle, std::string_view high) -> Result<void> {
-    REQUIRE(v.integer(high) >= v.integer(low), "{} must be greater than or equal to {}", high, low);
-    REQUIRE(v.integer(middle) >= v.integer(low), "{} must be greater than or equal to {}", middle, low);
-    REQUIRE(v.integer(middle) <= v.integer(high), "{} must be less than or equal to {}", middle, high);
+    REQUIRE(number(high) >= number(low), "{} must be greater than or equal to {}", high, low);
+    REQUIRE(number(middle) >= number(low), "{} must be greater than or equal to {}", middle, low);
+    REQUIRE(number(middle) <= number(high), "{} must be less than or equal to {}", middle, high);
     return {};
   };
   for (std::string kind : {"group.consumer.", "group.share.", "group.streams."}) {
     for (std::string_view what : {"heartbeat.interval.ms", "session.timeout.ms", "assignment.interval.ms"}) {
       TRY_VOID(between(fmt::format("{}min.{}", kind, what), fmt::format("{}{}", kind, what), fmt::format("{}max.{}", kind, what)));
     }
-    REQUIRE(v.integer(kind + "heartbeat.interval.ms") < v.integer(kind + "session.timeout.ms"), "{0}heartbeat.interval.ms must be less than {0}session.timeout.ms", kind);
+    REQUIRE(number(kind + "heartbeat.interval.ms") < number(kind + "session.timeout.ms"), "{0}heartbeat.interval.ms must be less than {0}session.timeout.ms", kind);
   }
   for (std::string_view what : {"delivery.count.limit", "record.lock.duration.ms", "partition.max.record.locks"}) {
     TRY_VOID(between(fmt::format("group.share.min.{}", what), fmt::format("group.share.{}", what), fmt::format("group.share.max.{}", what)));
@@ -175,7 +176,7 @@ Result<void> check_groups(const Values& v) {
           "group.streams.num.standby.replicas must be less than or equal to group.streams.max.standby.replicas");
   REQUIRE(v.integer("group.share.max.share.sessions") >= v.integer("group.share.max.size"), "group.share.max.share.sessions must be greater than or equal to group.share.max.size");
   for (std::string_view key : {"offsets.topic.compression.codec", "share.coordinator.state.topic.compression.codec"}) {
-    REQUIRE(v.integer(key) >= 0 && v.integer(key) <= 4, "Unknown compression type id {} in {}: it is 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)", v.integer(key), key);
+    REQUIRE(number(key) >= 0 && number(key) <= 4, "Unknown compression type id {} in {}: it is 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)", number(key), key);
   }
   const auto& protocols = v.list("group.coordinator.rebalance.protocols");
   REQUIRE(std::find(protocols.begin(), protocols.end(), "classic") != protocols.end(), "group.coordinator.rebalance.protocols: Disabling the 'classic' protocol is not supported.");
@@ -188,13 +189,13 @@ bool starts_with_any(std::string_view key, std::initializer_list<std::string_vie
 
 // A given value that differs from what the key has without being given.
 bool differs_from_default(const ServerConfig& server, const Key& key) {
-  return !key.required && server.given.contains(key.name) && server.values.value(key.name) != default_value(key);
+  return !key.required && server.given.contains(key.name) && server.values.value(AnyKey::named(key.name)) != default_value(key);
 }
 
 }  // namespace
 
 Result<std::map<std::string, int64_t>> connection_limits(const Values& values) {
-  constexpr std::string_view key = "max.connections.per.ip.overrides";
+  constexpr TextKey key = "max.connections.per.ip.overrides";
   TRY(const auto pairs, parse_pairs(key, values.text(key)));
   std::map<std::string, int64_t> limits;
   for (const auto& [address, limit] : pairs) {
@@ -262,7 +263,7 @@ void warn_about_keys(ServerConfig& server) {
   for (const Key& key : keys_of(Scope::broker)) {
     auto given = server.given.find(key.name);
     if (given == server.given.end() || key.limit.kind != Limit::Kind::list) continue;
-    if (split_list(given->second).size() != server.values.list(key.name).size()) {
+    if (split_list(given->second).size() != server.values.list(ListKey::named(key.name)).size()) {
       warn(fmt::format("Configuration key \"{}\" contains duplicate values. Duplicates will be removed: {}", key.name, given->second));
     }
   }

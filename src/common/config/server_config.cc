@@ -10,7 +10,7 @@
 namespace castellan::config {
 namespace {
 
-constexpr std::string_view map_key = "listener.security.protocol.map";
+constexpr TextKey map_key = "listener.security.protocol.map";
 
 Result<SecurityProtocol> parse_protocol(std::string_view text, std::string_view key) {
   std::string name = upper_case(text);
@@ -63,7 +63,7 @@ Result<void> check_ports(const std::vector<Listener>& listeners, std::string_vie
   return {};
 }
 
-Result<std::vector<Listener>> read_listeners(const ServerConfig& server, std::string_view key, bool distinct_ports) {
+Result<std::vector<Listener>> read_listeners(const ServerConfig& server, ListKey key, bool distinct_ports) {
   const auto& texts = server.values.list(key);
   std::string shown = fmt::format("[{}]", fmt::join(texts, ", "));
   auto wrap = [&](const Error& error) { return fail(ErrorCode::INVALID_CONFIG, "Error creating broker listeners from '{}' in {}: {}", shown, key, error.message); };
@@ -197,7 +197,7 @@ Result<ServerConfig> ServerConfig::parse(const ConfigMap& input) {
   TRY_VOID(read_all_listeners(server));
   TRY_VOID(read_inter_broker_listener(server));
   TRY(server.connections_per_ip_overrides, connection_limits(server.values));
-  server.log_dirs = server.values.list(server.values.is_null("log.dirs") ? "log.dir" : "log.dirs");
+  server.log_dirs = server.values.is_null("log.dirs") ? server.values.list("log.dir") : server.values.list("log.dirs");
   if (!server.log_dirs.empty()) server.metadata_log_dir = server.values.text_or_null("metadata.log.dir").value_or(server.log_dirs.front());
   TRY_VOID(check_server(server));
   warn_about_keys(server);
@@ -233,7 +233,7 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
         effective.warnings.push_back(fmt::format("dynamic setting left out: {}", value.error().message));
         continue;
       }
-      if (!of_listener) effective.values.set(name, std::move(*value));
+      if (!of_listener) effective.values.set(AnyKey::named(key->name), std::move(*value));
       else if (limits_connections(key->name) || key->name == "sasl.enabled.mechanisms") effective.given.insert_or_assign(name, *value_text(*value));
     }
   };

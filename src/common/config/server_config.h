@@ -83,7 +83,7 @@ struct ServerConfig {
   bool is_cordoned(std::string_view directory) const;
 
   // replica.selector.class names Apache Kafka's RackAwareReplicaSelector: consumers are sent to a replica in their rack (KIP-392).
-  bool selects_replicas_by_rack() const { return given_text("replica.selector.class") == "org.apache.kafka.common.replica.RackAwareReplicaSelector"; }
+  bool selects_replicas_by_rack() const { return given_text(AnyKey("replica.selector.class")) == "org.apache.kafka.common.replica.RackAwareReplicaSelector"; }
   // As it stands in the file; empty when it does not.
   std::string_view given_text(std::string_view key) const {
     const auto found = given.find(key);
@@ -95,7 +95,7 @@ struct ServerConfig {
   ServerConfig with_dynamic(const ConfigMap& cluster, const ConfigMap& broker) const;
 
   // What a key that ends in .ms says. A hundred years at most, so that "for ever" (9223372036854775807) can be counted in nanoseconds too.
-  std::chrono::milliseconds milliseconds(std::string_view key) const {
+  std::chrono::milliseconds milliseconds(IntegerKey key) const {
     return std::min<std::chrono::milliseconds>(std::chrono::milliseconds(values.integer(key)), std::chrono::years(100));
   }
 };

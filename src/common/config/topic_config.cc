@@ -12,7 +12,7 @@ namespace {
 // The broker's setting in milliseconds, whichever of its keys it was given under.
 std::optional<int64_t> broker_milliseconds(const ServerConfig& server, std::string_view broker_key) {
   for (std::string_view name : broker_synonyms(broker_key)) {
-    auto number = server.values.integer_or_null(name);
+    auto number = server.values.integer_or_null(IntegerKey::named(name));
     if (!number) continue;
     int64_t unit = name.ends_with(".hours") ? 3'600'000 : name.ends_with(".minutes") ? 60'000 : 1;
     return *number < 0 && broker_key == "log.retention.ms" ? -1 : *number * unit;
@@ -25,19 +25,18 @@ class Effective {
  public:
   Effective(const ServerConfig& server, const ConfigMap& overrides) : server_(server), overrides_(overrides) {}
 
-  Value value(std::string_view name) const {
-    const Key* key = find_key(Scope::topic, name);
-    CHECK(key != nullptr, "no topic key {}", name);
+  Value value(TopicKey<> name) const {
+    const Key* key = &keys_of(Scope::topic)[name.index()];
     if (auto found = overrides_.find(name); found != overrides_.end()) {
       if (auto parsed = parse_value(*key, found->second)) return std::move(*parsed);
     }
     return broker_value_for_topic(server_, name);
   }
-  bool boolean(std::string_view name) const { return std::get<bool>(value(name)); }
-  int64_t integer(std::string_view name) const { return std::get<int64_t>(value(name)); }
-  int32_t integer32(std::string_view name) const { return static_cast<int32_t>(integer(name)); }
-  double real(std::string_view name) const { return std::get<double>(value(name)); }
-  std::string text(std::string_view name) const { return std::get<std::string>(value(name)); }
+  bool boolean(TopicKey<bool> name) const { return std::get<bool>(value(name)); }
+  int64_t integer(TopicKey<int64_t> name) const { return std::get<int64_t>(value(name)); }
+  int32_t integer32(TopicKey<int64_t> name) const { return static_cast<int32_t>(integer(name)); }
+  double real(TopicKey<double> name) const { return std::get<double>(value(name)); }
+  std::string text(TopicKey<std::string> name) const { return std::get<std::string>(value(name)); }
 
  private:
   const ServerConfig& server_;
@@ -64,7 +63,7 @@ Value broker_value_for_topic(const ServerConfig& server, std::string_view topic_
     auto milliseconds = broker_milliseconds(server, *broker_key);
     return milliseconds ? Value(*milliseconds) : default_value(*key);
   }
-  return server.values.value(*broker_key);
+  return server.values.value(AnyKey::named(*broker_key));
 }
 
 TopicConfig topic_config(const ServerConfig& server, const ConfigMap& overrides) {

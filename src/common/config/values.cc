@@ -17,63 +17,71 @@ Result<Values> Values::parse(Scope scope, const ConfigMap& given) {
       continue;
     }
     TRY(Value value, parse_value(key, found->second));
-    values.given_.insert_or_assign(key.name, std::move(value));
+    values.put(&key - keys_of(scope).data(), std::move(value));
   }
   return values;
 }
 
-const Value& Values::value(std::string_view name) const {
-  if (auto found = given_.find(name); found != given_.end()) return found->second;
-  const Key* key = find_key(scope_, name);
-  CHECK(key != nullptr, "no configuration key {}", name);
-  return default_value(*key);
+const Value& Values::at(Scope scope, size_t index) const {
+  CHECK(scope == scope_ && index < slots_.size(), "no key of this scope");
+  return slots_[index] != 0 ? given_[slots_[index] - 1] : default_value(keys_of(scope)[index]);
 }
 
-void Values::set(std::string_view name, Value value) {
-  const Key* key = find_key(scope_, name);
-  CHECK(key != nullptr, "no configuration key {}", name);
-  given_.insert_or_assign(key->name, std::move(value));
+void Values::put(size_t index, Value value) {
+  uint16_t& slot = slots_.at(index);
+  if (slot == 0) {
+    given_.emplace_back();
+    slot = static_cast<uint16_t>(given_.size());
+  }
+  given_[slot - 1] = std::move(value);
 }
 
-bool Values::is_null(std::string_view key) const { return std::holds_alternative<std::monostate>(value(key)); }
+const Value& Values::value(AnyKey key) const { return at(Scope::broker, key.index()); }
 
-bool Values::boolean(std::string_view key) const {
+void Values::set(AnyKey key, Value value) {
+  CHECK(scope_ == Scope::broker, "{} is a broker's key", key);
+  put(key.index(), std::move(value));
+}
+
+bool Values::is_null(AnyKey key) const { return std::holds_alternative<std::monostate>(value(key)); }
+
+bool Values::boolean(BooleanKey key) const {
   auto* found = std::get_if<bool>(&value(key));
-  CHECK(found != nullptr, "{} is not a boolean", key);
+  CHECK(found != nullptr, "{} is null", key);
   return *found;
 }
 
-int64_t Values::integer(std::string_view key) const {
+int64_t Values::integer(IntegerKey key) const {
   auto* found = std::get_if<int64_t>(&value(key));
-  CHECK(found != nullptr, "{} is not an integer, or null", key);
+  CHECK(found != nullptr, "{} is null", key);
   return *found;
 }
 
-std::optional<int64_t> Values::integer_or_null(std::string_view key) const {
+std::optional<int64_t> Values::integer_or_null(IntegerKey key) const {
   if (is_null(key)) return std::nullopt;
   return integer(key);
 }
 
-double Values::real(std::string_view key) const {
+double Values::real(RealKey key) const {
   auto* found = std::get_if<double>(&value(key));
-  CHECK(found != nullptr, "{} is not a double", key);
+  CHECK(found != nullptr, "{} is null", key);
   return *found;
 }
 
-const std::string& Values::text(std::string_view key) const {
+const std::string& Values::text(TextKey key) const {
   auto* found = std::get_if<std::string>(&value(key));
-  CHECK(found != nullptr, "{} is not text, or null", key);
+  CHECK(found != nullptr, "{} is null", key);
   return *found;
 }
 
-std::optional<std::string> Values::text_or_null(std::string_view key) const {
+std::optional<std::string> Values::text_or_null(TextKey key) const {
   if (is_null(key)) return std::nullopt;
   return text(key);
 }
 
-const std::vector<std::string>& Values::list(std::string_view key) const {
+const std::vector<std::string>& Values::list(ListKey key) const {
   auto* found = std::get_if<std::vector<std::string>>(&value(key));
-  CHECK(found != nullptr, "{} is not a list, or null", key);
+  CHECK(found != nullptr, "{} is null", key);
   return *found;
 }
 

@@ -4,18 +4,18 @@
 // The parsed values of one scope: what was given over the defaults. Every key of the scope's table has one.
 //
 //   TRY(Values values, Values::parse(Scope::broker, properties));
-//   values.integer("num.io.threads")
+//   values.integer("fetch.max.bytes")
 //
-// Getters CHECK that the key exists and has the type asked for: a wrong name is a mistake in the program, not in the input.
+// The compiler checks each name and its type (common/config/typed_key.h), and a lookup is by index.
 // Immutable once parsed; any thread may read.
 
 #pragma once
 
-#include <functional>
-#include <map>
+#include <array>
+#include <vector>
 
 #include "common/config/properties.h"
-#include "common/config/table.h"
+#include "common/config/typed_key.h"
 
 namespace castellan::config {
 
@@ -25,22 +25,30 @@ class Values {
   // Fails (INVALID_CONFIG) on the first bad value, in the order of names, or on a required key that is missing.
   static Result<Values> parse(Scope scope, const ConfigMap& given);
 
-  bool boolean(std::string_view key) const;
-  int64_t integer(std::string_view key) const;                      // SHORT, INT, LONG
-  std::optional<int64_t> integer_or_null(std::string_view key) const;
-  double real(std::string_view key) const;
-  const std::string& text(std::string_view key) const;              // STRING, CLASS, PASSWORD; CHECKs that it is not null
-  std::optional<std::string> text_or_null(std::string_view key) const;
-  const std::vector<std::string>& list(std::string_view key) const;
-  bool is_null(std::string_view key) const;
-  const Value& value(std::string_view key) const;
+  bool boolean(BooleanKey key) const;
+  int64_t integer(IntegerKey key) const;                         // SHORT, INT, LONG
+  std::optional<int64_t> integer_or_null(IntegerKey key) const;
+  double real(RealKey key) const;
+  const std::string& text(TextKey key) const;              // STRING, CLASS, PASSWORD; CHECKs that it is not null
+  std::optional<std::string> text_or_null(TextKey key) const;
+  const std::vector<std::string>& list(ListKey key) const;
+  bool is_null(AnyKey key) const;
+  const Value& value(AnyKey key) const;
+  // In place of the getters above, for values of Scope::topic. CHECKs that it is not null.
+  template <class T>
+  const T& of_topic(TopicKey<T> key) const { return std::get<T>(at(Scope::topic, key.index())); }
 
   // Replaces one value; for values that other keys derive.
-  void set(std::string_view key, Value value);
+  void set(AnyKey key, Value value);
 
  private:
+  const Value& at(Scope scope, size_t index) const;
+  void put(size_t index, Value value);
+
   Scope scope_ = Scope::broker;
-  std::map<std::string_view, Value> given_;  // the keys' names live in the table; a key that is not here has its default
+  std::vector<Value> given_;
+  // For each key of the scope, its position in given_ plus one. 0: it has its default. The broker has the most keys.
+  std::array<uint16_t, std::size(broker_declarations)> slots_{};
 };
 
 }  // namespace castellan::config

@@ -10,13 +10,15 @@
 #include <string>
 #include <vector>
 
+#include "common/config/typed_key.h"
+
 namespace castellan::group {
 
 enum class GroupType : uint8_t { CLASSIC, CONSUMER, SHARE, STREAMS };
 
 // A number that a group may set for itself under `key`, within the broker's limits.
 struct Setting {
-  std::string_view key;
+  config::GroupKey<int64_t> key;
   int64_t value = 0;
   int64_t least = 0;
   int64_t most = INT64_MAX;

@@ -14,15 +14,15 @@ namespace castellan::coordinator {
 namespace {
 
 // The broker's value is under the group's key with "group." in front.
-void read_setting(const config::Values& values, group::Setting& setting, std::string_view least = {},
-                  std::string_view most = {}) {
-  setting.value = values.integer(fmt::format("group.{}", setting.key));
+void read_setting(const config::Values& values, group::Setting& setting, config::IntegerKey least = {},
+                  config::IntegerKey most = {}) {
+  setting.value = values.integer(config::IntegerKey::named(fmt::format("group.{}", setting.key)));
   if (!least.empty()) setting.least = values.integer(least);
   if (!most.empty()) setting.most = values.integer(most);
 }
 
 // Those of `built_in` that the setting names, by name or by the class of Apache Kafka; at least one.
-std::vector<std::string> assignors_in(const config::Values& values, std::string_view key,
+std::vector<std::string> assignors_in(const config::Values& values, config::ListKey key,
                                       const std::vector<std::string>& built_in) {
   std::vector<std::string> names;
   for (const std::string& given : values.list(key)) {
@@ -88,7 +88,7 @@ void read_streams_settings(const config::Values& values, group::Configuration& t
 }  // namespace
 
 group::Configuration group_settings(const config::Values& values) {
-  const auto milliseconds = [&](std::string_view key) { return std::chrono::milliseconds(values.integer(key)); };
+  const auto milliseconds = [&](config::IntegerKey key) { return std::chrono::milliseconds(values.integer(key)); };
   group::Configuration configuration;
   configuration.session_timeout_min = milliseconds("group.min.session.timeout.ms");
   configuration.session_timeout_max = milliseconds("group.max.session.timeout.ms");

@@ -15,7 +15,9 @@ namespace castellan::coordinator {
 Groups::Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister,
                metrics::Registry& registry)
     : Runtime(context, partitions,
-              {store::offsets_topic, "offsets.topic.num.partitions", "offsets.topic.compression.codec"}),
+              {.topic = store::offsets_topic,
+               .partitions_key = "offsets.topic.num.partitions",
+               .compression_key = "offsets.topic.compression.codec"}),
       peers_(peers),
       persister_(persister),
       registry_(registry) {}

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "common/base/deadlines.h"
+#include "common/config/typed_key.h"
 #include "coordinator/runtime/messages.h"
 
 namespace castellan::store {
@@ -31,8 +32,8 @@ class Runtime {
   // Views of constants.
   struct Options {
     std::string_view topic;
-    std::string_view partitions_key;   // the setting that says how many partitions the topic is made with
-    std::string_view compression_key;  // the one that names the codec; empty: none
+    config::IntegerKey partitions_key;   // the setting that says how many partitions the topic is made with
+    config::IntegerKey compression_key;  // the one that names the codec; empty: none
     // A shard is loaded only when all that it has read is committed. For those that act elsewhere on what they read.
     bool waits_for_commit = false;
   };

@@ -19,7 +19,7 @@ ShareStates::ShareStates(store::Context& context, store::Partitions& partitions,
       registry_(registry),
       writes_(registry.counter(metric::kafka_server_share_coordinator_metrics_write_total)) {
   const auto& values = context.static_server().values;
-  const auto milliseconds = [&](std::string_view key) { return std::chrono::milliseconds(values.integer(key)); };
+  const auto milliseconds = [&](config::IntegerKey key) { return std::chrono::milliseconds(values.integer(key)); };
   configuration_.updates_per_snapshot =
       static_cast<int32_t>(values.integer("share.coordinator.snapshot.update.records.per.snapshot"));
   configuration_.write_timeout = milliseconds("share.coordinator.write.timeout.ms");

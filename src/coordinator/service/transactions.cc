@@ -23,7 +23,7 @@ Transactions::Transactions(store::Context& context, store::Partitions& partition
                 .on_written = std::bind_front(&Transactions::step, this)}) {}
 
 void Transactions::configure() {
-  const auto milliseconds = [this](std::string_view key) {
+  const auto milliseconds = [this](config::IntegerKey key) {
     return std::chrono::milliseconds(context_.server().values.integer(key));
   };
   configuration_ = {

@@ -14,10 +14,10 @@ namespace castellan::share {
 namespace {
 
 template <class T>
-std::optional<T> own_value(const config::ConfigMap& group, const std::string& key) {
+std::optional<T> own_value(const config::ConfigMap& group, config::GroupKey<T> key) {
   const auto found = group.find(key);
   if (found == group.end()) return std::nullopt;
-  const auto value = config::parse_value(*config::find_key(config::Scope::group, key), found->second);
+  const auto value = config::parse_value(config::keys_of(config::Scope::group)[key.index()], found->second);
   return value ? std::optional(std::get<T>(*value)) : std::nullopt;
 }
 
@@ -38,18 +38,20 @@ std::chrono::milliseconds duration_of(std::string_view text) {
 }  // namespace
 
 Settings settings_of(const config::ConfigMap& group, const config::Values& broker, int16_t share_version) {
-  const auto bounded = [&](const std::string& key, std::string_view least, std::string_view most) {
+  const auto bounded = [&](config::GroupKey<int64_t> key, config::IntegerKey otherwise, config::IntegerKey least,
+                           config::IntegerKey most) {
     const auto own = own_value<int64_t>(group, key);
-    return own ? std::clamp(*own, broker.integer(least), broker.integer(most)) : broker.integer("group." + key);
+    return own ? std::clamp(*own, broker.integer(least), broker.integer(most)) : broker.integer(otherwise);
   };
   Settings settings;
-  settings.lock_duration =
-      std::chrono::milliseconds(bounded("share.record.lock.duration.ms", "group.share.min.record.lock.duration.ms",
-                                        "group.share.max.record.lock.duration.ms"));
-  settings.delivery_limit = bounded("share.delivery.count.limit", "group.share.min.delivery.count.limit",
-                                    "group.share.max.delivery.count.limit");
-  settings.locks_max = bounded("share.partition.max.record.locks", "group.share.min.partition.max.record.locks",
-                               "group.share.max.partition.max.record.locks");
+  settings.lock_duration = std::chrono::milliseconds(
+      bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms",
+              "group.share.min.record.lock.duration.ms", "group.share.max.record.lock.duration.ms"));
+  settings.delivery_limit = bounded("share.delivery.count.limit", "group.share.delivery.count.limit",
+                                    "group.share.min.delivery.count.limit", "group.share.max.delivery.count.limit");
+  settings.locks_max =
+      bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks",
+              "group.share.min.partition.max.record.locks", "group.share.max.partition.max.record.locks");
   settings.may_renew = own_value<bool>(group, "share.renew.acknowledge.enable").value_or(true);
   settings.read_committed = own_value<std::string>(group, "share.isolation.level") == "read_committed";
 

@@ -13,7 +13,7 @@
 namespace castellan::security {
 
 std::string_view token_secret(const config::ServerConfig& server) {
-  constexpr std::string_view key = "delegation.token.secret.key";
+  constexpr config::TextKey key = "delegation.token.secret.key";
   return server.values.is_null(key) ? std::string_view() : std::string_view(server.values.text(key));
 }
 

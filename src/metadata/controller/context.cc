@@ -26,12 +26,12 @@ std::optional<config::Value> dynamic_value(const Context& context, std::string_v
 
 }  // namespace
 
-int64_t effective_integer(const Context& context, std::string_view topic, std::string_view key) {
+int64_t effective_integer(const Context& context, std::string_view topic, config::IntegerKey key) {
   if (const auto value = dynamic_value(context, topic, key)) return std::get<int64_t>(*value);
   return context.settings.server->values.integer(key);
 }
 
-bool effective_flag(const Context& context, std::string_view topic, std::string_view key) {
+bool effective_flag(const Context& context, std::string_view topic, config::BooleanKey key) {
   if (const auto value = dynamic_value(context, topic, key)) return std::get<bool>(*value);
   return context.settings.server->values.boolean(key);
 }

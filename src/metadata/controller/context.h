@@ -87,8 +87,8 @@ struct Context {
 
 // The value of a topic key as it holds here: the topic's own, this node's dynamic one, the cluster's, the file's, the
 // default.
-int64_t effective_integer(const Context& context, std::string_view topic, std::string_view key);
-bool effective_flag(const Context& context, std::string_view topic, std::string_view key);
+int64_t effective_integer(const Context& context, std::string_view topic, config::IntegerKey key);
+bool effective_flag(const Context& context, std::string_view topic, config::BooleanKey key);
 inline bool unclean_election_enabled(const Context& context, std::string_view topic) {
   return effective_flag(context, topic, "unclean.leader.election.enable") || planted(Fault::elected_out_of_sync);
 }

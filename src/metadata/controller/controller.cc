@@ -118,7 +118,7 @@ const Api* find(wire::ApiKey key) {
   return found == std::end(apis) ? nullptr : found;
 }
 
-Duration duration_of(const Settings& settings, std::string_view key) { return settings.server->milliseconds(key); }
+Duration duration_of(const Settings& settings, config::IntegerKey key) { return settings.server->milliseconds(key); }
 
 }  // namespace
 

@@ -23,7 +23,7 @@ ErrorCode check_tokens_enabled(const Context& context) {
 }
 
 // A client may ask for less than the setting.
-WallTime token_deadline(const Context& context, std::string_view setting, int64_t asked_ms) {
+WallTime token_deadline(const Context& context, config::IntegerKey setting, int64_t asked_ms) {
   const int64_t most = context.settings.server->values.integer(setting);
   return context.now.wall + std::chrono::milliseconds(asked_ms > 0 ? std::min(asked_ms, most) : most);
 }

@@ -19,7 +19,7 @@ using image::MetadataVersion;
 constexpr int16_t unregistration_level = 33;  // 4.4-IV2, which has UnregisterControllerRecord
 
 void remove_cordoned_settings(Downgrade& downgrade) {
-  constexpr std::string_view key = "cordoned.log.dirs";
+  constexpr config::AnyKey key = "cordoned.log.dirs";
   NameList settings;
   for (const auto& [resource, values] : downgrade.context.image.configs.resources) {
     const auto found = values.map->find(key);
@@ -90,7 +90,7 @@ void remove_delegation_tokens(Downgrade& downgrade) {
 }
 
 // Whether nodes log in with SCRAM on a listener: this node does, or the listener has no other mechanism.
-bool nodes_use_scram(const config::ServerConfig& server, const std::string& listener, std::string_view mechanism_key) {
+bool nodes_use_scram(const config::ServerConfig& server, const std::string& listener, config::TextKey mechanism_key) {
   const auto protocol = server.protocol_of_listener.find(listener);
   if (protocol == server.protocol_of_listener.end()) return false;
   if (!config::security_protocol_name(protocol->second).starts_with("SASL")) return false;
@@ -103,7 +103,7 @@ bool nodes_use_scram(const config::ServerConfig& server, const std::string& list
 // A quorum whose voters cannot log in elects no leader, so no upgrade could undo the downgrade. The controller knows
 // only its own settings.
 Result<void> check_nodes_need_no_scram(const config::ServerConfig& server) {
-  const auto check = [&](const std::string& listener, std::string_view mechanism_key) -> Result<void> {
+  const auto check = [&](const std::string& listener, config::TextKey mechanism_key) -> Result<void> {
     if (!nodes_use_scram(server, listener, mechanism_key)) return {};
     return fail(ErrorCode::INVALID_UPDATE_VERSION,
                 "Nodes log in to each other with SCRAM on listener {}, and removing the credentials would lock them "

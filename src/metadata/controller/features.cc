@@ -180,7 +180,7 @@ void set_change_records(const Context& context, FeatureChange change, Controller
 }  // namespace
 
 void append_elr_safety_records(const Context& context, MetadataRecords& records) {
-  constexpr std::string_view key = "min.insync.replicas";
+  constexpr config::IntegerKey key = "min.insync.replicas";
   const auto put = [&](const std::string& broker, std::optional<std::string> value) {
     wire::ConfigRecord record;
     record.resource_type = static_cast<int8_t>(config::ResourceType::BROKER);

@@ -8,7 +8,7 @@
 namespace castellan::quorum {
 namespace {
 
-constexpr std::string_view bytes_key = "metadata.log.max.record.bytes.between.snapshots";
+constexpr config::IntegerKey bytes_key = "metadata.log.max.record.bytes.between.snapshots";
 
 }  // namespace
 

@@ -99,7 +99,7 @@ void Replication::add_to_fetcher(const TopicIdPartition& id, NodeId leader) {
 size_t Replication::configured_fetchers() const {
   constexpr size_t max_by_default = 4;
   constexpr size_t max_fetchers = 96;  // the channel has connections for so many
-  const std::string key = "num.replica.fetchers";
+  constexpr config::IntegerKey key = "num.replica.fetchers";
   const auto& dynamic = context_.image().configs;
   if (context_.server().given.contains(key) || dynamic.of_cluster().contains(key) ||
       dynamic.of_broker(context_.node_id).contains(key))

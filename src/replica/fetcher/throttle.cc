@@ -19,8 +19,9 @@ bool Throttle::names(const store::Partition& partition) const {
 
 bool Throttle::holds_back(const store::Context& context, const store::Partition& partition, bool in_sync) {
   if (in_sync || !names(partition)) return false;
-  const auto limit = context.server().values.integer(side_ == Side::leader ? "leader.replication.throttled.rate"
-                                                                           : "follower.replication.throttled.rate");
+  const config::Values& values = context.server().values;
+  const auto limit = side_ == Side::leader ? values.integer("leader.replication.throttled.rate")
+                                           : values.integer("follower.replication.throttled.rate");
   const std::lock_guard lock(mutex_);
   return rate_.per_second(clock_.monotonic()) > static_cast<double>(limit);
 }

@@ -24,7 +24,7 @@ void Maintenance::start() {
   every("producer.id.expiration.check.interval.ms", &Maintenance::expire_producers);
 }
 
-void Maintenance::every(const char* interval_key, Action action, std::chrono::milliseconds max_first_delay) {
+void Maintenance::every(config::IntegerKey interval_key, Action action, std::chrono::milliseconds max_first_delay) {
   const auto interval = std::min(context_.server().milliseconds(interval_key), max_first_delay);
   context_.deadlines.add(context_.now().monotonic + interval, [this, interval_key, action] {
     (this->*action)();

@@ -13,6 +13,7 @@
 #include <set>
 
 #include "common/base/time.h"
+#include "common/config/typed_key.h"
 #include "replica/manager/log_directories.h"
 #include "replica/manager/partition.h"
 
@@ -37,7 +38,7 @@ class Maintenance {
   using Action = void (Maintenance::*)();
   // Runs `action` each time the setting's interval has passed, the first time after `first` at the latest; a changed
   // setting counts from the next time.
-  void every(const char* interval_key, Action action,
+  void every(config::IntegerKey interval_key, Action action,
              std::chrono::milliseconds max_first_delay = std::chrono::milliseconds::max());
 
   void apply_retention();

@@ -212,7 +212,7 @@ void Partitions::apply_config(Partition& partition) {
       source != last_config_.source)
     last_config_ = {std::move(source), config::topic_config(server, settings)};
   partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
-  const auto throttled = [&](std::string_view key) {
+  const auto throttled = [&](config::TopicKey<> key) {
     const auto found = settings.find(key);
     return found != settings.end() && names_replica(found->second, partition.index(), context_.node_id);
   };

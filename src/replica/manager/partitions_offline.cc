@@ -152,7 +152,7 @@ bool Partitions::make_lost_folder(Partition& partition, const image::Partition& 
 
 std::optional<std::string> Partitions::why_not_served(const Partition& partition) const {
   const auto& settings = context_.image().configs.of_topic(partition.topic());
-  const auto tiered = settings.find("remote.storage.enable");
+  const auto tiered = settings.find(config::TopicKey<>("remote.storage.enable"));
   if (tiered == settings.end() || words::lower_case(trimmed(tiered->second)) != "true") return std::nullopt;
   return fmt::format(
       "topic {} has remote.storage.enable=true, and there is no tiered storage here. Reassign it to brokers of Apache "

@@ -157,7 +157,7 @@ void ControllerListener::on_closed(const net::ConnectionInfo& connection) {
 }
 
 bool ControllerListener::starts_early(const std::string& listener) const {
-  constexpr std::string_view key = "early.start.listeners";
+  constexpr config::ListKey key = "early.start.listeners";
   if (config_->values.is_null(key)) return true;
   return std::ranges::any_of(config_->values.list(key), [&](const std::string& name) { return upper_case(name) == listener; });
 }

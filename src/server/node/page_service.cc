@@ -53,7 +53,7 @@ struct PageService::Visit {
 };
 
 bool PageService::is_enabled(const config::ServerConfig& config) {
-  constexpr std::string_view key = "castellan.http.page.enable";
+  constexpr config::BooleanKey key = "castellan.http.page.enable";
   return config.values.is_null(key) ? !security::has_authorizer(config) : config.values.boolean(key);
 }
 

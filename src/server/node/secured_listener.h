@@ -19,7 +19,7 @@ struct SecuredListener {
   std::string name;
   config::SecurityProtocol protocol{};
   bool accepts = false;
-  std::string_view mechanism_key;  // where this node connects to it at others
+  config::TextKey mechanism_key;  // where this node connects to it at others
 
   config::ConfigMap dynamic;  // the dynamic settings that it was set up with, without its stores
   std::shared_ptr<tls::Renewal> tls;

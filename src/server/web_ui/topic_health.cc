@@ -9,7 +9,7 @@
 namespace castellan::page {
 namespace {
 
-constexpr std::string_view min_isr_key = "min.insync.replicas";
+constexpr config::IntegerKey min_isr_key = "min.insync.replicas";
 
 size_t min_isr_in(const config::ConfigMap& settings, size_t otherwise) {
   const auto found = settings.find(min_isr_key);

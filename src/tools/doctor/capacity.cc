@@ -62,7 +62,7 @@ void check_replication(const Subject& subject, Report& report) {
   const auto brokers = broker_count(subject);
   if (!config.is_broker || !brokers) return;
   struct Setting {
-    std::string_view key;
+    config::IntegerKey key;
     std::string_view topic;  // whose existence makes the setting irrelevant
     std::string_view consequence;
     bool also_by_default;
@@ -88,7 +88,7 @@ void check_replication(const Subject& subject, Report& report) {
 
 // With ELR, the first controller stores its min.insync.replicas as the cluster's default, which overrides every file.
 void check_min_isr(const Subject& subject, Report& report) {
-  constexpr std::string_view key = "min.insync.replicas";
+  constexpr config::IntegerKey key = "min.insync.replicas";
   const config::ConfigMap& defaults = subject.stored.image.configs.of_cluster();
   const auto stored = defaults.find(key);
   const int64_t wanted = subject.config.values.integer(key);

@@ -91,7 +91,7 @@ class ListenerChecks {
       return tls::connecting_transport(context, socket, host);
     };
     const WallTime now = subject_.environment.clock.wall();
-    const auto store = [&](std::string_view key, std::string_view inline_key) {
+    const auto store = [&](config::TextKey key, config::TextKey inline_key) {
       return settings.text(key).empty() ? settings.name_of(inline_key) : settings.text(key);
     };
     for (const tls::KeyEntry& entry : context_->keys) {
@@ -178,7 +178,7 @@ class ListenerChecks {
   const std::string name_;
   Report& report_;
   bool accepts_ = false;
-  std::string_view mechanism_key_;  // empty: the node does not connect to this listener
+  config::TextKey mechanism_key_;  // empty: the node does not connect to this listener
   tls::ContextPtr context_;
   io::ClientTransportFactory transport_;
 };

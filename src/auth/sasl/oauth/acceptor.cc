@@ -187,7 +187,7 @@ Result<TokenRules> rules_for_signed(const Setup& setup) {
     return settings.refuse("sasl.oauthbearer.expected.issuer",
                            "it is not set. Set it, or sasl.oauthbearer.allow.unverified.issuer=true");
   }
-  constexpr std::string_view key = "sasl.oauthbearer.jwks.endpoint.url";
+  constexpr config::TextKey key = "sasl.oauthbearer.jwks.endpoint.url";
   TRY(auto address, WebAddress::of(setup, key));
   rules.keys = std::make_shared<IssuerKeys>(
       std::move(address), settings.milliseconds("sasl.oauthbearer.jwks.endpoint.refresh.ms"), setup.clock);

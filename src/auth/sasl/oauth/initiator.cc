@@ -39,7 +39,7 @@ Result<std::string> unsigned_token(const LoginModule& module, WallTime now) {
   return write_jwt({{"alg", "none"}}, claims, nullptr);
 }
 
-Result<std::string> allowed_file(const config::SecuritySettings& settings, std::string_view key) {
+Result<std::string> allowed_file(const config::SecuritySettings& settings, config::TextKey key) {
   constexpr std::string_view allowed = "org.apache.kafka.sasl.oauthbearer.allowed.files";
   const std::string path = settings.text(key);
   if (!jvm::system_property_lists(allowed, path).value_or(false))
@@ -49,9 +49,9 @@ Result<std::string> allowed_file(const config::SecuritySettings& settings, std::
 }
 
 Result<std::string> assertion_of(const config::SecuritySettings& settings, WallTime now) {
-  constexpr std::string_view ready = "sasl.oauthbearer.assertion.file",
-                             pattern = "sasl.oauthbearer.assertion.template.file",
-                             key = "sasl.oauthbearer.assertion.private.key.file";
+  constexpr config::TextKey ready = "sasl.oauthbearer.assertion.file",
+                            pattern = "sasl.oauthbearer.assertion.template.file",
+                            key = "sasl.oauthbearer.assertion.private.key.file";
   if (!settings.text(ready).empty()) return allowed_file(settings, ready);
   Json header = Json::object(), claims = Json::object();
   if (!settings.text(pattern).empty()) {
@@ -61,8 +61,10 @@ Result<std::string> assertion_of(const config::SecuritySettings& settings, WallT
     if ((*parts)["header"].is_object()) header = (*parts)["header"];
     if ((*parts)["payload"].is_object()) claims = (*parts)["payload"];
   }
-  for (const std::string_view claim : {"sasl.oauthbearer.assertion.claim.aud", "sasl.oauthbearer.assertion.claim.iss",
-                                       "sasl.oauthbearer.assertion.claim.sub"}) {
+  constexpr config::TextKey claim_keys[] = {"sasl.oauthbearer.assertion.claim.aud",
+                                            "sasl.oauthbearer.assertion.claim.iss",
+                                            "sasl.oauthbearer.assertion.claim.sub"};
+  for (const config::TextKey claim : claim_keys) {
     if (const auto value = settings.text_or_null(claim)) claims[claim.substr(claim.rfind('.') + 1)] = *value;
   }
   const int64_t seconds = now.milliseconds / 1000;
@@ -81,7 +83,7 @@ Result<std::string> assertion_of(const config::SecuritySettings& settings, WallT
 
 Result<std::string> issued_token(const Setup& setup, const WebAddress& issuer) {
   const auto& settings = setup.settings;
-  const auto either = [&](std::string_view key, std::string_view option) {
+  const auto either = [&](config::TextKey key, std::string_view option) {
     return settings.text_or_null(key).value_or(setup.module.option(option));
   };
   const std::string id = either("sasl.oauthbearer.client.credentials.client.id", "clientId");
@@ -107,7 +109,8 @@ Result<std::string> issued_token(const Setup& setup, const WebAddress& issuer) {
     if (id.empty() || secret.empty())
       return fail(login_failed, "sasl.oauthbearer.client.credentials.client.id and .secret are not both set");
     // Without this setting the scope goes as it is written, so people write it encoded: "read+write".
-    const bool encodes = settings.boolean("sasl.oauthbearer.header.urlencode");
+    const bool encodes =
+        upper_case(settings.client_property("sasl.oauthbearer.header.urlencode").value_or("")) == "TRUE";
     if (!scope.empty()) form += "&scope=" + (encodes ? url_encoded(scope) : scope);
     authorization =
         "Basic " + to_base64(as_bytes(encodes ? url_encoded(id) + ':' + url_encoded(secret) : id + ':' + secret));

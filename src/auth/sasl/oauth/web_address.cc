@@ -49,7 +49,7 @@ std::string issuer_error(const HttpResponse& response, std::string_view form, st
 
 }  // namespace
 
-Result<WebAddress> WebAddress::of(const Setup& setup, std::string_view key) {
+Result<WebAddress> WebAddress::of(const Setup& setup, config::TextKey key) {
   constexpr std::string_view allowed = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
   WebAddress address;
   HttpRequest& request = address.request_;
@@ -69,7 +69,7 @@ Result<WebAddress> WebAddress::of(const Setup& setup, std::string_view key) {
   if (sealed || words::skip(rest, "http://")) request.host = host_of_url(rest);
   if (request.host.empty())
     return setup.settings.refuse(key, address.text_ + " is no address of http, https or a file");
-  const auto timeout = [&](std::string_view name) {
+  const auto timeout = [&](config::IntegerKey name) {
     return std::chrono::milliseconds(setup.settings.integer(name) > 0 ? setup.settings.integer(name) : 10'000);
   };
   request.connect_timeout = timeout("sasl.login.connect.timeout.ms");

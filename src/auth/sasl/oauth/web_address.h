@@ -17,7 +17,7 @@ namespace castellan::sasl {
 
 class WebAddress {
  public:
-  static Result<WebAddress> of(const Setup& setup, std::string_view key);
+  static Result<WebAddress> of(const Setup& setup, config::TextKey key);
 
   // For messages: without a password or a query.
   const std::string& text() const { return text_; }

@@ -68,7 +68,8 @@ Result<void> take_topology(Edit& edit, const Heartbeat& request) {
 }
 
 std::vector<std::string_view> rack_aware_tags(const Edit& edit) {
-  const std::string* own = edit.metadata.own_setting(edit.group().id, "streams.rack.aware.assignment.tags");
+  const std::string* own =
+      edit.metadata.own_setting(edit.group().id, config::GroupKey<>("streams.rack.aware.assignment.tags"));
   std::vector<std::string_view> tags;
   for (const auto part : std::views::split(own ? *own : edit.configuration.rack_aware_tags, ','))
     if (const auto tag = trimmed({part.begin(), part.end()}); !tag.empty()) tags.push_back(tag);
