@@ -124,7 +124,7 @@ Result<AdminConnection> read_connection(const Parsed& parsed, std::string client
     if (!files.exists(*file)) return fail(ErrorCode::INVALID_CONFIG, "Properties file {} does not exist.", *file);
     TRY(connection.properties, read_properties(*file, files));
   }
-  const std::string_view option = parsed.has("--bootstrap-controller") ? "--bootstrap-controller" : "--bootstrap-server";
+  const auto option = parsed.has("--bootstrap-controller") ? OptionName("--bootstrap-controller") : OptionName("--bootstrap-server");
   TRY(connection.options, cluster_options(option, *parsed.value(option), connection.properties.value_or(config::ConfigMap()), std::move(client_id)));
   return connection;
 }

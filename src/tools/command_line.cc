@@ -89,10 +89,10 @@ std::string missing_option(const Command& command, const Parsed& parsed) {
   for (const Option& option : command.options) {
     if (!option.required) continue;
     if (option.exclusive_group) groups[option.exclusive_group].push_back(names_of(option));
-    else if (!parsed.has(option.name)) return fmt::format("argument {} is required", names_of(option));
+    else if (!parsed.given.contains(option.name)) return fmt::format("argument {} is required", names_of(option));
   }
   for (const Option& option : command.options) {
-    if (parsed.has(option.name)) groups.erase(option.exclusive_group);
+    if (parsed.given.contains(option.name)) groups.erase(option.exclusive_group);
   }
   return groups.empty() ? "" : fmt::format("one of the arguments {} is required", fmt::join(groups.begin()->second, " "));
 }
@@ -120,19 +120,19 @@ Result<std::vector<std::string>> expand_files(std::span<const std::string> argum
 
 }  // namespace
 
-std::optional<std::string> Parsed::value(std::string_view option) const {
+std::optional<std::string> Parsed::value(OptionName option) const {
   auto found = given.find(option);
   if (found == given.end() || found->second.empty()) return std::nullopt;
   return found->second.back();
 }
 
-const std::vector<std::string>& Parsed::values(std::string_view option) const {
+const std::vector<std::string>& Parsed::values(OptionName option) const {
   static const std::vector<std::string> none;
   auto found = given.find(option);
   return found == given.end() ? none : found->second;
 }
 
-int64_t Parsed::number(std::string_view option, int64_t otherwise) const { return parse_number<int64_t>(value(option).value_or("")).value_or(otherwise); }
+int64_t Parsed::number(OptionName option, int64_t otherwise) const { return parse_number<int64_t>(value(option).value_or("")).value_or(otherwise); }
 
 const Command* CommandLine::only_command() const { return commands_.front().name.empty() ? &commands_.front() : nullptr; }
 

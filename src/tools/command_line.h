@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "tools/environment.h"
+#include "tools/flag_name.h"
 #include "tools/manual.h"
 
 namespace castellan::cli {
@@ -67,10 +68,10 @@ struct Parsed {
   std::optional<int> exit_code;
   std::string message;
 
-  bool has(std::string_view option) const { return given.contains(option); }
-  std::optional<std::string> value(std::string_view option) const;
-  int64_t number(std::string_view option, int64_t otherwise) const;  // of an option of a whole-number type
-  const std::vector<std::string>& values(std::string_view option) const;  // in the order given
+  bool has(OptionName option) const { return given.contains(option); }
+  std::optional<std::string> value(OptionName option) const;
+  int64_t number(OptionName option, int64_t otherwise) const;  // of an option of a whole-number type
+  const std::vector<std::string>& values(OptionName option) const;  // in the order given
 };
 
 class CommandLine {

@@ -36,12 +36,12 @@ TEST(CommandLine, repeated_options_keep_their_order_and_single_ones_their_last_v
   Parsed parsed = parse({"show", "-c", "a", "-f", "x=1", "-c", "b", "--feature", "y=2"});
   EXPECT_EQ(parsed.value("--config"), "b");
   EXPECT_EQ(parsed.values("--feature"), (std::vector<std::string>{"x=1", "y=2"}));
-  EXPECT_FALSE(parsed.has("--fast"));
+  EXPECT_FALSE(parsed.given.contains("--fast"));
 }
 
 TEST(CommandLine, short_flags_can_be_bundled) {
   Parsed parsed = parse({"show", "-qc", "f"});
-  EXPECT_TRUE(parsed.has("--fast"));
+  EXPECT_TRUE(parsed.given.contains("--fast"));
   EXPECT_EQ(parsed.value("--config"), "f");
 }
 

@@ -34,7 +34,7 @@ std::string wrapped(std::string_view text) {
 }
 
 template <class Number>
-Result<Number> flag_number(const FlagValues& given, std::string_view flag, Number otherwise) {
+Result<Number> flag_number(const FlagValues& given, FlagName flag, Number otherwise) {
   if (!given.has(flag)) return otherwise;
   const std::string_view text = given.values(flag).back();
   if (const auto number = parse_number<Number>(text.substr(text.starts_with('+') ? 1 : 0))) return *number;
@@ -43,25 +43,25 @@ Result<Number> flag_number(const FlagValues& given, std::string_view flag, Numbe
 
 }  // namespace
 
-bool FlagValues::has(std::string_view flag) const { return given.contains(flag); }
+bool FlagValues::has(FlagName flag) const { return given.contains(flag); }
 
 size_t FlagValues::count(FlagNames flags) const {
-  return static_cast<size_t>(std::ranges::count_if(flags, [this](std::string_view flag) { return has(flag); }));
+  return static_cast<size_t>(std::ranges::count_if(flags, [this](FlagName flag) { return has(flag); }));
 }
 
-const std::vector<std::string>& FlagValues::values(std::string_view flag) const {
+const std::vector<std::string>& FlagValues::values(FlagName flag) const {
   static const std::vector<std::string> none;
   const auto found = given.find(flag);
   return found == given.end() ? none : found->second;
 }
 
-std::string FlagValues::value(std::string_view flag, std::string_view otherwise) const {
+std::string FlagValues::value(FlagName flag, std::string_view otherwise) const {
   const auto found = given.find(flag);
   return found == given.end() || found->second.back().empty() ? std::string(otherwise) : found->second.back();
 }
 
-Result<int32_t> FlagValues::number(std::string_view flag, int32_t otherwise) const { return flag_number(*this, flag, otherwise); }
-Result<int64_t> FlagValues::long_number(std::string_view flag, int64_t otherwise) const { return flag_number(*this, flag, otherwise); }
+Result<int32_t> FlagValues::number(FlagName flag, int32_t otherwise) const { return flag_number(*this, flag, otherwise); }
+Result<int64_t> FlagValues::long_number(FlagName flag, int64_t otherwise) const { return flag_number(*this, flag, otherwise); }
 
 std::unexpected<Error> FlagValues::usage(std::string_view text) const {
   std::string table = line->table();
@@ -70,14 +70,14 @@ std::unexpected<Error> FlagValues::usage(std::string_view text) const {
 }
 
 Result<void> FlagValues::require(FlagNames flags) const {
-  for (const std::string_view flag : flags) {
+  for (const FlagName flag : flags) {
     if (!has(flag)) return usage(fmt::format("Missing required argument \"[{}]\"", flag));
   }
   return {};
 }
 
-Result<void> FlagValues::exclude(std::string_view used, FlagNames others) const {
-  for (const std::string_view other : others) {
+Result<void> FlagValues::exclude(FlagName used, FlagNames others) const {
+  for (const FlagName other : others) {
     if (other != used && has(used) && has(other)) return usage(fmt::format(R"(Option "[{}]" can't be used with option "[{}]")", used, other));
   }
   return {};
@@ -152,7 +152,7 @@ FlagValues FlagLine::parse(std::span<const std::string> arguments) const {
     if (!flag->value.empty() && !flag->repeated && to.size() > 1) return end(1, fmt::format("Found multiple arguments for option {}, but you asked for only one\n{}", name, table()));
   }
   for (const Flag& flag : flags_) {
-    if (flag.required && !values.has(flag.name)) return end(1, fmt::format("Missing required argument \"[{}]\"\n{}", flag.name, table()));
+    if (flag.required && !values.given.contains(flag.name)) return end(1, fmt::format("Missing required argument \"[{}]\"\n{}", flag.name, table()));
   }
   return values;
 }

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "common/base/result.h"
+#include "tools/flag_name.h"
 #include "tools/manual.h"
 
 namespace castellan::cli {
@@ -36,7 +37,6 @@ struct Flag {
 };
 
 class FlagLine;
-using FlagNames = std::initializer_list<std::string_view>;
 
 struct FlagValues {
   const FlagLine* line = nullptr;                              // that read them; it outlives them
@@ -47,19 +47,19 @@ struct FlagValues {
   std::optional<int> exit_code;
   std::string message;
 
-  bool has(std::string_view flag) const;
+  bool has(FlagName flag) const;
   size_t count(FlagNames flags) const;  // how many of them are given
   // `otherwise` also stands for an empty value.
-  std::string value(std::string_view flag, std::string_view otherwise = {}) const;
-  const std::vector<std::string>& values(std::string_view flag) const;
+  std::string value(FlagName flag, std::string_view otherwise = {}) const;
+  const std::vector<std::string>& values(FlagName flag) const;
   // A number, or an error that names flag and value.
-  Result<int32_t> number(std::string_view flag, int32_t otherwise) const;
-  Result<int64_t> long_number(std::string_view flag, int64_t otherwise) const;
+  Result<int32_t> number(FlagName flag, int32_t otherwise) const;
+  Result<int64_t> long_number(FlagName flag, int64_t otherwise) const;
 
   // Mistakes of usage, in Kafka's words and with the table of options behind them.
   std::unexpected<Error> usage(std::string_view mistake) const;
   Result<void> require(FlagNames flags) const;
-  Result<void> exclude(std::string_view used, FlagNames others) const;  // `used` may be among the others
+  Result<void> exclude(FlagName used, FlagNames others) const;  // `used` may be among the others
   Result<void> exactly_one(FlagNames flags) const;
 };
 

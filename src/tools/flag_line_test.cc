@@ -11,22 +11,22 @@ namespace flag_line_test {
 FlagValues parse(std::vector<std::string> arguments) {
   static const FlagLine line{"tool", "Does something.",
                              {{.name = "files", .value = "file", .required = true, .help = "What to look at."},
-                              {.name = "deep", .help = "Looks deeper."},
-                              {.name = "size", .value = "bytes", .help = "How much."},
-                              {.name = "class", .value = "name", .value_optional = true, .help = "Reads as this class does."}}};
+                              {.name = "verbose", .help = "Looks deeper."},
+                              {.name = "max-bytes", .value = "bytes", .help = "How much."},
+                              {.name = "formatter", .value = "name", .value_optional = true, .help = "Reads as this class does."}}};
   return line.parse(arguments);
 }
 
 TEST(FlagLine, ValuesFollowOrAreAttachedAndStrayArgumentsArePassedOver) {
-  const FlagValues given = parse({"--files=a=b", "stray", "--deep", "--size", "-5", "--class", "--"});
+  const FlagValues given = parse({"--files=a=b", "stray", "--verbose", "--max-bytes", "-5", "--formatter", "--"});
   EXPECT_EQ(given.exit_code, std::nullopt);
   EXPECT_EQ(given.value("files"), "a=b");
-  EXPECT_TRUE(given.has("deep"));
-  EXPECT_EQ(given.number("size", 7), -5);
-  EXPECT_TRUE(given.has("class"));
-  EXPECT_EQ(given.value("class", "usual"), "usual");
-  EXPECT_EQ(parse({"--files", "f", "--class", "mine"}).value("class", "usual"), "mine");
-  EXPECT_EQ(parse({"--files", "f"}).number("size", 7), 7);
+  EXPECT_TRUE(given.has("verbose"));
+  EXPECT_EQ(given.number("max-bytes", 7), -5);
+  EXPECT_TRUE(given.has("formatter"));
+  EXPECT_EQ(given.value("formatter", "usual"), "usual");
+  EXPECT_EQ(parse({"--files", "f", "--formatter", "mine"}).value("formatter", "usual"), "mine");
+  EXPECT_EQ(parse({"--files", "f"}).number("max-bytes", 7), 7);
 }
 
 TEST(FlagLine, MistakesAreNamedAndHelpFollows) {
@@ -38,12 +38,12 @@ TEST(FlagLine, MistakesAreNamedAndHelpFollows) {
   };
   wrong({}, "Does something.");
   wrong({"--help"}, "Does something.");
-  wrong({"--deep"}, "Missing required argument \"[files]\"");
+  wrong({"--verbose"}, "Missing required argument \"[files]\"");
   wrong({"--files"}, "Option files requires an argument");
   wrong({"--files", "a", "--files", "b"}, "Found multiple arguments for option files");
   wrong({"--fil", "a"}, "fil is not a recognized option");  // no abbreviations here
   EXPECT_EQ(parse({"--version"}).exit_code, 0);
-  EXPECT_EQ(parse({"--files", "f", "--size", "many"}).number("size", 7).error().message, "Cannot parse argument 'many' of option size");
+  EXPECT_EQ(parse({"--files", "f", "--max-bytes", "many"}).number("max-bytes", 7).error().message, "Cannot parse argument 'many' of option max-bytes");
 }
 
 }  // namespace flag_line_test

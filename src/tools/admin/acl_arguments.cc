@@ -64,11 +64,15 @@ std::string_view operations_on(int8_t type) {
 }  // namespace acl
 
 Acls named_resources(const Invocation& run, int8_t pattern) {
-  constexpr std::pair<std::string_view, acl::Type> flags[] = {{"topic", acl::TOPIC},
-                                                              {"group", acl::GROUP},
-                                                              {"transactional-id", acl::TRANSACTIONAL_ID},
-                                                              {"delegation-token", acl::DELEGATION_TOKEN},
-                                                              {"user-principal", acl::USER}};
+  struct ResourceFlag {
+    FlagName flag;
+    acl::Type type;
+  };
+  constexpr ResourceFlag flags[] = {{"topic", acl::TOPIC},
+                                    {"group", acl::GROUP},
+                                    {"transactional-id", acl::TRANSACTIONAL_ID},
+                                    {"delegation-token", acl::DELEGATION_TOKEN},
+                                    {"user-principal", acl::USER}};
   Acls acls;
   for (const auto& [flag, type] : flags) {
     for (const std::string& name : run.given.values(flag))
@@ -94,10 +98,12 @@ Names meant_operations(const Invocation& run, int8_t type) {
 }
 
 Result<void> add_rules(const Invocation& run, acl::Permission permission, const Names& operations, AclRules& rules) {
-  const std::string side = permission == acl::ALLOW ? "allow" : "deny";
-  TRY(const Names who, principals(run.given.values(side + "-principal")));
+  const bool allows = permission == acl::ALLOW;
+  const auto principal_flag = allows ? FlagName("allow-principal") : FlagName("deny-principal");
+  const auto host_flag = allows ? FlagName("allow-host") : FlagName("deny-host");
+  TRY(const Names who, principals(run.given.values(principal_flag)));
   for (const std::string& principal : who) {
-    for (const std::string& host : run.has(side + "-host") ? run.given.values(side + "-host") : Names{"*"}) {
+    for (const std::string& host : run.has(host_flag) ? run.given.values(host_flag) : Names{"*"}) {
       for (const std::string& operation : operations)
         rules.insert({principal, std::string(trimmed(host)), acl::number(acl::operations, operation), permission});
     }
@@ -138,7 +144,7 @@ Result<void> check_acls(Invocation& run) {
     return given.usage("Command must include exactly one action: --list, --add, --remove. ");
   TRY_VOID(
       given.exclude("list", {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}));
-  for (const auto* role : {"producer", "consumer"})
+  for (const FlagName role : FlagNames{"producer", "consumer"})
     TRY_VOID(given.exclude(role, {"operation", "deny-principal", "deny-host"}));
   if (run.has("principal") && !run.has("list"))
     return given.usage("The --principal option is only available if --list is set");

@@ -15,7 +15,7 @@ Result<void> check_client_metrics(Invocation& run) {
     return given.usage("Command must include exactly one action: --alter, --delete, --describe or --list.");
   if (!run.has("bootstrap-server")) return mistake("--bootstrap-server must be specified.");
   TRY_VOID(given.exclude("list", {"name"}));
-  for (const auto* action : {"delete", "describe", "list"})
+  for (const FlagName action : FlagNames{"delete", "describe", "list"})
     TRY_VOID(given.exclude(action, {"generate-name", "interval", "match", "metrics"}));
   if (run.has("alter") && given.count({"name", "generate-name"}) != 1)
     return mistake("One of --name or --generate-name must be specified with --alter.");
@@ -29,8 +29,8 @@ Result<void> check_client_metrics(Invocation& run) {
 Result<void> change_subscription(Invocation& run) {
   const std::string name = run.has("name") ? run.value("name") : random_uuid(run.environment.entropy).text();
   std::vector<SettingChange> changes;
-  for (const auto& [flag, key] :
-       {std::pair("interval", "interval.ms"), std::pair("match", "match"), std::pair("metrics", "metrics")}) {
+  for (const auto& [flag, key] : {std::pair(FlagName("interval"), "interval.ms"), std::pair(FlagName("match"), "match"),
+                                  std::pair(FlagName("metrics"), "metrics")}) {
     const std::string value = joined(run.list(flag));
     if (!value.empty()) changes.push_back({key, value});
     else if (run.has(flag) || run.has("delete")) changes.push_back({key});

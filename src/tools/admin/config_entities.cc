@@ -13,19 +13,24 @@
 namespace castellan::cli::admin {
 namespace {
 
-// Options that name a type and an entity at once.
-constexpr std::pair<std::string_view, std::string_view> entity_flags[] = {{"topic", "topics"},
-                                                                          {"client", "clients"},
-                                                                          {"user", "users"},
-                                                                          {"broker", "brokers"},
-                                                                          {"broker-logger", "broker-loggers"},
-                                                                          {"ip", "ips"},
-                                                                          {"client-metrics", "client-metrics"},
-                                                                          {"group", "groups"},
-                                                                          {"client-defaults", "clients"},
-                                                                          {"user-defaults", "users"},
-                                                                          {"broker-defaults", "brokers"},
-                                                                          {"ip-defaults", "ips"}};
+// An option that names a type and an entity at once.
+struct EntityFlag {
+  FlagName flag;
+  std::string_view type;
+};
+
+constexpr EntityFlag entity_flags[] = {{"topic", "topics"},
+                                       {"client", "clients"},
+                                       {"user", "users"},
+                                       {"broker", "brokers"},
+                                       {"broker-logger", "broker-loggers"},
+                                       {"ip", "ips"},
+                                       {"client-metrics", "client-metrics"},
+                                       {"group", "groups"},
+                                       {"client-defaults", "clients"},
+                                       {"user-defaults", "users"},
+                                       {"broker-defaults", "brokers"},
+                                       {"ip-defaults", "ips"}};
 
 bool is_known_host(const std::string& name) {
   addrinfo* found = nullptr;
@@ -94,7 +99,7 @@ Entities entities_of(const FlagValues& given) {
   Entities entities{given.values("entity-type"), {}};
   size_t next = 0;
   for (const std::string_view flag : given.order) {
-    if (flag == "entity-name") entities.names.push_back(given.values(flag)[next++]);
+    if (flag == "entity-name") entities.names.push_back(given.values("entity-name")[next++]);
     if (flag == "entity-default") entities.names.emplace_back();
   }
   for (const auto& [flag, type] : entity_flags) {

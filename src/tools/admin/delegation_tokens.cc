@@ -117,7 +117,7 @@ Result<void> create_token(Invocation& run, const Names& owners) {
 }
 
 template <class Request, class Response>
-Result<void> change_expiry(Invocation& run, const std::string& verb, std::string_view flag) {
+Result<void> change_expiry(Invocation& run, const std::string& verb, FlagName flag) {
   TRY(const int64_t period, run.given.long_number(flag, -1));
   run.print("Calling {0} token operation with hmac :{1} , {0}-time-period :{2}\n", verb, run.value("hmac"), period);
   const auto hmac = decode_base64(run.value("hmac"));

@@ -128,7 +128,7 @@ AdminTool get_offsets_tool() {
   return {.program = "kafka-get-offsets",
           .purpose = "Prints TOPIC:PARTITION:OFFSET for the end of partitions, their beginning, or a time.",
           .flags = flags,
-          .looking = {""},
+          .looking = {every_run},
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server"}); },
           .act = get_offsets,
           .report = report_offsets};

@@ -28,7 +28,7 @@ FlagLine line_of(const AdminTool& tool) {
 
 Invocation::Invocation(FlagValues values, Environment& world) : given(std::move(values)), environment(world) {}
 
-Names Invocation::list(std::string_view flag) const {
+Names Invocation::list(FlagName flag) const {
   Names items = split(joined(given.values(flag)), ',');
   std::erase(items, "");
   return items;
@@ -41,14 +41,14 @@ Result<void> Invocation::prepare_admin() {
     properties.merge(read);
   }
   properties.merge(defaults);
-  const std::string flag = has("bootstrap-controller") ? "bootstrap-controller" : "bootstrap-server";
-  auto options = cluster_options("--" + flag, value(flag), properties, "adminclient-1");
+  const auto flag = has("bootstrap-controller") ? FlagName("bootstrap-controller") : FlagName("bootstrap-server");
+  auto options = cluster_options("--" + std::string(flag), value(flag), properties, "adminclient-1");
   if (!options) return mistake("Failed to create new KafkaAdminClient: {}", options.error().message);
   admin_ = std::make_unique<Admin>(std::move(*options));
   return {};
 }
 
-Result<void> Invocation::accept_old_config_option(std::string_view flag) {
+Result<void> Invocation::accept_old_config_option(FlagName flag) {
   TRY_VOID(given.exclude(flag, {"command-config"}));
   if (!has(flag)) return {};
   print("Option --{} has been deprecated and will be removed in a future version. Use --command-config instead.\n",
@@ -103,7 +103,7 @@ int run_tool(AdminTool (*make)(), std::span<const std::string> arguments, Enviro
   Invocation run(line.parse(arguments), environment);
   if (run.given.exit_code) return end_with(*run.given.exit_code, run.given.message, environment);
   const bool looks =
-      std::ranges::any_of(tool.looking, [&](std::string_view flag) { return flag.empty() || run.has(flag); });
+      std::ranges::any_of(tool.looking, [&](FlagName flag) { return flag == every_run || run.has(flag); });
   on_interrupt_say(looks ? "Nothing was changed." : tool.what_stays);
   if (const auto checked = tool.check(run); !checked) return run.end(checked);
   if (run.json() && !looks) return run.end(mistake("--json goes with --{}", fmt::join(tool.looking, ", --")));

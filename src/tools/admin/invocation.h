@@ -32,16 +32,16 @@ class Invocation {
   config::ConfigMap overrides;  // of what it does
   int exit_code = 0;            // of a tool that goes on after a failure
 
-  bool has(std::string_view flag) const { return given.has(flag); }
-  std::string value(std::string_view flag) const { return given.value(flag); }
-  Names list(std::string_view flag) const;  // of an option that may be repeated and hold commas
+  bool has(FlagName flag) const { return given.has(flag); }
+  std::string value(FlagName flag) const { return given.value(flag); }
+  Names list(FlagName flag) const;  // of an option that may be repeated and hold commas
   bool json() const { return has("json"); }
 
   // Reads --bootstrap-server or --bootstrap-controller, and --command-config. Sends nothing.
   Result<void> prepare_admin();
   Admin& admin() { return *admin_; }
   // Takes an option for --command-config, with Kafka's warning.
-  Result<void> accept_old_config_option(std::string_view flag);
+  Result<void> accept_old_config_option(FlagName flag);
 
   template <class... Arguments>
   void print(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
@@ -69,13 +69,15 @@ class Invocation {
   bool misused_ = false;
 };
 
+inline constexpr FlagName every_run;
+
 struct AdminTool {
   std::string_view program;
   std::string_view purpose;
   std::span<const Flag> flags;  // --bootstrap-server, --command-config and --json come by themselves
   bool controllers = false;     // whether it has --bootstrap-controller
-  // With these options it changes nothing, and has --json. "" for a tool that never does.
-  std::vector<std::string_view> looking;
+  // With these options it changes nothing, and has --json. `every_run` for a tool that never does.
+  std::vector<FlagName> looking;
   const char* what_stays = "What the cluster has accepted stays; nothing is undone.";  // after Ctrl-C
 
   Result<void> (*check)(Invocation&);  // of the arguments; errors go to standard error

@@ -15,8 +15,10 @@ namespace castellan::cli::admin {
 namespace {
 
 Result<void> check_election(Invocation& run) {
-  Names missing{"bootstrap-server", "election-type"};
-  std::erase_if(missing, [&](const std::string& flag) { return run.has(flag); });
+  Names missing;
+  for (const FlagName flag : FlagNames{"bootstrap-server", "election-type"}) {
+    if (!run.has(flag)) missing.emplace_back(flag);
+  }
   if (!missing.empty()) return mistake("Missing required option(s): {}", joined(missing, ", "));
   if (run.given.count({"topic", "all-topic-partitions", "path-to-json-file"}) != 1) {
     return mistake(

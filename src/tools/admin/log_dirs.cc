@@ -76,7 +76,7 @@ AdminTool log_dirs_tool() {
   return {.program = "kafka-log-dirs",
           .purpose = "Shows what is in the log directories of brokers.",
           .flags = flags,
-          .looking = {""},
+          .looking = {every_run},
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server", "describe"}); },
           .act = describe_log_dirs};
 }

@@ -139,7 +139,7 @@ void until_plan_known(Admin& admin, const Plan& plan, const Reassignments* runni
 }
 
 Result<void> execute_plan(Invocation& run) {
-  for (const auto* flag : {"throttle", "replica-alter-log-dirs-throttle", "timeout"})
+  for (const FlagName flag : FlagNames{"throttle", "replica-alter-log-dirs-throttle", "timeout"})
     TRY_VOID(run.given.long_number(flag, 0));
   TRY(const Plan plan, Plan::read(run.value("reassignment-json-file")));
   TRY_VOID(plan.check_executable());
@@ -255,20 +255,22 @@ Result<void> print_reassignments(Invocation& run) {
 }
 
 struct ReassignAction {
-  std::string_view flag;
-  std::string_view needs;
-  std::string_view takes;
+  FlagName flag;
+  std::vector<FlagName> needs;
+  std::vector<FlagName> takes;
   Result<void> (*act)(Invocation&);
 };
 
 const ReassignAction& reassign_action(const Invocation& run) {
-  static constexpr ReassignAction actions[] = {
-      {"generate", "topics-to-move-json-file broker-list", "disable-rack-aware", generate_plan},
-      {"execute", "reassignment-json-file",
-       "additional throttle replica-alter-log-dirs-throttle timeout disallow-replication-factor-change", execute_plan},
-      {"verify", "reassignment-json-file", "preserve-throttles", verify_plan},
-      {"cancel", "reassignment-json-file", "bootstrap-controller preserve-throttles timeout", cancel_plan},
-      {"list", "list", "bootstrap-controller", print_reassignments}};
+  static const ReassignAction actions[] = {
+      {"generate", {"topics-to-move-json-file", "broker-list"}, {"disable-rack-aware"}, generate_plan},
+      {"execute",
+       {"reassignment-json-file"},
+       {"additional", "throttle", "replica-alter-log-dirs-throttle", "timeout", "disallow-replication-factor-change"},
+       execute_plan},
+      {"verify", {"reassignment-json-file"}, {"preserve-throttles"}, verify_plan},
+      {"cancel", {"reassignment-json-file"}, {"bootstrap-controller", "preserve-throttles", "timeout"}, cancel_plan},
+      {"list", {"list"}, {"bootstrap-controller"}, print_reassignments}};
   return *std::ranges::find_if(actions, [&](const ReassignAction& action) { return run.has(action.flag); });
 }
 
@@ -280,11 +282,12 @@ Result<void> check_reassignment(Invocation& run) {
   if (clusters == 2) return given.usage("Please don't specify both --bootstrap-server and --bootstrap-controller");
   if (clusters == 0) return given.usage("Please specify either --bootstrap-server or --bootstrap-controller");
   const ReassignAction& action = reassign_action(run);
-  for (const std::string& flag : split(action.needs, ' ')) TRY_VOID(given.require({flag}));
-  const Names allowed =
-      split(fmt::format("bootstrap-server command-config json {} {} {}", action.flag, action.needs, action.takes), ' ');
+  for (const FlagName flag : action.needs) TRY_VOID(given.require({flag}));
+  std::vector<FlagName> allowed{"bootstrap-server", "command-config", "json", action.flag};
+  allowed.insert(allowed.end(), action.needs.begin(), action.needs.end());
+  allowed.insert(allowed.end(), action.takes.begin(), action.takes.end());
   for (const std::string_view flag : given.order) {
-    if (!contains(allowed, flag))
+    if (std::find(allowed.begin(), allowed.end(), flag) == allowed.end())
       return given.usage(fmt::format(R"(Option "[{}]" can't be used with action "[{}]")", flag, action.flag));
   }
   return {};

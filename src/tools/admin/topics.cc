@@ -39,12 +39,13 @@ Result<void> check_topics(Invocation& run) {
         "configurations, the kafka-configs tool can be used.)");
   }
   if (run.has("alter")) TRY_VOID(given.require({"partitions"}));
-  for (const auto* flag : {"config", "partitions", "replication-factor", "replica-assignment", "if-not-exists"})
+  for (const FlagName flag :
+       FlagNames{"config", "partitions", "replication-factor", "replica-assignment", "if-not-exists"})
     TRY_VOID(given.exclude(flag, {"describe", "list", "delete"}));
-  for (const auto* flag : {"replication-factor", "if-not-exists"}) TRY_VOID(given.exclude(flag, {"alter"}));
+  for (const FlagName flag : FlagNames{"replication-factor", "if-not-exists"}) TRY_VOID(given.exclude(flag, {"alter"}));
   if (run.has("create")) TRY_VOID(given.exclude("replica-assignment", {"partitions", "replication-factor"}));
-  for (const auto* flag : {"under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions",
-                           "unavailable-partitions", "topics-with-overrides"}) {
+  for (const FlagName flag : FlagNames{"under-replicated-partitions", "under-min-isr-partitions",
+                                       "at-min-isr-partitions", "unavailable-partitions", "topics-with-overrides"}) {
     TRY_VOID(given.exclude(flag, {"create", "alter", "list", "delete", "topics-with-overrides"}));
   }
   TRY_VOID(given.exclude("if-exists", {"create", "list"}));

@@ -66,7 +66,7 @@ std::unexpected<Error> failed_to(std::string_view what, const Error& error) {
 }
 
 // The parser has seen that it is one.
-int64_t number_of(const Invocation& run, std::string_view flag, int64_t otherwise = -1) {
+int64_t number_of(const Invocation& run, FlagName flag, int64_t otherwise = -1) {
   return *run.given.long_number(flag, otherwise);
 }
 
@@ -162,7 +162,7 @@ Result<ProducerState> producer_to_abort(Invocation& run, const Partition& partit
         "The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) or with "
         "--producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)");
   }
-  for (const auto* flag : {"producer-epoch", "coordinator-epoch"}) {
+  for (const FlagName flag : FlagNames{"producer-epoch", "coordinator-epoch"}) {
     if (!run.has(flag)) return mistake("Missing required argument --{}", flag);
   }
   const int64_t epoch = number_of(run, "producer-epoch");

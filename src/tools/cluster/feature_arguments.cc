@@ -179,7 +179,8 @@ Result<image::FeatureLevels> requested_levels(const Parsed& parsed, std::ostream
   image::FeatureLevels levels;
   const bool names_features = parsed.has("--metadata") || parsed.has("--feature") || parsed.has("--version");
   const auto release = parsed.value("--release-version");
-  if (const std::string all = fmt::format("--{}-all", parsed.command); parsed.has(all)) {
+  for (const OptionName all : OptionNames{"--upgrade-all", "--downgrade-all"}) {
+    if (!parsed.has(all)) continue;
     if (!names_features && !release) return levels;
     return fail(ErrorCode::INVALID_REQUEST, "Can not specify {} with other feature flags.", all);
   }

@@ -51,9 +51,9 @@ Result<std::unique_ptr<RecordDecoder>> decoder_of(const FlagValues& given) {
 }
 
 Result<DumpSettings> settings_of(const FlagValues& given) {
-  constexpr std::string_view with_contents[] = {"print-data-log", "offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder", "remote-log-metadata-decoder",
+  constexpr FlagName with_contents[] = {"print-data-log", "offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder", "remote-log-metadata-decoder",
                                                 "share-group-state-decoder", "key-decoder-class", "value-decoder-class"};
-  DumpSettings settings{.contents = std::ranges::any_of(with_contents, [&](std::string_view flag) { return given.has(flag); }),
+  DumpSettings settings{.contents = std::ranges::any_of(with_contents, [&](FlagName flag) { return given.has(flag); }),
                         .skip_record_metadata = given.has("skip-record-metadata"),
                         .verify_only = given.has("verify-index-only"),
                         .sanity_only = given.has("index-sanity-check")};

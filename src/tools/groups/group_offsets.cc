@@ -76,7 +76,8 @@ Result<Offsets> new_offsets(Invocation& run, const Partitions& partitions, const
         "Option '[reset-offsets]' requires one of the following scenarios: [[to-offset], [shift-by], [to-datetime], "
         "[by-duration], [to-earliest], [to-latest], [to-current], [from-file]]");
   }
-  TRY(const int64_t number, run.given.long_number(run.has("shift-by") ? "shift-by" : "to-offset", 0));
+  TRY(const int64_t number,
+      run.given.long_number(run.has("shift-by") ? FlagName("shift-by") : FlagName("to-offset"), 0));
   for (const Partition& partition : partitions) {
     const int64_t now = current.contains(partition) ? current.at(partition).offset.value_or(-1) : -1;
     if (run.has("to-offset")) offsets[partition] = number;

@@ -14,21 +14,22 @@ namespace castellan::cli::admin {
 namespace {
 
 // The words of a list as the protocol spells them.
-Result<Names> spelled(Invocation& run, std::string_view flag, std::string_view valid_words) {
+Result<Names> spelled(Invocation& run, FlagName flag, std::string_view valid_words) {
   const Names valid = split(valid_words, ',');
   Names words;
   for (const std::string& word : run.list(flag)) {
     const auto found = std::ranges::find(valid, upper_case(trimmed(word)), upper_case);
     if (found == valid.end())
-      return run.usage(fmt::format("Invalid {} list '{}'. Valid {}s are: {}", flag == "type" ? "types" : flag,
-                                   run.value(flag), flag, joined(valid, ", ")));
+      return run.usage(fmt::format("Invalid {} list '{}'. Valid {}s are: {}",
+                                   flag == "type" ? "types" : std::string_view(flag), run.value(flag), flag,
+                                   joined(valid, ", ")));
     words.push_back(*found);
   }
   return words;
 }
 
 Result<void> check_views(const Invocation& run) {
-  for (const std::string_view flag : {"members", "offsets", "verbose", "topology", "state", "type"}) {
+  for (const FlagName flag : FlagNames{"members", "offsets", "verbose", "topology", "state", "type"}) {
     if (!run.has(flag) || (flag != "type" && run.has("describe")) ||
         ((flag == "state" || flag == "type") && run.has("list")))
       continue;
@@ -83,7 +84,7 @@ Result<void> check_group_options(Invocation& run, bool needs_mode) {
   const FlagValues& given = run.given;
   if (!run.has("validate-regex")) TRY_VOID(given.require({"bootstrap-server"}));
   TRY_VOID(check_views(run));
-  for (const auto* action : {"describe", "delete", "reset-offsets"}) {
+  for (const FlagName action : FlagNames{"describe", "delete", "reset-offsets"}) {
     if (run.has(action) && given.count({"group", "all-groups"}) == 0)
       return given.usage(fmt::format("Option [{}] takes one of these options: [all-groups], [group]", action));
   }
@@ -93,12 +94,12 @@ Result<void> check_group_options(Invocation& run, bool needs_mode) {
     if (modes == 0 && needs_mode) return given.usage("Option [reset-offsets] takes the option: [execute] or [dry-run]");
     const FlagNames targets{"to-offset", "to-datetime", "by-duration", "to-earliest",
                             "to-latest", "to-current",  "shift-by",    "from-file"};
-    for (const std::string_view target : targets) TRY_VOID(given.exclude(target, targets));
+    for (const FlagName target : targets) TRY_VOID(given.exclude(target, targets));
   }
   if (run.has("delete-offsets") && given.values("group").size() > 1)
     return given.usage("Option [delete-offsets] supports only one [group] at a time");
   TRY_VOID(given.exclude("group", {"all-groups", "list"}));
-  for (const auto* flag : {"topic", "input-topic"}) TRY_VOID(given.exclude(flag, {"list", "describe"}));
+  for (const FlagName flag : FlagNames{"topic", "input-topic"}) TRY_VOID(given.exclude(flag, {"list", "describe"}));
   if (run.has("dry-run") && given.count({"delete", "delete-offsets"}) > 0)
     return given.usage("Only Option [reset-offsets] accepts [execute] or [dry-run]");
   TRY(const int32_t timeout, given.number("timeout", 30'000));

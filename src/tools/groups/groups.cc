@@ -15,7 +15,7 @@ Result<void> check_groups(Invocation& run) {
   if (run.has("group-type") &&
       !contains({"CLASSIC", "CONSUMER", "SHARE", "STREAMS"}, upper_case(run.value("group-type"))))
     return mistake("--group-type must be a valid group type.");
-  for (const auto* flag : {"consumer", "share", "streams"})
+  for (const FlagName flag : FlagNames{"consumer", "share", "streams"})
     TRY_VOID(run.given.exclude(flag, {"consumer", "group-type", "protocol", "share", "streams"}));
   run.defaults["default.api.timeout.ms"] = "30000";
   return {};
@@ -57,7 +57,7 @@ AdminTool groups_tool() {
   return {.program = "kafka-groups",
           .purpose = "Lists the groups of all types.",
           .flags = flags,
-          .looking = {""},
+          .looking = {every_run},
           .check = check_groups,
           .act = print_all_groups,
           .report = [](Invocation& run, const Error& error) { return report_while_executing("groups", run, error); }};

@@ -33,7 +33,7 @@ Result<void> check_share_groups(Invocation& run) {
   const FlagNames scopes{"topic", "all-topics", "from-file"};
   if (given.count(scopes) == 0)
     return given.usage("Option [reset-offsets] takes one of these options: [all-topics], [from-file], [topic]");
-  for (const std::string_view scope : scopes) TRY_VOID(given.exclude(scope, scopes));
+  for (const FlagName scope : scopes) TRY_VOID(given.exclude(scope, scopes));
   const FlagNames targets{"from-file", "to-current", "to-datetime", "to-earliest", "to-latest", "to-offset"};
   if (given.count(targets) == 0)
     return given.usage(

@@ -17,7 +17,7 @@ Result<void> check_application_reset(Invocation& run) {
   if (!run.has("application-id")) return run.given.usage("Missing required option(s) [application-id]");
   const FlagNames targets{"to-offset", "to-datetime", "by-duration", "to-earliest",
                           "to-latest", "from-file",   "shift-by"};
-  for (const std::string_view target : targets) TRY_VOID(run.given.exclude(target, targets));
+  for (const FlagName target : targets) TRY_VOID(run.given.exclude(target, targets));
   if (!run.has("bootstrap-server")) run.given.given["bootstrap-server"] = {"localhost:9092"};
   return run.accept_old_config_option("config-file");
 }
@@ -51,7 +51,7 @@ Result<Offsets> numbered_offsets(Invocation& run, const std::string& id, Offsets
     return ends;
   }
   const bool shifts = run.has("shift-by");
-  TRY(const int64_t number, run.given.long_number(shifts ? "shift-by" : "to-offset", 0));
+  TRY(const int64_t number, run.given.long_number(shifts ? FlagName("shift-by") : FlagName("to-offset"), 0));
   TRY(GroupOffsets current, committed_offsets(run.admin(), id));
   for (auto& [partition, offset] : ends)
     offset = shifts ? saturating_add(current[partition].offset.value_or(offset), number) : number;
@@ -88,7 +88,7 @@ Result<Offsets> input_offsets(Invocation& run, const std::string& id, const Part
 
 // Of --input-topics or --intermediate-topics. Topics that are missing are named, and make the exit code 1.
 Partitions existing_partitions(Invocation& run, const Topics& all, const std::string& role) {
-  const Names names = run.list(role + "-topics");
+  const Names names = run.list(role == "input" ? FlagName("input-topics") : FlagName("intermediate-topics"));
   std::string missing;
   for (const std::string& name : names) {
     if (!all.by_name.contains(name)) missing += fmt::format("Topic:{}{}\n", role == "input" ? " " : "", name);

@@ -19,7 +19,7 @@ constexpr std::string_view line_reader_class = "org.apache.kafka.tools.LineMessa
 
 // Options that stand for a property. The option wins over the property, and that over the tool's own default.
 struct Shorthand {
-  std::string_view flag;
+  FlagName flag;
   std::string_view value;
   const char* key;
   std::string_view otherwise;

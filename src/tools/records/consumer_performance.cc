@@ -112,7 +112,8 @@ class ConsumerMeasure {
 
  private:
   Result<void> measure() {
-    TRY(const int64_t wanted, given_.long_number(given_.has("messages") ? "messages" : "num-records", 0));
+    TRY(const int64_t wanted,
+        given_.long_number(given_.has("messages") ? FlagName("messages") : FlagName("num-records"), 0));
     TRY(const int64_t timeout, given_.value("timeout").empty() ? 10'000 : given_.long_number("timeout", 0));
     TRY(const int64_t interval, given_.long_number("reporting-interval", 5000));
     if (interval <= 0) return mistake("Reporting interval must be greater than 0.");

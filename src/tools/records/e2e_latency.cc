@@ -66,7 +66,7 @@ Result<Probes> read_probes(const FlagValues& given) {
         "'all'.");
   }
   struct Number {
-    std::string_view flag;
+    FlagName flag;
     int32_t& value;
     int32_t least = 0;
     std::string_view must_be = "non-negative integer";

@@ -12,14 +12,14 @@
 namespace castellan::cli::records {
 
 Result<ConfigMap> properties_of_file(const FlagValues& given, FlagNames flags) {
-  for (const std::string_view flag : flags) {
+  for (const FlagName flag : flags) {
     if (given.has(flag)) return read_properties_file(given.value(flag));
   }
   return ConfigMap();
 }
 
 void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags) {
-  for (const std::string_view flag : flags) {
+  for (const FlagName flag : flags) {
     for (const std::string& pair : given.values(flag)) {
       const size_t equals = pair.find('=');
       properties[pair.substr(0, equals)] = equals == std::string::npos ? "" : pair.substr(equals + 1);
@@ -27,7 +27,7 @@ void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags) 
   }
 }
 
-Result<ConfigMap> properties_of_file(const Parsed& parsed, std::string_view old_name, Environment& environment) {
+Result<ConfigMap> properties_of_file(const Parsed& parsed, OptionName old_name, Environment& environment) {
   if (parsed.has(old_name)) {
     if (parsed.has("--command-config"))
       return mistake("Options {} and --command-config are mutually exclusive.", old_name);
@@ -36,7 +36,7 @@ Result<ConfigMap> properties_of_file(const Parsed& parsed, std::string_view old_
             "Option {} has been deprecated and will be removed in a future version. Use --command-config instead.",
             old_name));
   }
-  const auto path = parsed.value(parsed.has(old_name) ? old_name : "--command-config");
+  const auto path = parsed.value(parsed.has(old_name) ? old_name : OptionName("--command-config"));
   return path ? read_properties_file(*path) : ConfigMap();
 }
 
@@ -49,19 +49,19 @@ std::string text_of(const ConfigMap& properties, std::string_view key, std::stri
   return found == properties.end() ? std::string(otherwise) : found->second;
 }
 
-Result<void> not_together(const FlagValues& given, std::string_view one, std::string_view other) {
+Result<void> not_together(const FlagValues& given, FlagName one, FlagName other) {
   if (given.count({one, other}) < 2) return {};
   return given.usage(fmt::format("Options --{} and --{} cannot be specified together.", one, other));
 }
 
-void warn_if_deprecated(const FlagValues& given, std::string_view opening, std::string_view old_name,
-                        std::string_view name, Environment& environment) {
+void warn_if_deprecated(const FlagValues& given, std::string_view opening, FlagName old_name, FlagName name,
+                        Environment& environment) {
   if (!given.has(old_name)) return;
   say(environment, fmt::format("{} --{} is deprecated and will be removed in a future version. Use --{} instead.",
                                opening, old_name, name));
 }
 
-Result<void> check_addresses(const FlagValues& given, std::string_view flag) {
+Result<void> check_addresses(const FlagValues& given, FlagName flag) {
   const ConfigMap one{{std::string(flag), given.value(flag)}};
   const auto addresses = PropertyReader(one).list(flag);
   if (addresses.empty()) return given.usage("Error while validating the bootstrap address\n");

@@ -18,17 +18,17 @@ Result<ConfigMap> properties_of_file(const FlagValues& given, FlagNames flags);
 // KEY=VALUE of each of the flags, over what is there.
 void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags);
 // Of --command-config or of its deprecated name, with the warning.
-Result<ConfigMap> properties_of_file(const Parsed& parsed, std::string_view old_name, Environment& environment);
+Result<ConfigMap> properties_of_file(const Parsed& parsed, OptionName old_name, Environment& environment);
 
 // As readers and formatters take their properties: only "true" is true, and blanks count in a text.
 bool is_set(const ConfigMap& properties, std::string_view key, bool otherwise = false);
 std::string text_of(const ConfigMap& properties, std::string_view key, std::string_view otherwise);
 
-Result<void> not_together(const FlagValues& given, std::string_view one, std::string_view other);
+Result<void> not_together(const FlagValues& given, FlagName one, FlagName other);
 // If `old_name` is given. `opening`: the first word, which differs from tool to tool.
-void warn_if_deprecated(const FlagValues& given, std::string_view opening, std::string_view old_name,
-                        std::string_view name, Environment& environment);
-Result<void> check_addresses(const FlagValues& given, std::string_view flag);
+void warn_if_deprecated(const FlagValues& given, std::string_view opening, FlagName old_name, FlagName name,
+                        Environment& environment);
+Result<void> check_addresses(const FlagValues& given, FlagName flag);
 Result<void> refuse_transactions(const ConfigMap& properties);
 // To --topic or --include.
 Result<void> subscribe(Subscriber& consumer, const FlagValues& given);

@@ -121,8 +121,7 @@ std::vector<Flag> with_printing_flags(std::vector<Flag> own) {
   return own;
 }
 
-Result<ConfigMap> console_properties(const FlagValues& given, std::string_view old_file_flag,
-                                     Environment& environment) {
+Result<ConfigMap> console_properties(const FlagValues& given, FlagName old_file_flag, Environment& environment) {
   TRY_VOID(given.require({"bootstrap-server"}));
   TRY_VOID(not_together(given, "consumer-property", "command-property"));
   TRY_VOID(not_together(given, old_file_flag, "command-config"));

@@ -11,7 +11,7 @@ namespace castellan::cli::records {
 
 std::vector<Flag> with_printing_flags(std::vector<Flag> own);
 // With bootstrap.servers, and group.id if it is given anywhere. `old_file_flag`: the deprecated --command-config.
-Result<ConfigMap> console_properties(const FlagValues& given, std::string_view old_file_flag, Environment& environment);
+Result<ConfigMap> console_properties(const FlagValues& given, FlagName old_file_flag, Environment& environment);
 
 struct Printing {
   std::unique_ptr<Formatter> formatter;

@@ -79,8 +79,8 @@ const CommandLine& producer_perf_line() {
 }
 
 std::string perf_objection(const Parsed& parsed) {
-  for (const char* option :
-       {"--num-records", "--record-size", "--transaction-duration-ms", "--reporting-interval", "--record-key-range"}) {
+  for (const OptionName option : OptionNames{"--num-records", "--record-size", "--transaction-duration-ms",
+                                             "--reporting-interval", "--record-key-range"}) {
     if (parsed.number(option, 1) <= 0) return fmt::format("{} should be greater than zero.", option);
   }
   if (parsed.number("--warmup-records", 0) >= parsed.number("--num-records", 0)) {
@@ -108,7 +108,8 @@ Result<ProducerSettings> perf_producer_settings(const Parsed& parsed, Environmen
         "Option --producer-props has been deprecated and will be removed in a future version. Use --command-property "
         "instead.");
   TRY(ConfigMap properties, properties_of_file(parsed, "--producer.config", environment));
-  for (const std::string& pair : parsed.values(old ? "--producer-props" : "--command-property")) {
+  for (const std::string& pair :
+       parsed.values(old ? OptionName("--producer-props") : OptionName("--command-property"))) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos || equals + 1 == pair.size()) return mistake("Invalid property: {}", pair);
     properties[pair.substr(0, equals)] = pair.substr(equals + 1);

@@ -72,7 +72,7 @@ class ShareGroupMeasure {
 
   Result<void> prepare() {
     constexpr int32_t threads_max = 1000;  // the most that group.share.max.size can be
-    TRY(wanted_, given_.long_number(given_.has("messages") ? "messages" : "num-records", 0));
+    TRY(wanted_, given_.long_number(given_.has("messages") ? FlagName("messages") : FlagName("num-records"), 0));
     TRY(timeout_, given_.value("timeout").empty() ? 10'000 : given_.long_number("timeout", 0));
     TRY(interval_, given_.long_number("reporting-interval", 5000));
     TRY(const int32_t threads, given_.number("threads", 1));

@@ -57,7 +57,7 @@ const CommandLine& verifiable_consumer_line() {
 
 Result<ConsumerSettings> verifiable_consumer_settings(const Parsed& parsed, Environment& environment) {
   TRY(ConfigMap properties, properties_of_file(parsed, "--consumer.config", environment));
-  const auto take = [&](std::string_view option, const char* key, const char* otherwise = "") {
+  const auto take = [&](OptionName option, const char* key, const char* otherwise = "") {
     if (parsed.has(option) || *otherwise != 0) properties[key] = parsed.value(option).value_or(otherwise);
   };
   take("--bootstrap-server", "bootstrap.servers");

@@ -38,7 +38,7 @@ Result<std::optional<std::string>> release_version_of(const Parsed& parsed, bool
   std::optional<image::MetadataVersion> chosen;
   std::string chosen_by;
   if (!parsed.has("--release-software") && !parsed.has("--metadata-version")) return parsed.value("--release-version");
-  for (const std::string_view option : {"--release-version", "--release-software", "--metadata-version"}) {
+  for (const OptionName option : OptionNames{"--release-version", "--release-software", "--metadata-version"}) {
     const auto text = parsed.value(option);
     if (!text) continue;
     const auto level = option == "--metadata-version" ? parse_number<int16_t>(*text) : std::nullopt;
@@ -61,7 +61,7 @@ Result<std::optional<InitialVoters>> initial_voters_of(const Parsed& parsed) {
   }
   const auto alias = parsed.value("--controller-quorum-voters");
   if (!alias) return voters;
-  for (const std::string_view other : {"--standalone", "--no-initial-controllers"}) {
+  for (const OptionName other : OptionNames{"--standalone", "--no-initial-controllers"}) {
     if (parsed.has(other))
       return fail(ErrorCode::INVALID_CONFIG, "--controller-quorum-voters is not allowed with {}. Give one of them.",
                   other);
