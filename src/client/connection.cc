@@ -145,7 +145,7 @@ Result<void> Connection::learn_versions(Deadline deadline) {
   TRY(const auto answer, exchange(wire::ApiVersionsRequest::info().key, api_versions_version, body, deadline));
   wire::Reader reader(answer);
   TRY(const auto response, wire::decode_as<wire::ApiVersionsResponse>(api_versions_version, reader));
-  for (const auto& api : response.api_keys) versions_[api.api_key] = {api.min_version, api.max_version};
+  versions_ = wire::NodeApiVersions(response);
   return {};
 }
 
@@ -158,15 +158,13 @@ Result<void> Connection::ask_message(const wire::MessageInfo& request_info, cons
 Result<Bytes> Connection::ask_keeping_body(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
                                            int16_t version_min, Deadline deadline, int16_t version_max) {
   const wire::ApiInfo& api = *wire::find_api(request_info.key);
-  const auto found = versions_.find(request_info.key);
-  const int16_t first = found == versions_.end() ? int16_t{1} : std::max({found->second.first, api.valid.first, version_min});
-  const int16_t last = found == versions_.end() ? int16_t{0} : std::min({found->second.second, api.valid.last, version_max});
-  if (first > last) return fail(ErrorCode::UNSUPPORTED_VERSION, "{} does not support {} version {} or later", name(), api.name, version_min);
+  const auto version = versions_.latest_usable_version(request_info.key, {std::max(api.valid.first, version_min), std::min(api.valid.last, version_max)});
+  if (!version) return fail(ErrorCode::UNSUPPORTED_VERSION, "{} does not support {} version {} or later", name(), api.name, version_min);
   wire::Writer writer;
-  TRY_VOID(wire::encode_message(request_info, request, last, writer));
-  TRY(auto answer, exchange(request_info.key, last, writer.take_bytes(), deadline));
+  TRY_VOID(wire::encode_message(request_info, request, *version, writer));
+  TRY(auto answer, exchange(request_info.key, *version, writer.take_bytes(), deadline));
   wire::Reader reader(answer);
-  TRY_VOID(wire::decode_message(response_info, response, last, reader));
+  TRY_VOID(wire::decode_message(response_info, response, *version, reader));
   return answer;
 }
 

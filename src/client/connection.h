@@ -13,7 +13,6 @@
 
 #pragma once
 
-#include <map>
 #include <memory>
 #include <string>
 
@@ -23,6 +22,7 @@
 #include "system/io/channel.h"
 #include "system/io/transport.h"
 #include "protocol/wire/codec.h"
+#include "protocol/wire/node_api_versions.h"
 
 namespace castellan::client {
 
@@ -68,7 +68,7 @@ class Connection {
   // `response` is in its default state.
   Result<void> ask_message(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
                            int16_t version_min, Deadline deadline, int16_t version_max = INT16_MAX);
-  bool has_api(int16_t key) const { return versions_.contains(key); }
+  bool has_api(int16_t key) const { return versions_.has(key); }
 
  private:
   Connection(io::Endpoint to, std::string client_id) : to_(std::move(to)), client_id_(std::move(client_id)) {}
@@ -91,7 +91,7 @@ class Connection {
   int socket_ = -1;
   std::unique_ptr<io::Transport> transport_;
   int32_t last_correlation_id_ = 0;
-  std::map<int16_t, std::pair<int16_t, int16_t>> versions_;  // by API key: first and last
+  wire::NodeApiVersions versions_;
 };
 
 }  // namespace castellan::client

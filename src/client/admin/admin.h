@@ -7,6 +7,9 @@
 //   Admin admin(options);
 //   TRY(auto answer, admin.ask<wire::OffsetDeleteResponse>("deleteOffsets", Route::group(id), request, top_code));
 //
+// This is the client for a new tool. client/cluster.h serves the tools that must work while the controllers have no
+// metadata: it retries other errors, at other intervals and with other messages. Both use client/connection.h.
+//
 // Blocks, and keeps one connection to each node that it has asked. Thread: any one.
 
 #pragma once

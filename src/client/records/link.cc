@@ -79,27 +79,28 @@ void Link::shake_hands() {
 
 void Link::learn_versions() {
   state_ = State::learning_versions;
-  versions_ = {{wire::ApiVersionsRequest::info().key, {greeting_version, greeting_version}}};
+  versions_ = {};
   const wire::ApiVersionsRequest request{.client_software_name = "castellan", .client_software_version = "1"};
-  ask(request, {.versions = {greeting_version, greeting_version}}, [this](const Reply& reply) {
+  send(wire::ApiVersionsRequest::info(), &request, greeting_version, {}, [this](const Reply& reply) {
     const auto* response = reply.as<wire::ApiVersionsResponse>();
     if (response == nullptr) return;
-    for (const auto& api : response->api_keys) versions_[api.api_key] = {api.min_version, api.max_version};
+    versions_ = wire::NodeApiVersions(*response);
     state_ = State::open;
   });
 }
 
 void Link::ask_message(const wire::MessageInfo& info, const void* request, const Asking& how, OnReply on_reply) {
+  if (const auto version = versions_.latest_usable_version(info.key, how.versions))
+    return send(info, request, *version, how, std::move(on_reply));
+  network_.end(
+      {ErrorCode::UNSUPPORTED_VERSION,
+       fmt::format("The node at {} does not support {} version {}: is it a controller's listener, or an old broker?",
+                   address_text(to_.host, to_.port), wire::find_api(info.key)->name, how.versions.first)});
+}
+
+void Link::send(const wire::MessageInfo& info, const void* request, int16_t version, const Asking& how,
+                OnReply on_reply) {
   const wire::ApiInfo& api = *wire::find_api(info.key);
-  const auto offered = versions_.find(info.key);
-  if (offered == versions_.end() || offered->second.last < how.versions.first ||
-      offered->second.first > how.versions.last) {
-    return network_.end(
-        {ErrorCode::UNSUPPORTED_VERSION,
-         fmt::format("The node at {} does not support {} version {}: is it a controller's listener, or an old broker?",
-                     address_text(to_.host, to_.port), api.name, how.versions.first)});
-  }
-  const int16_t version = std::min(offered->second.last, how.versions.last);
   const auto id = static_cast<int32_t>(++requests_ & 0x3fffffff);
   auto bytes = wire::encode_request_frame(api, version, id, network_.settings().client_id, info, request);
   if (!bytes) return network_.end(bytes.error());

@@ -21,6 +21,7 @@
 #include "client/records/socket.h"
 #include "common/base/time.h"
 #include "protocol/wire/api.h"
+#include "protocol/wire/node_api_versions.h"
 #include "protocol/wire/output_chain.h"
 
 namespace castellan::client::records {
@@ -88,6 +89,7 @@ class Link {
   };
 
   void ask_message(const wire::MessageInfo& info, const void* request, const Asking& how, OnReply on_reply);
+  void send(const wire::MessageInfo& info, const void* request, int16_t version, const Asking& how, OnReply on_reply);
   void connect();
   void try_next_address(std::string why);
   void shake_hands();
@@ -112,7 +114,7 @@ class Link {
   int64_t failures_ = 0;
   int64_t failures_in_a_row_ = 0;
   bool has_served_ = false;  // more than a greeting, on any connection
-  std::map<int16_t, wire::VersionRange> versions_;
+  wire::NodeApiVersions versions_;
   uint32_t requests_ = 0;
   std::deque<Call> calls_;
   size_t calls_written_ = 0;

@@ -7,19 +7,16 @@
 //
 // A request goes in the highest version that both ends have. The answer comes once, never from inside ask and not after
 // stop. An error says that there was none (system/io/channel.h; BROKER_NOT_AVAILABLE also for no_node), or
-// UNSUPPORTED_VERSION. Nothing is repeated here. So many requests to one broker are under way at most that fetches
+// UNSUPPORTED_VERSION. Nothing is repeated here. So many requests to one broker are in flight at most that fetches
 // always find a connection; further ones wait, so callers gather what they have to ask.
 //
 // Owner: broker/. One loop.
 
 #pragma once
 
-#include <deque>
 #include <map>
-#include <memory>
 
-#include "protocol/wire/tables.h"
-#include "system/io/channel.h"
+#include "system/io/node_client.h"
 
 namespace castellan::store {
 struct Context;
@@ -37,11 +34,13 @@ class Peers {
 
   template <class Response, class Request>
   void ask(NodeId broker, Request request, std::function<void(Result<Response>)> done) {
-    ask(broker, {Request::info().key, std::make_shared<Request>(std::move(request)),
-                 [done = std::move(done)](Result<void*> response) {
-                   if (!response) return done(unexpected(std::move(response).error()));
-                   done(std::move(*static_cast<Response*>(*response)));
-                 }});
+    auto on_response = [this, done = std::move(done)](Result<Response*> response) {
+      if (stopped_) return;
+      if (!response) return done(unexpected(std::move(response).error()));
+      done(std::move(**response));
+    };
+    ask(broker, io::NodeRequest::of<Response>(std::move(request), latest_stable_version(Request::info().key), timeout(),
+                                              std::move(on_response)));
   }
 
   // As the metadata has it; no_node when there is none.
@@ -49,25 +48,22 @@ class Peers {
   void stop() { stopped_ = true; }
 
  private:
-  struct Call {
-    int16_t api_key;
-    std::shared_ptr<const void> request;
-    std::function<void(Result<void*> response)> done;
-  };
   struct Peer {
-    std::map<int16_t, int16_t> versions;  // the highest of each API; empty: not known
-    IncarnationId incarnation;            // whose they are
-    bool asks_versions = false;
-    size_t under_way = 0;
-    std::deque<Call> waiting;
+    Peer(io::Channel& channel, io::NodeClient::Options options) : client(channel, std::move(options)) {}
+
+    io::NodeClient client;
+    IncarnationId incarnation;  // whose versions the client has
+    bool awaits_versions = false;
   };
 
-  void ask(NodeId broker, Call call);
-  void ask_self(Call call);
-  void send_waiting(NodeId broker);
-  void ask_versions(NodeId broker, const io::Endpoint& endpoint);
-  void refuse(Call call, Error error);
-  void finish(const Call& call, int16_t version, const Result<Bytes>& answer) const;
+  static int16_t latest_stable_version(int16_t api_key);
+  Duration timeout() const;
+  Peer& peer_of(NodeId broker);
+  void ask(NodeId broker, io::NodeRequest request);
+  void ask_self(io::NodeRequest request);
+  void send_queued(NodeId broker);
+  void request_versions(NodeId broker, const io::Endpoint& endpoint);
+  void reject(io::NodeRequest request, Error error);
 
   store::Context& context_;
   io::Channel& channel_;

@@ -139,6 +139,14 @@ TEST_F(PeersTest, a_request_that_cannot_be_sent_fails_in_a_later_turn) {
   EXPECT_TRUE(channel_.in_flight.empty());
 }
 
+TEST_F(PeersTest, no_request_is_sent_to_a_broker_that_has_only_later_versions) {
+  ask();
+  channel_.offer(list_offsets, {100, 101});
+  surroundings_.run_posted();
+  EXPECT_EQ(outcomes_, std::vector{ErrorCode::UNSUPPORTED_VERSION});
+  EXPECT_TRUE(channel_.in_flight.empty());
+}
+
 TEST_F(PeersTest, a_failed_negotiation_fails_the_requests_and_the_next_one_starts_another) {
   ask();
   channel_.complete(fail(ErrorCode::BROKER_NOT_AVAILABLE, "refused"));

@@ -16,18 +16,14 @@ bool PeerVersions::must_ask(const raft::Endpoint& peer) const {
 std::optional<int16_t> PeerVersions::version(const raft::Endpoint& peer, int16_t api_key, int16_t newest) const {
   const auto found = peers_.find(peer);
   if (found == peers_.end() || !found->second.ranges) return newest;
-  const auto range = found->second.ranges->find(api_key);
-  if (range == found->second.ranges->end() || range->second.min > newest) return std::nullopt;
-  return std::min(newest, range->second.max);
+  return found->second.ranges->latest_usable_version(api_key, {0, newest});
 }
 
 Result<void> PeerVersions::learn(const raft::Endpoint& peer, BytesView answer) {
   wire::Reader reader(answer, wire::DecodeMode::LENIENT);
   TRY(const auto response, wire::decode_as<wire::ApiVersionsResponse>(api_versions_version, reader));
   if (response.error_code != 0) return fail(static_cast<ErrorCode>(response.error_code), "ApiVersions was refused");
-  std::map<int16_t, raft::VersionRange> ranges;
-  for (const auto& api : response.api_keys) ranges[api.api_key] = {api.min_version, api.max_version};
-  peers_[peer] = {.must_ask = false, .ranges = std::move(ranges)};
+  peers_[peer] = {.must_ask = false, .ranges = wire::NodeApiVersions(response)};
   return {};
 }
 

@@ -20,6 +20,7 @@
 #include "common/base/error_code.h"
 #include "common/base/result.h"
 #include "metadata/raft/types.h"
+#include "protocol/wire/node_api_versions.h"
 
 namespace castellan::quorum {
 
@@ -40,7 +41,7 @@ class PeerVersions {
  private:
   struct Known {
     bool must_ask = false;
-    std::optional<std::map<int16_t, raft::VersionRange>> ranges;  // by API key
+    std::optional<wire::NodeApiVersions> ranges;
   };
   std::map<raft::Endpoint, Known> peers_;
 };

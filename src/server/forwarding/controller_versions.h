@@ -8,11 +8,10 @@
 
 #pragma once
 
-#include <map>
 #include <optional>
 
 #include "common/base/ids.h"
-#include "protocol/wire/tables.h"
+#include "protocol/wire/node_api_versions.h"
 #include "system/io/channel.h"
 #include "system/io/clock.h"
 
@@ -40,7 +39,7 @@ class ControllerVersions {
   std::optional<io::Endpoint> leader_;
   uint64_t generation_ = 0;  // of the leader: answers of earlier ones do not count
   MonotonicTime ask_again_ = MonotonicTime::never();
-  std::map<int16_t, wire::VersionRange> served_;
+  wire::NodeApiVersions served_;
 };
 
 }  // namespace castellan::node

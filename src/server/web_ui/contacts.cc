@@ -4,8 +4,6 @@
 #include "server/web_ui/contacts.h"
 
 #include "common/base/address_text.h"
-#include "protocol/wire/api.h"
-#include "protocol/wire/codec.h"
 #include "protocol/wire/messages/api_versions_response.h"
 
 namespace castellan::page {
@@ -25,6 +23,14 @@ Standing standing_after(const Error& error, const io::Endpoint& address) {
 
 }  // namespace
 
+Contacts::Contact::Contact(io::Channel& channel, io::Endpoint to)
+    : address(std::move(to)),
+      client(channel, {.name = "it", .max_in_flight = 1, .on_capacity = [this] { send_queued(); }}) {}
+
+void Contacts::Contact::send_queued() {
+  if (standing.reach == Reach::answers) client.send_queued(address);
+}
+
 void Contacts::tick(const std::map<NodeId, io::Endpoint>& addresses, MonotonicTime now) {
   std::erase_if(contacts_, [&](const auto& known) {
     const auto found = addresses.find(known.first);
@@ -34,7 +40,7 @@ void Contacts::tick(const std::map<NodeId, io::Endpoint>& addresses, MonotonicTi
   });
   for (const auto& [node, address] : addresses) {
     ContactPtr& contact = contacts_[node];
-    if (!contact) contact = std::make_shared<Contact>(Contact{.address = address});
+    if (!contact) contact = std::make_shared<Contact>(channel_, address);
     if (!contact->probed && now >= contact->next_probe) probe(contact, now);
     if (contact->probed && now - *contact->probed > silent_after) lose(*contact, silence_of(address));
   }
@@ -46,73 +52,31 @@ const Standing* Contacts::standing(NodeId node) const {
 }
 
 void Contacts::probe(const ContactPtr& contact, MonotonicTime now) {
-  using Versions = wire::ApiVersionsResponse;
   contact->probed = now;
-  const auto on_answer = [this, contact, now](const Result<Bytes>& body) {
+  io::request_api_versions(channel_, contact->address, probe_timeout, [contact, now](const auto& response) {
     contact->probed.reset();
-    const auto offered =
-        body ? wire::decode_exactly<Versions>(0, *body, wire::DecodeMode::LENIENT) : unexpected(body.error());
-    if (!offered) {
+    if (!response) {
       if (contact->standing.is_lost()) contact->next_probe = now + pause_after_failure;
-      return lose(*contact, standing_after(offered.error(), contact->address));
+      return lose(*contact, standing_after(response.error(), contact->address));
     }
     contact->standing = {Reach::answers};
-    contact->versions.clear();
-    for (const auto& api : offered->api_keys) contact->versions[api.api_key] = api.max_version;
-    send_next(contact);
-  };
-  channel_.send(contact->address, Versions::info().key, 0, {}, probe_timeout, on_answer);
+    contact->client.versions = wire::NodeApiVersions(*response);
+    contact->send_queued();
+  });
 }
 
 void Contacts::lose(Contact& contact, Standing standing) {
   contact.standing = std::move(standing);
-  const auto error = fail(ErrorCode::NETWORK_EXCEPTION, "{}", contact.standing.why);
-  if (const auto question = std::exchange(contact.under_way, nullptr)) question->done(error);
-  for (const Question& question : std::exchange(contact.waiting, {})) question.done(error);
+  contact.client.reject_all({ErrorCode::NETWORK_EXCEPTION, contact.standing.why});
 }
 
-void Contacts::ask(NodeId node, Question question) {
+void Contacts::ask(NodeId node, io::NodeRequest request) {
   const auto found = contacts_.find(node);
-  if (found == contacts_.end()) return question.done(fail(ErrorCode::NETWORK_EXCEPTION, "its address is not known"));
-  const ContactPtr& contact = found->second;
-  if (contact->standing.is_lost())
-    return question.done(fail(ErrorCode::NETWORK_EXCEPTION, "{}", contact->standing.why));
-  contact->waiting.push_back(std::move(question));
-  send_next(contact);
-}
-
-void Contacts::send_next(const ContactPtr& contact) {
-  while (contact->standing.reach == Reach::answers && !contact->under_way && !contact->waiting.empty()) {
-    const auto question = std::make_shared<Question>(std::move(contact->waiting.front()));
-    contact->waiting.pop_front();
-    if (const auto sent = send(contact, question); !sent) question->done(unexpected(sent.error()));
-  }
-}
-
-Result<void> Contacts::send(const ContactPtr& contact, const std::shared_ptr<Question>& question) {
-  const wire::ApiInfo* api = wire::find_api(question->api_key);
-  const auto offered = contact->versions.find(question->api_key);
-  if (offered == contact->versions.end())
-    return fail(ErrorCode::UNSUPPORTED_VERSION, "it does not serve {}", api->name);
-  const int16_t version = std::min(offered->second, question->terms.highest_version);
-  wire::Writer writer;
-  TRY_VOID(wire::encode_message(*api->request, question->request.get(), version, writer));
-  contact->under_way = question;
-  const auto on_answer = [this, contact, question, api, version](const Result<Bytes>& body) {
-    if (contact->under_way != question) return;  // given up
-    contact->under_way = nullptr;
-    const auto response = api->response->create();
-    const auto decode = [&]() -> Result<const void*> {
-      if (!body) return unexpected(body.error());
-      wire::Reader reader(*body, wire::DecodeMode::LENIENT);
-      TRY_VOID(wire::decode_message(*api->response, response.get(), version, reader));
-      return response.get();
-    };
-    question->done(decode());
-    send_next(contact);
-  };
-  channel_.send(contact->address, question->api_key, version, writer.take_bytes(), question->terms.patience, on_answer);
-  return {};
+  if (found == contacts_.end()) return request.done(fail(ErrorCode::NETWORK_EXCEPTION, "its address is not known"));
+  Contact& contact = *found->second;
+  if (contact.standing.is_lost()) return request.done(fail(ErrorCode::NETWORK_EXCEPTION, "{}", contact.standing.why));
+  contact.client.enqueue(std::move(request));
+  contact.send_queued();
 }
 
 }  // namespace castellan::page

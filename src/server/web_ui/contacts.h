@@ -6,7 +6,7 @@
 //   contacts.tick(addresses, now);
 //   contacts.ask<wire::ListGroupsResponse>(node, request, {.highest_version = 5}, [](auto answer) { ... });
 //
-// Each tick sends each node an ApiVersions, unless one is under way. A node gets one question at a time, so its clients
+// Each tick sends each node an ApiVersions, unless one is in flight. A node gets one question at a time, so its clients
 // are served in between. Questions to a node that is, or turns out to be, silent or gone fail then and there, also from
 // inside ask: nobody waits for it.
 //
@@ -14,12 +14,10 @@
 
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 
-#include "protocol/wire/tables.h"
-#include "system/io/channel.h"
+#include "system/io/node_client.h"
 
 namespace castellan::page {
 
@@ -37,7 +35,7 @@ class Contacts {
  public:
   struct Terms {
     int16_t highest_version = 0;
-    Duration patience = std::chrono::seconds(5);
+    Duration timeout = std::chrono::seconds(5);
   };
 
   explicit Contacts(io::Channel& channel) : channel_(channel) {}
@@ -48,35 +46,24 @@ class Contacts {
 
   template <class Response, class Request, class Done>
   void ask(NodeId node, Request request, Terms terms, Done done) {
-    ask(node, {Request::info().key, std::make_shared<Request>(std::move(request)), terms,
-               [done = std::move(done)](const Result<const void*>& answer) {
-                 using Typed = Result<const Response*>;
-                 done(answer ? Typed(static_cast<const Response*>(*answer)) : Typed(unexpected(answer.error())));
-               }});
+    ask(node, io::NodeRequest::of<Response>(std::move(request), terms.highest_version, terms.timeout, std::move(done)));
   }
 
  private:
-  struct Question {
-    int16_t api_key;
-    std::shared_ptr<const void> request;
-    Terms terms;
-    std::function<void(const Result<const void*>&)> done;
-  };
   struct Contact {
+    Contact(io::Channel& channel, io::Endpoint to);
+    void send_queued();
+
     io::Endpoint address;
     Standing standing;
-    std::map<int16_t, int16_t> versions;  // the highest of each API
-    std::optional<MonotonicTime> probed;  // while a probe is under way
-    MonotonicTime next_probe;
-    std::shared_ptr<Question> under_way;
-    std::deque<Question> waiting;
+    std::optional<MonotonicTime> probed;  // while a probe is in flight
+    MonotonicTime next_probe{};
+    io::NodeClient client;
   };
   using ContactPtr = std::shared_ptr<Contact>;
 
-  void ask(NodeId node, Question question);
+  void ask(NodeId node, io::NodeRequest request);
   void probe(const ContactPtr& contact, MonotonicTime now);
-  void send_next(const ContactPtr& contact);
-  Result<void> send(const ContactPtr& contact, const std::shared_ptr<Question>& question);
   static void lose(Contact& contact, Standing standing);
 
   io::Channel& channel_;
