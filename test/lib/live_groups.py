@@ -10,7 +10,7 @@ from lib.transactions import GROUP, node_of
 KINDS = ("Consumer", "Share", "Streams")
 _TIMES = {"session.timeout.ms": "600000", "max.session.timeout.ms": "600000", "assignment.interval.ms": "0"}
 # For brokers whose members send heartbeats only now and then.
-PATIENT = {
+LONG_SESSIONS = {
     "group.streams.initial.rebalance.delay.ms": "0",
     **{f"group.{kind.lower()}.{key}": value for kind in KINDS for key, value in _TIMES.items()},
 }

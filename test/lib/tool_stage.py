@@ -12,14 +12,14 @@ import subprocess
 
 from lib import kafka_tools, wire
 from lib.group_members import Member, settle
-from lib.live_groups import PATIENT
+from lib.live_groups import LONG_SESSIONS
 from lib.paths import castellan_binary
 from lib.transactions import GROUP, NEW, OLD, Client, Producer
 from lib.twins import Twin
 
 SCRIPTS = {main: script for script, main in kafka_tools.MAIN_CLASSES.items()}
 PROPERTIES = {
-    **PATIENT,
+    **LONG_SESSIONS,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "transaction.partition.verification.enable": "false",
     "super.users": "User:ANONYMOUS",

@@ -46,8 +46,8 @@ TEST(BatchQueue, RecordsAreInTheLogOnceAndInOrderWhateverIsLostOnTheWay) {
   for (uint64_t seed = 0; seed < 1000; ++seed) {
     SCOPED_TRACE(seed);
     Prng random(seed);
-    const bool patient = seed % 2 == 0;
-    const ProducerSettings settings{.retries = patient ? INT32_MAX : 1, .in_flight_max = 5};
+    const bool retries_forever = seed % 2 == 0;
+    const ProducerSettings settings{.retries = retries_forever ? INT32_MAX : 1, .in_flight_max = 5};
     BatchQueue queue(settings);
     for (int64_t time = 0; time < count; ++time) {
       if (time == 0 || random.chance(0.3)) queue.begin_batch({});
@@ -65,7 +65,7 @@ TEST(BatchQueue, RecordsAreInTheLogOnceAndInOrderWhateverIsLostOnTheWay) {
       }
       while (const auto batch = queue.take_done()) {
         ASSERT_EQ(batch->view().base_timestamp(), told);
-        if (patient || batch->error.code == ErrorCode::NONE) {
+        if (retries_forever || batch->error.code == ErrorCode::NONE) {
           ASSERT_EQ(std::count(leader.log.begin(), leader.log.end(), told), 1);
         }
         told += batch->view().records_count();

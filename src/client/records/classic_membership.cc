@@ -87,7 +87,7 @@ class ClassicMembership final : public Membership, GroupContext {
           {.name = std::string(protocol_name(assignor)),
            .metadata = encode_subscription(assignor, own_, assignee.held(), settings.client.rack)});
     }
-    link.ask(request, {.versions = {5, 9}, .patience = Milliseconds(settings.rebalance_timeout_ms)},
+    link.ask(request, {.versions = {5, 9}, .max_wait = Milliseconds(settings.rebalance_timeout_ms)},
              [this](const Reply& reply) {
                const ErrorCode error = reply.code<wire::JoinGroupResponse>();
                if (error == ErrorCode::MEMBER_ID_REQUIRED) member_id_ = reply.as<wire::JoinGroupResponse>()->member_id;
@@ -144,7 +144,7 @@ class ClassicMembership final : public Membership, GroupContext {
     const std::vector<Partitions> shares = assign(assignor_, members_, dealt_);
     for (size_t i = 0; i < member_ids_.size(); ++i)
       request.assignments.push_back({.member_id = member_ids_[i], .assignment = encode_assignment(shares[i])});
-    link.ask(request, {.versions = {3, 5}, .patience = Milliseconds(settings.session_timeout_ms)},
+    link.ask(request, {.versions = {3, 5}, .max_wait = Milliseconds(settings.session_timeout_ms)},
              [this](const Reply& reply) {
                state_ = State::joining;
                if (!succeeded(reply.code<wire::SyncGroupResponse>())) return;

@@ -46,7 +46,7 @@ void Fetcher::fetch(int32_t broker, const std::vector<Entry*>& entries) {
                                .last_fetched_epoch = cursor.read_replica < 0 ? cursor.fetched.epoch : -1,
                                .partition_max_bytes = settings_.partition_bytes_max});
   }
-  link->ask(request, {.versions = {12, 12}, .patience = Milliseconds(settings_.fetch_wait_ms)},
+  link->ask(request, {.versions = {12, 12}, .max_wait = Milliseconds(settings_.fetch_wait_ms)},
             [this, link, number](const Reply& reply) {
               if (const auto* response = reply.as<wire::FetchResponse>()) {
                 link->throttle(response->throttle_time_ms);

@@ -105,7 +105,7 @@ void Link::send(const wire::MessageInfo& info, const void* request, int16_t vers
   auto bytes = wire::encode_request_frame(api, version, id, network_.settings().client_id, info, request);
   if (!bytes) return network_.end(bytes.error());
   ++network_.traffic().requests;
-  const MonotonicTime deadline = monotonic_now() + (network_.settings().request_timeout + how.patience);
+  const MonotonicTime deadline = monotonic_now() + (network_.settings().request_timeout + how.max_wait);
   calls_.push_back({&api, version, id, how.answered, deadline, std::move(*bytes), std::move(on_reply)});
 }
 

@@ -48,7 +48,7 @@ struct Reply {
 
 struct Asking {
   wire::VersionRange versions;  // that can carry the request; a broker with none of them ends the client
-  Milliseconds patience{};      // for how long the broker may hold it, beside request.timeout.ms
+  Milliseconds max_wait{};      // for how long the broker may hold it, beside request.timeout.ms
   bool answered = true;         // false: the reply comes, without a message, when the request has left
 };
 

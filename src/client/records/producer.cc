@@ -90,8 +90,8 @@ Result<void> Producer::make_way(size_t size) {
               size, settings_.max_block.count(), settings_.buffer_memory);
 }
 
-bool Producer::work_until(Milliseconds patience, Milliseconds grace, const std::function<bool()>& done) {
-  MonotonicTime deadline = monotonic_now() + patience;
+bool Producer::work_until(Milliseconds timeout, Milliseconds grace, const std::function<bool()>& done) {
+  MonotonicTime deadline = monotonic_now() + timeout;
   hurried_ = true;
   while (!done() && health() && network_.now() < deadline) {
     if (network_.interrupted()) deadline = std::min(deadline, monotonic_now() + grace);

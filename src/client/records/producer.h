@@ -54,7 +54,7 @@ class Producer {
 
   // producer.cc: taking records.
   Result<void> make_way(size_t size);
-  bool work_until(Milliseconds patience, Milliseconds grace, const std::function<bool()>& done);
+  bool work_until(Milliseconds timeout, Milliseconds grace, const std::function<bool()>& done);
   size_t choose_partition(const OutgoingRecord& record, size_t size);
   size_t choose_sticky();
 

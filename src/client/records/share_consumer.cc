@@ -141,7 +141,7 @@ void ShareConsumer::fetch(Link& link, Session& session, const std::set<Partition
       each = session.slots.erase(each);
     }
   }
-  link.ask(request, {.versions = {1, 2}, .patience = Milliseconds(settings_.fetch_wait_ms)},
+  link.ask(request, {.versions = {1, 2}, .max_wait = Milliseconds(settings_.fetch_wait_ms)},
            [this, &link, &session](const Reply& reply) {
              session.asking = false;
              if (const ErrorCode error = reply.code<wire::ShareFetchResponse>(); error != ErrorCode::NONE) {

@@ -78,8 +78,8 @@ void Subscriber::review_topics() {
   }
 }
 
-bool Subscriber::work_until(Milliseconds patience, const std::function<bool()>& done) {
-  MonotonicTime deadline = monotonic_now() + patience;
+bool Subscriber::work_until(Milliseconds timeout, const std::function<bool()>& done) {
+  MonotonicTime deadline = monotonic_now() + timeout;
   while (!done() && network_.health() && network_.now() < deadline) {
     if (network_.interrupted() && metadata_.version() == 0) break;
     if (network_.interrupted()) deadline = std::min(deadline, monotonic_now() + parting_time);

@@ -69,7 +69,7 @@ class Subscriber : Assignee {
   const Partitions& held() const final { return held_; }
   void watch(const std::string& topic);
   // Without rebalancing. False when the time is over or the consumer has ended.
-  bool work_until(Milliseconds patience, const std::function<bool()>& done);
+  bool work_until(Milliseconds timeout, const std::function<bool()>& done);
   GroupContext context() { return {settings_, network_, metadata_, coordinator_, *this}; }
   // Records must not be handed out meanwhile.
   bool letting_go() const { return release_by_ || (membership_ && membership_->fenced()); }

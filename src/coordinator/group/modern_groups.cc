@@ -69,7 +69,7 @@ void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, G
       TRY(response, consumer::heartbeat(edit, beat, body));
     }
     renew_session(edit.group(), beat.member_id);
-    if (type == GroupType::SHARE && !under_way_.contains(body.group_id))
+    if (type == GroupType::SHARE && !in_flight_.contains(body.group_id))
       store_intent(edit, share::begin_initializing(edit), std::nullopt);
     else store(edit);
     return response;

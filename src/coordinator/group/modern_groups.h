@@ -31,8 +31,8 @@ class ModernGroups {
   void resign();
 
  private:
-  // A group has one change of its share state under way at most: a deletion must not overtake an initialization.
-  struct UnderWay {
+  // A group has one change of its share state in flight at most: a deletion must not overtake an initialization.
+  struct InFlightChange {
     ShareStateChange change;
     std::optional<Shard::SendReply> reply;
     std::vector<Request> deferred;
@@ -72,7 +72,7 @@ class ModernGroups {
 
   Shard& shard_;
   const Metadata& metadata_;
-  std::map<std::string, UnderWay> under_way_;
+  std::map<std::string, InFlightChange> in_flight_;
   std::set<std::string> share_groups_;  // may also name groups that have been deleted
 };
 

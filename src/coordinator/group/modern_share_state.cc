@@ -58,8 +58,8 @@ bool ModernGroups::delete_share_state(const Request& request, const DeleteGroup&
 
 bool ModernGroups::defer(const std::string& group, const Request& request) {
   constexpr size_t max_deferred = 16;
-  const auto found = under_way_.find(group);
-  if (found == under_way_.end()) return false;
+  const auto found = in_flight_.find(group);
+  if (found == in_flight_.end()) return false;
   if (found->second.deferred.size() < max_deferred) found->second.deferred.push_back(request);
   else
     shard_.answer(request.token,
@@ -71,25 +71,25 @@ void ModernGroups::store_intent(Edit& edit, ShareStateChange change, std::option
   if (change.topics.empty()) return shard_.write(operation_of(edit), std::move(reply));
   const std::string group = change.group;
   change.id = shard_.prng_.next();  // an answer to an earlier shard of this partition may still come
-  under_way_[group] = {std::move(change), std::move(reply), {}};
+  in_flight_[group] = {std::move(change), std::move(reply), {}};
   shard_.write(operation_of(edit), Shard::AskShareCoordinators{group});
 }
 
 void ModernGroups::on_intent_recorded(const std::string& group, ErrorCode error) {
   if (error == ErrorCode::NONE) {
-    shard_.actions_.emplace_back(under_way_.at(group).change);
+    shard_.actions_.emplace_back(in_flight_.at(group).change);
     return;
   }
-  UnderWay failed = std::move(under_way_.extract(group).mapped());
+  InFlightChange failed = std::move(in_flight_.extract(group).mapped());
   if (failed.reply) shard_.finish_reply(*failed.reply, error);
   for (const Request& request : failed.deferred)
     shard_.answer(request.token, error_response(request.body, request.version, error));
 }
 
 void ModernGroups::on_share_state(const ShareStateChange& done) {
-  const auto found = under_way_.find(done.group);
-  if (found == under_way_.end() || found->second.change.id != done.id) return;
-  UnderWay ended = std::move(under_way_.extract(found).mapped());
+  const auto found = in_flight_.find(done.group);
+  if (found == in_flight_.end() || found->second.change.id != done.id) return;
+  InFlightChange ended = std::move(in_flight_.extract(found).mapped());
   auto edit = open(done.group, GroupType::SHARE, false);
   CHECK(edit.has_value(), "share group {} is committed, and its deletion waits", done.group);
   share::finish(*edit, done);
@@ -125,7 +125,7 @@ void ModernGroups::forget_deleted_share_groups() {
 }
 
 void ModernGroups::resign() {
-  while (!under_way_.empty()) on_intent_recorded(std::string(under_way_.begin()->first), ErrorCode::NOT_COORDINATOR);
+  while (!in_flight_.empty()) on_intent_recorded(std::string(in_flight_.begin()->first), ErrorCode::NOT_COORDINATOR);
 }
 
 }  // namespace castellan::group

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Gathers what is to be asked of each broker: all of one turn of the loop goes in one request, and so does what comes
-// while several are under way. Items with the same key() never share one, since answers name them by it.
+// while several are in flight. Items with the same key() never share one, since answers name them by it.
 //
 // One loop; it outlives what it posts there.
 
@@ -32,7 +32,7 @@ class Outbox {
   }
 
   void answered(NodeId broker) {
-    --queues_[broker].under_way;
+    --queues_[broker].in_flight;
     send_soon(broker);
   }
 
@@ -42,13 +42,13 @@ class Outbox {
 
   struct SharePartitionLeader {
     std::vector<Item> items;
-    int under_way = 0;
+    int in_flight = 0;
     bool posted = false;
   };
 
   void send_soon(NodeId broker) {
     SharePartitionLeader& queue = queues_[broker];
-    if (queue.items.empty() || queue.under_way >= max_in_flight || std::exchange(queue.posted, true)) return;
+    if (queue.items.empty() || queue.in_flight >= max_in_flight || std::exchange(queue.posted, true)) return;
     loop_.post([this, broker, &queue] {
       queue.posted = false;
       std::vector<Item> items;
@@ -57,7 +57,7 @@ class Outbox {
         auto& into = keys.insert(item.key()).second ? items : queue.items;
         into.push_back(std::move(item));
       }
-      ++queue.under_way;
+      ++queue.in_flight;
       send_(broker, std::move(items));
       send_soon(broker);
     });

@@ -135,7 +135,7 @@ void SharePersister::on_error(Pending pending, Error error) {
                       error.code == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || error.code == ErrorCode::NOT_COORDINATOR;
   const MonotonicTime now = context_.now().monotonic;
   const Duration waited = now - pending.began;
-  if (!passes || waited >= patience) return pending.done(unexpected(std::move(error)));
+  if (!passes || waited >= retry_timeout) return pending.done(unexpected(std::move(error)));
   const auto pause = std::clamp<Duration>(waited / 2, std::chrono::milliseconds(10), std::chrono::milliseconds(500));
   context_.deadlines.add(now + pause, [this, pending = std::move(pending)]() mutable { enqueue(std::move(pending)); });
 }

@@ -6,8 +6,8 @@
 //   persister.read_summary({group, topic, 3}, [](Result<share::State> state) { ... });
 //
 // Calls of one turn of the loop that can share a request do. __share_group_state is created when it is missing. A call
-// is repeated while its coordinator moves, loads or cannot be reached; after `patience` it ends with the last error,
-// COORDINATOR_NOT_AVAILABLE for no answer. `done` is called once, never from inside the call, and not after
+// is repeated while its coordinator moves, loads or cannot be reached; after `retry_timeout` it ends with the last
+// error, COORDINATOR_NOT_AVAILABLE for no answer. `done` is called once, never from inside the call, and not after
 // Peers::stop.
 //
 // Owner: broker/. One loop.
@@ -32,7 +32,7 @@ class Peers;
 class SharePersister {
  public:
   using Done = std::function<void(Result<share::State>)>;
-  static constexpr std::chrono::seconds patience{15};
+  static constexpr std::chrono::seconds retry_timeout{15};
 
   SharePersister(store::Context& context, Peers& peers) : context_(context), peers_(peers) {}
 

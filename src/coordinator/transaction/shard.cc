@@ -73,7 +73,7 @@ void Shard::serve(Request& request, bool may_wait) {
   } else if (may_wait && decision.answer.error == ErrorCode::CONCURRENT_TRANSACTIONS &&
              !std::holds_alternative<Verify>(request.command)) {
     auto& waiting = waiting_[request.id];
-    if (waiting.empty()) timers_.schedule({Timer::WAITING, request.id}, now_.monotonic + patience);
+    if (waiting.empty()) timers_.schedule({Timer::WAITING, request.id}, now_.monotonic + retry_interval);
     return waiting.push_back(std::move(request));
   }
   if (request.token == no_token) return;
@@ -116,7 +116,7 @@ void Shard::on(const runtime::Appended& appended) {
     Entry& before = journal.back();
     // No client asks again for a completion.
     if (before.transaction && before.transaction->is_prepared() && !planted(Fault::completion_not_repeated))
-      timers_.schedule({Timer::COMPLETION, before.id}, now_.monotonic + patience);
+      timers_.schedule({Timer::COMPLETION, before.id}, now_.monotonic + retry_interval);
     put(std::move(before));
   }
   schedule_check(Timer::TIMEOUTS, configuration_.timeout_check_interval);

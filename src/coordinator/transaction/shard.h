@@ -68,7 +68,7 @@ using Action = std::variant<runtime::Append, Reply, SendMarkers, NeedsProducerId
 class Shard : public runtime::Loadable {
  public:
   // So long a request waits for the transaction before it, and a failed completion for its next attempt.
-  static constexpr std::chrono::milliseconds patience{100};
+  static constexpr std::chrono::milliseconds retry_interval{100};
 
   // `configuration` outlives the shard, and may change between steps.
   Shard(const Configuration& configuration, int32_t coordinator_epoch)

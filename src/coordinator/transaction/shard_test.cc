@@ -97,7 +97,7 @@ TEST_F(Transactions, TheNextOneWaitsForTheMarkersButNotForLong) {
   const Producer next = answer->producer;
   EXPECT_EQ(ask(Verify{next, both}), CONCURRENT_TRANSACTIONS);
   EXPECT_EQ(ask(Add{next, both}), std::nullopt);
-  pass(Shard::patience);
+  pass(Shard::retry_interval);
   EXPECT_EQ(answer.value().error, CONCURRENT_TRANSACTIONS);
   ask(Add{next, both});
   step(MarkersWritten{"id", {{"t", 0}}});

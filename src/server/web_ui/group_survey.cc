@@ -173,8 +173,8 @@ void GroupSurvey::ask_about(NodeId broker, const std::string& type, const Names&
   if (type == "share") {
     ask_members<ShareGroupDescribeResponse>(broker, ShareGroupDescribeRequest{.group_ids = names}, 1);
     // The coordinator asks other brokers in its turn, and would wait for a lost one.
-    const std::chrono::milliseconds patience{is_a_leader_lost() ? 300 : 2000};
-    return ask_offsets<Shared, DescribeShareGroupOffsetsRequest>(broker, names, {1, patience});
+    const std::chrono::milliseconds timeout{is_a_leader_lost() ? 300 : 2000};
+    return ask_offsets<Shared, DescribeShareGroupOffsetsRequest>(broker, names, {1, timeout});
   }
   if (type == "consumer") {
     ask_members<ConsumerGroupDescribeResponse>(broker, ConsumerGroupDescribeRequest{.group_ids = names}, 1);

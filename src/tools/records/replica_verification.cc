@@ -114,7 +114,7 @@ class Verifier {
       request.max_wait_ms = consumer_.settings().fetch_wait_ms;
       request.min_bytes = 1;
       ++without_response_;
-      link->ask(request, {.versions = {11, 12}, .patience = Milliseconds(request.max_wait_ms)},
+      link->ask(request, {.versions = {11, 12}, .max_wait = Milliseconds(request.max_wait_ms)},
                 [this, from = broker](const Reply& reply) { take(from, reply); });
     }
     // A round that got nowhere is not repeated at once.

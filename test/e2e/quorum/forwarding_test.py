@@ -18,7 +18,7 @@ from lib.quorum import Quorum  # noqa: E402
 from lib.watching import answered, watched  # noqa: E402
 
 REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE, THROTTLING_QUOTA_EXCEEDED = 7, 15, 89
-PATIENCE = 120  # seconds
+TIMEOUT = 120  # seconds
 LONG_SESSIONS = {"broker.session.timeout.ms": "600000"}
 USERS = "org.apache.kafka.common.security.plain.PlainLoginModule required " + " ".join(
     f'user_{name}="{secure.PASSWORD}"' for name in ("alice", "bob")
@@ -50,7 +50,7 @@ class WithAController(unittest.TestCase):
 
     def client(self, user, client_id):
         login = ("PLAIN", user, secure.PASSWORD)
-        connection = self.enterContext(secure.connect(self.users_port, login=login, timeout=PATIENCE))
+        connection = self.enterContext(secure.connect(self.users_port, login=login, timeout=TIMEOUT))
         connection.client_id = client_id
         return connection
 
@@ -58,7 +58,7 @@ class WithAController(unittest.TestCase):
         """The first one overdraws the credit for days."""
         entity = [{"EntityType": kind, "EntityName": name}]
         entry = {"Entity": entity, "Ops": [{"Key": "controller_mutation_rate", "Value": 1e-6}]}
-        with self.controller.connect_controller(PATIENCE) as connection:
+        with self.controller.connect_controller(TIMEOUT) as connection:
             self.assertEqual(error_codes(ask(connection, "AlterClientQuotas", 1, Entries=[entry])), set())
 
     def demand(self, connection, topic):
@@ -75,16 +75,16 @@ class WithAController(unittest.TestCase):
 
     def overdraw(self, eager, modest, name):
         first, second = f"{name}-first", f"{name}-second"
-        wait_until(lambda: self.demand(eager, first), PATIENCE, f"{first} is made")
+        wait_until(lambda: self.demand(eager, first), TIMEOUT, f"{first} is made")
 
         def refused():
             self.assertFalse(self.demand(eager, second), "made beyond the quota")
             return f"topic {second} is not created on demand: THROTTLING_QUOTA_EXCEEDED" in self.broker.log_text()
 
-        wait_until(refused, PATIENCE, self.broker.log_tail)
+        wait_until(refused, TIMEOUT, self.broker.log_tail)
         answer = ask(eager, "CreateTopics", 7, **one_topic(second))
         self.assertEqual(error_codes(answer), {THROTTLING_QUOTA_EXCEEDED}, "one quota for both ways")
-        wait_until(lambda: self.demand(modest, second), PATIENCE, "another client has it made")
+        wait_until(lambda: self.demand(modest, second), TIMEOUT, "another client has it made")
 
     def test_a_broker_says_once_which_setting_keeps_the_offsets_topic_from_being_made(self):
         connection = self.client("bob", "consumer")
@@ -99,16 +99,16 @@ class WithAController(unittest.TestCase):
             self.assertEqual(error_codes(answer), {COORDINATOR_NOT_AVAILABLE})
             return attempts() >= before + 10
 
-        wait_until(refused_often, PATIENCE, "the controller has refused the topic ten times")
+        wait_until(refused_often, TIMEOUT, "the controller has refused the topic ten times")
         lines = [line for line in self.broker.log_text().splitlines() if "__consumer_offsets" in line]
         self.assertEqual(len(lines), 1, lines)
         self.assertIn("offsets.topic.replication.factor", lines[0])
-        self.assertLessEqual(self.controller.log_text().count("__consumer_offsets is not created"), PATIENCE / 60 + 1)
+        self.assertLessEqual(self.controller.log_text().count("__consumer_offsets is not created"), TIMEOUT / 60 + 1)
 
     def test_what_lies_behind_the_principal_of_an_envelope_is_ignored(self):
         self.allow_one_topic("user", "carol")  # which shows whose the requests are
         principal = b"\0\0" + b"\5User" + b"\6carol" + b"\0\0"  # its version; type, name; by no token, no tags
-        connection = self.enterContext(self.controller.connect_controller(PATIENCE))
+        connection = self.enterContext(self.controller.connect_controller(TIMEOUT))
 
         def create(name, behind):
             header = struct.pack(">hhi", wire.CREATE_TOPICS, 6, 77) + wire.string("tool") + b"\0"
@@ -140,7 +140,7 @@ class WithoutAController(unittest.TestCase):
     }
 
     def assert_all_time_out(self, broker):
-        connections = {request: self.enterContext(broker.connect(PATIENCE)) for request in self.REQUESTS}
+        connections = {request: self.enterContext(broker.connect(TIMEOUT)) for request in self.REQUESTS}
         begun = time.monotonic()
         for request, connection in connections.items():
             messages.send(connection, *request, **self.REQUESTS[request])

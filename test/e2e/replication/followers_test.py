@@ -13,7 +13,7 @@ from lib.node import produce_by, wait_until  # noqa: E402
 from lib.quorum import Broker, Quorum  # noqa: E402
 
 TOPIC, BROKER = 2, 4
-PATIENCE = 120  # seconds
+TIMEOUT = 120  # seconds
 RATE, BATCH, BATCHES = 100_000, 10_000, 50  # bytes a second, bytes, and how many of those a follower lacks
 PROPERTIES = {
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
@@ -42,7 +42,7 @@ def setUpModule():
 
 
 def create(topic, replicas, configs=None):
-    with leader.connect(PATIENCE) as connection:
+    with leader.connect(TIMEOUT) as connection:
         assert connection.create_topic(topic, configs=configs, replicas=[replicas], timeout_ms=600000) == 0
     wait_in_sync(topic, replicas)
     return topic
@@ -50,18 +50,18 @@ def create(topic, replicas, configs=None):
 
 def wait_in_sync(topic, replicas):
     """As the leader sees it."""
-    with leader.connect(PATIENCE) as connection:
+    with leader.connect(TIMEOUT) as connection:
 
         def in_sync():
             return sorted(connection.replicas([topic])[topic].get(0, (-1, [], []))[2])
 
-        wait_until(lambda: in_sync() == replicas, PATIENCE, lambda: f"{replicas} are in sync, not {in_sync()}")
+        wait_until(lambda: in_sync() == replicas, TIMEOUT, lambda: f"{replicas} are in sync, not {in_sync()}")
 
 
 def produce(topic, batch, times=1):
-    with leader.connect(PATIENCE) as connection:
+    with leader.connect(TIMEOUT) as connection:
         for _ in range(times):
-            produce_by(connection, topic, 0, batch, PATIENCE)
+            produce_by(connection, topic, 0, batch, TIMEOUT)
 
 
 def send_fetch(connection, topic, rack, offset=0, wait_ms=0):
@@ -77,7 +77,7 @@ def fetched(connection):
 
 
 def fetch(broker, topic, rack, **how):
-    with broker.connect(PATIENCE) as connection:
+    with broker.connect(TIMEOUT) as connection:
         send_fetch(connection, topic, rack, **how)
         return fetched(connection)
 
@@ -93,7 +93,7 @@ class ClosestReplica(unittest.TestCase):
             self.assertEqual(fetch(leader, topic, rack, wait_ms=600000), (0, node_id, []))
             # It has the record, and holds the fetch until it hears that all have.
             self.assertEqual(fetch(follower, topic, rack, wait_ms=600000), (0, -1, [b"first"]))
-        with west.connect(PATIENCE) as waiting:
+        with west.connect(TIMEOUT) as waiting:
             send_fetch(waiting, topic, "west", offset=1, wait_ms=600000)
             produce(topic, wire.record_batch([(None, b"second")]))
             self.assertEqual(fetched(waiting), (0, -1, [b"second"]))
@@ -106,19 +106,19 @@ class ClosestReplica(unittest.TestCase):
     def test_nobody_is_sent_to_a_replica_while_it_is_out_of_sync(self):
         topic = self.topic_with_a_record("left", [101, 103])
         self.assertEqual(fetch(leader, topic, "north"), (0, 103, []))
-        north.stop(PATIENCE)
+        north.stop(TIMEOUT)
         try:
             wait_in_sync(topic, [101])
             self.assertEqual(fetch(leader, topic, "north"), (0, -1, [b"first"]))
         finally:
             north.start()
-        wait_until(lambda: fetch(leader, topic, "north") == (0, 103, []), PATIENCE, "it is named again")
+        wait_until(lambda: fetch(leader, topic, "north") == (0, 103, []), TIMEOUT, "it is named again")
 
 
 class Throttles(unittest.TestCase):
     def assert_held_back(self, side, throttling):
         """Broker 102 becomes a replica. The settings are in the metadata before that, so each broker has them."""
-        admin, node_id = self.enterContext(throttling.connect(PATIENCE)), throttling.properties["node.id"]
+        admin, node_id = self.enterContext(throttling.connect(TIMEOUT)), throttling.properties["node.id"]
         rate = f"{side}.replication.throttled.rate"
         self.assertEqual(admin.set_configs(BROKER, node_id, {rate: str(RATE)}), 0)
         topic = create(f"slow-{side}", [101], {f"{side}.replication.throttled.replicas": f"0:{node_id}"})

@@ -96,9 +96,9 @@ class Replication(unittest.TestCase):
             self.assertEqual(list(errors), [0, 0])
 
     def test_a_restarted_broker_joins_idle_partitions_without_sitting_out_a_fetch(self):
-        patient = {"replica.fetch.wait.max.ms": "300000"}
-        patient |= {"replica.lag.time.max.ms": "600000", "replica.socket.timeout.ms": "600000"}
-        with Cluster(properties=patient) as cluster:
+        long_waits = {"replica.fetch.wait.max.ms": "300000"}
+        long_waits |= {"replica.lag.time.max.ms": "600000", "replica.socket.timeout.ms": "600000"}
+        with Cluster(properties=long_waits) as cluster:
             cluster.create("idle", 6)
             cluster.wait_all_in_sync()
             cluster.nodes[0].restart()

@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.cluster import Cluster, Writer  # noqa: E402
-from lib.live_groups import PATIENT, LiveGroups  # noqa: E402
+from lib.live_groups import LONG_SESSIONS, LiveGroups  # noqa: E402
 from lib.messages import ask  # noqa: E402
 from lib.paths import castellan_binary  # noqa: E402
 from lib.previous_release import previous_binary  # noqa: E402
@@ -33,7 +33,7 @@ def preferred_replicas_lead(connection):
 class RollingUpgrade(unittest.TestCase):
     def test_an_upgrade_and_its_rollback_lose_nothing(self):
         previous = previous_binary()
-        cluster = self.enterContext(Cluster(["castellan"] * 3, {**PATIENT, **BUSY_FILES}, start=False))
+        cluster = self.enterContext(Cluster(["castellan"] * 3, {**LONG_SESSIONS, **BUSY_FILES}, start=False))
         for node in cluster.nodes:
             node.program = previous
             node.format()

@@ -16,12 +16,12 @@ from lib.paths import castellan_binary, skip  # noqa: E402
 
 PIECE = 4 << 20
 FS_IOC_FIEMAP, FIEMAP_EXTENT_DELALLOC = 0xC020660B, 4
-HEADER, EXTENT, EXTENTS_MOST = struct.Struct("QQIIII"), struct.Struct("QQQ16xI12x"), 4096
+HEADER, EXTENT, MAX_EXTENTS = struct.Struct("QQIIII"), struct.Struct("QQQ16xI12x"), 4096
 
 
 def only_in_memory(path, length):
     """Whether the file system has found no place on the disk yet for some of the file's first bytes."""
-    asked = bytearray(HEADER.pack(0, length, 0, 0, EXTENTS_MOST, 0) + bytes(EXTENTS_MOST * EXTENT.size))
+    asked = bytearray(HEADER.pack(0, length, 0, 0, MAX_EXTENTS, 0) + bytes(MAX_EXTENTS * EXTENT.size))
     with path.open("rb") as file:
         try:
             fcntl.ioctl(file, FS_IOC_FIEMAP, asked)

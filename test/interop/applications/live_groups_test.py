@@ -14,7 +14,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import kafka_tools  # noqa: E402
 from lib.group_members import Member, call, settle  # noqa: E402
-from lib.live_groups import KINDS, PATIENT  # noqa: E402
+from lib.live_groups import KINDS, LONG_SESSIONS  # noqa: E402
 from lib.node import Node  # noqa: E402
 
 PROPERTIES = {
@@ -22,7 +22,7 @@ PROPERTIES = {
     "offsets.topic.num.partitions": "1",
     "share.coordinator.state.topic.num.partitions": "1",
     "group.streams.num.standby.replicas": "1",
-    **PATIENT,
+    **LONG_SESSIONS,
 }
 
 

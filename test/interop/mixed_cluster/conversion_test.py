@@ -17,7 +17,7 @@ from lib import kafka_tools, maven, wire  # noqa: E402
 from lib.clients import client  # noqa: E402
 from lib.cluster import Cluster, Writer  # noqa: E402
 from lib.effort import effort  # noqa: E402
-from lib.live_groups import PATIENT, LiveGroups  # noqa: E402
+from lib.live_groups import LONG_SESSIONS, LiveGroups  # noqa: E402
 from lib.node import produce_by, wait_until  # noqa: E402
 from lib.paths import system_under_test  # noqa: E402
 from lib.rounds import Rounds  # noqa: E402
@@ -78,7 +78,7 @@ class Conversion(unittest.TestCase):
                 wait_until(lambda r=replicas: len(set(r())) == 1, 30, f"the replicas of {topic}-{partition} are equal")
 
     def test_a_cluster_becomes_ours_under_load_and_goes_back(self):
-        cluster = self.cluster = self.enterContext(Cluster(["kafka"] * 3, OFTEN | PATIENT))
+        cluster = self.cluster = self.enterContext(Cluster(["kafka"] * 3, OFTEN | LONG_SESSIONS))
         cluster.create("orders", 2)
         cluster.create("settings", 2, retention_ms=123456789, max_message_bytes=2000000)
         cluster.create("exchange")

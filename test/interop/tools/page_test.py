@@ -16,7 +16,7 @@ from lib import secured_cluster, sharing, wire
 from lib.browser import Browser
 from lib.cluster import Cluster
 from lib.group_members import Member, settle
-from lib.live_groups import KINDS, PATIENT
+from lib.live_groups import KINDS, LONG_SESSIONS
 from lib.messages import ask
 from lib.node import Node
 from lib.page_case import HOSTILE, PageCase, url_of
@@ -59,7 +59,7 @@ def start_all_roles(cluster):
     initial = ",".join(f"{n.node_id}@127.0.0.1:{n.controller_port}:{n.directory_id}" for n in voters)
     common = {
         **secured_cluster.GUARDED,
-        **PATIENT,
+        **LONG_SESSIONS,
         "castellan.http.page.enable": "true",
         "controller.quorum.bootstrap.servers": ",".join(f"127.0.0.1:{n.controller_port}" for n in voters),
         "default.replication.factor": "3",

@@ -28,7 +28,7 @@ COMMANDS = Path(__file__).resolve().parent / "commands"
 QUICK = "reassign"
 RECORDED = COMMANDS.parents[2] / "golden" / "same_answers.json"
 LIVE = os.environ.get("ALL_COMMANDS") or os.environ.get("COMMANDS")
-PATIENCE = 30  # seconds until an answer must have what its line waits for
+TIMEOUT = 30  # seconds until an answer must have what its line waits for
 
 REPLACED = [  # what is different in every run
     (r'(?m)(TopicId: |"directoryId": "|^\d+ +\t)[\w-]{22}\b', r"\1<id>"),
@@ -68,14 +68,14 @@ def wanted():
 
 def answer(twin, command, earlier):
     """(exit code, text); of a line with "until", the first that has it."""
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + TIMEOUT
     while True:
         code, *texts = twin.answer(command)
         text = "--\n".join(comparable(command.tool, text) for text in texts)
         if not command.until or re.search(command.until, text):
             return code, text
         if time.monotonic() > deadline:
-            raise AssertionError(f"{twin.kind}: not within {PATIENCE} s: {command.text}\n{text}\nafter {earlier[-1:]}")
+            raise AssertionError(f"{twin.kind}: not within {TIMEOUT} s: {command.text}\n{text}\nafter {earlier[-1:]}")
 
 
 def answers(kind, files):

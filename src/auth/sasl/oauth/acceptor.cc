@@ -29,10 +29,10 @@ class IssuerKeys {
   IssuerKeys(WebAddress address, Duration refresh, const io::Clock& clock)
       : address_(std::move(address)), refresh_(refresh), clock_(clock) {}
 
-  Result<void> load(Duration pause, Duration patience) {
+  Result<void> load(Duration pause, Duration timeout) {
     stamp_ = stamp();
     due_ = clock_.monotonic() + std::min(refresh_, spared);
-    TRY(const auto text, address_.ask_patiently(pause, patience));
+    TRY(const auto text, address_.ask_with_retries(pause, timeout));
     auto keys = parse_jwks(text);
     if (!keys) return fail(ErrorCode::INVALID_CONFIG, "{}: {}", address_.text(), keys.error().message);
     due_ = clock_.monotonic() + refresh_;

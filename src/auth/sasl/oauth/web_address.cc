@@ -94,9 +94,9 @@ Result<std::string> WebAddress::ask(const std::string& form, const std::string& 
               "{}: HTTP status {}{}{}", text_, response->status, reason.empty() ? "" : ": ", reason);
 }
 
-Result<std::string> WebAddress::ask_patiently(Duration pause, Duration patience, const std::string& form,
-                                              const std::string& authorization) const {
-  const auto deadline = std::chrono::steady_clock::now() + patience;
+Result<std::string> WebAddress::ask_with_retries(Duration pause, Duration timeout, const std::string& form,
+                                                 const std::string& authorization) const {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   for (pause = std::max<Duration>(pause, std::chrono::milliseconds(1));; pause *= 2) {
     auto answer = ask(form, authorization);
     const Duration left = deadline - std::chrono::steady_clock::now();

@@ -26,9 +26,9 @@ class WebAddress {
 
   // The body of the answer to a GET or, with a form, a POST. NETWORK_EXCEPTION when another attempt may help.
   Result<std::string> ask(const std::string& form = {}, const std::string& authorization = {}) const;
-  // The same until it succeeds or `patience` is over, with pauses that double.
-  Result<std::string> ask_patiently(Duration pause, Duration patience, const std::string& form = {},
-                                    const std::string& authorization = {}) const;
+  // The same until it succeeds or `timeout` is over, with pauses that double.
+  Result<std::string> ask_with_retries(Duration pause, Duration timeout, const std::string& form = {},
+                                       const std::string& authorization = {}) const;
 
  private:
   std::string text_, path_;

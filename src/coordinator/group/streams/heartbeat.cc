@@ -254,7 +254,7 @@ Result<StreamsAnswer> heartbeat(Edit& edit, MemberHeartbeat beat, const Heartbea
   tell_tasks(edit, request, *before, answer);
   if (is_new_group) answer.endpoint_information_epoch = edit.soft().endpoints_epoch = 0;  // it counts from here
   tell_troubles(edit, profile, version, answer);
-  // Clients measure their patience with missing topics in heartbeat intervals.
+  // Clients measure their timeout for missing topics in heartbeat intervals.
   answer.heartbeat_interval_ms = group.soft.configured->obstacle
                                      ? static_cast<int32_t>(edit.setting(edit.protocol().heartbeat_interval_ms))
                                      : heartbeat_interval_ms(edit, beat, *before);

@@ -7,8 +7,8 @@
 const PERIOD_MS = 400;
 const STALE_AFTER_MS = 1200;
 const GIVE_UP_AFTER_MS = 8000;
-const OPEN_MOST = 10; // Query::max_open
-const PAGED_MOST = 40;
+const MAX_OPEN = 10; // Query::max_open
+const MAX_PAGED = 40;
 
 // The view, which is also the fragment of the page's address and the query of state.json
 
@@ -18,7 +18,7 @@ const view = { open: [], from: new Map(), paused: false, fromLink: false };
 const viewAsQuery = () => new URLSearchParams([
   ...[...filters].map(({ name, value }) => [name, value.trim()]).filter(([, value]) => value),
   ...view.open.map((key) => ["open", key]),
-  ...[...view.from].filter(([, row]) => row > 0).slice(-PAGED_MOST).map(([key, row]) => [`from.${key}`, row]),
+  ...[...view.from].filter(([, row]) => row > 0).slice(-MAX_PAGED).map(([key, row]) => [`from.${key}`, row]),
 ]);
 
 // Anyone can write a link, so what the node would refuse is dropped.
@@ -27,7 +27,7 @@ function readAddress() {
   const isKey = (key) => /^[\w.-]{1,40}$/.test(key);
   for (const filter of filters) filter.value = (link.get(filter.name) ?? "").slice(0, 250);
   for (const filter of filters) if (filter.selectedIndex < 0) filter.selectedIndex = 0;
-  view.open = link.getAll("open").filter(isKey).slice(-OPEN_MOST);
+  view.open = link.getAll("open").filter(isKey).slice(-MAX_OPEN);
   view.from = new Map([...link]
     .filter(([name, row]) => name.startsWith("from.") && isKey(name) && /^\d{1,9}$/.test(row))
     .map(([name, row]) => [name.slice("from.".length), Number(row)]));
@@ -151,7 +151,7 @@ function paged(label, { key, rows, from, step, count }, ...layout) {
 function opener({ key, name, details }) {
   const onclick = () => {
     const others = view.open.filter((open) => open !== key);
-    view.open = details ? others : [...others, key].slice(-OPEN_MOST);
+    view.open = details ? others : [...others, key].slice(-MAX_OPEN);
     for (const list of [key, `${key}.members`, `${key}.settings`]) view.from.delete(list);
     view.fromLink = false;
     setPaused(false);
