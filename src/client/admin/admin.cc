@@ -82,8 +82,6 @@ Result<Node> find_broker(Connection& any, const Route& route, Deadline deadline)
 
 }  // namespace
 
-std::string Partition::text() const { return fmt::format("{}-{}", topic, index); }
-
 bool is_retriable(ErrorCode code) {
   using enum ErrorCode;
   constexpr ErrorCode passing[] = {

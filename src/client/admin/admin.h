@@ -18,19 +18,14 @@
 
 #include "client/cluster.h"
 #include "client/error_texts.h"
+#include "common/base/topic_partition.h"
 
 namespace castellan::client::admin {
 
 using Ids = std::vector<int32_t>;
 using Names = std::vector<std::string>;
 
-struct Partition {
-  std::string topic;
-  int32_t index = 0;
-
-  std::string text() const;  // "topic-0"
-  friend auto operator<=>(const Partition&, const Partition&) = default;
-};
+using Partition = TopicPartition;
 using Partitions = std::vector<Partition>;
 
 struct Node {
