@@ -39,7 +39,7 @@ ClientMetrics::ClientMetrics(metrics::Registry& registry, int32_t push_bytes_max
 std::vector<std::string> ClientMetrics::subscribe(SubscriptionSettings settings) {
   if (settings == subscriptions_.settings()) return {};
   subscriptions_ = Subscriptions(std::move(settings));
-  // Each is matched anew with its next request, which may come at once.
+  // Each is matched again with its next request, which may come at once.
   while (!instances_.empty()) forget(instances_.begin()->first);
   return subscriptions_.warnings();
 }

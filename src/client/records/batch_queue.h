@@ -9,7 +9,7 @@
 // - After an error nothing leaves until all in flight are back; then all goes again, from the oldest.
 // - A leader that does not know the producer takes any sequence number. So one batch goes alone until one is taken.
 // - Only when the oldest is refused for its number, which shows that it is not in the log, are the batches numbered
-//   anew, under the next epoch. That also closes the gap behind a batch that has failed for good.
+//   again, under the next epoch. That also closes the gap behind a batch that has failed for good.
 
 #pragma once
 

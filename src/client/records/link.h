@@ -62,7 +62,7 @@ class Link {
   Link& operator=(const Link&) = delete;
 
   bool ready();
-  // Counts up for ever: who saw another number should look for the broker anew.
+  // Counts up for ever: who saw another number should look for the broker again.
   int64_t failures() const { return failures_; }
   size_t in_flight() const { return calls_.size(); }
   template <class Request>

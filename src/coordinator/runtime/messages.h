@@ -96,7 +96,7 @@ struct BecameLeader {
 struct LoadFinished {
   int32_t partition = 0;
 };
-// The partition's records cannot be read: it answers NOT_COORDINATOR until the node leads it anew.
+// The partition's records cannot be read: it answers NOT_COORDINATOR until the node leads it again.
 struct LoadFailed {
   int32_t partition = 0;
 };

@@ -36,7 +36,7 @@ class SharePersister {
 
   SharePersister(store::Context& context, Peers& peers) : context_(context), peers_(peers) {}
 
-  // Begins the share partition anew. `start_offset` -1 leaves it to share.auto.offset.reset.
+  // Begins the share partition again. `start_offset` -1 leaves it to share.auto.offset.reset.
   void initialize(share::Key key, int32_t state_epoch, int64_t start_offset, Done done);
   // For the partition's leader, and fences those before it. Gives state epoch, start offset and batches.
   void read(share::Key key, int32_t leader_epoch, Done done);

@@ -56,7 +56,7 @@ Decision fence(const Transaction& known, const Circumstances& given) {
 }
 
 Decision decide_on(const Transaction& known, const Init& init, const Circumstances& given) {
-  // Who knew a producer id of a transactional id that has expired since starts anew like anybody else.
+  // Who knew a producer id of a transactional id that has expired since starts again like anybody else.
   const bool is_new = known.producer.id < 0;
   const auto expected = is_new ? std::nullopt : init.expected;
   if (expected && expected->id != known.producer.id &&

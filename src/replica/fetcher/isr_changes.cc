@@ -15,7 +15,7 @@ namespace castellan::replication {
 
 namespace {
 
-// With the epoch of each member's broker: one that started anew since it was in sync is refused (KIP-903).
+// With the epoch of each member's broker: one that started again since it was in sync is refused (KIP-903).
 constexpr int16_t alter_partition_version = 3;
 constexpr std::chrono::milliseconds refusal_pause_first{10};
 constexpr std::chrono::milliseconds max_refusal_pause{1000};

@@ -3,6 +3,7 @@
 
 // Every partition that the metadata gives this broker, and the log directories that they live in. Follows the image:
 // what is new is opened or made, what is gone is deleted, what changed its leader or epoch is told so.
+// Apache Kafka's counterpart is ReplicaManager.
 //
 //   partitions.open_directories();                 // reads the folders, opens nothing yet
 //   partitions.on_image(before, after);            // the first one opens the logs that are there

@@ -32,7 +32,7 @@ const FetchPosition* LeaderSession::position(const TopicIdPartition& key) const 
 
 void LeaderSession::fill(wire::FetchRequest& request) {
   if (std::exchange(restarts_, false)) next_epoch_ = epoch_of_a_new_session;
-  const bool anew = next_epoch_ == epoch_of_a_new_session;
+  const bool is_full = next_epoch_ == epoch_of_a_new_session;
   request.session_id = session_id_;  // of a session that is given up, so that the leader drops it
   request.session_epoch = next_epoch_;
   const auto name = [&request](const TopicIdPartition& key, const FetchPosition& position) {
@@ -48,7 +48,7 @@ void LeaderSession::fill(wire::FetchRequest& request) {
     to.replica_directory_id = position.directory;
   };
   ++requests_;
-  if (anew) {
+  if (is_full) {
     // The leader fills its response in this order, and without a session it cannot rotate the partitions itself.
     std::vector<std::pair<uint64_t, TopicIdPartition>> order;
     order.reserve(positions_.size());

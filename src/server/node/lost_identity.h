@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A directory that holds data but has lost its meta.properties. Formatted anew it would get another directory id, under
-// which neither the quorum nor the partitions' assignments know it. The metadata log still says which one it had.
+// A directory that holds data but has lost its meta.properties. Formatted again it would get another directory id,
+// under which neither the quorum nor the partitions' assignments know it. The metadata log still says which one it had.
 
 #pragma once
 

@@ -12,7 +12,7 @@ namespace {
 // A fetch of the metadata waits for half a second at most.
 constexpr int64_t fetch_overdue_ms = 1200;
 constexpr std::chrono::seconds pause_after_refusal{10};
-// Metadata that changes all the time is counted anew with a small part of one processor.
+// Metadata that changes all the time is counted again with a small part of one processor.
 constexpr std::chrono::microseconds pause_per_partition{5};
 
 Result<QuorumProgress> progress_in(const Result<const wire::DescribeQuorumResponse*>& answer) {

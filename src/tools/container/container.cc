@@ -45,7 +45,7 @@ Result<ContainerPlan> write_container_properties(const std::string& path, const 
                                  .secrets = parsed.value("--secrets-dir").value_or("/etc/kafka/secrets"),
                                  .root = parsed.value("--root-dir").value_or("")};
   TRY(ContainerPlan plan, plan_container(variables, folders, files));
-  // In place: it may be a mount point, and each start writes it anew.
+  // In place: it may be a mount point, and each start writes it again.
   TRY(const auto file, files.open(path, io::OpenMode::create));
   TRY_VOID(file->truncate(0));
   TRY_VOID(file->write_at(0, as_bytes(plan.properties)));

@@ -70,7 +70,8 @@ void set_targets(Edit& edit, const std::vector<Assignment>& targets);
 // `before` is what admit gave.
 int32_t heartbeat_interval_ms(const Edit& edit, const MemberHeartbeat& beat, const Member& before);
 
-// The answer of a consumer or share group. A member that has said all anew may have lost an answer.
+// The response of a consumer or share group. A full heartbeat may mean that the last response was lost, so the
+// assignment is sent again.
 template <class Response>
 Response respond_with_partitions(const Edit& edit, const MemberHeartbeat& beat, const Member& before, bool said_all) {
   const MemberPointer member = edit.group().member(beat.member_id);
