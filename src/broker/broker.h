@@ -185,7 +185,7 @@ class Broker {
   // Good in this turn of the loop, and until the request is answered.
   Rights rights(const Request& request) {
     if (!authorizer_) return {};
-    return Rights(authorizer_.get(), request.principal(), request.client_host(), &recent_answers_, request.connection()).for_api(request.start().api->name);
+    return Rights(authorizer_.get(), request.principal(), request.client_host(), &recent_decisions_, request.connection()).for_api(request.start().api->name);
   }
   NodeId node_id() const { return context_.node_id; }
   const Options& options() const { return options_; }
@@ -258,7 +258,7 @@ class Broker {
   std::unique_ptr<store::Scrub> scrub_;
   std::unique_ptr<Quotas> quotas_;
   security::AuthorizerPtr authorizer_;
-  security::RecentAnswers recent_answers_;
+  security::RecentDecisions recent_decisions_;
   Published<State> published_;
   std::vector<std::unique_ptr<Processor>> processors_;
 };

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // What one request counts against its client's quotas, and how long the client waits for it. The wait is told in the
-// answer, which leaves at once, and the connection is not read for that long (KIP-219).
+// response, which leaves at once, and the connection is not read for that long (KIP-219).
 //
 // Owner: its request; made by broker/quotas.h. Its request's thread; the accounts are shared by all reactors.
 
@@ -43,7 +43,7 @@ class Charge {
 
   // The longer of the two waits. A charge is settled once, in either way: after that there is no wait.
   Duration settle();
-  // For an answer that is held back when there is a wait: its bytes count only when there is none.
+  // For a response that is held back when there is a wait: its bytes count only when there is none.
   Duration settle_fetch(size_t bytes);
 
  private:

@@ -27,15 +27,15 @@ struct Coordinators : testing::Test, TestCluster {
     at(1).partitions().after_append(partition(1, topic));
     pass(10ms);
   }
-  ErrorCode answer_of(int32_t broker) {
+  ErrorCode error_from(int32_t broker) {
     return ErrorCode{call<wire::EndTxnResponse>(broker, wire::EndTxnRequest{"id"}, 5).error_code};
   }
   // Broker 2 asks.
   template <class Response, class Request>
   ErrorCode ask_peer(NodeId broker, Request request) {
     std::optional<ErrorCode> error;
-    at(2).peers().ask<Response>(broker, std::move(request), [&](const Result<Response>& answer) {
-      error = answer ? ErrorCode{answer->error_code} : answer.error().code;
+    at(2).peers().ask<Response>(broker, std::move(request), [&](const Result<Response>& response) {
+      error = response ? ErrorCode{response->error_code} : response.error().code;
     });
     EXPECT_FALSE(error);
     pass(10ms);
@@ -47,11 +47,11 @@ TEST_F(Coordinators, ANewOneOfTransactionsWaitsUntilItsLogIsCommitted) {
   cut_off(3);
   append(batch_of({"without a key"}));
   elect(topic, 2, {1, 2, 3});
-  EXPECT_EQ(answer_of(1), NOT_COORDINATOR);
-  EXPECT_EQ(answer_of(2), COORDINATOR_LOAD_IN_PROGRESS);
+  EXPECT_EQ(error_from(1), NOT_COORDINATOR);
+  EXPECT_EQ(error_from(2), COORDINATOR_LOAD_IN_PROGRESS);
   reconnect(3);
-  for (int i = 0; i < 600 && answer_of(2) != served; ++i) pass(100ms);
-  EXPECT_EQ(answer_of(2), served);
+  for (int i = 0; i < 600 && error_from(2) != served; ++i) pass(100ms);
+  EXPECT_EQ(error_from(2), served);
 }
 
 TEST_F(Coordinators, APartitionWithARecordThatCannotBeReadIsNotServed) {
@@ -59,7 +59,7 @@ TEST_F(Coordinators, APartitionWithARecordThatCannotBeReadIsNotServed) {
   builder.append(1'700'000'000'000, as_bytes("x"), std::nullopt);
   append(builder.finish());
   elect(topic, 2, {1, 2, 3});
-  EXPECT_EQ(answer_of(2), NOT_COORDINATOR);
+  EXPECT_EQ(error_from(2), NOT_COORDINATOR);
 }
 
 TEST_F(Coordinators, ALogWithoutBatchesBeforeItsEndIsServed) {
@@ -72,7 +72,7 @@ TEST_F(Coordinators, ALogWithoutBatchesBeforeItsEndIsServed) {
   ASSERT_EQ(log.log_end_offset(), far);
   at(2).partitions().after_fetch(partition(2, topic), far);
   elect(topic, 2, {2});
-  EXPECT_EQ(answer_of(2), served);
+  EXPECT_EQ(error_from(2), served);
 }
 
 TEST_F(Coordinators, ALogWithLostOffsetsIsNotServed) {
@@ -83,10 +83,10 @@ TEST_F(Coordinators, ALogWithLostOffsetsIsNotServed) {
   log.check_boundary({1, far}, true);
   at(2).partitions().after_fetch(partition(2, topic), far + 1);
   elect(topic, 2, {2});
-  EXPECT_EQ(answer_of(2), NOT_COORDINATOR);
+  EXPECT_EQ(error_from(2), NOT_COORDINATOR);
 }
 
-TEST_F(Coordinators, PeersAnswerOrItIsSaidWhyNot) {
+TEST_F(Coordinators, PeersRespondOrTheErrorSaysWhyNot) {
   EXPECT_EQ(ask_peer<wire::EndTxnResponse>(NodeId{1}, wire::EndTxnRequest{"id"}), served);
   EXPECT_EQ(ask_peer<wire::EndTxnResponse>(NodeId{2}, wire::EndTxnRequest{"id"}), NOT_COORDINATOR);
   EXPECT_EQ(ask_peer<wire::EndTxnResponse>(no_node, wire::EndTxnRequest{"id"}), BROKER_NOT_AVAILABLE);

@@ -59,8 +59,8 @@ class DirectoryMoves : public testing::Test {
   ErrorCode move(const std::string& topic, const std::string& directory) {
     wire::AlterReplicaLogDirsRequest request;
     request.dirs.push_back({.path = directory, .topics = {{.name = topic, .partitions = {0}}}});
-    const auto answer = test_->call<wire::AlterReplicaLogDirsResponse>(request, 2);
-    return static_cast<ErrorCode>(answer.results.at(0).partitions.at(0).error_code);
+    const auto response = test_->call<wire::AlterReplicaLogDirsResponse>(request, 2);
+    return static_cast<ErrorCode>(response.results.at(0).partitions.at(0).error_code);
   }
 
   std::shared_ptr<io::MemoryFileSystem> disk_ = std::make_shared<io::MemoryFileSystem>();

@@ -68,9 +68,9 @@ TEST_F(FailingReader, between_two_partitions_of_a_deletion) {
   request.timeout_ms = 1000;
   for (const char* topic : {"t", "other"})
     request.topics.push_back({.name = topic, .partitions = {{.partition_index = 0, .offset = -1}}});
-  const auto answer = cluster_.call<wire::DeleteRecordsResponse>(1, request, 1);
+  const auto response = cluster_.call<wire::DeleteRecordsResponse>(1, request, 1);
   expect_directory_offline(1);
-  EXPECT_EQ(static_cast<ErrorCode>(answer.topics.at(1).partitions.at(0).error_code), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(static_cast<ErrorCode>(response.topics.at(1).partitions.at(0).error_code), ErrorCode::KAFKA_STORAGE_ERROR);
 }
 
 TEST(Completions, do_not_run_inside_the_request_that_causes_them) {

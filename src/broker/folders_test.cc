@@ -32,8 +32,8 @@ class Folders : public testing::Test {
   }
   void put(std::initializer_list<std::string_view> values) {
     for (const auto value : values) {
-      const auto answer = test_->call<wire::ProduceResponse>(produce("t", 0, batch_of({value})), 9);
-      ASSERT_EQ(error_of(answer), ErrorCode::NONE);
+      const auto response = test_->call<wire::ProduceResponse>(produce("t", 0, batch_of({value})), 9);
+      ASSERT_EQ(error_of(response), ErrorCode::NONE);
     }
   }
   void restart_after_kill() {
@@ -87,8 +87,8 @@ TEST_F(Folders, a_tiered_topic_is_refused_by_name_also_when_it_becomes_one) {
       0);
   test_->publish();
   for (const std::string topic : {"tiered", "t"}) {
-    const auto answer = test_->call<wire::ProduceResponse>(produce(topic, 0, batch_of({"b"})), 9);
-    EXPECT_EQ(error_of(answer), ErrorCode::KAFKA_STORAGE_ERROR);
+    const auto response = test_->call<wire::ProduceResponse>(produce(topic, 0, batch_of({"b"})), 9);
+    EXPECT_EQ(error_of(response), ErrorCode::KAFKA_STORAGE_ERROR);
     const auto& reason = test_->broker->partitions().find(topic, 0).partition->offline_reason();
     EXPECT_TRUE(reason.contains("topic " + topic + " has remote.storage.enable=true")) << reason;
   }

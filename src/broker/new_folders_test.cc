@@ -26,7 +26,7 @@ class NewFolders : public testing::Test {
   ErrorCode write(int32_t partition) {
     return error_of(broker->call<wire::ProduceResponse>(produce("t", partition, batch_of({"a"})), 9));
   }
-  // The machine loses power, then somebody removes the folder: the broker knows that it has been there.
+  // The machine loses power, then somebody removes the folder: the broker knows that it existed.
   bool is_missed_after_a_power_cut(int32_t partition) {
     metadata = broker->image;
     broker.reset();

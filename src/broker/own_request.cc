@@ -29,7 +29,7 @@ class OwnRequest : public Request {
     bytes.erase(bytes.begin(), bytes.end() - static_cast<ptrdiff_t>(reader.remaining()));
     done_(std::move(bytes));
   }
-  void send_nothing() override { close("there is no answer"); }
+  void send_nothing() override { close("there is no response"); }
   void close(const std::string& reason) override { done_(fail(ErrorCode::NETWORK_EXCEPTION, "{}", reason)); }
 
  private:

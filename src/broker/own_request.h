@@ -10,7 +10,7 @@
 
 namespace castellan::broker {
 
-// `done` gets the body of the answer, or NETWORK_EXCEPTION where a connection would have been closed.
+// `done` gets the body of the response, or NETWORK_EXCEPTION where a connection would have been closed.
 RequestPtr own_request(std::string listener, int16_t api_key, int16_t version, Bytes body, io::Channel::Callback done);
 
 }  // namespace castellan::broker

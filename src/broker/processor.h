@@ -41,7 +41,7 @@ class Processor {
   bool is_stopped() const { return state_->stopped; }
   Rights rights(const Request& request) {
     if (!has_authorizer()) return {};
-    return Rights(state_->authorizer.get(), request.principal(), request.client_host(), &recent_answers_,
+    return Rights(state_->authorizer.get(), request.principal(), request.client_host(), &recent_decisions_,
                   request.connection())
         .for_api(request.start().api->name);
   }
@@ -69,7 +69,7 @@ class Processor {
   Published<partition::LeaseTerm>::Reader lease_;
   std::function<MonotonicTime()> reactor_0_busy_since_;
   const int64_t fetch_max_bytes_;  // a lookup by name costs 4 % of a small Fetch
-  security::RecentAnswers recent_answers_;
+  security::RecentDecisions recent_decisions_;
   std::deque<ValidationSlots> validation_slots_;  // by tier
 };
 

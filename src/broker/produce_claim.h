@@ -25,7 +25,7 @@ class ProduceClaim {
 // The records belong to a transaction that is not open in the partition, whose lock the caller holds.
 bool needs_verification(const store::Partition& partition, BytesView records);
 
-// Producers know nothing of coordinators in this answer: what will pass is told by a code that all try again after.
+// Producers know nothing of coordinators in this response: a transient error gets a code that all of them retry.
 Error refusal_of(ErrorCode verdict, int16_t version);
 
 }  // namespace castellan::broker

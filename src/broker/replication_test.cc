@@ -62,8 +62,8 @@ TEST(Replication, a_leader_that_comes_back_gives_up_what_only_it_had) {
   EXPECT_EQ(cluster.isr("t"), (std::vector<int32_t>{2, 3, 1}));
 }
 
-// An epoch without records lies at the end of a log that was led for a moment only: nothing is to be cut, and yet the
-// logs differ.
+// An epoch without records lies at the end of a log that was led for a moment only: nothing is to be truncated, and yet
+// the logs differ.
 TEST(Replication, a_leader_of_a_moment_without_records_follows_the_next_one) {
   TestCluster cluster(2);
   cluster.create_topic("t", {1, 2});
@@ -96,7 +96,7 @@ TEST(Replication, too_few_replicas_in_sync_refuse_records_for_all) {
   EXPECT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NOT_ENOUGH_REPLICAS);
 }
 
-TEST(Replication, records_are_deleted_at_every_replica_before_the_answer) {
+TEST(Replication, records_are_deleted_at_every_replica_before_the_response) {
   TestCluster cluster(2);
   cluster.create_topic("t", {1, 2});
   for (const auto value : {"a", "b", "c"}) EXPECT_EQ(cluster.produce(1, "t", value), ErrorCode::NONE);
@@ -122,10 +122,10 @@ TEST(Replication, records_wait_for_the_replicas_of_their_own_partition_only) {
   request.topic_data.push_back(produce("quick", 0, batch).topic_data.at(0));
   request.acks = -1;
   request.timeout_ms = 500;
-  const auto answer = cluster.call<wire::ProduceResponse>(1, request, 9);
-  EXPECT_EQ(static_cast<ErrorCode>(answer.responses.at(0).partition_responses.at(0).error_code),
+  const auto response = cluster.call<wire::ProduceResponse>(1, request, 9);
+  EXPECT_EQ(static_cast<ErrorCode>(response.responses.at(0).partition_responses.at(0).error_code),
             ErrorCode::REQUEST_TIMED_OUT);
-  EXPECT_EQ(static_cast<ErrorCode>(answer.responses.at(1).partition_responses.at(0).error_code), ErrorCode::NONE);
+  EXPECT_EQ(static_cast<ErrorCode>(response.responses.at(1).partition_responses.at(0).error_code), ErrorCode::NONE);
 }
 
 TEST(Replication, a_leader_that_goes_on_in_a_new_epoch_acknowledges_what_it_took_before) {

@@ -41,9 +41,9 @@ class TestCluster::Channel : public io::Channel {
     cluster_.last_versions[api_key] = api_version;
     const auto request = std::make_shared<Forwarded>(api_key, api_version, std::move(body));
     request->arrived = [this, broker, api_version, api = request->start().api,
-                        done = std::move(done)](Result<Bytes> answer) {
-      if (lost(broker)) answer = fail(ErrorCode::NETWORK_EXCEPTION, "the connection has ended");
-      cluster_.loop_.post([done, answer = std::move(answer)]() mutable { done(std::move(answer)); });
+                        done = std::move(done)](Result<Bytes> response) {
+      if (lost(broker)) response = fail(ErrorCode::NETWORK_EXCEPTION, "the connection has ended");
+      cluster_.loop_.post([done, response = std::move(response)]() mutable { done(std::move(response)); });
     };
     cluster_.loop_.post([this, broker, request] {
       if (lost(broker)) return request->arrived(fail(ErrorCode::BROKER_NOT_AVAILABLE, "connection refused"));
@@ -52,7 +52,7 @@ class TestCluster::Channel : public io::Channel {
   }
 
  private:
-  // The answer goes back to who asked, without its header.
+  // The response goes back to the sender, without its header.
   struct Forwarded : TestRequest {
     Forwarded(int16_t key, int16_t version, Bytes body) : TestRequest(wire::find_api(key), version, std::move(body)) {}
     void send(wire::OutputChain frame) override {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Some brokers for tests, each on a disk in memory, that reach one another: what one sends to another is answered by
+// Some brokers for tests, each on a disk in memory, that reach one another: what one sends to another is handled by
 // it, on the one loop that they share. The test is the controller: it writes the metadata, and grants what leaders ask
 // for their in-sync replicas.
 //
 //   TestCluster cluster(3);
 //   cluster.create_topic("t", {1, 2, 3});          // replicas of partition 0, the first one leads
-//   cluster.produce(1, "t", "a");                   // by broker 1, acks=all; the error of its answer
+//   cluster.produce(1, "t", "a");                   // by broker 1, acks=all; the error of its response
 //   cluster.values(2, "t");                         // what lies in broker 2's log
 //   cluster.cut_off(3);  cluster.pass(...);
 
@@ -35,7 +35,7 @@ class TestCluster {
   void elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr, std::vector<int32_t> elr = {});
   std::vector<int32_t> isr(const std::string& topic) const;
 
-  // Answers of other brokers to it, and its to them, do not arrive any more; what is under way is lost.
+  // Responses between it and other brokers no longer arrive; those in flight are lost.
   void cut_off(int32_t broker) { away_.insert(broker); }
   void reconnect(int32_t broker) { away_.erase(broker); }
   void pass(std::chrono::milliseconds time);
@@ -48,7 +48,7 @@ class TestCluster {
   // kill -9 of a follower, and a start on the same disk.
   void restart(int32_t broker, const std::function<void()>& while_down);
 
-  // Until it is answered, or a second has passed.
+  // Until it has a response, or a second has passed.
   ErrorCode produce(int32_t broker, const std::string& topic, std::string_view value, int16_t acks = -1);
   template <class Response, class RequestBody>
   Response call(int32_t broker, const RequestBody& body, int16_t version) {
@@ -56,7 +56,7 @@ class TestCluster {
     at(broker).handle(request);
     settle();
     for (int i = 0; i < 200 && !request->answered(); ++i) pass(std::chrono::milliseconds(10));
-    last_ = request;  // views of records point into its answer
+    last_ = request;  // views of records point into its response
     return TestBroker::read<Response>(*request);
   }
   // All records of partition 0 in the log of that broker, committed or not.

@@ -15,7 +15,7 @@ namespace castellan::broker {
 struct LogModel {
   struct Record {
     std::string key;
-    std::optional<int64_t> offset;  // it was acknowledged, and must be there
+    std::optional<int64_t> offset;  // it was acknowledged, and must be present
     int64_t producer_id = -1;       // of its transaction; each transaction has its own
   };
   struct Served {

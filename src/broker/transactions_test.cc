@@ -99,7 +99,7 @@ TEST(Transactions, RecordsOfTheOldProtocolNeedTheirPartitionAddedAndKeepTheirOrd
   EXPECT_EQ(node.write(node.records(6), 11), TRANSACTION_ABORTABLE);
 }
 
-TEST(Transactions, AMarkerVoidsTheVerificationThatIsUnderWay) {
+TEST(Transactions, AMarkerVoidsTheVerificationInFlight) {
   Transacting node;
   node.add();
   const auto body = node.records(0);

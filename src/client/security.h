@@ -14,7 +14,7 @@ namespace castellan::client {
 // INVALID_CONFIG names the key.
 Result<io::ClientTransportFactory> transport_of(const config::ConfigMap& properties);
 
-// Whether transport_of() answers for this key.
+// Whether transport_of() handles this key.
 bool is_security_key(std::string_view key);
 
 }  // namespace castellan::client

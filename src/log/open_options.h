@@ -27,7 +27,7 @@ struct DamagedRange {
   std::string text() const;
 };
 
-// Where two segments meet that were not synced when the last process ended. After a power cut the first one may lack
+// Where two segments meet that were not synced when the last process ended. After a power loss the first one may lack
 // its end, or have records again that were truncated. Compaction and a change of leader look the same.
 struct SegmentBoundary {
   int64_t end_offset = 0;  // of the first segment's batches
@@ -35,13 +35,13 @@ struct SegmentBoundary {
 };
 
 struct OpenOptions {
-  // The clean marker was there: nothing is scanned but the end of the last segment.
+  // The clean marker was present: nothing is scanned but the end of the last segment.
   bool clean_shutdown = false;
   // Of recovery-point-offset-checkpoint; 0 when unknown. What lies below was synced.
   int64_t recovery_point = 0;
   // Of log-start-offset-checkpoint; 0 when unknown.
   int64_t log_start_offset = 0;
-  // Of replication-offset-checkpoint; -1 when unknown (then the log start). Clipped to what is there.
+  // Of replication-offset-checkpoint; -1 when unknown (then the log start). Clipped to the log's range.
   int64_t high_watermark = -1;
   // Offsets below were given out, and no other replica has them: if the files end before, the log goes on here. 0:
   // nothing is known.
@@ -53,7 +53,7 @@ struct OpenOptions {
   bool only_replica = false;
   // Other replicas may have what is missing between two segments, so that counts as damage unless the log is compacted.
   bool repairs_gaps = false;
-  // This process has had the log open, so no power cut has come between its segments.
+  // This process has had the log open, so no power loss has occurred between its segments.
   bool is_reopened = false;
   // The folder is known to have held records.
   bool had_records = false;

@@ -8,8 +8,8 @@
 //   high watermark
 //
 // The rule for bytes that are no batch: when nothing good follows them in the last segment they are a torn write and
-// are cut, with a notice; when something good follows, or when they lie below the recovery point (what was synced once
-// cannot tear), they are damage: nothing behind is dropped and the range is known.
+// are truncated, with a notice; when something good follows, or when they lie below the recovery point (what was synced
+// once cannot tear), they are damage: nothing behind is dropped and the range is known.
 //
 // Used by Log::open alone, on the thread that opens. After an error the log is of no use, and opening it again is safe.
 

@@ -57,7 +57,7 @@ void Recovery::replay(const record::BatchView& batch, std::vector<AbortedTransac
                         producers.last_stable_offset_after(*completed)});
 }
 
-// Puts the newest readable snapshot with an offset <= limit into producers_ and answers its offset, or the first offset
+// Puts the newest readable snapshot with an offset <= limit into producers_ and returns its offset, or the first offset
 // of the log.
 Result<int64_t> Recovery::load_snapshot(int64_t limit) {
   log_.producers_.clear();

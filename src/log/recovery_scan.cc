@@ -201,8 +201,8 @@ Result<void> Recovery::settle(Log::SegmentMap::iterator last, const std::vector<
       TRY_VOID(add_segment(options_.recovery_point));
     } else {
       log_.notice(Notice::Level::warning,
-                  fmt::format("{} has a torn tail: cut at byte {} from offset {} on, {} bytes ({})", segment.path(),
-                              range.position, next_offset, range.end - range.position, range.reason));
+                  fmt::format("{} has a torn tail: truncated at byte {} from offset {} on, {} bytes ({})",
+                              segment.path(), range.position, next_offset, range.end - range.position, range.reason));
       cut_ = true;
       if (!planted(Fault::torn_tail_kept)) TRY_VOID(segment.truncate(range.position, next_offset));
     }

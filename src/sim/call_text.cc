@@ -58,15 +58,15 @@ std::string text_of(int16_t api_key, int16_t version, const Bytes& request) {
   return decoded ? raft::to_text(*decoded) : fmt::format("API {}", api_key);
 }
 
-std::string text_of_answer(int16_t api_key, int16_t version, const Result<Bytes>& answer) {
-  if (!answer) return std::string(error_name(answer.error().code));
+std::string text_of_response(int16_t api_key, int16_t version, const Result<Bytes>& response) {
+  if (!response) return std::string(error_name(response.error().code));
   if (api_key == wire::FetchRequest::info().key) {
-    const auto fetched = wire::decode_exactly<wire::FetchResponse>(version, *answer);
+    const auto fetched = wire::decode_exactly<wire::FetchResponse>(version, *response);
     if (fetched && !is_metadata(fetched->responses)) return text_of(*fetched);
   }
-  const auto decoded = raft::is_quorum_api(api_key) ? raft::decode_response(api_key, version, *answer)
+  const auto decoded = raft::is_quorum_api(api_key) ? raft::decode_response(api_key, version, *response)
                                                     : Result<raft::ResponseBody>(unexpected(Error{}));
-  return decoded ? raft::to_text(*decoded) : fmt::format("API {}, {} bytes", api_key, answer->size());
+  return decoded ? raft::to_text(*decoded) : fmt::format("API {}, {} bytes", api_key, response->size());
 }
 
 }  // namespace castellan::sim

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What a trace says of a request and of its answer, in one line. Any thread.
+// What a trace says of a request and of its response, in one line. Any thread.
 
 #pragma once
 
@@ -13,6 +13,6 @@
 namespace castellan::sim {
 
 std::string text_of(int16_t api_key, int16_t version, const Bytes& request);
-std::string text_of_answer(int16_t api_key, int16_t version, const Result<Bytes>& answer);
+std::string text_of_response(int16_t api_key, int16_t version, const Result<Bytes>& response);
 
 }  // namespace castellan::sim

@@ -117,7 +117,7 @@ int64_t recover_quorum(World& world) {
     return 0;
   }
   for (const auto& node : world.nodes) {
-    // A broker that has applied what is given up begins anew; the others run on.
+    // A broker that has applied what is given up starts over; the others run on.
     if (node->core() && node->seen().committed.value > world.committed.end()) {
       node->kill();
       node->replace_disk();

@@ -14,7 +14,7 @@ namespace castellan::sim {
 // from then on nobody may lead. False when there is nothing to recover from.
 bool lose_majority(World& world, Clients& clients);
 
-// Stops the controllers, makes the one with the longest log the only voter, and starts all nodes. Answers how many
+// Stops the controllers, makes the one with the longest log the only voter, and starts all nodes. Returns how many
 // committed records are given up: the checkers forget those, and no others.
 int64_t recover_quorum(World& world);
 

@@ -133,10 +133,10 @@ void Network::answer(const CallPtr& call, Result<Bytes> body) {
   const auto& request = call->request;
   if (witness_ && body && call->from > 0) witness_({call->from, call->to, request.api_key, request.api_version, request.body, &*body});
   if (lost(call->to, call->from)) {
-    if (trace_) trace_("{} -> {} lost: {}", call->to, call->from, text_of_answer(request.api_key, request.api_version, body));
+    if (trace_) trace_("{} -> {} lost: {}", call->to, call->from, text_of_response(request.api_key, request.api_version, body));
     return;
   }
-  if (trace_) trace_("{} -> {}: {}", call->to, call->from, text_of_answer(request.api_key, request.api_version, body));
+  if (trace_) trace_("{} -> {}: {}", call->to, call->from, text_of_response(request.api_key, request.api_version, body));
   connected_[{call->from, call->to}] = {call->from_life, call->to_life};
   schedule_.after(delay(), [this, call, body = std::move(body)]() mutable { finish(call, std::move(body)); });
 }

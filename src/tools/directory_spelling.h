@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Java reads a properties file as Latin-1, byte by byte: a folder that the file names in UTF-8 as "büro" is "bÃ¼ro" to
-// Apache Kafka. We read UTF-8, and find the folder that is there.
+// Apache Kafka. We read UTF-8, and find the folder that exists.
 
 #pragma once
 
@@ -16,7 +16,7 @@ namespace castellan::cli {
 // How Java understands, and writes to the disk, a name that stands in a properties file in UTF-8.
 std::string as_java_reads(std::string_view name);
 
-// Log directories that are there only as Java spells them are taken so. Where neither is there, a warning names both.
+// Log directories that exist only as Java spells them are taken so. Where neither exists, a warning names both.
 void settle_directory_names(config::ServerConfig& server, const io::FileSystem& files);
 
 }  // namespace castellan::cli

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Errors as Kafka's tools print them. What the cluster answers has a code, and is shown behind the class of its Java
+// Errors as Kafka's tools print them. An error from the cluster has a code, and is shown behind the class of its Java
 // exception, which scripts look for; what a tool finds wrong itself has none. There are no stack traces.
 
 #pragma once

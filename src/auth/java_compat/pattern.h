@@ -25,7 +25,7 @@ class Pattern {
 
   // The text as a whole.
   Result<bool> matches(std::string_view text) const;
-  // Matcher.replaceAll or replaceFirst: $1, ${name}, \$. The number of a group that is not there stands for itself.
+  // Matcher.replaceAll or replaceFirst: $1, ${name}, \$. The number of a group that does not exist stands for itself.
   Result<std::string> replace(std::string_view text, std::string_view replacement, bool all) const;
 
  private:

@@ -73,7 +73,7 @@ class LoginTransport final : public io::Transport {
   Result<void> take_size() {
     const auto size = load_big_endian<uint32_t>(in_.data());
     if (size < sizeof(int32_t) || size > max_login_response_bytes)
-      return fail(login_failed, "the answer to the SASL handshake is not Kafka's; does the listener want TLS?");
+      return fail(login_failed, "the response to the SASL handshake is not Kafka's; does the listener want TLS?");
     in_.resize(in_.size() + size);
     return {};
   }
@@ -119,7 +119,7 @@ class LoginTransport final : public io::Transport {
   const io::Clock& clock_;
   bool greeted_ = false, may_retry_ = false;
   std::unique_ptr<Attempt> attempt_;  // once the mechanism is agreed
-  Bytes out_, in_;                    // a request and its answer; empty: no login is under way
+  Bytes out_, in_;                    // a request and its response; empty: no login is in progress
   size_t sent_ = 0, received_ = 0;
   MonotonicTime asked_;
   std::optional<MonotonicTime> old_from_;

@@ -18,7 +18,7 @@ namespace castellan::sasl {
 class Exchange {
  public:
   virtual ~Exchange() = default;
-  // The answer to the client's message. An error ends the login; its text is for the log and has no secret.
+  // The response to the client's message. An error ends the login; its text is for the log and has no secret.
   virtual Result<std::string> step(std::string_view message, WallTime now) = 0;
 
   std::optional<io::Identity> identity;  // set by the last step

@@ -65,9 +65,9 @@ class ScramExchange final : public Exchange {
       return unexpected({login_failed, told});
     }
     nonce_ = fmt::format("r={}{}", parts[3], random_text(nonce_letters));
-    std::string answer = fmt::format("{},s={},i={}", nonce_, to_base64(user_.salt), user_.iterations);
-    said_ = fmt::format("{},{},", words::split(message, ',', 3).back(), answer);
-    return answer;
+    std::string response = fmt::format("{},s={},i={}", nonce_, to_base64(user_.salt), user_.iterations);
+    said_ = fmt::format("{},{},", words::split(message, ',', 3).back(), response);
+    return response;
   }
 
   Result<void> find_user(const std::string& name) {

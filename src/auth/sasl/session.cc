@@ -43,7 +43,7 @@ class Session final : public io::Authenticator {
   bool step_takes_time() const override { return exchange_ && mechanism_->acceptor.takes_time; }
 
   Step step(BytesView frame) override {
-    // A stranger's frame is not even read then; this is for who logs in again.
+    // An unauthenticated client's frame is not even read then; this is for re-authentication.
     if (exchange_ && frame.size() > offer_->max_frame_bytes) {
       return {.refusal = fmt::format("a frame of {} bytes in its login; sasl.server.max.receive.size is {}",
                                      frame.size(), offer_->max_frame_bytes)};
@@ -100,11 +100,11 @@ class Session final : public io::Authenticator {
     TRY(const auto request, wire::decode_as<wire::SaslAuthenticateRequest>(start.version, reader));
     wire::SaslAuthenticateResponse response;
     Step step;
-    if (const auto answer = advance(request.auth_bytes, step)) {
-      response.auth_bytes = to_bytes(*answer);
+    if (const auto challenge = advance(request.auth_bytes, step)) {
+      response.auth_bytes = to_bytes(*challenge);
       if (step.identity) response.session_lifetime_ms = lifetime_.count();
     } else {
-      step.refusal = answer.error().message;
+      step.refusal = challenge.error().message;
       response.error_code = static_cast<int16_t>(login_failed);
       response.error_message =
           !exchange_->told.empty()
@@ -113,16 +113,16 @@ class Session final : public io::Authenticator {
                     "Authentication failed during {}authentication due to invalid credentials with SASL mechanism {}",
                     first_mechanism_ ? "re-" : "", mechanism_->name);
     }
-    step.answer = response_frame(start, response);
+    step.response = response_frame(start, response);
     return step;
   }
 
   Result<Step> take_bare(BytesView frame) {
     Step step;
-    TRY(const auto answer, advance(frame, step));
+    TRY(const auto challenge, advance(frame, step));
     if (step.identity && mechanism_->name == "GSSAPI") return step;  // its last word is the client's
-    step.answer = to_bytes(std::string(sizeof(int32_t), '\0') + answer);
-    store_big_endian(step.answer.data(), static_cast<int32_t>(answer.size()));
+    step.response = to_bytes(std::string(sizeof(int32_t), '\0') + challenge);
+    store_big_endian(step.response.data(), static_cast<int32_t>(challenge.size()));
     return step;
   }
 
@@ -133,27 +133,27 @@ class Session final : public io::Authenticator {
           "SASL mechanism '{}' requested by client is not supported for re-authentication of mechanism '{}'",
           mechanism_->name, *first_mechanism_));
     }
-    auto answer = exchange_->step(as_text(message), clock_.wall());
-    if (!answer)
-      return fail(login_failed, "Failed authentication with {}: {}", mechanism_->name, answer.error().message);
+    auto challenge = exchange_->step(as_text(message), clock_.wall());
+    if (!challenge)
+      return fail(login_failed, "Failed authentication with {}: {}", mechanism_->name, challenge.error().message);
     const auto identity = exchange_->identity;
-    if (!identity) return answer;
+    if (!identity) return challenge;
     if (first_mechanism_ && identity->principal != principal_) {
       return refuse(fmt::format("Cannot change principals during re-authentication from {}: {}",
                                 words::printable(principal_), words::printable(identity->principal)));
     }
     step.identity = identity;
     log_in(*identity);
-    return answer;
+    return challenge;
   }
 
   void log_in(const io::Identity& identity) {
     lifetime_ = mechanism_->lifetime;
     if (identity.expires) {
       // Clients count it in nanoseconds.
-      const auto most = lifetime_.count() > 0 ? lifetime_ : std::chrono::years(100);
-      lifetime_ =
-          std::clamp(std::chrono::milliseconds(identity.expires->milliseconds - clock_.wall().milliseconds), {}, most);
+      const auto max_lifetime = lifetime_.count() > 0 ? lifetime_ : std::chrono::years(100);
+      lifetime_ = std::clamp(std::chrono::milliseconds(identity.expires->milliseconds - clock_.wall().milliseconds), {},
+                             max_lifetime);
     }
     ends_ = identity.expires || lifetime_.count() > 0 ? clock_.monotonic() + lifetime_ : MonotonicTime::never();
     principal_ = identity.principal;

@@ -68,10 +68,10 @@ Result<Key> decrypt_private_key(const X509_SIG* encrypted, const std::string& pa
 }
 
 Result<void> check_iterations(const ASN1_INTEGER* count) {
-  constexpr long most = 5'000'000;  // Java's limit
+  constexpr long max_iterations = 5'000'000;  // Java's limit
   const long iterations = ASN1_INTEGER_get(count);
-  if (iterations >= 0 && iterations <= most) return {};
-  return fail(ErrorCode::INVALID_CONFIG, "its password is hashed more than {} times", most);
+  if (iterations >= 0 && iterations <= max_iterations) return {};
+  return fail(ErrorCode::INVALID_CONFIG, "its password is hashed more than {} times", max_iterations);
 }
 
 Result<void> prepare_decryption(const X509_ALGOR* algorithm) {

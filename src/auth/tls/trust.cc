@@ -16,9 +16,9 @@ namespace {
 
 // OpenSSL finds an issuer by names and key ids, and tries the key of that one alone.
 bool is_signed_by_one_of(X509* shown, std::span<const Certificate> trusted) {
-  constexpr int bits_least = 80;  // as OpenSSL asks of other signatures: no SHA-1
+  constexpr int min_bits = 80;  // as OpenSSL asks of other signatures: no SHA-1
   int bits = 0;
-  if (X509_get_signature_info(shown, nullptr, nullptr, &bits, nullptr) != 1 || bits < bits_least) return false;
+  if (X509_get_signature_info(shown, nullptr, nullptr, &bits, nullptr) != 1 || bits < min_bits) return false;
   return std::ranges::any_of(trusted, [shown](const Certificate& one) {
     X509* authority = one.get();
     return X509_NAME_cmp(X509_get_subject_name(authority), X509_get_issuer_name(shown)) == 0 &&

@@ -45,7 +45,7 @@ class ClientMetrics {
   // `push_bytes_max` holds before and after decompression. The registry outlives this.
   ClientMetrics(metrics::Registry& registry, int32_t push_bytes_max);
 
-  // All that there are now. When they are others than before, answers their warnings.
+  // Sets all current subscriptions. Returns their warnings if they have changed.
   std::vector<std::string> subscribe(SubscriptionSettings settings);
   bool has_subscriptions() const { return !subscriptions_.settings().empty(); }
 
@@ -71,7 +71,7 @@ class ClientMetrics {
     MonotonicTime may_ask_from;
     MonotonicTime may_push_from;
     MonotonicTime expires;
-    bool must_ask_again = false;  // its last push was refused for what only a new subscription mends
+    bool must_ask_again = false;  // its last push was refused for an error that only a new subscription fixes
     bool terminated = false;
   };
 

@@ -24,9 +24,9 @@ class ClientMetricsTest : public testing::Test {
     return clients.subscribe(settings);
   }
   ErrorCode ask(Uuid id = {}) {
-    const auto answer = clients.get_subscriptions({.client_instance_id = id}, sender, now, random);
-    if (answer.error_code == 0) told = answer;
-    return static_cast<ErrorCode>(answer.error_code);
+    const auto response = clients.get_subscriptions({.client_instance_id = id}, sender, now, random);
+    if (response.error_code == 0) told = response;
+    return static_cast<ErrorCode>(response.error_code);
   }
   ErrorCode ask_again() { return ask(told.client_instance_id); }
   ErrorCode push(wire::PushTelemetryRequest request = {.metrics = Bytes(10)}) {

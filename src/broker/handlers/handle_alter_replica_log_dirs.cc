@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// AlterReplicaLogDirs: partitions of this broker are to lie in another log directory. The answer says that the move has
-// begun.
+// AlterReplicaLogDirs: partitions of this broker are to lie in another log directory. The response says that the move
+// has begun.
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"

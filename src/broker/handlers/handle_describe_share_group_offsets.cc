@@ -18,25 +18,25 @@ namespace castellan::broker {
 
 namespace {
 
-// Lives until its last question is answered.
+// Lives until its last query has a result.
 class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery> {
  public:
   ShareOffsetsQuery(Broker& broker, RequestPtr request) : broker_(broker), request_(std::move(request)) {}
 
   void start(const wire::DescribeShareGroupOffsetsRequest& body) {
     for (const auto& asked : body.groups) {
-      Group& answer = response_.groups.emplace_back();
-      answer.group_id = asked.group_id;
-      if (const auto listed = list_partitions(asked, answer); !listed) {
-        answer.topics.clear();
-        group::set_error(answer, listed.error());
+      Group& response = response_.groups.emplace_back();
+      response.group_id = asked.group_id;
+      if (const auto listed = list_partitions(asked, response); !listed) {
+        response.topics.clear();
+        group::set_error(response, listed.error());
       }
     }
-    for (Group& answer : response_.groups)
-      for (auto& topic : answer.topics)
+    for (Group& response : response_.groups)
+      for (auto& topic : response.topics)
         for (Entry& entry : topic.partitions)
           if (entry.error_code == 0 && broker_.image().topics.partition(topic.topic_name, entry.partition_index))
-            ask_summary({answer.group_id, TopicId{topic.topic_id}, entry.partition_index}, topic.topic_name, entry);
+            ask_summary({response.group_id, TopicId{topic.topic_id}, entry.partition_index}, topic.topic_name, entry);
     if (missing_ == 0) reply(*request_, response_);
   }
 
@@ -48,7 +48,7 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
   using Lagging = std::map<std::pair<std::string, int32_t>, std::vector<std::pair<Entry*, int64_t>>>;
 
   Result<void> list_partitions(
-      const wire::DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& asked, Group& answer) {
+      const wire::DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& asked, Group& response) {
     const group::Coordinator& groups = broker_.groups().coordinator();
     TRY_VOID(groups.check_enabled(group::GroupType::SHARE));
     const Rights rights = broker_.rights(*request_);
@@ -60,9 +60,9 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
       if (bytes_ > max_bytes)
         return fail(ErrorCode::INVALID_REQUEST,
                     "Too many partitions for one request. Ask for fewer groups or topics at a time.");
-      answer.topics.push_back({.topic_name = name, .topic_id = groups.metadata().topic_id(name)});
+      response.topics.push_back({.topic_name = name, .topic_id = groups.metadata().topic_id(name)});
       for (const int32_t index : partitions)
-        answer.topics.back().partitions.push_back({.partition_index = index, .start_offset = -1});
+        response.topics.back().partitions.push_back({.partition_index = index, .start_offset = -1});
       return {};
     };
     if (asked.topics) {
@@ -70,8 +70,8 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
         TRY_VOID(add(topic.topic_name, topic.partitions));
         const auto allowed = rights.require(AclOperation::DESCRIBE, Resource::topic(topic.topic_name));
         if (allowed) continue;
-        answer.topics.back().topic_id = {};
-        for (Entry& entry : answer.topics.back().partitions) group::set_error(entry, allowed.error());
+        response.topics.back().topic_id = {};
+        for (Entry& entry : response.topics.back().partitions) group::set_error(entry, allowed.error());
       }
       return {};
     }
@@ -116,15 +116,15 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
     ++missing_;
     broker_.peers().ask<wire::ListOffsetsResponse>(
         leader, std::move(question),
-        [this, self = shared_from_this(), &partitions](const Result<wire::ListOffsetsResponse>& answer) {
-          take_ends(partitions, answer.value_or(wire::ListOffsetsResponse{}));
+        [this, self = shared_from_this(), &partitions](const Result<wire::ListOffsetsResponse>& response) {
+          take_ends(partitions, response.value_or(wire::ListOffsetsResponse{}));
           if (--missing_ == 0) reply(*request_, response_);
         });
   }
 
-  static void take_ends(const Lagging& partitions, const wire::ListOffsetsResponse& answer) {
+  static void take_ends(const Lagging& partitions, const wire::ListOffsetsResponse& response) {
     std::map<Lagging::key_type, std::pair<ErrorCode, int64_t>> ends;
-    for (const auto& topic : answer.topics)
+    for (const auto& topic : response.topics)
       for (const auto& end : topic.partitions)
         ends[{topic.name, end.partition_index}] = {static_cast<ErrorCode>(end.error_code), end.offset};
     for (const auto& [key, entries] : partitions) {
@@ -139,7 +139,7 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
 
   Broker& broker_;
   RequestPtr request_;
-  Response response_;  // has its final shape before the first question: answers point into it
+  Response response_;  // has its final shape before the first query: results point into it
   std::map<NodeId, Lagging> lagging_;
   size_t missing_ = 0;
   size_t bytes_ = 0;

@@ -28,22 +28,22 @@ group::ApiRequest for_groups(Broker& broker, const RequestPtr& request, group::A
 void ask_groups(Broker& broker, RequestPtr request, group::ApiRequestBody body) {
   group::ApiRequest input = for_groups(broker, request, std::move(body));
   const RequestPtr asked = std::move(request);
-  pass_to_groups(broker, asked, std::move(input), [request = asked](const group::ApiResponseBody& answer) {
+  pass_to_groups(broker, asked, std::move(input), [request = asked](const group::ApiResponseBody& given) {
     std::visit(
         [&](const auto& response) {
           if constexpr (requires { response.info(); }) reply(*request, response);
         },
-        answer);
+        given);
   });
 }
 
-// `amend` fits the answer to the client's rights.
+// `amend` fits the response to the client's rights.
 template <class Response, class Amend>
 void ask_groups_and_amend(Broker& broker, RequestPtr request, group::ApiRequestBody body, Amend amend) {
   if (!broker.authorizer()) return ask_groups(broker, std::move(request), std::move(body));
   pass_to_groups(broker, request, for_groups(broker, request, std::move(body)),
-                 [&broker, request, amend = std::move(amend)](const group::ApiResponseBody& answer) {
-                   Response response = std::get<Response>(answer);
+                 [&broker, request, amend = std::move(amend)](const group::ApiResponseBody& given) {
+                   Response response = std::get<Response>(given);
                    amend(broker.rights(*request), response);
                    reply(*request, response);
                  });
@@ -66,13 +66,13 @@ void change_share_offsets(Broker& broker, RequestPtr request, Body& body) {
   std::erase_if(body.topics, [&](const auto& topic) {
     const auto allowed = broker.rights(*request).require(AclOperation::READ, Resource::topic(topic.topic_name));
     if (allowed) return false;
-    auto& answer = denied.emplace_back();
-    answer.topic_name = topic.topic_name;
+    auto& result = denied.emplace_back();
+    result.topic_name = topic.topic_name;
     if constexpr (std::is_same_v<Body, wire::AlterShareGroupOffsetsRequest>) {
       for (const auto& partition : topic.partitions)
-        group::set_error(answer.partitions.emplace_back(partition.partition_index), allowed.error());
+        group::set_error(result.partitions.emplace_back(partition.partition_index), allowed.error());
     } else {
-      group::set_error(answer, allowed.error());
+      group::set_error(result, allowed.error());
     }
     return true;
   });

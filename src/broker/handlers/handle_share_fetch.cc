@@ -24,11 +24,11 @@ namespace {
 
 using AcknowledgeResults = std::map<TopicIdPartition, Result<void>>;
 
-template <class Answer>
-Answer with_share_error(const Error& error, Answer answer = {}) {
-  answer.error_code = static_cast<int16_t>(error.code);
-  answer.error_message = error.message;
-  return answer;
+template <class Message>
+Message with_share_error(const Error& error, Message message = {}) {
+  message.error_code = static_cast<int16_t>(error.code);
+  message.error_message = error.message;
+  return message;
 }
 
 template <class Body>
@@ -49,7 +49,7 @@ bool has_acknowledgements(const Body& body) {
   });
 }
 
-// An id that names no topic is answered as that.
+// An id that names no topic gets an error that says so.
 Result<void> check_readable(Broker& broker, const Request& request, TopicId id) {
   const auto* topic = broker.authorizer() ? broker.image().topics.topic(id) : nullptr;
   return topic ? broker.rights(request).require(AclOperation::READ, Resource::topic(topic->name)) : Result<void>{};
@@ -200,11 +200,11 @@ void handle_share_fetch(Broker& broker, RequestPtr request, wire::ShareFetchRequ
   if (!has_acknowledgements(body)) body.topics.clear();
   acknowledge_all(broker, *request, session, body,
                   [&broker, request, session, limits](const AcknowledgeResults& results) {
-                    const auto answer = [&broker, request, session, results](std::vector<delivery::Fetched> fetched) {
+                    const auto respond = [&broker, request, session, results](std::vector<delivery::Fetched> fetched) {
                       reply_to_share_fetch(broker, *request, *session, results, std::move(fetched));
                     };
-                    if (session->ended) return answer({});
-                    delivery::fetch(broker.queues(), session, limits, answer);
+                    if (session->ended) return respond({});
+                    delivery::fetch(broker.queues(), session, limits, respond);
                   });
 }
 
@@ -212,8 +212,8 @@ void handle_share_acknowledge(Broker& broker, RequestPtr request, wire::ShareAck
   using Response = wire::ShareAcknowledgeResponse;
   const auto found = share_session_of(broker, body);
   if (!found) return reply(*request, with_share_error<Response>(found.error()));
-  const auto answer = [&broker, request, session = *found,
-                       names_all = has_acknowledgements(body)](const AcknowledgeResults& results) {
+  const auto respond = [&broker, request, session = *found,
+                        names_all = has_acknowledgements(body)](const AcknowledgeResults& results) {
     std::map<TopicIdPartition, Response::PartitionData> partitions;
     for (const auto& [place, result] : results) {
       if (!result) partitions[place] = with_share_error<Response::PartitionData>(result.error());
@@ -221,7 +221,7 @@ void handle_share_acknowledge(Broker& broker, RequestPtr request, wire::ShareAck
     }
     reply_to_share_member<Response>(broker, *request, *session, std::move(partitions));
   };
-  acknowledge_all(broker, *request, *found, body, answer);
+  acknowledge_all(broker, *request, *found, body, respond);
 }
 
 }  // namespace castellan::broker

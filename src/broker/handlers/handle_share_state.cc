@@ -2,7 +2,7 @@
 // Castellan authors
 
 // What brokers ask of the share coordinator. Each partition of a request is a call of its own
-// (coordinator/service/share_states.h); the answer leaves with the last.
+// (coordinator/service/share_states.h); the response leaves with the last.
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
@@ -58,7 +58,7 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
       add_share_call(operation, std::move(state), asked[topic.topic_id][partition.partition]);
     }
   }
-  struct Answer {
+  struct Pending {
     RequestPtr request;
     Response response;
     size_t missing = 1;
@@ -67,11 +67,11 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
       if (--missing == 0) reply(*request, response);
     }
   };
-  const auto answer = std::make_shared<Answer>(std::move(request));
-  answer->response.results.reserve(asked.size());  // replies point into it
+  const auto pending = std::make_shared<Pending>(std::move(request));
+  pending->response.results.reserve(asked.size());  // replies point into it
   size_t key_bytes = 0;
   for (auto& [topic, partitions] : asked) {
-    auto& results = answer->response.results.emplace_back();
+    auto& results = pending->response.results.emplace_back();
     results.topic_id = topic;
     results.partitions.reserve(partitions.size());
     for (auto& [index, states] : partitions) {
@@ -88,21 +88,21 @@ void ask_share_states(Broker& broker, RequestPtr request, const Body& body, shar
         result->error_message = "Too much for one request. Name fewer partitions, and each once.";
         continue;
       }
-      const auto note = [answer, result](const Result<share::State>& state) {
+      const auto note = [pending, result](const Result<share::State>& state) {
         if (state) {
           share::copy_state(*state, *result);
         } else {
           result->error_code = static_cast<int16_t>(state.error().code);
           result->error_message = state.error().message;
         }
-        answer->count_down();
+        pending->count_down();
       };
-      answer->missing += states.size();
+      pending->missing += states.size();
       for (share::State& state : states)
         broker.share_states().handle({operation, {body.group_id, TopicId{topic}, index}, std::move(state)}, note);
     }
   }
-  answer->count_down();
+  pending->count_down();
 }
 
 }  // namespace

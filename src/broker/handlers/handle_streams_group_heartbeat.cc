@@ -33,10 +33,10 @@ Result<void> check_topic_names(const Rights& rights, const wire::StreamsGroupHea
   return {};
 }
 
-void create_missing(Broker& broker, const Request& client, group::StreamsAnswer& answer) {
+void create_missing(Broker& broker, const Request& client, group::StreamsAnswer& response) {
   std::vector<TopicCreation::Topic> topics;
   std::vector<std::string_view> denied;
-  for (const auto& missing : answer.missing_topics) {
+  for (const auto& missing : response.missing_topics) {
     if (!broker.rights(client).allow_creating(missing.name)) denied.emplace_back(missing.name);
     auto& topic = topics.emplace_back();
     topic.name = missing.name;
@@ -44,13 +44,13 @@ void create_missing(Broker& broker, const Request& client, group::StreamsAnswer&
     topic.replication_factor = missing.replication_factor == 0 ? int16_t{-1} : missing.replication_factor;
     for (const auto& config : missing.topic_configs) topic.configs.push_back({config.key, config.value, {}});
   }
-  const auto pause = 2 * std::chrono::milliseconds(answer.heartbeat_interval_ms);
+  const auto pause = 2 * std::chrono::milliseconds(response.heartbeat_interval_ms);
   const std::string failures = denied.empty()
                                    ? broker.topic_creation().create_internal(client, std::move(topics), pause)
                                    : fmt::to_string(fmt::join(denied, ", "));
   if (failures.empty()) return;
   const std::string_view what = denied.empty() ? "Creation failed:" : "Unauthorized to CREATE on topics";
-  for (auto& status : *answer.status)
+  for (auto& status : *response.status)
     if (status.status_code == static_cast<int8_t>(group::streams::StatusCode::MISSING_INTERNAL_TOPICS))
       status.status_detail = group::shortened(fmt::format("{}; {} {}.", status.status_detail, what, failures));
 }
@@ -68,9 +68,9 @@ void handle_streams_group_heartbeat(Broker& broker, RequestPtr request, wire::St
                           .body = std::move(body)};
   broker.groups().handle(std::move(input),
                          [&broker, request = std::move(request)](const group::ApiResponseBody& given) {
-                           auto answer = std::get<group::StreamsAnswer>(given);
-                           if (!answer.missing_topics.empty()) create_missing(broker, *request, answer);
-                           reply(*request, static_cast<const Response&>(answer));
+                           auto response = std::get<group::StreamsAnswer>(given);
+                           if (!response.missing_topics.empty()) create_missing(broker, *request, response);
+                           reply(*request, static_cast<const Response&>(response));
                          });
 }
 

@@ -56,7 +56,7 @@ auto describe_token(const std::string& id, const image::DelegationToken& token, 
 }  // namespace
 
 void handle_create_delegation_token(Broker& broker, RequestPtr request, wire::CreateDelegationTokenRequest& body) {
-  auto refusal = security::answer_without_token(body, request->version(), request->principal(), tokens_not_allowed);
+  auto refusal = security::response_without_token(body, request->version(), request->principal(), tokens_not_allowed);
   if (!may_ask_for_tokens(broker, *request)) return reply(*request, refusal);
   // Not left to the controller: while ACLs come node by node it may have none yet, and the token would outlive that.
   const std::string owner = refusal.principal_type + ':' + refusal.principal_name;

@@ -39,10 +39,10 @@ int16_t code_for(const Request& request, ErrorCode error) {
 
 template <class Response>
 coordinator::Transactions::Reply reply_with_producer(RequestPtr request) {
-  return [request = std::move(request)](const transaction::Answer& answer) {
-    reply(*request, Response{.error_code = code_for(*request, answer.error),
-                             .producer_id = answer.producer.id,
-                             .producer_epoch = answer.producer.epoch});
+  return [request = std::move(request)](const transaction::Outcome& outcome) {
+    reply(*request, Response{.error_code = code_for(*request, outcome.error),
+                             .producer_id = outcome.producer.id,
+                             .producer_epoch = outcome.producer.epoch});
   };
 }
 
@@ -105,30 +105,30 @@ void add_partitions(Broker& broker, const RequestPtr& request, const AddedTransa
   transaction::Command command;
   if (asked.verify_only) command = transaction::Verify{producer, partitions};
   else command = transaction::Add{producer, partitions, of_broker ? transaction::version_with_epoch_bump : int8_t{0}};
-  auto answered = [request, partitions = std::move(partitions),
-                   done = std::move(done)](const transaction::Answer& answer) {
+  auto on_outcome = [request, partitions = std::move(partitions),
+                     done = std::move(done)](const transaction::Outcome& outcome) {
     done(results_of(*request, partitions, [&](const auto& partition) {
-      return answer.missing.contains(partition) ? ErrorCode::TRANSACTION_ABORTABLE : answer.error;
+      return outcome.missing.contains(partition) ? ErrorCode::TRANSACTION_ABORTABLE : outcome.error;
     }));
   };
-  broker.transactions().handle(asked.transactional_id, std::move(command), std::move(answered));
+  broker.transactions().handle(asked.transactional_id, std::move(command), std::move(on_outcome));
 }
 
 }  // namespace
 
 void handle_init_producer_id(Broker& broker, RequestPtr request, wire::InitProducerIdRequest& body) {
   const auto allowed = check_may_init(broker.rights(*request), body);
-  auto answer = reply_with_producer<wire::InitProducerIdResponse>(std::move(request));
-  if (!allowed) return answer({allowed.error().code});
-  if (const auto error = check_init(broker.server().values, body); error != ErrorCode::NONE) return answer({error});
+  auto respond = reply_with_producer<wire::InitProducerIdResponse>(std::move(request));
+  if (!allowed) return respond({allowed.error().code});
+  if (const auto error = check_init(broker.server().values, body); error != ErrorCode::NONE) return respond({error});
   if (!body.transactional_id) {
-    return broker.producer_ids().next([answer = std::move(answer)](const Result<int64_t>& id) {
-      answer(id ? transaction::Answer{.producer = {*id, 0}} : transaction::Answer{id.error().code});
+    return broker.producer_ids().next([respond = std::move(respond)](const Result<int64_t>& id) {
+      respond(id ? transaction::Outcome{.producer = {*id, 0}} : transaction::Outcome{id.error().code});
     });
   }
   transaction::Init init{body.enable2_pc ? transaction::two_phase_timeout_ms : body.transaction_timeout_ms};
   if (body.producer_id != -1) init.expected = {body.producer_id, body.producer_epoch};
-  broker.transactions().handle(std::move(*body.transactional_id), init, std::move(answer));
+  broker.transactions().handle(std::move(*body.transactional_id), init, std::move(respond));
 }
 
 void handle_add_partitions_to_txn(Broker& broker, RequestPtr request, wire::AddPartitionsToTxnRequest& body) {
@@ -161,8 +161,8 @@ void handle_add_offsets_to_txn(Broker& broker, RequestPtr request, wire::AddOffs
   transaction::Add add{{body.producer_id, body.producer_epoch}};
   add.partitions.insert({std::string(store::offsets_topic), broker.groups().partition_for(body.group_id)});
   broker.transactions().handle(
-      std::move(body.transactional_id), std::move(add), [request = std::move(request)](const auto& answer) {
-        reply(*request, wire::AddOffsetsToTxnResponse{.error_code = code_for(*request, answer.error)});
+      std::move(body.transactional_id), std::move(add), [request = std::move(request)](const auto& outcome) {
+        reply(*request, wire::AddOffsetsToTxnResponse{.error_code = code_for(*request, outcome.error)});
       });
 }
 

@@ -29,8 +29,8 @@ void commit_offsets(Broker& broker, const RequestPtr& request, wire::TxnOffsetCo
   pass_to_groups(
       broker, request,
       {.version = request->version(), .body = std::move(body), .refusal = refusal, .rights = broker.rights(*request)},
-      [request](const group::ApiResponseBody& answer) {
-        reply(*request, std::get<wire::TxnOffsetCommitResponse>(answer));
+      [request](const group::ApiResponseBody& response) {
+        reply(*request, std::get<wire::TxnOffsetCommitResponse>(response));
       });
 }
 

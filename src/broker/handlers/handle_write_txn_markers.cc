@@ -2,7 +2,7 @@
 // Castellan authors
 
 // WriteTxnMarkers: a coordinator ends transactions on partitions that are led here, or an operator one that hangs. The
-// answer waits for the in-sync replicas.
+// response waits for the in-sync replicas.
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
@@ -100,8 +100,8 @@ class WaitingMarkers : public store::Waiting {
     const runtime::Marker end{marker.transaction_result || planted(Fault::aborted_offsets_kept),
                               marker.coordinator_epoch, marker.transaction_version};
     ++missing_;
-    auto ended = [this, self = shared_from_this(), &error](const group::ApiResponseBody& answer) {
-      error = std::get<group::TransactionEnded>(answer).error;
+    auto ended = [this, self = shared_from_this(), &error](const group::ApiResponseBody& body) {
+      error = std::get<group::TransactionEnded>(body).error;
       // Apache Kafka's coordinators know only a partition's errors here.
       if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE || error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS ||
           error == ErrorCode::NOT_COORDINATOR)
@@ -117,7 +117,7 @@ class WaitingMarkers : public store::Waiting {
   std::map<int64_t, std::map<std::string, std::map<int32_t, ErrorCode>>> errors_;  // by producer, topic, partition
   std::vector<Replicating> replicating_;
   std::set<TopicIdPartition> watched_;
-  int missing_ = 1;  // answers of the group coordinator, and one until all markers are written
+  int missing_ = 1;  // responses from the group coordinator, and one until all markers are written
 };
 
 }  // namespace

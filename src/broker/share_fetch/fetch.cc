@@ -27,7 +27,7 @@ class WaitingShareFetch : public store::Waiting {
         session_(std::move(session)),
         epoch_(session_->next_epoch),
         limits_(std::move(limits)),
-        answer_(std::move(done)) {}
+        done_(std::move(done)) {}
 
   void begin() {
     const bool wants_records = limits_.demand.records_max > 0 && limits_.bytes_max > 0 && !session_->ended;
@@ -60,16 +60,16 @@ class WaitingShareFetch : public store::Waiting {
   }
 
   bool try_complete() override {
-    if (answer_ && !std::exchange(reading_, true)) {
+    if (done_ && !std::exchange(reading_, true)) {
       store::look_up_without_waiting(
           surroundings_.context, [this] { read(); },
           [this, self = shared_from_this()] {
             decide();
             reading_ = false;
-            if (!answer_) look();  // to leave the lists, when a reader's thread was needed
+            if (!done_) look();  // to leave the lists, when a reader's thread was needed
           });
     }
-    return !answer_;
+    return !done_;
   }
 
   void expire() override {
@@ -140,7 +140,7 @@ class WaitingShareFetch : public store::Waiting {
   }
 
   void decide() {
-    if (is_outdated()) return std::exchange(answer_, nullptr)({});
+    if (is_outdated()) return std::exchange(done_, nullptr)({});
     int64_t bytes = 0;
     bool is_enough = is_full_;
     for (Target& target : targets_) {
@@ -199,7 +199,7 @@ class WaitingShareFetch : public store::Waiting {
       if (must_name || target.error || !target.acquired.empty())
         news.push_back(std::move(static_cast<Fetched&>(target)));
     }
-    std::exchange(answer_, nullptr)(std::move(news));
+    std::exchange(done_, nullptr)(std::move(news));
   }
 
   SharePartitionManager& queues_;
@@ -207,7 +207,7 @@ class WaitingShareFetch : public store::Waiting {
   share::SessionPtr session_;
   int32_t epoch_;
   FetchLimits limits_;
-  std::function<void(std::vector<Fetched>)> answer_;  // none when it is given
+  std::function<void(std::vector<Fetched>)> done_;  // none when it is given
   std::vector<Target> targets_;
   bool reading_ = false;
   bool is_full_ = false;  // the last read found as many records as are asked for

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The fetching half of a ShareFetch: waits until the session's partitions have enough, and acquires only then, in the
-// turn of the loop in which it answers.
+// turn of the loop in which it responds.
 //
 // One loop, which never waits for a disk.
 

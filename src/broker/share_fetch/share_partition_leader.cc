@@ -153,7 +153,7 @@ void SharePartitionLeader::settle() {
 }
 
 void SharePartitionLeader::on_written(const Result<share::State>& written) {
-  const auto answered = std::exchange(in_this_write_, {});
+  const auto completed = std::exchange(in_this_write_, {});
   partition_->on_written(written.has_value());
   Result<void> result;
   if (!written) {
@@ -169,7 +169,7 @@ void SharePartitionLeader::on_written(const Result<share::State>& written) {
   post_dead_letters();
   settle();
   waiting.look();
-  for (const Done& done : answered) done(result);
+  for (const Done& done : completed) done(result);
 }
 
 void SharePartitionLeader::post_dead_letters() {

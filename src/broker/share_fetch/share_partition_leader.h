@@ -36,13 +36,13 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   // These two only while it is serving.
   void on_log_start(int64_t offset);
   std::vector<share::Acquired> acquire(const share::Demand& demand, std::span<const share::LogBatch> batches);
-  // `done` is called once, now or when the share coordinator has answered.
+  // `done` is called once, now or when the share coordinator has responded.
   void acknowledge(std::string_view member, std::vector<share::Acknowledgement> acknowledgements, Done done);
   void release(std::string_view member);
 
   // The metadata has changed: takes the group's settings, and closes if another broker has led since.
   void on_image();
-  // Unwanted, it closes as soon as nothing is under way.
+  // Once it is unwanted, it closes as soon as nothing is in flight.
   void set_wanted(bool wanted);
 
   store::WaitingList waiting;

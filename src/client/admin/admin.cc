@@ -108,7 +108,7 @@ Result<Connection*> Admin::connection_to(const io::Endpoint& address, Deadline d
   return connection.get();
 }
 
-// The first address that answers. The error is one worth another attempt, if any address has such a one.
+// The first address that responds. The error is one worth another attempt, if any address has such a one.
 Result<Connection*> Admin::bootstrap_connection(Deadline deadline) {
   std::optional<Error> error;
   for (size_t tried = 0; tried < options_.bootstrap.size() && !(error && deadline.over()); ++tried, ++bootstrap_) {
@@ -145,20 +145,20 @@ Result<Connection*> Admin::connection_for(const Route& route, Deadline deadline)
   }
   if (!options_.controllers && (route.kind == broker || route.kind == controller))
     return bootstrap_connection(deadline);
-  TRY(answerer_, find(route, deadline));
-  auto connection = connection_to(answerer_.address, deadline);
+  TRY(responder_, find(route, deadline));
+  auto connection = connection_to(responder_.address, deadline);
   if (connection) return connection;
   const Error& error = connection.error();
   return fail(error.code == ErrorCode::INVALID_CONFIG ? ErrorCode::NETWORK_EXCEPTION : error.code,
-              "{}; that is the address that node {} advertises", error.message, answerer_.id);
+              "{}; that is the address that node {} advertises", error.message, responder_.id);
 }
 
-Result<void> Admin::attempt(const Route& route, const wire::MessageInfo& info, const void* request, Answer& answer,
+Result<void> Admin::attempt(const Route& route, const wire::MessageInfo& info, const void* request, ResponseSlot& slot,
                             Deadline deadline) {
   TRY(Connection* const connection, connection_for(route, deadline));
-  auto asked = connection->ask_message(info, request, *wire::find_api(info.key)->response, answer.emptied(), 0,
-                                       deadline, newest_version_used(info.key));
-  if (asked) return is_retriable(static_cast<ErrorCode>(answer.code())) ? outcome(answer.code()) : asked;
+  auto asked = connection->ask_message(info, request, *wire::find_api(info.key)->response, slot.emptied(), 0, deadline,
+                                       newest_version_used(info.key));
+  if (asked) return is_retriable(static_cast<ErrorCode>(slot.code())) ? outcome(slot.code()) : asked;
   if (asked.error().code != ErrorCode::UNSUPPORTED_VERSION) {
     connections_[connection->to()].reset();
     ++bootstrap_;
@@ -167,12 +167,12 @@ Result<void> Admin::attempt(const Route& route, const wire::MessageInfo& info, c
 }
 
 Result<void> Admin::ask_message(std::string_view call, const Route& route, const wire::MessageInfo& info,
-                                const void* request, Answer& answer) {
+                                const void* request, ResponseSlot& slot) {
   const auto deadline = Deadline::in(options_.timeout);
   for (;;) {
     trouble_.clear();
     auto done =
-        attempt(route, info, request, answer, Deadline::in(std::min<Duration>(options_.one_attempt, deadline.left())));
+        attempt(route, info, request, slot, Deadline::in(std::min<Duration>(options_.one_attempt, deadline.left())));
     if (done || route.once) return done;
     if (!is_retriable(done.error().code) && done.error().code != ErrorCode::REQUEST_TIMED_OUT) return done;
     TRY_VOID(pause(call, done.error(), deadline));

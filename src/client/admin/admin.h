@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Requests to whichever node of a cluster has to answer them, tried again as the Java admin client does: after network
-// errors and answers that say "not here" or "not yet", until default.api.timeout.ms are over.
+// Requests to whichever node of a cluster has to handle them, tried again as the Java admin client does: after network
+// errors and responses that say "not here" or "not yet", until default.api.timeout.ms are over.
 //
 //   Admin admin(options);
-//   TRY(auto answer, admin.ask<wire::OffsetDeleteResponse>("deleteOffsets", Route::group(id), request, top_code));
+//   TRY(auto response, admin.ask<wire::OffsetDeleteResponse>("deleteOffsets", Route::group(id), request, top_code));
 //
 // This is the client for a new tool. client/cluster.h serves the tools that must work while the controllers have no
 // metadata: it retries other errors, at other intervals and with other messages. Both use client/connection.h.
@@ -55,7 +55,7 @@ struct Route {
 // For Admin::ask().
 inline constexpr auto top_code = [](const auto& response) -> int16_t { return response.error_code; };
 
-// Of the results of a request about one thing; an answer without one is an error.
+// Of the results of a request about one thing; a response without one is an error.
 template <class Results>
 int16_t first_code(const Results& results) {
   return results.empty() ? static_cast<int16_t>(ErrorCode::UNKNOWN_SERVER_ERROR) : results.front().error_code;
@@ -91,25 +91,25 @@ class Admin {
   int32_t timeout_ms() const;  // for requests that carry one
   // Why the last call timed out; the error itself has the Java client's words.
   const std::string& trouble() const { return trouble_; }
-  // Who gave the last answer of a route to a node, a leader or a coordinator.
-  const Node& answerer() const { return answerer_; }
+  // The node that sent the last response on a route to a node, a leader or a coordinator.
+  const Node& responder() const { return responder_; }
 
   // `call` names it in errors. `code_of` finds the code that may ask for another attempt; all others are the caller's.
   template <class Response, class Request>
   Result<Response> ask(std::string_view call, const Route& route, const Request& request,
                        int16_t (*code_of)(const Response&) = nullptr) {
-    struct Typed final : Answer {
+    struct Typed final : ResponseSlot {
       Response response;
       int16_t (*read)(const Response&) = nullptr;
       void* emptied() override { return &(response = Response()); }
       int16_t code() const override { return read ? read(response) : int16_t{0}; }
-    } answer;
-    answer.read = code_of;
-    TRY_VOID(ask_message(call, route, Request::info(), &request, answer));
-    return std::move(answer.response);
+    } slot;
+    slot.read = code_of;
+    TRY_VOID(ask_message(call, route, Request::info(), &request, slot));
+    return std::move(slot.response);
   }
 
-  // The brokers that are there, or the controllers.
+  // The current brokers, or the controllers.
   Result<std::vector<Node>> nodes(bool once = false);
   Result<Ids> node_ids();
 
@@ -121,17 +121,17 @@ class Admin {
   void until_known(const std::function<Result<bool>(const Route&)>& knows);
 
  private:
-  struct Answer {
+  struct ResponseSlot {
     virtual void* emptied() = 0;
     virtual int16_t code() const = 0;
 
    protected:
-    ~Answer() = default;
+    ~ResponseSlot() = default;
   };
 
   Result<void> ask_message(std::string_view call, const Route& route, const wire::MessageInfo& info,
-                           const void* request, Answer& answer);
-  Result<void> attempt(const Route& route, const wire::MessageInfo& info, const void* request, Answer& answer,
+                           const void* request, ResponseSlot& slot);
+  Result<void> attempt(const Route& route, const wire::MessageInfo& info, const void* request, ResponseSlot& slot,
                        Deadline deadline);
   Result<Connection*> connection_to(const io::Endpoint& address, Deadline deadline);
   Result<Connection*> bootstrap_connection(Deadline deadline);
@@ -141,7 +141,7 @@ class Admin {
   ClusterOptions options_;
   std::map<io::Endpoint, std::unique_ptr<Connection>> connections_;
   size_t bootstrap_ = 0;  // which of the addresses is in use
-  Node answerer_;
+  Node responder_;
   std::string trouble_;
 };
 

@@ -25,11 +25,11 @@ std::vector<Result<Settings>> ask_configs(Admin& admin, const Route& route, Reso
                                           std::span<const std::string> names) {
   wire::DescribeConfigsRequest request{.include_synonyms = true};
   for (const std::string& name : names) request.resources.push_back({static_cast<int8_t>(type), name, std::nullopt});
-  auto answer = admin.ask<wire::DescribeConfigsResponse>("describeConfigs", route, request);
-  std::vector<Result<Settings>> results(names.size(),
-                                        answer ? failure(ErrorCode::UNKNOWN_SERVER_ERROR) : unexpected(answer.error()));
-  if (!answer) return results;
-  for (auto& one : answer->results) {
+  auto response = admin.ask<wire::DescribeConfigsResponse>("describeConfigs", route, request);
+  std::vector<Result<Settings>> results(
+      names.size(), response ? failure(ErrorCode::UNKNOWN_SERVER_ERROR) : unexpected(response.error()));
+  if (!response) return results;
+  for (auto& one : response->results) {
     const auto place = static_cast<size_t>(std::ranges::find(names, one.resource_name) - names.begin());
     if (place == names.size()) continue;
     const auto good = outcome(one.error_code, one.error_message);
@@ -93,10 +93,10 @@ Result<void> alter_configs(Admin& admin, ResourceType type, const std::string& n
   }
   const bool logger = type == ResourceType::BROKER_LOGGER;
   const Route route = admin.options().controllers && !logger ? Route::controller() : config_route(type, name);
-  TRY(const auto answer, admin.ask<wire::IncrementalAlterConfigsResponse>(
-                             "incrementalAlterConfigs", route, request,
-                             [](const auto& response) { return first_code(response.responses); }));
-  TRY_VOID(first_outcome(answer.responses));
+  TRY(const auto response, admin.ask<wire::IncrementalAlterConfigsResponse>(
+                               "incrementalAlterConfigs", route, request,
+                               [](const auto& response) { return first_code(response.responses); }));
+  TRY_VOID(first_outcome(response.responses));
   if (logger) return {};
   admin.until_known([&](const Route& broker) -> Result<bool> {
     if (route.kind == Route::Kind::node && route.number != broker.number) return true;
@@ -112,14 +112,14 @@ Result<Names> list_config_resources(Admin& admin, ResourceType type) {
     return admin.ask<wire::ListConfigResourcesResponse>("listConfigResources", Route::broker(),
                                                         wire::ListConfigResourcesRequest{std::move(types)});
   };
-  auto answer = ask({static_cast<int8_t>(type)});
+  auto response = ask({static_cast<int8_t>(type)});
   // The first version has no types, and lists these.
-  if (!answer && answer.error().code == ErrorCode::UNSUPPORTED_VERSION && type == ResourceType::CLIENT_METRICS)
-    answer = ask({});
-  if (!answer) return unexpected(answer.error());
-  TRY_VOID(outcome(answer->error_code));
+  if (!response && response.error().code == ErrorCode::UNSUPPORTED_VERSION && type == ResourceType::CLIENT_METRICS)
+    response = ask({});
+  if (!response) return unexpected(response.error());
+  TRY_VOID(outcome(response->error_code));
   Names names;
-  for (const auto& resource : answer->config_resources) names.push_back(resource.resource_name);
+  for (const auto& resource : response->config_resources) names.push_back(resource.resource_name);
   return names;
 }
 

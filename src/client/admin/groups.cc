@@ -46,12 +46,12 @@ std::set<Partition> partitions_in(const Assignment& assignment) {
 }
 
 Result<Group> describe_modern_group(Admin& admin, const std::string& id) {
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::ConsumerGroupDescribeResponse>(describing_groups, Route::group(id),
                                                      wire::ConsumerGroupDescribeRequest{{id}}, first_group_code));
-  TRY_VOID(first_outcome(answer.groups));
-  const auto& found = answer.groups.front();
-  Group group{id, found.group_state, found.assignor_name, admin.answerer(), found.group_epoch, found.assignment_epoch};
+  TRY_VOID(first_outcome(response.groups));
+  const auto& found = response.groups.front();
+  Group group{id, found.group_state, found.assignor_name, admin.responder(), found.group_epoch, found.assignment_epoch};
   for (const auto& one : found.members) {
     group.members.push_back({one.member_id, one.instance_id, one.client_id, one.client_host,
                              partitions_in(one.assignment), partitions_in(one.target_assignment), one.member_epoch});
@@ -61,15 +61,16 @@ Result<Group> describe_modern_group(Admin& admin, const std::string& id) {
 }
 
 Result<Group> describe_classic_group(Admin& admin, const std::string& id) {
-  TRY(const auto answer, admin.ask<wire::DescribeGroupsResponse>(describing_groups, Route::group(id),
-                                                                 wire::DescribeGroupsRequest{{id}}, first_group_code));
-  TRY_VOID(first_outcome(answer.groups));
-  const auto& found = answer.groups.front();
+  TRY(const auto response,
+      admin.ask<wire::DescribeGroupsResponse>(describing_groups, Route::group(id), wire::DescribeGroupsRequest{{id}},
+                                              first_group_code));
+  TRY_VOID(first_outcome(response.groups));
+  const auto& found = response.groups.front();
   if (!found.protocol_type.empty() && found.protocol_type != "consumer") {
     return fail(ErrorCode::NONE, "java.lang.IllegalArgumentException: GroupId {} is not a consumer group ({}).", id,
                 found.protocol_type);
   }
-  Group group{id, found.group_state, found.protocol_data, admin.answerer()};
+  Group group{id, found.group_state, found.protocol_data, admin.responder()};
   for (const auto& one : found.members) {
     group.members.push_back({one.member_id, one.group_instance_id, one.client_id, one.client_host});
     if (one.member_assignment.size() < sizeof(int16_t)) continue;
@@ -94,13 +95,14 @@ Result<std::vector<GroupListing>> list_groups(Admin& admin, const Names& states,
                                                  admin.options().controllers ? Route::broker() : Route::node(broker),
                                                  wire::ListGroupsRequest{states, wanted}, top_code);
     };
-    auto answer = ask(types);
+    auto response = ask(types);
     // A server that knows no types has classic groups alone.
-    if (!answer && answer.error().code == ErrorCode::UNSUPPORTED_VERSION && std::ranges::count(types, "Classic") > 0)
-      answer = ask({});
-    if (!answer) return unexpected(answer.error());
-    TRY_VOID(outcome(answer->error_code));
-    for (auto& one : answer->groups) {
+    if (!response && response.error().code == ErrorCode::UNSUPPORTED_VERSION &&
+        std::ranges::count(types, "Classic") > 0)
+      response = ask({});
+    if (!response) return unexpected(response.error());
+    TRY_VOID(outcome(response->error_code));
+    for (auto& one : response->groups) {
       one.group_type.replace(0, 1, upper_case(one.group_type.substr(0, 1)));
       if (seen.insert(one.group_id).second)
         groups.push_back({one.group_id, one.protocol_type, one.group_state, one.group_type});
@@ -119,10 +121,10 @@ Result<Group> describe_consumer_group(Admin& admin, const std::string& id) {
 
 Result<GroupOffsets> committed_offsets(Admin& admin, const std::string& id) {
   const wire::OffsetFetchRequest request{.group_id = id, .topics = std::nullopt};
-  TRY(const auto answer, admin.ask<wire::OffsetFetchResponse>("offsetFetch", Route::group(id), request, top_code));
-  TRY_VOID(outcome(answer.error_code));
+  TRY(const auto response, admin.ask<wire::OffsetFetchResponse>("offsetFetch", Route::group(id), request, top_code));
+  TRY_VOID(outcome(response.error_code));
   GroupOffsets offsets;
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& one : topic.partitions) {
       if (one.error_code == 0)
         offsets[{topic.name, one.partition_index}] = {if_known(one.committed_offset),
@@ -145,8 +147,8 @@ Result<void> commit_offsets(Admin& admin, const std::string& id, const Offsets& 
     }
     return 0;
   };
-  TRY(const auto answer, admin.ask<wire::OffsetCommitResponse>("offsetCommit", Route::group(id), request, code_of));
-  return outcome(code_of(answer));
+  TRY(const auto response, admin.ask<wire::OffsetCommitResponse>("offsetCommit", Route::group(id), request, code_of));
+  return outcome(code_of(response));
 }
 
 Result<std::map<Partition, Error>> delete_offsets(Admin& admin, const std::string& id,
@@ -154,10 +156,10 @@ Result<std::map<Partition, Error>> delete_offsets(Admin& admin, const std::strin
   wire::OffsetDeleteRequest request{.group_id = id};
   for (const Partition& partition : partitions)
     entry_for(request.topics, partition.topic).partitions.push_back({partition.index});
-  TRY(const auto answer, admin.ask<wire::OffsetDeleteResponse>("offsetDelete", Route::group(id), request, top_code));
-  TRY_VOID(outcome(answer.error_code));
+  TRY(const auto response, admin.ask<wire::OffsetDeleteResponse>("offsetDelete", Route::group(id), request, top_code));
+  TRY_VOID(outcome(response.error_code));
   std::map<Partition, Error> errors;
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& one : topic.partitions) {
       if (const auto done = outcome(one.error_code); !done) errors[{topic.name, one.partition_index}] = done.error();
     }
@@ -169,20 +171,21 @@ Result<void> remove_members(Admin& admin, const Group& group) {
   wire::LeaveGroupRequest request{.group_id = group.id};
   for (const GroupMember& one : group.members)
     request.members.push_back({one.instance_id ? "" : one.id, one.instance_id, "member was removed by an admin"});
-  TRY(const auto answer, admin.ask<wire::LeaveGroupResponse>("leaveGroup", Route::group(group.id), request, top_code));
-  for (const auto& one : answer.members) {
+  TRY(const auto response,
+      admin.ask<wire::LeaveGroupResponse>("leaveGroup", Route::group(group.id), request, top_code));
+  for (const auto& one : response.members) {
     if (one.error_code != static_cast<int16_t>(ErrorCode::UNKNOWN_MEMBER_ID)) TRY_VOID(outcome(one.error_code));
   }
-  return outcome(answer.error_code);
+  return outcome(response.error_code);
 }
 
 Result<Group> describe_share_group(Admin& admin, const std::string& id) {
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::ShareGroupDescribeResponse>("describeShareGroups", Route::group(id),
                                                   wire::ShareGroupDescribeRequest{{id}}, first_group_code));
-  TRY_VOID(first_outcome(answer.groups));
-  const auto& found = answer.groups.front();
-  Group group{id, found.group_state, found.assignor_name, admin.answerer(), found.group_epoch, found.assignment_epoch};
+  TRY_VOID(first_outcome(response.groups));
+  const auto& found = response.groups.front();
+  Group group{id, found.group_state, found.assignor_name, admin.responder(), found.group_epoch, found.assignment_epoch};
   for (const auto& one : found.members) {
     group.members.push_back(
         {one.member_id, {}, one.client_id, one.client_host, partitions_in(one.assignment), {}, one.member_epoch});
@@ -193,11 +196,11 @@ Result<Group> describe_share_group(Admin& admin, const std::string& id) {
 Result<GroupOffsets> share_offsets(Admin& admin, const std::string& id) {
   wire::DescribeShareGroupOffsetsRequest request;
   request.groups.push_back({id, std::nullopt});
-  TRY(const auto answer, admin.ask<wire::DescribeShareGroupOffsetsResponse>(
-                             "describeShareGroupOffsets", Route::group(id), request, first_group_code));
-  TRY_VOID(first_outcome(answer.groups));
+  TRY(const auto response, admin.ask<wire::DescribeShareGroupOffsetsResponse>(
+                               "describeShareGroupOffsets", Route::group(id), request, first_group_code));
+  TRY_VOID(first_outcome(response.groups));
   GroupOffsets offsets;
-  for (const auto& topic : answer.groups.front().topics) {
+  for (const auto& topic : response.groups.front().topics) {
     for (const auto& one : topic.partitions) {
       if (one.error_code != 0) continue;
       GroupOffset& offset = offsets[{topic.topic_name, one.partition_index}];
@@ -212,18 +215,18 @@ Result<void> alter_share_offsets(Admin& admin, const std::string& id, const Offs
   wire::AlterShareGroupOffsetsRequest request{.group_id = id};
   for (const auto& [partition, offset] : offsets)
     entry_for(request.topics, partition.topic, &Entry::topic_name).partitions.push_back({partition.index, offset});
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::AlterShareGroupOffsetsResponse>("alterShareGroupOffsets", Route::group(id), request, top_code));
-  TRY_VOID(outcome(answer.error_code, answer.error_message));
-  for (const auto& topic : answer.responses) TRY_VOID(each_outcome(topic.partitions));
+  TRY_VOID(outcome(response.error_code, response.error_message));
+  for (const auto& topic : response.responses) TRY_VOID(each_outcome(topic.partitions));
   return {};
 }
 
 Result<void> delete_group(Admin& admin, const std::string& id) {
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::DeleteGroupsResponse>("deleteGroups", Route::group(id), wire::DeleteGroupsRequest{{id}},
                                             [](const auto& response) { return first_code(response.results); }));
-  return first_outcome(answer.results);
+  return first_outcome(response.results);
 }
 
 }  // namespace castellan::client::admin

@@ -25,9 +25,9 @@ Result<OffsetResults> ask_for_offsets(Admin& admin, const Route& leader, const O
     entry_for(request.topics, partition.topic)
         .partitions.push_back({.partition_index = partition.index, .timestamp = time});
   }
-  TRY(const auto answer, admin.ask<wire::ListOffsetsResponse>("listOffsets", leader, request));
+  TRY(const auto response, admin.ask<wire::ListOffsetsResponse>("listOffsets", leader, request));
   OffsetResults results;
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& one : topic.partitions)
       results[{topic.name, one.partition_index}] = offset_or_error(one.error_code, one.offset);
   }
@@ -38,9 +38,9 @@ Result<OffsetResults> ask_for_deletion(Admin& admin, const Route& leader, const 
   wire::DeleteRecordsRequest request{.timeout_ms = admin.timeout_ms()};
   for (const auto& [partition, offset] : before)
     entry_for(request.topics, partition.topic).partitions.push_back({partition.index, offset});
-  TRY(const auto answer, admin.ask<wire::DeleteRecordsResponse>("deleteRecords", leader, request));
+  TRY(const auto response, admin.ask<wire::DeleteRecordsResponse>("deleteRecords", leader, request));
   OffsetResults results;
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& one : topic.partitions)
       results[{topic.name, one.partition_index}] = offset_or_error(one.error_code, one.low_watermark);
   }
@@ -69,10 +69,10 @@ void ask_leaders_once(Admin& admin, const Offsets& open, AskLeader ask, OffsetRe
                partition.text(), partition.topic);
   }
   for (const auto& [leader, values] : by_leader) {
-    const auto answer = ask(admin, Route::node_once(leader), values);
+    const auto response = ask(admin, Route::node_once(leader), values);
     for (const auto& [partition, value] : values) {
-      if (!answer) results[partition] = unexpected(answer.error());
-      else if (answer->contains(partition)) results[partition] = answer->at(partition);
+      if (!response) results[partition] = unexpected(response.error());
+      else if (response->contains(partition)) results[partition] = response->at(partition);
       else
         results[partition] =
             fail(ErrorCode::UNKNOWN_SERVER_ERROR, "broker {} says nothing of {}", leader, partition.text());

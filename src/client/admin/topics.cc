@@ -17,8 +17,8 @@
 namespace castellan::client::admin {
 namespace {
 
-template <class Answered>
-Topic& topic_in(Topics& topics, const Answered& topic) {
+template <class Described>
+Topic& topic_in(Topics& topics, const Described& topic) {
   const std::string name = topic.name.value_or("");
   const auto [entry, first] =
       topics.by_name.try_emplace(name, Topic{name, topic.topic_id, topic.is_internal, topic.error_code});
@@ -30,9 +30,9 @@ Result<Topics> ask_topics(Admin& admin, std::string_view call, const Route& rout
                           const wire::MetadataRequest& request) {
   TRY(const auto metadata, admin.ask<wire::MetadataResponse>(call, route, request));
   Topics topics;
-  for (const auto& answered : metadata.topics) {
-    Topic& topic = topic_in(topics, answered);
-    for (const auto& one : answered.partitions) {
+  for (const auto& described : metadata.topics) {
+    Topic& topic = topic_in(topics, described);
+    for (const auto& one : described.partitions) {
       topic.partitions[one.partition_index] = {one.partition_index, one.leader_id, one.replica_nodes, one.isr_nodes};
     }
   }
@@ -87,13 +87,13 @@ Result<Topics> describe_topics(Admin& admin, const Names& names, int32_t page) {
   wire::DescribeTopicPartitionsRequest request{.response_partition_limit = page};
   for (const std::string& name : names) request.topics.push_back({name});
   while (!request.topics.empty()) {
-    const auto answer =
+    const auto response =
         admin.ask<wire::DescribeTopicPartitionsResponse>("describeTopicPartitions", Route::broker(), request);
-    if (!answer && answer.error().code == ErrorCode::UNSUPPORTED_VERSION) return some_topics(admin, names);
-    if (!answer) return unexpected(answer.error());
-    for (const auto& answered : answer->topics) {
-      Topic& topic = topic_in(topics, answered);
-      for (const auto& one : answered.partitions) {
+    if (!response && response.error().code == ErrorCode::UNSUPPORTED_VERSION) return some_topics(admin, names);
+    if (!response) return unexpected(response.error());
+    for (const auto& described : response->topics) {
+      Topic& topic = topic_in(topics, described);
+      for (const auto& one : described.partitions) {
         topic.partitions[one.partition_index] = {one.partition_index,
                                                  one.leader_id,
                                                  one.replica_nodes,
@@ -102,11 +102,11 @@ Result<Topics> describe_topics(Admin& admin, const Names& names, int32_t page) {
                                                  one.last_known_elr.value_or(Ids())};
       }
     }
-    if (!answer->next_cursor) break;
-    const wire::DescribeTopicPartitionsRequest::Cursor next{answer->next_cursor->topic_name,
-                                                            answer->next_cursor->partition_index};
+    if (!response->next_cursor) break;
+    const wire::DescribeTopicPartitionsRequest::Cursor next{response->next_cursor->topic_name,
+                                                            response->next_cursor->partition_index};
     if (request.cursor == next)
-      return fail(ErrorCode::INVALID_REQUEST, "no progress with {} partitions to an answer", page);
+      return fail(ErrorCode::INVALID_REQUEST, "no progress with {} partitions per response", page);
     request.cursor = next;
     std::erase_if(request.topics, [&](const auto& topic) { return topic.name < next.topic_name; });
   }
@@ -116,10 +116,10 @@ Result<Topics> describe_topics(Admin& admin, const Names& names, int32_t page) {
 Result<void> delete_topics(Admin& admin, const Names& names) {
   if (names.empty()) return {};
   const wire::DeleteTopicsRequest request{.topic_names = names, .timeout_ms = admin.timeout_ms()};
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::DeleteTopicsResponse>("deleteTopics", Route::broker(), request,
                                             [](const auto& response) { return first_code(response.responses); }));
-  TRY_VOID(each_outcome(answer.responses));
+  TRY_VOID(each_outcome(response.responses));
   until_topics_known(admin, names, [](const Topic& topic) { return topic.partitions.empty(); });
   return {};
 }
@@ -138,11 +138,11 @@ void until_topics_known(Admin& admin, const Names& names, const std::function<bo
 
 Result<Reassignments> list_reassignments(Admin& admin) {
   const wire::ListPartitionReassignmentsRequest request{.timeout_ms = admin.timeout_ms()};
-  TRY(const auto answer, admin.ask<wire::ListPartitionReassignmentsResponse>("listPartitionReassignments",
-                                                                             Route::controller(), request, top_code));
-  TRY_VOID(outcome(answer.error_code, answer.error_message));
+  TRY(const auto response, admin.ask<wire::ListPartitionReassignmentsResponse>("listPartitionReassignments",
+                                                                               Route::controller(), request, top_code));
+  TRY_VOID(outcome(response.error_code, response.error_message));
   Reassignments all;
-  for (const auto& topic : answer.topics) {
+  for (const auto& topic : response.topics) {
     for (const auto& one : topic.partitions)
       all[{topic.name, one.partition_index}] = {one.replicas, one.adding_replicas, one.removing_replicas};
   }

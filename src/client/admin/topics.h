@@ -41,7 +41,7 @@ Names topics_of(const Partitions& partitions);  // each once, sorted
 
 Result<Topics> all_topics(Admin& admin);
 Result<Topics> some_topics(Admin& admin, const Names& names, const Route& route = Route::broker());
-// With the eligible leader replicas, if the server knows of such; `page` partitions to an answer.
+// With the eligible leader replicas, if the server knows of such; `page` partitions per response.
 Result<Topics> describe_topics(Admin& admin, const Names& names, int32_t page);
 
 Result<void> delete_topics(Admin& admin, const Names& names);

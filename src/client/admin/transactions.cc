@@ -27,10 +27,10 @@ Result<std::vector<TransactionListing>> list_transactions(Admin& admin, const wi
   TRY(const Ids brokers, admin.node_ids());
   std::vector<TransactionListing> all;
   for (const int32_t broker : std::set<int32_t>(brokers.begin(), brokers.end())) {
-    TRY(const auto answer,
+    TRY(const auto response,
         admin.ask<wire::ListTransactionsResponse>("listTransactions", Route::node(broker), filter, top_code));
-    TRY_VOID(outcome(answer.error_code));
-    for (const auto& one : answer.transaction_states)
+    TRY_VOID(outcome(response.error_code));
+    for (const auto& one : response.transaction_states)
       all.push_back({one.transactional_id, broker, one.producer_id, one.transaction_state});
   }
   return all;
@@ -38,14 +38,14 @@ Result<std::vector<TransactionListing>> list_transactions(Admin& admin, const wi
 
 Result<TransactionState> describe_transaction(Admin& admin, const std::string& id) {
   const auto code_of = [](const auto& response) { return first_code(response.transaction_states); };
-  TRY(auto answer, admin.ask<wire::DescribeTransactionsResponse>("describeTransactions", Route::transaction(id),
-                                                                 wire::DescribeTransactionsRequest{{id}}, code_of));
-  if (const auto code = static_cast<ErrorCode>(code_of(answer)); code == ErrorCode::TRANSACTIONAL_ID_NOT_FOUND) {
+  TRY(auto response, admin.ask<wire::DescribeTransactionsResponse>("describeTransactions", Route::transaction(id),
+                                                                   wire::DescribeTransactionsRequest{{id}}, code_of));
+  if (const auto code = static_cast<ErrorCode>(code_of(response)); code == ErrorCode::TRANSACTIONAL_ID_NOT_FOUND) {
     return fail(code, "DescribeTransactions request for transactionalId `{}` failed because the ID could not be found",
                 id);
   }
-  TRY_VOID(outcome(code_of(answer)));
-  return std::move(answer.transaction_states.front());
+  TRY_VOID(outcome(code_of(response)));
+  return std::move(response.transaction_states.front());
 }
 
 Partitions partitions_of(const TransactionState& transaction) {
@@ -62,14 +62,15 @@ Result<std::vector<ProducerState>> describe_producers(Admin& admin, const Partit
   request.topics.push_back({partition.topic, {partition.index}});
   const auto code_of =
       +[](const wire::DescribeProducersResponse& response) { return first_partition_code(response.topics); };
-  TRY(auto answer, admin.ask<wire::DescribeProducersResponse>("describeProducers(api=METADATA)",
-                                                              broker ? Route::node(*broker) : Route::leader(partition),
-                                                              request, broker ? nullptr : code_of));
-  if (const auto code = static_cast<ErrorCode>(code_of(answer)); broker && code == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
+  TRY(auto response, admin.ask<wire::DescribeProducersResponse>(
+                         "describeProducers(api=METADATA)", broker ? Route::node(*broker) : Route::leader(partition),
+                         request, broker ? nullptr : code_of));
+  if (const auto code = static_cast<ErrorCode>(code_of(response));
+      broker && code == ErrorCode::NOT_LEADER_OR_FOLLOWER) {
     return fail(code, "Failed to describe active producers for partition {} on brokerId {}", partition.text(), *broker);
   }
-  TRY_VOID(outcome(code_of(answer)));
-  return std::move(answer.topics.front().partitions.front().active_producers);
+  TRY_VOID(outcome(code_of(response)));
+  return std::move(response.topics.front().partitions.front().active_producers);
 }
 
 std::string abort_text(const Partition& partition, const ProducerState& producer) {
@@ -87,16 +88,16 @@ Result<void> abort_transaction(Admin& admin, const Partition& partition, const P
     return response.markers.empty() ? static_cast<int16_t>(ErrorCode::UNKNOWN_SERVER_ERROR)
                                     : first_partition_code(response.markers.front().topics);
   };
-  TRY(const auto answer, admin.ask<wire::WriteTxnMarkersResponse>("abortTransaction(api=METADATA)",
-                                                                  Route::leader(partition), request, code_of));
-  return outcome(code_of(answer));
+  TRY(const auto response, admin.ask<wire::WriteTxnMarkersResponse>("abortTransaction(api=METADATA)",
+                                                                    Route::leader(partition), request, code_of));
+  return outcome(code_of(response));
 }
 
 Result<void> fence_producer(Admin& admin, const std::string& id) {
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::InitProducerIdResponse>("fenceProducer", Route::transaction(id),
                                               wire::InitProducerIdRequest{id, admin.timeout_ms()}, top_code));
-  return outcome(answer.error_code);
+  return outcome(response.error_code);
 }
 
 }  // namespace castellan::client::admin

@@ -81,7 +81,7 @@ void BatchQueue::stamp(OutgoingBatch& batch) const {
   record::set_crc(bytes);
 }
 
-void BatchQueue::answer(OutgoingBatch& batch, const Error& error, int64_t base_offset, MonotonicTime now) {
+void BatchQueue::on_response(OutgoingBatch& batch, const Error& error, int64_t base_offset, MonotonicTime now) {
   using enum ErrorCode;
   batch.in_flight = false;
   --in_flight_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A producer's batches for one partition, from the first record to the answer. Pure.
+// A producer's batches for one partition, from the first record to the response. Pure.
 //
 // Why an idempotent producer neither doubles nor reorders (KIP-98):
 // - A batch keeps its sequence number through all retries, and none leaves that is five or more behind the oldest
@@ -71,11 +71,11 @@ class BatchQueue {
   bool can_send(int32_t leader, bool with_open) const;
   // Whether the epochs of `id` are used up, so that send() needs another.
   bool has_outworn(ProducerId id) const { return id.id == outworn_id_; }
-  // After can_send(). The batch stays at its address until it is answered.
+  // After can_send(). The batch stays at its address until its response arrives.
   OutgoingBatch& send(int32_t leader, ProducerId id);
-  void answer(OutgoingBatch& batch, const Error& error, int64_t base_offset, MonotonicTime now);
+  void on_response(OutgoingBatch& batch, const Error& error, int64_t base_offset, MonotonicTime now);
 
-  // Ends the oldest batch, whether or not it is in flight; the caller sees to it that no answer comes then.
+  // Ends the oldest batch, whether or not it is in flight; the caller sees to it that no response comes then.
   void give_up_oldest(Error error);
   int32_t records_of_oldest() const;
   // The oldest batch, once it has an outcome.

@@ -32,8 +32,8 @@ struct Leader {
 
   ErrorCode append_unreliably(record::BatchView batch, Prng& random) {
     if (random.chance(0.15)) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
-    const ErrorCode answer = append(batch);
-    return random.chance(0.15) ? ErrorCode::NETWORK_EXCEPTION : answer;
+    const ErrorCode result = append(batch);
+    return random.chance(0.15) ? ErrorCode::NETWORK_EXCEPTION : result;
   }
 
   int16_t epoch = -1;
@@ -60,7 +60,7 @@ TEST(BatchQueue, RecordsAreInTheLogOnceAndInOrderWhateverIsLostOnTheWay) {
       if (random.chance(0.7) && queue.can_send(1, true)) {
         flying.push_back(&queue.send(1, {7, 0}));
       } else if (!flying.empty()) {
-        queue.answer(*flying.front(), {leader.append_unreliably(flying.front()->view(), random)}, 0, {});
+        queue.on_response(*flying.front(), {leader.append_unreliably(flying.front()->view(), random)}, 0, {});
         flying.pop_front();
       }
       while (const auto batch = queue.take_done()) {

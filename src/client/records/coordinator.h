@@ -21,7 +21,7 @@ class Coordinator {
   bool known() const { return endpoint_.has_value(); }
   // Whether a request that ended so is to be sent again; link() gives null until that makes sense.
   bool retries(ErrorCode error);
-  // Ends the client with what the coordinator has answered.
+  // Ends the client with the error that the coordinator returned.
   void give_up(ErrorCode error, const std::optional<std::string>& message = {});
 
  private:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The records that one answer has brought for one partition, as an application sees them: from the offset that was
+// The records that one response has brought for one partition, as an application sees them: from the offset that was
 // asked for, without markers, and without those of aborted transactions. Pure.
 
 #pragma once

@@ -33,7 +33,7 @@ void Fetcher::fetch(int32_t broker, const std::vector<Entry*>& entries) {
                              .isolation_level = static_cast<int8_t>(settings_.read_committed),
                              .rack_id = settings_.client.rack};
   const int64_t number = positions_.next_request();
-  // The first partitions may fill the answer, so each gets to be the first.
+  // The first partitions may fill the response, so each gets to be the first.
   const size_t first = network_.random().below(entries.size());
   for (size_t i = 0; i < entries.size(); ++i) {
     auto& [name, cursor] = *entries[(first + i) % entries.size()];
@@ -58,25 +58,25 @@ void Fetcher::fetch(int32_t broker, const std::vector<Entry*>& entries) {
 
 void Fetcher::take(int64_t request, const Reply& reply) {
   for (const auto& topic : reply.as<wire::FetchResponse>()->responses) {
-    for (const auto& answer : topic.partitions) {
-      const TopicPartition name{topic.topic, answer.partition_index};
+    for (const auto& result : topic.partitions) {
+      const TopicPartition name{topic.topic, result.partition_index};
       Cursor* cursor = positions_.waiting_for(request, name);
       if (cursor == nullptr) continue;
-      const Position divergence{answer.diverging_epoch.end_offset, answer.diverging_epoch.epoch};
-      if (answer.error_code != 0 || divergence.known()) {
-        take_error(name, *cursor, static_cast<ErrorCode>(answer.error_code), divergence);
+      const Position divergence{result.diverging_epoch.end_offset, result.diverging_epoch.epoch};
+      if (result.error_code != 0 || divergence.known()) {
+        take_error(name, *cursor, static_cast<ErrorCode>(result.error_code), divergence);
         continue;
       }
-      if (answer.preferred_read_replica >= 0) {
-        cursor->read_replica = answer.preferred_read_replica;
+      if (result.preferred_read_replica >= 0) {
+        cursor->read_replica = result.preferred_read_replica;
         cursor->read_replica_version = metadata_.version();
       }
-      FetchedRecords records(name, {answer.records.view, reply.frame}, cursor->fetched, settings_.check_crcs);
+      FetchedRecords records(name, {result.records.view, reply.frame}, cursor->fetched, settings_.check_crcs);
       const auto end = records.end();
       if (!end && cursor->unread_responses == 0) return network_.end(end.error());
       if (!end || *end == cursor->fetched) continue;
-      if (settings_.read_committed && answer.aborted_transactions) {
-        for (const auto& aborted : *answer.aborted_transactions)
+      if (settings_.read_committed && result.aborted_transactions) {
+        for (const auto& aborted : *result.aborted_transactions)
           records.note_aborted(aborted.producer_id, aborted.first_offset);
       }
       cursor->fetched = *end;

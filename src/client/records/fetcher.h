@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Fetches from the leaders, one answer ahead of the application: a broker is asked again while its last answer is read.
-// A fetch names the epoch of the record before it, so a leader whose log has been cut says where (KIP-320, KIP-595).
+// Fetches from the leaders, one response ahead of the application: a broker is asked again while its last response is
+// read. A fetch names the epoch of the record before it, so a leader whose log was truncated reports the diverging
+// offset (KIP-320, KIP-595).
 
 #pragma once
 

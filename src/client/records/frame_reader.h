@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Cuts a stream into frames. Small ones come many to a read; large ones are read straight into their own memory, which
-// grows as the bytes come and is used again once nobody holds it. Pure.
+// Splits a stream into frames. Small ones come many to a read; large ones are read straight into their own memory,
+// which grows as the bytes come and is used again once nobody holds it. Pure.
 //
 //   frames.filled(read(frames.room()));
 //   while (const auto frame = frames.next()) use(frame->bytes);

@@ -42,14 +42,14 @@ void GroupOffsets::take_committed(int64_t request, const Reply& reply) {
     return;
   }
   for (const auto& topic : reply.as<wire::OffsetFetchResponse>()->topics) {
-    for (const auto& answer : topic.partitions) {
-      const TopicPartition name{topic.name, answer.partition_index};
+    for (const auto& result : topic.partitions) {
+      const TopicPartition name{topic.name, result.partition_index};
       Cursor* cursor = positions_.waiting_for(request, name);
       if (cursor == nullptr) continue;
-      if (answer.error_code != 0) {
-        positions_.retry_later(name, *cursor, static_cast<ErrorCode>(answer.error_code));
-      } else if (answer.committed_offset >= 0) {
-        cursor->move_to({answer.committed_offset, answer.committed_leader_epoch});
+      if (result.error_code != 0) {
+        positions_.retry_later(name, *cursor, static_cast<ErrorCode>(result.error_code));
+      } else if (result.committed_offset >= 0) {
+        cursor->move_to({result.committed_offset, result.committed_leader_epoch});
       } else {
         positions_.reset(*cursor, {ErrorCode::OFFSET_OUT_OF_RANGE,
                                    "Undefined offset with no reset policy for partitions: [" + name.text() + "]"});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The protocols in which the coordinator assigns: a heartbeat's answer names the target, and the next heartbeat says
+// The protocols in which the coordinator assigns: a heartbeat's response names the target, and the next heartbeat says
 // that the member has reached it. Every heartbeat says all, so that a lost one needs no care.
 
 #include "client/records/membership.h"
@@ -42,7 +42,7 @@ class HeartbeatMembership final : public Membership, GroupContext {
     return false;
   }
 
-  // The answer on its way may bring the next epoch.
+  // The response in flight may bring the next epoch.
   bool can_commit() const override { return generation_ > epoch_joining && !asking_; }
 
  private:
@@ -107,7 +107,7 @@ class HeartbeatMembership final : public Membership, GroupContext {
           target_.push_back({entry.topic_id, entry.partitions});
         reconciled_ = false;
       }
-      // The first assignment is often ready a moment after the first answer.
+      // The first assignment is often ready a moment after the first response.
       const Milliseconds interval(response->heartbeat_interval_ms);
       heartbeat_at_ =
           network.now() + (target_.empty() ? Backoff{Milliseconds(100), interval}.after(++empty_responses_) : interval);

@@ -106,7 +106,7 @@ void Link::send(const wire::MessageInfo& info, const void* request, int16_t vers
   if (!bytes) return network_.end(bytes.error());
   ++network_.traffic().requests;
   const MonotonicTime deadline = monotonic_now() + (network_.settings().request_timeout + how.max_wait);
-  calls_.push_back({&api, version, id, how.answered, deadline, std::move(*bytes), std::move(on_reply)});
+  calls_.push_back({&api, version, id, how.expects_response, deadline, std::move(*bytes), std::move(on_reply)});
 }
 
 pollfd Link::before_waiting() {
@@ -147,7 +147,7 @@ void Link::write() {
     while (calls_written_ < calls_.size() && bytes_written_ >= calls_[calls_written_].bytes.size()) {
       bytes_written_ -= std::exchange(calls_[calls_written_++].bytes, {}).size();
     }
-    while (calls_written_ > 0 && !calls_.front().answered) finish_first({});
+    while (calls_written_ > 0 && !calls_.front().expects_response) finish_first({});
   }
 }
 
@@ -175,7 +175,7 @@ void Link::take(const Frame& frame) {
     return break_off(ErrorCode::NETWORK_EXCEPTION, not_kafka);
   }
   ++network_.traffic().responses;
-  // A listener that wants a login answers the greeting too, and closes at the next request.
+  // A listener that requires a login also responds to ApiVersions, and closes at the next request.
   if (state_ == State::open) {
     failures_in_a_row_ = 0;
     has_served_ = true;

@@ -29,12 +29,12 @@ namespace castellan::client::records {
 class Network;
 
 struct Reply {
-  // NETWORK_EXCEPTION or REQUEST_TIMED_OUT when no answer came: the request may or may not have been carried out.
+  // NETWORK_EXCEPTION or REQUEST_TIMED_OUT when no response came: the request may or may not have been carried out.
   ErrorCode error = ErrorCode::NONE;
   const void* message = nullptr;
   std::shared_ptr<const void> frame;  // which the records in the message point into
 
-  // Null without an answer.
+  // Null without a response.
   template <class Response>
   const Response* as() const {
     return static_cast<const Response*>(message);
@@ -47,9 +47,9 @@ struct Reply {
 };
 
 struct Asking {
-  wire::VersionRange versions;  // that can carry the request; a broker with none of them ends the client
-  Milliseconds max_wait{};      // for how long the broker may hold it, beside request.timeout.ms
-  bool answered = true;         // false: the reply comes, without a message, when the request has left
+  wire::VersionRange versions;   // that can carry the request; a broker with none of them ends the client
+  Milliseconds max_wait{};       // for how long the broker may hold it, beside request.timeout.ms
+  bool expects_response = true;  // false: the reply comes, without a message, when the request has left
 };
 
 class Link {
@@ -62,7 +62,7 @@ class Link {
   Link& operator=(const Link&) = delete;
 
   bool ready();
-  // Counts up for ever: who saw another number should look for the broker again.
+  // Counts up forever: a caller that saw another number should look for the broker again.
   int64_t failures() const { return failures_; }
   size_t in_flight() const { return calls_.size(); }
   template <class Request>
@@ -82,7 +82,7 @@ class Link {
     const wire::ApiInfo* api;
     int16_t version;
     int32_t correlation_id;
-    bool answered;
+    bool expects_response;
     MonotonicTime deadline;
     wire::OutputChain bytes;
     OnReply on_reply;

@@ -9,7 +9,7 @@ namespace castellan::client::records {
 
 namespace {
 
-// For how long one broker is believed, unless request.timeout.ms is less.
+// For how long one broker is trusted, unless request.timeout.ms is less.
 constexpr Milliseconds asking_one_max(10'000);
 
 // A broker that is behind may name a leader that has been replaced: what has the later epoch stays.
@@ -83,10 +83,10 @@ void Metadata::take(const Reply& reply) {
   }
   topics_ = std::move(topics);
   incomplete_in_a_row_ = incomplete ? incomplete_in_a_row_ + 1 : 0;
-  // The first answer is often followed by a question that could not be known before.
+  // The first response is often followed by a request that could not be known before.
   if (++version_ > 1 || incomplete) not_before_ = network_.after_backoff(incomplete_in_a_row_);
   old_at_ = network_.now() + network_.settings().metadata_max_age;
-  // A broker that has lost its controller goes on answering, with the leaders of that moment.
+  // A broker that has lost its controller keeps responding, with the leaders of that moment.
   if (network_.now() - asked_since_ > std::min(asking_one_max, network_.settings().request_timeout))
     turn_to(std::next(brokers_.begin(), static_cast<ptrdiff_t>(turn_++ % brokers_.size()))->second.endpoint);
 }

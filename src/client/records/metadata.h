@@ -2,7 +2,7 @@
 // Castellan authors
 
 // What a client knows of brokers, topics and leaders. It asks again when that is old, incomplete or doubted, and when
-// any connection has failed; when no broker that it knows answers, it is back at the bootstrap addresses (KIP-899).
+// any connection has failed; when no broker that it knows responds, it is back at the bootstrap addresses (KIP-899).
 
 #pragma once
 
@@ -34,9 +34,9 @@ class Metadata {
   void doubt();
   void step();
 
-  // Counts the answers; zero before the first.
+  // Counts the responses; zero before the first.
   int64_t version() const { return version_; }
-  // The version of the first answer to a request that has not left yet.
+  // The version of the first response to a request that has not left yet.
   int64_t fresh_version() const { return version_ + (asking_ ? 2 : 1); }
   const std::map<std::string, TopicMetadata>& topics() const { return topics_; }
   // Null when unknown; good until the next wait.

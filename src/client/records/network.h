@@ -38,7 +38,7 @@ struct Traffic {
   int64_t throttle_ms_max = 0;
 };
 
-// A broker answers in order, so requests that it may hold (Fetch, JoinGroup) have connections of their own.
+// A broker responds in order, so requests that it may hold (Fetch, JoinGroup) have connections of their own.
 enum class Lane : uint8_t { quick, records, coordinator };
 
 class Network {
@@ -58,7 +58,7 @@ class Network {
   void wake_at(MonotonicTime time) { wake_at_ = std::min(wake_at_, time); }
   MonotonicTime after_backoff(int64_t failures = 1) const { return now_ + settings_.retry.after(failures); }
 
-  // An error that no retry mends ends the client; the first one stays. An empty message stands for the code's usual
+  // An error that no retry fixes ends the client; the first one stays. An empty message stands for the code's usual
   // one.
   void end(Error error);
   const Result<void>& health() const { return health_; }

@@ -61,16 +61,16 @@ void Positions::take_offsets(int64_t request, const Reply& reply) {
   const auto* response = reply.as<wire::ListOffsetsResponse>();
   if (response == nullptr) return;
   for (const auto& topic : response->topics) {
-    for (const auto& answer : topic.partitions) {
-      const TopicPartition name{topic.name, answer.partition_index};
+    for (const auto& result : topic.partitions) {
+      const TopicPartition name{topic.name, result.partition_index};
       Cursor* cursor = waiting_for(request, name);
       if (cursor == nullptr) continue;
-      if (answer.error_code != 0) {
-        retry_later(name, *cursor, static_cast<ErrorCode>(answer.error_code));
-      } else if (answer.offset < 0) {
+      if (result.error_code != 0) {
+        retry_later(name, *cursor, static_cast<ErrorCode>(result.error_code));
+      } else if (result.offset < 0) {
         cursor->seek_time = latest_offset;  // no record is that young
       } else {
-        cursor->move_to({.offset = answer.offset});
+        cursor->move_to({.offset = result.offset});
       }
     }
   }

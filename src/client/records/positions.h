@@ -20,7 +20,7 @@ struct Cursor {
   Position consumed;                 // handed to the application
   Position processed;                // done with by the application: what may be committed
   std::optional<int64_t> seek_time;  // whose offset is looked for; with neither this nor a position, the group is asked
-  int64_t request = 0;  // the number of the one in flight; answers to any other are of an earlier assignment
+  int64_t request = 0;  // the number of the one in flight; responses to any other are of an earlier assignment
   int32_t unread_responses = 0;
   int32_t read_replica = -1;         // named by the leader (KIP-392)
   int64_t read_replica_version = 0;  // of the metadata, with which it ends

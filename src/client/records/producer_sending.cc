@@ -9,7 +9,7 @@ namespace castellan::client::records {
 
 bool Producer::turn(MonotonicTime until, int input) {
   bytes_since_turn_ = 0;
-  // The batches of a producer that has ended are gone, so no answer may be read any more.
+  // The batches of a producer that has ended are gone, so no response may be read any more.
   if (!health()) return false;
   send_batches();
   metadata_.step();
@@ -66,7 +66,7 @@ bool Producer::send_request(int32_t leader, const std::vector<int32_t>& partitio
     sent.push_back({index, &batch});
   }
   // From version 12 on a transaction's partitions would be added by this request (KIP-890).
-  link->ask(request, {.versions = {7, 11}, .answered = settings_.acks != 0},
+  link->ask(request, {.versions = {7, 11}, .expects_response = settings_.acks != 0},
             [this, link, sent = std::move(sent)](const Reply& reply) {
               if (const auto* response = reply.as<wire::ProduceResponse>()) link->throttle(response->throttle_time_ms);
               take_response(sent, reply);
@@ -76,17 +76,17 @@ bool Producer::send_request(int32_t leader, const std::vector<int32_t>& partitio
 
 void Producer::take_response(const std::vector<Sent>& sent, const Reply& reply) {
   const auto* response = reply.as<wire::ProduceResponse>();
-  std::span<const wire::ProduceResponse::PartitionProduceResponse> answers;
-  if (response != nullptr && !response->responses.empty()) answers = response->responses.front().partition_responses;
+  std::span<const wire::ProduceResponse::PartitionProduceResponse> results;
+  if (response != nullptr && !response->responses.empty()) results = response->responses.front().partition_responses;
   for (const Sent& one : sent) {
     Error error{response != nullptr ? ErrorCode::UNKNOWN_SERVER_ERROR : reply.error};
     int64_t base_offset = -1;
-    for (const auto& answer : answers) {
-      if (answer.index != one.partition) continue;
+    for (const auto& result : results) {
+      if (result.index != one.partition) continue;
       const auto& message =
-          answer.record_errors.empty() ? answer.error_message : answer.record_errors.front().batch_index_error_message;
-      error = {static_cast<ErrorCode>(answer.error_code), message.value_or("")};
-      base_offset = answer.base_offset;
+          result.record_errors.empty() ? result.error_message : result.record_errors.front().batch_index_error_message;
+      error = {static_cast<ErrorCode>(result.error_code), message.value_or("")};
+      base_offset = result.base_offset;
       break;
     }
     if (error.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED) error = topic_forbidden(topic_);
@@ -96,7 +96,7 @@ void Producer::take_response(const std::vector<Sent>& sent, const Reply& reply) 
         network_.warn(fmt::format("Got error produce response on topic-partition {}-{}: {}", topic_, one.partition,
                                   error_name(error.code)));
     }
-    queues_[one.partition].answer(*one.batch, error, base_offset, network_.now());
+    queues_[one.partition].on_response(*one.batch, error, base_offset, network_.now());
   }
 }
 

@@ -40,14 +40,14 @@ bool PropertyReader::flag(std::string_view key, bool otherwise) {
   return word == "TRUE";
 }
 
-int32_t PropertyReader::int32(std::string_view key, int32_t otherwise, int32_t least, int32_t most) {
+int32_t PropertyReader::int32(std::string_view key, int32_t otherwise, int32_t minimum, int32_t maximum) {
   const auto given = text(key);
   if (!given) return otherwise;
   const auto number = parse_number<int32_t>(*given);
-  if (number && *number >= least && *number <= most) return *number;
-  refuse_value(key, !number           ? "Not a number of type INT"
-                    : *number < least ? fmt::format("Value must be at least {}", least)
-                                      : fmt::format("Value must be no more than {}", most));
+  if (number && *number >= minimum && *number <= maximum) return *number;
+  refuse_value(key, !number             ? "Not a number of type INT"
+                    : *number < minimum ? fmt::format("Value must be at least {}", minimum)
+                                        : fmt::format("Value must be no more than {}", maximum));
   return otherwise;
 }
 

@@ -24,9 +24,9 @@ class PropertyReader {
   std::optional<std::string> non_empty(std::string_view key);
   std::vector<std::string> list(std::string_view key, std::string_view otherwise = {}) const;
   bool flag(std::string_view key, bool otherwise);
-  int32_t int32(std::string_view key, int32_t otherwise, int32_t least = 0, int32_t most = INT32_MAX);
+  int32_t int32(std::string_view key, int32_t otherwise, int32_t minimum = 0, int32_t maximum = INT32_MAX);
   int64_t int64(std::string_view key, int64_t otherwise);
-  // Cut at some decades, so that sums of them do not overflow.
+  // Capped at a few decades, so that sums of them do not overflow.
   std::chrono::milliseconds time(std::string_view key, int64_t otherwise);
   // Which of `choices` it is.
   size_t choice(std::string_view key, size_t otherwise, std::initializer_list<std::string_view> choices);

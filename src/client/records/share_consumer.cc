@@ -161,26 +161,26 @@ void ShareConsumer::fetch(Link& link, Session& session, const std::set<Partition
 void ShareConsumer::take_response(Session& session, const Reply& reply) {
   for (const auto& topic : reply.as<wire::ShareFetchResponse>()->responses) {
     const std::string name = topic_name(topic.topic_id);
-    for (const auto& answer : topic.partitions) {
-      note_outcome(session, {topic.topic_id, answer.partition_index},
-                   static_cast<ErrorCode>(answer.acknowledge_error_code));
-      if (const auto error = static_cast<ErrorCode>(answer.error_code); error != ErrorCode::NONE) {
+    for (const auto& result : topic.partitions) {
+      note_outcome(session, {topic.topic_id, result.partition_index},
+                   static_cast<ErrorCode>(result.acknowledge_error_code));
+      if (const auto error = static_cast<ErrorCode>(result.error_code); error != ErrorCode::NONE) {
         metadata_.doubt();
         session.not_before = network_.after_backoff();
         if (error == ErrorCode::TOPIC_AUTHORIZATION_FAILED) network_.end(topic_forbidden(name));
         if (!error_retriable(error) || error == ErrorCode::CORRUPT_MESSAGE)
-          network_.warn(fmt::format("Cannot fetch from {}-{}: {}", name, answer.partition_index, error_name(error)));
+          network_.warn(fmt::format("Cannot fetch from {}-{}: {}", name, result.partition_index, error_name(error)));
       }
-      if (answer.acquired_records.empty()) continue;
+      if (result.acquired_records.empty()) continue;
       std::vector<Run> acquired;
-      acquired.reserve(answer.acquired_records.size());
-      for (const auto& run : answer.acquired_records)
+      acquired.reserve(result.acquired_records.size());
+      for (const auto& run : result.acquired_records)
         acquired.push_back({run.first_offset, run.last_offset, run.delivery_count});
       std::sort(acquired.begin(), acquired.end(), [](const Run& a, const Run& b) { return a.first > b.first; });
       ++session.unread;
       unread_.push_back(
-          {session, session.slots[{topic.topic_id, answer.partition_index}],
-           FetchedRecords({name, answer.partition_index}, {answer.records.view, reply.frame}, {}, settings_.check_crcs),
+          {session, session.slots[{topic.topic_id, result.partition_index}],
+           FetchedRecords({name, result.partition_index}, {result.records.view, reply.frame}, {}, settings_.check_crcs),
            std::move(acquired)});
     }
   }

@@ -64,7 +64,7 @@ class ShareConsumer final : public Subscriber {
     bool unprocessed = false;
     MonotonicTime not_before;
     std::map<PartitionId, Slot> slots;  // the partitions that the broker has in the session
-    Sent in_flight;                     // the acknowledgements of the request that is under way
+    Sent in_flight;                     // the acknowledgements of the request that is in flight
   };
   struct Unread {
     Session& session;

@@ -89,7 +89,8 @@ bool Subscriber::work_until(Milliseconds timeout, const std::function<bool()>& d
 }
 
 void Subscriber::close(Milliseconds timeout) {
-  // What has ended the reading, such as one damaged partition, need not keep the consumer from parting in order.
+  // What has ended the reading, such as one damaged partition, need not keep the consumer from leaving its group
+  // cleanly.
   network_.revive();
   if (metadata_.version() > 0) {
     begin_settling(true);

@@ -11,10 +11,10 @@
 
 namespace castellan::words {
 
-// All parts between separators, empty ones too; at most `most`, the last of which has the rest.
-inline std::vector<std::string_view> split(std::string_view text, char separator, size_t most = SIZE_MAX) {
+// All parts between separators, empty ones too; at most `max_parts`, the last of which has the rest.
+inline std::vector<std::string_view> split(std::string_view text, char separator, size_t max_parts = SIZE_MAX) {
   std::vector<std::string_view> parts;
-  for (size_t at = text.find(separator); at != text.npos && parts.size() + 1 < most; at = text.find(separator)) {
+  for (size_t at = text.find(separator); at != text.npos && parts.size() + 1 < max_parts; at = text.find(separator)) {
     parts.push_back(text.substr(0, at));
     text.remove_prefix(at + 1);
   }
@@ -35,11 +35,11 @@ inline std::string lower_case(std::string_view text) {
   return lower;
 }
 
-// What a stranger has sent, fit for a line of the log: short, and unable to begin a line of its own.
-inline std::string printable(std::string_view text, size_t most = 200) {
-  std::string shown(text.substr(0, most));
+// What an unauthenticated client has sent, fit for a line of the log: short, and unable to begin a line of its own.
+inline std::string printable(std::string_view text, size_t max_length = 200) {
+  std::string shown(text.substr(0, max_length));
   for (char& c : shown) c = static_cast<unsigned char>(c) < ' ' || c == '\x7f' ? '?' : c;
-  return text.size() > most ? shown + "..." : shown;
+  return text.size() > max_length ? shown + "..." : shown;
 }
 
 }  // namespace castellan::words

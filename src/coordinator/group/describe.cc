@@ -43,22 +43,22 @@ Response describe_each(const Coordinator& coordinator, const Asked& request, con
   for (const std::string& id : request.group_ids) {
     constexpr size_t max_times = 4;  // a few bytes more must not ask for another copy of a large group
     if (++times[id] > max_times) continue;
-    auto& answer = response.groups.emplace_back();
-    answer.group_id = id;
+    auto& described = response.groups.emplace_back();
+    described.group_id = id;
     const auto found = find(id);
     if (!found) {
-      set_error(answer, found.error());
+      set_error(described, found.error());
       continue;
     }
     const ModernGroup& group = *as_modern(*found);
-    answer.group_state = group.state();
-    answer.group_epoch = group.header.epoch;
-    answer.assignment_epoch = group.assignment_epoch;
+    described.group_state = group.state();
+    described.group_epoch = group.header.epoch;
+    described.assignment_epoch = group.assignment_epoch;
     if (request.include_authorized_operations)
-      answer.authorized_operations = rights.authorized_operations(Resource::group(id));
-    of_group(group, answer);
+      described.authorized_operations = rights.authorized_operations(Resource::group(id));
+    of_group(group, described);
     for (const auto& [member_id, member] : group.members) {
-      auto& entry = answer.members.emplace_back();
+      auto& entry = described.members.emplace_back();
       entry.member_id = member_id;
       entry.member_epoch = member->progress.epoch;
       put_profile(member->profile, entry);
@@ -67,10 +67,10 @@ Response describe_each(const Coordinator& coordinator, const Asked& request, con
     const auto is_hidden = [&](std::string_view name) {
       return !rights.allow(AclOperation::DESCRIBE, Resource::topic(name));
     };
-    if (rights.are_limited() && std::ranges::any_of(topics_shown(answer), is_hidden)) {
-      answer = {.group_id = id};
-      set_error(answer, {ErrorCode::TOPIC_AUTHORIZATION_FAILED,
-                         "The group has described topic(s) that the client is not authorized to describe."});
+    if (rights.are_limited() && std::ranges::any_of(topics_shown(described), is_hidden)) {
+      described = {.group_id = id};
+      set_error(described, {ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+                            "The group has described topic(s) that the client is not authorized to describe."});
     }
   }
   return response;
@@ -122,8 +122,8 @@ void describe_tasks(const ModernGroup& group, const Member& member, OfStreams::M
 wire::ConsumerGroupDescribeResponse describe(const Coordinator& coordinator,
                                              const wire::ConsumerGroupDescribeRequest& request,
                                              const security::Rights& rights) {
-  const auto of_group = [&](const ModernGroup& group, auto& answer) {
-    answer.assignor_name = consumer::assignor_of(group, coordinator.configuration());
+  const auto of_group = [&](const ModernGroup& group, auto& described) {
+    described.assignor_name = consumer::assignor_of(group, coordinator.configuration());
   };
   const auto of_member = [&](const ModernGroup& group, const Member& member, auto& entry) {
     describe_partitions(united(member.progress.assigned, member.progress.revoking), coordinator.metadata(),
@@ -138,7 +138,7 @@ wire::ConsumerGroupDescribeResponse describe(const Coordinator& coordinator,
 wire::ShareGroupDescribeResponse describe(const Coordinator& coordinator,
                                           const wire::ShareGroupDescribeRequest& request,
                                           const security::Rights& rights) {
-  const auto of_group = [](const ModernGroup&, auto& answer) { answer.assignor_name = "simple"; };
+  const auto of_group = [](const ModernGroup&, auto& described) { described.assignor_name = "simple"; };
   const auto of_member = [&](const ModernGroup&, const Member& member, auto& entry) {
     describe_partitions(member.progress.assigned, coordinator.metadata(), entry.assignment);
   };
@@ -150,10 +150,10 @@ wire::StreamsGroupDescribeResponse describe(const Coordinator& coordinator,
                                             const wire::StreamsGroupDescribeRequest& request,
                                             const security::Rights& rights) {
   constexpr int8_t not_stored = 1;  // in Apache Kafka only a plugin keeps descriptions
-  const auto of_group = [&](const ModernGroup& group, auto& answer) {
-    answer.assignor_name = "sticky";
-    if (group.topology) describe_topology(group, coordinator.metadata(), answer.topology.emplace());
-    if (request.include_topology_description) answer.topology_description_status = not_stored;
+  const auto of_group = [&](const ModernGroup& group, auto& described) {
+    described.assignor_name = "sticky";
+    if (group.topology) describe_topology(group, coordinator.metadata(), described.topology.emplace());
+    if (request.include_topology_description) described.topology_description_status = not_stored;
   };
   return describe_each<OfStreams>(coordinator, request, rights, GroupType::STREAMS, of_group, describe_tasks);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What tools are told of consumer, share and streams groups: their committed state, at once. Errors are in the answers.
-// Pure.
+// What tools are told of consumer, share and streams groups: their committed state, at once. Errors are in the
+// responses. Pure.
 
 #pragma once
 

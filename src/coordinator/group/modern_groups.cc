@@ -44,26 +44,26 @@ bool ModernGroups::serve(const Request& request) {
   return std::visit(serve_body, request.body);
 }
 
-template <class Answer, class Heartbeat>
+template <class Response, class Heartbeat>
 void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, GroupType type) {
   MemberHeartbeat beat = beat_of(body);
   beat.client_id = request.client_id;
   beat.client_host = request.client_host;
   beat.rights = request.rights;
-  auto answer = [&]() -> Result<Answer> {
+  auto result = [&]() -> Result<Response> {
     TRY(Edit edit, open(body.group_id, type, beat.joins()));
-    if constexpr (std::is_same_v<Answer, StreamsAnswer>)
+    if constexpr (std::is_same_v<Response, StreamsAnswer>)
       if (body.shutdown_application && edit.soft().shutdown_by.empty()) edit.soft().shutdown_by = beat.member_id;
-    Answer response;
+    Response response;
     if (beat.epoch < joining_epoch) {
       TRY_VOID(leave(edit, beat));
       response.member_id = beat.member_id;
       response.member_epoch = beat.epoch;
       return response;
     }
-    if constexpr (std::is_same_v<Answer, StreamsAnswer>) {
+    if constexpr (std::is_same_v<Response, StreamsAnswer>) {
       TRY(response, streams::heartbeat(edit, beat, body, request.version));
-    } else if constexpr (std::is_same_v<Answer, wire::ShareGroupHeartbeatResponse>) {
+    } else if constexpr (std::is_same_v<Response, wire::ShareGroupHeartbeatResponse>) {
       TRY(response, share::heartbeat(edit, beat, body));
     } else {
       TRY(response, consumer::heartbeat(edit, beat, body));
@@ -74,11 +74,12 @@ void ModernGroups::on_heartbeat(const Request& request, const Heartbeat& body, G
     else store(edit);
     return response;
   }();
-  if (!answer && answer.error().code == ErrorCode::FENCED_MEMBER_EPOCH)
+  if (!result && result.error().code == ErrorCode::FENCED_MEMBER_EPOCH)
     shard_.note(body.group_id,
                 fmt::format("{} is fenced: its epoch {} is not current", member_text(beat.member_id, beat), beat.epoch),
                 true);
-  shard_.answer_in_order(request.token, request.version, answer ? std::move(*answer) : refusal<Answer>(answer.error()));
+  shard_.answer_in_order(request.token, request.version,
+                         result ? std::move(*result) : refusal<Response>(result.error()));
 }
 
 Result<void> ModernGroups::leave(Edit& edit, const MemberHeartbeat& beat) {

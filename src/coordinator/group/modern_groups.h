@@ -2,7 +2,8 @@
 // Castellan authors
 
 // The part of a shard that serves consumer, share and streams groups. Their rules are functions of an Edit
-// (group/consumer, group/share, group/streams); here an edit is opened, stored and answered, and members are timed.
+// (group/consumer, group/share, group/streams); here an edit is opened and stored, its response is sent, and members
+// are timed.
 //
 // Owner: Shard, on whose state, writes and timers it works. Pure; one thread.
 
@@ -38,7 +39,7 @@ class ModernGroups {
     std::vector<Request> deferred;
   };
 
-  // GROUP_ID_NOT_FOUND. With `creates` also of a group that is not there, or a classic one that may change its type.
+  // GROUP_ID_NOT_FOUND. With `creates` also of a group that does not exist, or a classic one that may change its type.
   Result<Edit> open(const std::string& id, GroupType type, bool creates);
   Edit edit_of(const ModernGroup& group) const { return {{shard_.configuration_, metadata_, shard_.now_}, group}; }
   // These end the edit.
@@ -48,7 +49,7 @@ class ModernGroups {
 
   void follow_member(const ModernGroup& group, const std::string& id, const Member* before, const Member* after);
   void renew_session(const ModernGroup& group, const std::string& id);
-  template <class Answer, class Heartbeat>
+  template <class Response, class Heartbeat>
   void on_heartbeat(const Request& request, const Heartbeat& body, GroupType type);
   Result<void> leave(Edit& edit, const MemberHeartbeat& beat);
 
@@ -63,7 +64,7 @@ class ModernGroups {
 
   // modern_share_state.cc
   bool serve_share_state(const Request& request);
-  template <class Answer, class Body>
+  template <class Response, class Body>
   void change_offsets(const Request& request, const Body& body, bool creates);
   bool delete_share_state(const Request& request, const DeleteGroup& body);
   bool defer(const std::string& group, const Request& request);

@@ -21,16 +21,16 @@ bool ModernGroups::serve_share_state(const Request& request) {
   return remove && delete_share_state(request, *remove);
 }
 
-template <class Answer, class Body>
+template <class Response, class Body>
 void ModernGroups::change_offsets(const Request& request, const Body& body, bool creates) {
   auto edit = open(body.group_id, GroupType::SHARE, creates);
   if (!edit || !edit->group().members.empty())
     return shard_.answer(
         request.token,
-        refusal<Answer>(edit ? Error{ErrorCode::NON_EMPTY_GROUP, "The group is not empty."} : edit.error()));
+        refusal<Response>(edit ? Error{ErrorCode::NON_EMPTY_GROUP, "The group is not empty."} : edit.error()));
   if (defer(body.group_id, request)) return;
-  Answer answer;
-  ShareStateChange change = share::begin_change(*edit, body, answer);
+  Response response;
+  ShareStateChange change = share::begin_change(*edit, body, response);
   std::vector<std::string> partitions;
   for (const auto& [topic, indexes] : change.topics) {
     for (const auto& [index, partition] : indexes)
@@ -41,7 +41,7 @@ void ModernGroups::change_offsets(const Request& request, const Body& body, bool
     shard_.note(body.group_id, fmt::format("{} {} share group offsets: {}", Shard::requester_of(request),
                                            change.deletes ? "deletes" : "resets", first_of(partitions, 20)));
   }
-  store_intent(*edit, std::move(change), Shard::SendReply{request.token, request.version, std::move(answer)});
+  store_intent(*edit, std::move(change), Shard::SendReply{request.token, request.version, std::move(response)});
 }
 
 bool ModernGroups::delete_share_state(const Request& request, const DeleteGroup& body) {
@@ -70,7 +70,7 @@ bool ModernGroups::defer(const std::string& group, const Request& request) {
 void ModernGroups::store_intent(Edit& edit, ShareStateChange change, std::optional<Shard::SendReply> reply) {
   if (change.topics.empty()) return shard_.write(operation_of(edit), std::move(reply));
   const std::string group = change.group;
-  change.id = shard_.prng_.next();  // an answer to an earlier shard of this partition may still come
+  change.id = shard_.prng_.next();  // a response to an earlier shard of this partition may still come
   in_flight_[group] = {std::move(change), std::move(reply), {}};
   shard_.write(operation_of(edit), Shard::AskShareCoordinators{group});
 }

@@ -23,7 +23,7 @@ struct Strays : ::testing::Test {
   std::map<int32_t, std::vector<Record>> logs;
   std::deque<runtime::AppendTo> appends;
   std::vector<Move> told;
-  ApiResponseBody answer;
+  ApiResponseBody last_response;
 
   Strays() {
     topics.set("t", 2);
@@ -38,7 +38,7 @@ struct Strays : ::testing::Test {
     for (auto& action : coordinator->take_actions()) {
       if (auto* append = std::get_if<runtime::AppendTo>(&action)) appends.push_back(*append);
       else if (auto* move = std::get_if<Move>(&action)) told.push_back(*move);
-      else answer = std::get<ApiReply>(action).response;
+      else last_response = std::get<ApiReply>(action).response;
     }
   }
   void lead(int32_t partition) {
@@ -81,7 +81,7 @@ struct Strays : ::testing::Test {
     request.group_id = id;
     request.topics.emplace().push_back({"t", {partition}});
     step(ApiRequest{.version = 7, .body = request});
-    const auto& got = std::get<wire::OffsetFetchResponse>(answer);
+    const auto& got = std::get<wire::OffsetFetchResponse>(last_response);
     return got.error_code != 0 ? -got.error_code : got.topics.at(0).partitions.at(0).committed_offset;
   }
 };
@@ -121,7 +121,7 @@ TEST_F(Strays, ThatWereReadBeforeALoadFailedAreNotServedWithoutTheirOffsets) {
 TEST_F(Strays, AreReportedToTheirNewCoordinatorUntilItHasTakenThem) {
   const auto described = [&] {
     step(ApiRequest{.version = 5, .body = wire::DescribeGroupsRequest{{id}}});
-    return ErrorCode{std::get<wire::DescribeGroupsResponse>(answer).groups.at(0).error_code};
+    return ErrorCode{std::get<wire::DescribeGroupsResponse>(last_response).groups.at(0).error_code};
   };
   start({from});
   EXPECT_EQ(described(), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);

@@ -16,7 +16,7 @@
 
 namespace castellan::runtime {
 
-// The caller's name for a request whose answer may come later.
+// The caller's name for a request whose response may come later.
 using Token = uint64_t;
 
 struct Record {
@@ -96,7 +96,7 @@ struct BecameLeader {
 struct LoadFinished {
   int32_t partition = 0;
 };
-// The partition's records cannot be read: it answers NOT_COORDINATOR until the node leads it again.
+// The partition's records cannot be read: it returns NOT_COORDINATOR until the node leads it again.
 struct LoadFailed {
   int32_t partition = 0;
 };

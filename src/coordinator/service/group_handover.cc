@@ -41,8 +41,8 @@ ErrorCode first_error_in(const Topics& topics) {
 ErrorCode error_of_fetch(const Result<wire::OffsetFetchResponse>& fetched) {
   if (!fetched) return fetched.error().code;
   if (fetched->groups.size() != 1) return ErrorCode::UNKNOWN_SERVER_ERROR;
-  const auto& answer = fetched->groups.front();
-  return answer.error_code != 0 ? static_cast<ErrorCode>(answer.error_code) : first_error_in(answer.topics);
+  const auto& result = fetched->groups.front();
+  return result.error_code != 0 ? static_cast<ErrorCode>(result.error_code) : first_error_in(result.topics);
 }
 
 wire::OffsetCommitRequest commit_of_missing(const group::Move& move, const wire::OffsetFetchResponse& fetched) {

@@ -117,8 +117,8 @@ bool Groups::perform_actions() {
       perform(*move);
       continue;
     }
-    const auto& answer = std::get<group::ApiReply>(action);
-    if (auto waiting = waiting_.extract(answer.token)) waiting.mapped()(answer.response);
+    const auto& api_reply = std::get<group::ApiReply>(action);
+    if (auto waiting = waiting_.extract(api_reply.token)) waiting.mapped()(api_reply.response);
   }
   return !actions.empty();
 }

@@ -39,7 +39,7 @@ class Groups : public Runtime {
   void handle(group::ApiRequest request, Reply reply);
   void on_image(const image::Image* before, const image::Image& after);
   void configure() override;
-  // For what is only read, and answered at once.
+  // For read-only requests, which get their response at once.
   const group::Coordinator& coordinator() const { return *coordinator_; }
   FormerCoordinators& former_coordinators() { return former_coordinators_; }
   // group_metrics.cc. Both work in slices, and call `done` at the end.

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Gathers what is to be asked of each broker: all of one turn of the loop goes in one request, and so does what comes
-// while several are in flight. Items with the same key() never share one, since answers name them by it.
+// while several are in flight. Items with the same key() never share one, since responses name them by it.
 //
 // One loop; it outlives what it posts there.
 
@@ -21,7 +21,7 @@ namespace castellan::coordinator {
 template <class Item>
 class Outbox {
  public:
-  // Sends one request; later, answered() is to be called for it.
+  // Sends one request; later, on_response() must be called for it.
   using Send = std::function<void(NodeId broker, std::vector<Item> items)>;
 
   Outbox(io::Loop& loop, Send send) : loop_(loop), send_(std::move(send)) {}
@@ -31,7 +31,7 @@ class Outbox {
     send_soon(broker);
   }
 
-  void answered(NodeId broker) {
+  void on_response(NodeId broker) {
     --queues_[broker].in_flight;
     send_soon(broker);
   }

@@ -3,10 +3,10 @@
 
 // Requests of a coordinator to other brokers, of either kind, and to its own: markers, verifications, share state.
 //
-//   peers.ask<wire::WriteTxnMarkersResponse>(peers.leader_of(topic, 3), request, [](auto answer) { ... });
+//   peers.ask<wire::WriteTxnMarkersResponse>(peers.leader_of(topic, 3), request, [](auto response) { ... });
 //
-// A request goes in the highest version that both ends have. The answer comes once, never from inside ask and not after
-// stop. An error says that there was none (system/io/channel.h; BROKER_NOT_AVAILABLE also for no_node), or
+// A request goes in the highest version that both ends have. The response comes once, never from inside ask and not
+// after stop. An error says that there was none (system/io/channel.h; BROKER_NOT_AVAILABLE also for no_node), or
 // UNSUPPORTED_VERSION. Nothing is repeated here. So many requests to one broker are in flight at most that fetches
 // always find a connection; further ones wait, so callers gather what they have to ask.
 //

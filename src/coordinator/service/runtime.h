@@ -4,7 +4,7 @@
 // The shell that every coordinator runs in: reads the partitions of its internal topic that this broker leads into
 // their shards, writes their records, tells them of the high watermark and of time
 // (doc/internals/protocols/coordinators.md). A coordinator derives from it, and adds what is its own: requests in,
-// answers out.
+// responses out.
 //
 // Owner: broker/. One loop. A partition is read in slices, so that a large one does not keep others waiting.
 

@@ -68,7 +68,7 @@ void SharePersister::flush() {
         count == 0 ? no_node : peers_.leader_of(topic->name, runtime::partition_of(key.coordinator_key(), count));
     Gathered& calls = requests[{broker, pending.call.operation, key.group}];
     const std::pair place{key.topic, key.partition};
-    if (calls.contains(place)) send(broker, std::exchange(calls, {}));  // an answer names a partition once
+    if (calls.contains(place)) send(broker, std::exchange(calls, {}));  // a response names a partition once
     calls.emplace(place, std::move(pending));
   }
   for (auto& [to, calls] : requests) send(std::get<NodeId>(to), std::move(calls));
@@ -90,15 +90,15 @@ void SharePersister::ask(NodeId broker, Gathered calls) {
     const Response nothing;
     for (const auto& topic : (response ? *response : nothing).results) {
       for (const auto& partition : topic.partitions) {
-        auto answered = open->extract({TopicId{topic.topic_id}, partition.partition});
-        if (!answered) continue;
+        auto entry = open->extract({TopicId{topic.topic_id}, partition.partition});
+        if (!entry) continue;
         if (const auto code = static_cast<ErrorCode>(partition.error_code); code != ErrorCode::NONE) {
-          on_error(std::move(answered.mapped()), {code, partition.error_message.value_or("")});
+          on_error(std::move(entry.mapped()), {code, partition.error_message.value_or("")});
           continue;
         }
         share::State state;
         share::copy_state(partition, state);
-        answered.mapped().done(std::move(state));
+        entry.mapped().done(std::move(state));
       }
     }
     for (auto& [place, pending] : *open) {

@@ -7,7 +7,7 @@
 //
 // Calls of one turn of the loop that can share a request do. __share_group_state is created when it is missing. A call
 // is repeated while its coordinator moves, loads or cannot be reached; after `retry_timeout` it ends with the last
-// error, COORDINATOR_NOT_AVAILABLE for no answer. `done` is called once, never from inside the call, and not after
+// error, COORDINATOR_NOT_AVAILABLE for no response. `done` is called once, never from inside the call, and not after
 // Peers::stop.
 //
 // Owner: broker/. One loop.

@@ -71,8 +71,8 @@ bool ShareStates::perform_actions() {
   for (auto& [partition, action] : actions) {
     if (auto* records = std::get_if<runtime::Append>(&action)) {
       append({std::move(*records), partition});
-    } else if (const auto* answer = std::get_if<Shard::Answer>(&action)) {
-      if (auto waiting = waiting_.extract(answer->token)) waiting.mapped()(answer->state);
+    } else if (const auto* response = std::get_if<Shard::Response>(&action)) {
+      if (auto waiting = waiting_.extract(response->token)) waiting.mapped()(response->state);
     } else {
       prune(partition, std::get<Shard::Prune>(action).offset);
     }

@@ -41,7 +41,7 @@ void MarkerSender::ask(NodeId broker, std::vector<Delivery> deliveries) {
   using Request = wire::WriteTxnMarkersRequest;
   using Response = wire::WriteTxnMarkersResponse;
   std::erase_if(deliveries, [this](const Delivery& delivery) { return !is_current(delivery); });
-  if (deliveries.empty()) return outbox_.answered(broker);
+  if (deliveries.empty()) return outbox_.on_response(broker);
   Request request;
   for (const Delivery& delivery : deliveries) {
     request.markers.push_back({.producer_id = delivery.producer.id,
@@ -51,8 +51,8 @@ void MarkerSender::ask(NodeId broker, std::vector<Delivery> deliveries) {
                                .coordinator_epoch = delivery.marker.coordinator_epoch,
                                .transaction_version = delivery.marker.transaction_version});
   }
-  auto answered = [this, broker, deliveries = std::move(deliveries)](Result<Response> response) mutable {
-    outbox_.answered(broker);
+  auto handle_response = [this, broker, deliveries = std::move(deliveries)](Result<Response> response) mutable {
+    outbox_.on_response(broker);
     std::map<int64_t, Errors> by_producer;
     for (const auto& marker : std::move(response).value_or(Response{}).markers)
       for (const auto& topic : marker.topics)
@@ -61,13 +61,13 @@ void MarkerSender::ask(NodeId broker, std::vector<Delivery> deliveries) {
               static_cast<ErrorCode>(partition.error_code);
     for (Delivery& delivery : deliveries) {
       const Errors& errors = by_producer[delivery.key()];
-      if (is_current(delivery)) on_answer(std::move(delivery), errors);
+      if (is_current(delivery)) on_response(std::move(delivery), errors);
     }
   };
-  peers_.ask<Response>(broker, std::move(request), std::move(answered));
+  peers_.ask<Response>(broker, std::move(request), std::move(handle_response));
 }
 
-void MarkerSender::on_answer(Delivery delivery, const Errors& errors) {
+void MarkerSender::on_response(Delivery delivery, const Errors& errors) {
   transaction::MarkersWritten written{delivery.id};
   for (const auto& partition : std::exchange(delivery.partitions, {})) {
     const auto found = errors.find(partition);

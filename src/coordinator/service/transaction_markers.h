@@ -42,7 +42,7 @@ class MarkerSender {
   bool is_current(const Delivery& delivery) const { return listener_.is_current(delivery.shard, delivery.load); }
   void route(Delivery delivery);
   void ask(NodeId broker, std::vector<Delivery> deliveries);
-  void on_answer(Delivery delivery, const Errors& errors);
+  void on_response(Delivery delivery, const Errors& errors);
 
   store::Context& context_;
   Peers& peers_;

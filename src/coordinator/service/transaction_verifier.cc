@@ -118,30 +118,30 @@ void TransactionVerifier::ask(NodeId broker, std::vector<Question> questions) {
                                     .verify_only = !question.claim.adds,
                                     .topics = transaction::by_topic<Request::AddPartitionsToTxnTopic>(question.asked)});
   }
-  auto answered = [this, broker, questions = std::move(questions)](Result<Response> given) mutable {
-    outbox_.answered(broker);
+  auto handle_response = [this, broker, questions = std::move(questions)](Result<Response> given) mutable {
+    outbox_.on_response(broker);
     const Response response = std::move(given).value_or(Response{});
-    std::map<std::string, Answer> by_id;
+    std::map<std::string, Verdict> by_id;
     for (const auto& result : response.results_by_transaction)
       for (const auto& topic : result.topic_results)
         for (const auto& partition : topic.results_by_partition)
           by_id[result.transactional_id].errors[{topic.name, partition.partition_index}] =
               static_cast<ErrorCode>(partition.partition_error_code);
     for (Question& question : questions) {
-      Answer& answer = by_id[question.key()];
-      if (response.error_code != 0) answer = {.of_others = static_cast<ErrorCode>(response.error_code)};
-      if (planted(Fault::silence_verifies)) answer.of_others = ErrorCode::NONE;
-      finish(std::move(question), answer);
+      Verdict& verdict = by_id[question.key()];
+      if (response.error_code != 0) verdict = {.of_others = static_cast<ErrorCode>(response.error_code)};
+      if (planted(Fault::silence_verifies)) verdict.of_others = ErrorCode::NONE;
+      finish(std::move(question), verdict);
     }
   };
-  peers_.ask<Response>(broker, std::move(request), std::move(answered));
+  peers_.ask<Response>(broker, std::move(request), std::move(handle_response));
 }
 
-void TransactionVerifier::finish(Question question, const Answer& answer) {
+void TransactionVerifier::finish(Question question, const Verdict& verdict) {
   Verdicts verdicts;
   bool too_early = false;
   for (const auto& [id, sequence] : question.claim.first_sequences) {
-    const ErrorCode error = judge(question, id, answer);
+    const ErrorCode error = judge(question, id, verdict);
     if (error != ErrorCode::NONE) verdicts[id] = error;
     too_early |= error == ErrorCode::CONCURRENT_TRANSACTIONS;
   }
@@ -154,16 +154,16 @@ void TransactionVerifier::finish(Question question, const Answer& answer) {
   question.done(verdicts);
 }
 
-ErrorCode TransactionVerifier::judge(const Question& question, const TopicIdPartition& id, const Answer& answer) {
+ErrorCode TransactionVerifier::judge(const Question& question, const TopicIdPartition& id, const Verdict& verdict) {
   const Claim& claim = question.claim;
   const Partition* partition = partitions_.hosted(id);
-  if (const auto verdict = own_verdict(partition, claim.producer)) return *verdict;
+  if (const auto own = own_verdict(partition, claim.producer)) return *own;
   // It was open, or led by another, when the others were asked about. The next attempt asks.
   const auto then = question.guards.find(id);
   if (then == question.guards.end()) return ErrorCode::CONCURRENT_TRANSACTIONS;
   if (then->second.leader_epoch != partition->leader_epoch()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  const auto said = answer.errors.find({partition->topic(), id.index});
-  if (const auto error = said == answer.errors.end() ? answer.of_others : said->second; error != ErrorCode::NONE)
+  const auto said = verdict.errors.find({partition->topic(), id.index});
+  if (const auto error = said == verdict.errors.end() ? verdict.of_others : said->second; error != ErrorCode::NONE)
     return for_producer(error, claim);
   const auto now = guards_.find({claim.producer.id, id});
   if (now == guards_.end() || now->second.serial != then->second.serial) return ErrorCode::CONCURRENT_TRANSACTIONS;

@@ -6,7 +6,7 @@
 //
 //   verifier.verify(claim, [](const Verdicts& verdicts) { append those that have none, here and now });
 //
-// A marker that comes while the coordinator is asked makes its answer void.
+// A marker that comes while the coordinator is asked invalidates the response.
 //
 // Owner: broker/. One loop.
 
@@ -38,7 +38,7 @@ struct Claim {
   std::map<TopicIdPartition, int32_t> first_sequences;
 };
 
-// The partitions that must not take the records, and why; NETWORK_EXCEPTION when the coordinator gave no answer.
+// The partitions that must not take the records, and why; NETWORK_EXCEPTION when the coordinator did not respond.
 using Verdicts = std::map<TopicIdPartition, ErrorCode>;
 
 class TransactionVerifier {
@@ -73,7 +73,7 @@ class TransactionVerifier {
 
     const std::string& key() const { return claim.id; }
   };
-  struct Answer {
+  struct Verdict {
     std::map<TopicPartition, ErrorCode> errors;
     ErrorCode of_others = ErrorCode::NETWORK_EXCEPTION;
   };
@@ -81,8 +81,8 @@ class TransactionVerifier {
   void begin(Question question);
   const Guard& guard(const store::Partition& partition, transaction::Producer producer, int32_t sequence);
   void ask(NodeId broker, std::vector<Question> questions);
-  void finish(Question question, const Answer& answer);
-  ErrorCode judge(const Question& question, const TopicIdPartition& id, const Answer& answer);
+  void finish(Question question, const Verdict& verdict);
+  ErrorCode judge(const Question& question, const TopicIdPartition& id, const Verdict& verdict);
 
   store::Context& context_;
   store::Partitions& partitions_;

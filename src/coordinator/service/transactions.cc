@@ -42,7 +42,7 @@ void Transactions::handle(std::string id, transaction::Command command, Reply re
 
 void Transactions::ask(transaction::Request request) {
   const int32_t partition = partition_for(request.id);
-  if (!shards_.active(partition)) return answer(request.token, {shards_.refusal(partition)});
+  if (!shards_.active(partition)) return respond(request.token, {shards_.refusal(partition)});
   step(partition, std::move(request));
 }
 
@@ -65,8 +65,8 @@ void Transactions::collect(int32_t partition, transaction::Shard& shard) {
   for (auto& action : shard.take_actions()) actions_.emplace_back(partition, std::move(action));
 }
 
-void Transactions::answer(runtime::Token token, const transaction::Answer& answer) {
-  if (auto waiting = waiting_.extract(token)) waiting.mapped()(answer);
+void Transactions::respond(runtime::Token token, const transaction::Outcome& outcome) {
+  if (auto waiting = waiting_.extract(token)) waiting.mapped()(outcome);
 }
 
 bool Transactions::perform_actions() {
@@ -75,12 +75,12 @@ bool Transactions::perform_actions() {
     if (auto* records = std::get_if<runtime::Append>(&action)) {
       append({std::move(*records), partition});
     } else if (const auto* reply = std::get_if<transaction::Reply>(&action)) {
-      answer(reply->token, reply->answer);
+      respond(reply->token, reply->outcome);
     } else if (auto* markers = std::get_if<transaction::SendMarkers>(&action)) {
       markers_.send(partition, loads_[partition], std::move(*markers));
     } else if (auto* needs = std::get_if<transaction::NeedsProducerId>(&action)) {
       next_producer_id_([this, request = std::move(needs->request)](const Result<int64_t>& id) mutable {
-        if (!id) return answer(request.token, {id.error().code});
+        if (!id) return respond(request.token, {id.error().code});
         request.unused_producer_id = *id;
         ask(std::move(request));
       });

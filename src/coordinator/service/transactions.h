@@ -15,7 +15,7 @@ namespace castellan::coordinator {
 
 class Transactions : public Runtime {
  public:
-  using Reply = std::function<void(const transaction::Answer& answer)>;
+  using Reply = std::function<void(const transaction::Outcome& outcome)>;
   // Calls back, now or later, with an id that nobody has had.
   using NextProducerId = std::function<void(std::function<void(Result<int64_t>)>)>;
 
@@ -30,7 +30,7 @@ class Transactions : public Runtime {
   void ask(transaction::Request request);
   void step(int32_t partition, transaction::Input input);
   void collect(int32_t partition, transaction::Shard& shard);
-  void answer(runtime::Token token, const transaction::Answer& answer);
+  void respond(runtime::Token token, const transaction::Outcome& outcome);
   void on_event(runtime::Event event) override;
   runtime::Loadable* loading_shard(int32_t partition) override { return shards_.loading(partition); }
   MonotonicTime next_deadline() const override { return shards_.next_deadline(); }

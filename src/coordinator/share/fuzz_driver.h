@@ -124,7 +124,7 @@ class FuzzDriver final : public runtime::FuzzDriver {
   void collect(StateShard& shard) {
     for (auto& action : shard.take_actions()) {
       if (auto* append = std::get_if<runtime::Append>(&action)) on_append(std::move(*append));
-      auto* response = std::get_if<StateShard::Answer>(&action);
+      auto* response = std::get_if<StateShard::Response>(&action);
       if (!response) continue;
       on_response(response->token);
       if (response->token == own_call_) on_own_response(std::move(response->state));

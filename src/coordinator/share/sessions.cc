@@ -17,9 +17,9 @@ std::vector<TopicIdPartition> Session::in_turn() const {
 
 Result<SessionPtr> Sessions::open(const std::string& group, const std::string& member, uint64_t connection) {
   if (const auto earlier = resume(group, member, closing_epoch)) end(*earlier);
-  if (by_member_.size() >= most_) {
+  if (by_member_.size() >= max_sessions_) {
     return fail(ErrorCode::SHARE_SESSION_LIMIT_REACHED,
-                "The broker has {} share sessions, which is its group.share.max.share.sessions.", most_);
+                "The broker has {} share sessions, which is its group.share.max.share.sessions.", max_sessions_);
   }
   auto session = std::make_shared<Session>(Session{.group = group, .member = member, .connection = connection});
   by_member_[{group, member}] = session;

@@ -27,7 +27,7 @@ struct Session {
   uint64_t connection = 0;
   int32_t next_epoch = 1;
   bool ended = false;
-  // True: the next answer names it even without records, since it is new or has had an error.
+  // True: the next response names it even without records, since it is new or has had an error.
   std::map<TopicIdPartition, bool> partitions;
   TopicIdPartition served_last;
 
@@ -38,7 +38,7 @@ using SessionPtr = std::shared_ptr<Session>;
 
 class Sessions {
  public:
-  explicit Sessions(size_t most) : most_(most) {}
+  explicit Sessions(size_t max_sessions) : max_sessions_(max_sessions) {}
 
   // Takes the place of the member's earlier one. SHARE_SESSION_LIMIT_REACHED.
   Result<SessionPtr> open(const std::string& group, const std::string& member, uint64_t connection);
@@ -53,7 +53,7 @@ class Sessions {
   std::vector<SessionPtr> all() const;
 
  private:
-  size_t most_;
+  size_t max_sessions_;
   std::map<std::pair<std::string, std::string>, SessionPtr> by_member_;
   std::map<uint64_t, std::vector<SessionPtr>> by_connection_;
 };

@@ -9,7 +9,7 @@
 //
 // All before the start offset is done with, all from the end offset on was never delivered. The window between them is
 // covered by runs of offsets that are alike. Acquiring is in memory only; every other step takes effect when the share
-// coordinator has it. One write is under way at a time, and what comes meanwhile makes the next:
+// coordinator has it. One write is in flight at a time, and what comes meanwhile makes the next:
 //
 //   TRY(const bool waits, partition.acknowledge(now, member, acknowledgements));
 //   if (auto state = partition.take_write()) ...            // and later: partition.on_written(succeeded)
@@ -49,7 +49,7 @@ struct Demand {
   std::string member;
   int64_t records_max = 0;
   int64_t batch_size = 0;     // an acquired range of so many records ends with its batch of the log
-  bool record_limit = false;  // records_max holds even where it cuts a batch (KIP-1206)
+  bool record_limit = false;  // records_max holds even where it splits a batch (KIP-1206)
 };
 
 class SharePartition {
@@ -109,7 +109,7 @@ class SharePartition {
   using Runs = std::map<int64_t, Run>;  // by first offset
 
   int64_t room() const { return settings_.locks_max - in_flight(); }
-  // The runs that have some of these offsets; and those that have no others, once they are cut there.
+  // The runs that have some of these offsets; and those that have no others, once they are split at the boundaries.
   std::ranges::subrange<Runs::const_iterator> touching(int64_t first_offset, int64_t last_offset) const;
   std::ranges::subrange<Runs::iterator> cut(int64_t first_offset, int64_t last_offset);
   void extend_to(int64_t end_offset);

@@ -18,7 +18,7 @@ namespace {
 class Choice {
  public:
   Choice(const Demand& demand, int64_t allowance, int64_t delivery_limit)
-      : demand_(demand), delivery_limit_(delivery_limit), most_(demand.record_limit ? allowance : INT64_MAX) {}
+      : demand_(demand), delivery_limit_(delivery_limit), max_count_(demand.record_limit ? allowance : INT64_MAX) {}
 
   void offer(Acquired range, int64_t first_delivery_size) {
     const int64_t halvings = range.delivery_count - std::max<int64_t>(2, (delivery_limit_ + 1) / 2);
@@ -26,12 +26,12 @@ class Choice {
     if (ranges_.empty() && halvings > 0) {
       suspect_ = true;
       const bool is_last = range.delivery_count >= delivery_limit_;
-      most_ = std::min(most_, is_last ? 1 : std::max<int64_t>(1, first_delivery_size >> halvings));
+      max_count_ = std::min(max_count_, is_last ? 1 : std::max<int64_t>(1, first_delivery_size >> halvings));
     } else if (!is_alike && (suspect_ || halvings > 0)) {
-      most_ = count_;
+      max_count_ = count_;
     }
     if (is_closed()) return;
-    range.last_offset = range.first_offset + std::min(range.size(), most_ - count_) - 1;
+    range.last_offset = range.first_offset + std::min(range.size(), max_count_ - count_) - 1;
     count_ += range.size();
     if (is_alike && ranges_.back().last_offset + 1 == range.first_offset &&
         (demand_.record_limit || ranges_.back().size() < demand_.batch_size)) {
@@ -41,14 +41,14 @@ class Choice {
     }
   }
 
-  bool is_closed() const { return count_ >= most_; }
+  bool is_closed() const { return count_ >= max_count_; }
   int64_t count() const { return count_; }
   const std::vector<Acquired>& ranges() const { return ranges_; }
 
  private:
   const Demand& demand_;
   int64_t delivery_limit_;
-  int64_t most_;
+  int64_t max_count_;
   int64_t count_ = 0;
   bool suspect_ = false;
   std::vector<Acquired> ranges_;

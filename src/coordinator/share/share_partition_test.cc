@@ -174,7 +174,7 @@ class Storm : World {
     for (int step = 0; step < 500; ++step) {
       const std::string member = std::to_string(prng_.below(3));
       if (prng_.chance(0.5)) take({member, prng_.between(1, 20), prng_.between(0, 9), prng_.chance(0.5)});
-      if (!held_.empty()) answer(held_[held_.size() - 1 - prng_.below(std::min<size_t>(held_.size(), 5))]);
+      if (!held_.empty()) acknowledge_held(held_[held_.size() - 1 - prng_.below(std::min<size_t>(held_.size(), 5))]);
       if (prng_.chance(0.02)) partition.release(member);
       partition.expire(now = now + 1s);
       if (prng_.chance(0.6)) move_write();
@@ -211,7 +211,7 @@ class Storm : World {
     return ranges;
   }
 
-  void answer(std::pair<std::string, Acquired> held) {
+  void acknowledge_held(std::pair<std::string, Acquired> held) {
     auto& [member, range] = held;
     if (prng_.chance(0.3)) range.first_offset = prng_.between(range.first_offset, range.last_offset);
     const auto type = static_cast<Type>(prng_.between(1, 4));

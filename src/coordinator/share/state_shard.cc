@@ -99,7 +99,7 @@ void StateShard::write(Key key, runtime::Record record) {
 }
 
 void StateShard::call(Now now, runtime::Token token, const Call& call) {
-  writes_.add({}, Answer{token, perform(now.wall, call)}, now.monotonic + configuration_.write_timeout);
+  writes_.add({}, Response{token, perform(now.wall, call)}, now.monotonic + configuration_.write_timeout);
   settle(now.monotonic);
 }
 
@@ -168,9 +168,9 @@ void StateShard::resign() {
 void StateShard::settle(MonotonicTime now) {
   while (auto settled = writes_.take_settled(now)) {
     if (settled->error != ErrorCode::NONE) {
-      auto* answer = std::get_if<Answer>(&settled->outcome);
-      if (!answer) continue;
-      answer->state = fail(settled->error, "The share state is not committed: {}.", error_name(settled->error));
+      auto* response = std::get_if<Response>(&settled->outcome);
+      if (!response) continue;
+      response->state = fail(settled->error, "The share state is not committed: {}.", error_name(settled->error));
     }
     actions_.push_back(std::move(settled->outcome));
   }

@@ -5,7 +5,7 @@
 // and for the group coordinator, and fences those that are out of date (doc/internals/protocols/share-groups.md).
 //
 //   shard.call(now, token, {Operation::write, key, state});
-//   for (auto& action : shard.take_actions()) ...           // Append, Answer, Prune
+//   for (auto& action : shard.take_actions()) ...           // Append, Response, Prune
 //
 // A shard of coordinator/runtime/shards.h. Pure; one thread.
 
@@ -29,7 +29,7 @@ class StateShard : public runtime::Loadable {
     std::chrono::milliseconds cold_snapshot_interval{300000};
     std::chrono::milliseconds prune_interval{300000};
   };
-  struct Answer {
+  struct Response {
     runtime::Token token = 0;
     Result<State> state;  // says something for the two reads only
   };
@@ -37,11 +37,11 @@ class StateShard : public runtime::Loadable {
   struct Prune {
     int64_t offset = 0;
   };
-  using Action = std::variant<runtime::Append, Answer, Prune>;
+  using Action = std::variant<runtime::Append, Response, Prune>;
 
   explicit StateShard(const Configuration& configuration) : configuration_(configuration) {}
 
-  // Answered once, when all that the answer rests on is committed.
+  // Gets one response, when all that the response depends on is committed.
   void call(Now now, runtime::Token token, const Call& call);
   void on_topics_deleted(Now now, const std::set<TopicId>& topics);
   std::vector<Action> take_actions();

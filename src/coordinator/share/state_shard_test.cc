@@ -53,7 +53,7 @@ struct ShareState : testing::Test {
   void perform() {
     for (auto actions = shard.take_actions(); !actions.empty(); actions = shard.take_actions()) {
       for (const auto& action : actions) {
-        if (const auto* given = std::get_if<StateShard::Answer>(&action)) answer = given->state;
+        if (const auto* given = std::get_if<StateShard::Response>(&action)) result = given->state;
         if (const auto* prune = std::get_if<StateShard::Prune>(&action)) log_start = prune->offset;
         const auto* append = std::get_if<runtime::Append>(&action);
         if (!append) continue;
@@ -64,12 +64,12 @@ struct ShareState : testing::Test {
       }
     }
   }
-  // OPERATION_NOT_ATTEMPTED: no answer yet.
+  // OPERATION_NOT_ATTEMPTED: no response yet.
   ErrorCode call(Operation operation, const State& state = {}, const Key& of = key) {
-    answer = fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "");
+    result = fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "");
     shard.call(now, 1, {operation, of, state});
     perform();
-    return answer ? ErrorCode::NONE : answer.error().code;
+    return result ? ErrorCode::NONE : result.error().code;
   }
   void pass(std::chrono::milliseconds time) {
     now = {now.monotonic + time, now.wall + time};
@@ -84,7 +84,7 @@ struct ShareState : testing::Test {
   int64_t log_start = 0;
   bool appends = true;
   bool commits = true;
-  Result<State> answer;
+  Result<State> result;
 };
 
 TEST_F(ShareState, RefusesWhatCannotBeAndWhoIsOutOfDate) {
@@ -109,18 +109,18 @@ TEST_F(ShareState, ALateWriteTakesNothingBack) {
   call(Operation::write, later);
   call(Operation::write, {.start_offset = 5, .delivery_complete_count = 4, .state_batches = {{11, 12, available, 1}}});
   call(Operation::read);
-  EXPECT_EQ(answer, later);
+  EXPECT_EQ(result, later);
 }
 
 TEST_F(ShareState, NobodyHearsOfWhatIsNotCommitted) {
   commits = false;
   EXPECT_EQ(call(Operation::initialize), ErrorCode::OPERATION_NOT_ATTEMPTED);
   pass(5s);
-  EXPECT_EQ(answer.error().code, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+  EXPECT_EQ(result.error().code, ErrorCode::COORDINATOR_NOT_AVAILABLE);
   EXPECT_EQ(call(Operation::read_summary), ErrorCode::OPERATION_NOT_ATTEMPTED);
   shard.resign();
   perform();
-  EXPECT_EQ(answer.error().code, ErrorCode::NOT_COORDINATOR);
+  EXPECT_EQ(result.error().code, ErrorCode::NOT_COORDINATOR);
 }
 
 TEST_F(ShareState, IdleStateIsWrittenOnceMoreAndGoesWithItsTopic) {

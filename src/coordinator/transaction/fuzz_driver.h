@@ -84,7 +84,7 @@ class FuzzDriver final : public runtime::FuzzDriver {
         on_append(std::move(*append));
       } else if (const auto* reply = std::get_if<Reply>(&action)) {
         on_response(reply->token);
-        if (reply->answer.producer.id >= 0) producers_[senders_.at(reply->token)] = reply->answer.producer;
+        if (reply->outcome.producer.id >= 0) producers_[senders_.at(reply->token)] = reply->outcome.producer;
       } else if (const auto* markers = std::get_if<SendMarkers>(&action)) {
         for (const TopicPartition& partition : markers->partitions) markers_.push_back({markers->id, {partition}});
       } else if (auto* needs = std::get_if<NeedsProducerId>(&action)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What operators see of transactions (KIP-664): the committed state. Pure functions; errors are in the answers.
+// What operators see of transactions (KIP-664): the committed state. Pure functions; errors are in the responses.
 
 #pragma once
 

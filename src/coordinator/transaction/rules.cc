@@ -11,7 +11,7 @@ namespace castellan::transaction {
 
 namespace {
 
-Decision refuse(ErrorCode error) { return {.answer = {error}}; }
+Decision refuse(ErrorCode error) { return {.outcome = {error}}; }
 
 Transaction moved_to(State state, Transaction transaction, WallTime now) {
   transaction.state = state;
@@ -51,7 +51,7 @@ Decision fence(const Transaction& known, const Circumstances& given) {
     bump(decision.next->producer);
     decision.next->last_epoch = -1;
   }
-  decision.answer = {ErrorCode::CONCURRENT_TRANSACTIONS};
+  decision.outcome = {ErrorCode::CONCURRENT_TRANSACTIONS};
   return decision;
 }
 
@@ -107,7 +107,7 @@ Decision decide_on(const Transaction& known, const Verify& verify, const Circums
   if (const auto error = check_may_write(known, verify.producer); error != ErrorCode::NONE) return refuse(error);
   Decision decision;
   for (const auto& partition : verify.partitions)
-    if (!known.partitions.contains(partition)) decision.answer.missing.insert(partition);
+    if (!known.partitions.contains(partition)) decision.outcome.missing.insert(partition);
   return decision;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The life of a transaction: (what is known of its id, a command) -> what becomes of it, and the answer.
+// The life of a transaction: (what is known of its id, a command) -> what becomes of it, and the outcome.
 //
 //   Empty, Complete* --Add--> Ongoing --End, or fenced by Init or TimeOut--> Prepare* --all markers--> Complete*
 //
@@ -39,7 +39,7 @@ struct End {
 struct TimeOut {};
 using Command = std::variant<Init, Add, Verify, End, TimeOut>;
 
-struct Answer {
+struct Outcome {
   ErrorCode error = ErrorCode::NONE;
   Producer producer;        // to go on with: after Init, and after End from version 2 on
   TopicPartitions missing;  // of Verify
@@ -52,7 +52,7 @@ struct Circumstances {
 };
 
 struct Decision {
-  Answer answer;
+  Outcome outcome;
   std::optional<Transaction> next;  // none: it stays as it is
   bool needs_producer_id = false;   // nothing is decided: ask again with an unused one
 };

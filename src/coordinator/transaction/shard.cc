@@ -70,14 +70,14 @@ void Shard::serve(Request& request, bool may_wait) {
     write({request.id, std::move(decision.next)});
     if (prepared && planted(Fault::markers_before_commit)) send_markers(request.id);
     else if (prepared) writes_.add({}, Prepared{request.id});
-  } else if (may_wait && decision.answer.error == ErrorCode::CONCURRENT_TRANSACTIONS &&
+  } else if (may_wait && decision.outcome.error == ErrorCode::CONCURRENT_TRANSACTIONS &&
              !std::holds_alternative<Verify>(request.command)) {
     auto& waiting = waiting_[request.id];
     if (waiting.empty()) timers_.schedule({Timer::WAITING, request.id}, now_.monotonic + retry_interval);
     return waiting.push_back(std::move(request));
   }
   if (request.token == no_token) return;
-  Reply reply{request.token, std::move(decision.answer)};
+  Reply reply{request.token, std::move(decision.outcome)};
   if ((planted(Fault::end_answered_early) && std::holds_alternative<End>(request.command)) ||
       (planted(Fault::add_answered_early) && std::holds_alternative<Add>(request.command))) {
     actions_.emplace_back(std::move(reply));
@@ -125,7 +125,7 @@ void Shard::on(const runtime::Appended& appended) {
 void Shard::settle() {
   while (auto settled = writes_.take_settled(now_.monotonic)) {
     if (auto* reply = std::get_if<Reply>(&settled->outcome)) {
-      if (settled->error != ErrorCode::NONE) reply->answer = {settled->error};
+      if (settled->error != ErrorCode::NONE) reply->outcome = {settled->error};
       actions_.emplace_back(std::move(*reply));
     } else if (settled->error == ErrorCode::NONE) {
       send_markers(std::get<Prepared>(settled->outcome).id);

@@ -2,12 +2,12 @@
 // Castellan authors
 
 // The transaction coordinator of one partition of __transaction_state: a state machine on the runtime. Commands,
-// written markers, ticks and what became of the log go in; records, answers and markers to send come out, in order.
+// written markers, ticks and what became of the log go in; records, responses and markers to send come out, in order.
 //
 // Markers leave when the record that decides is committed. A producer's next transaction, which comes while they are
-// under way, waits here for a moment: it would only be told to come again, and clients pause before they do.
+// in progress, waits here for a moment: it would only be told to come again, and clients pause before they do.
 //
-// Pure; one thread. Errors go to the client in the answer.
+// Pure; one thread. Errors go to the client in the response.
 
 #pragma once
 
@@ -28,7 +28,7 @@ struct Configuration {
   std::chrono::milliseconds commit_timeout{30'000};
 };
 
-// Nobody waits for the answer.
+// Nobody waits for the response.
 inline constexpr runtime::Token no_token = 0;
 
 struct Request {
@@ -46,7 +46,7 @@ using Input = std::variant<Request, MarkersWritten, runtime::Appended, runtime::
 
 struct Reply {
   runtime::Token token = no_token;
-  Answer answer;
+  Outcome outcome;
 };
 // Until each is written, or this shard is gone.
 struct SendMarkers {
@@ -92,7 +92,7 @@ class Shard : public runtime::Loadable {
   struct Prepared {
     std::string id;
   };
-  using Outcome = std::variant<Reply, Prepared>;
+  using Completion = std::variant<Reply, Prepared>;
   enum class Timer : uint8_t { TIMEOUTS, EXPIRY, WAITING, COMPLETION };
 
   void on(Request& request) { serve(request, true); }
@@ -104,7 +104,7 @@ class Shard : public runtime::Loadable {
   Transaction* find(const std::string& id);
   void serve(Request& request, bool may_wait);
   void serve_waiting(const std::string& id);
-  // What was there before.
+  // The previous state.
   Entry put(Entry entry);
   void write(Entry entry);
   void settle();
@@ -119,7 +119,7 @@ class Shard : public runtime::Loadable {
   Now now_;
   std::map<std::string, Transaction> transactions_;
   std::map<std::string, std::vector<Request>> waiting_;  // for the markers of the transaction before
-  runtime::Writes<Entry, Outcome> writes_;
+  runtime::Writes<Entry, Completion> writes_;
   mutable runtime::ChangeIndex<std::string, Entry> uncommitted_;
   runtime::Timers<std::pair<Timer, std::string>> timers_;
   std::vector<Action> actions_;

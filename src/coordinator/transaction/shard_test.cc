@@ -33,7 +33,7 @@ struct Transactions : testing::Test {
   }
   void perform() {
     for (Action& action : shard->take_actions()) {
-      if (auto* reply = std::get_if<Reply>(&action)) answer = reply->answer;
+      if (auto* reply = std::get_if<Reply>(&action)) outcome = reply->outcome;
       if (auto* sent = std::get_if<SendMarkers>(&action)) markers.push_back(*sent);
       if (auto* append = std::get_if<runtime::Append>(&action)) write(*append);
       if (auto* needs = std::get_if<NeedsProducerId>(&action)) {
@@ -51,13 +51,13 @@ struct Transactions : testing::Test {
   }
   // None while it waits.
   std::optional<ErrorCode> ask(Command command) {
-    answer.reset();
+    outcome.reset();
     step(Request{1, "id", std::move(command)});
-    return answer ? std::optional(answer->error) : std::nullopt;
+    return outcome ? std::optional(outcome->error) : std::nullopt;
   }
   Producer open(int32_t timeout_ms = 5000) {
     EXPECT_EQ(ask(Init{timeout_ms}), NONE);
-    const Producer producer = answer->producer;
+    const Producer producer = outcome->producer;
     EXPECT_EQ(ask(Add{producer, both}), NONE);
     return producer;
   }
@@ -73,7 +73,7 @@ struct Transactions : testing::Test {
   std::optional<Shard> shard;
   std::vector<runtime::Record> log;
   std::vector<SendMarkers> markers;
-  std::optional<Answer> answer;
+  std::optional<Outcome> outcome;
   bool appends = true;
   bool commits = true;
   int32_t epoch = 0;
@@ -85,7 +85,7 @@ TEST_F(Transactions, NothingLeavesBeforeTheDecisionIsCommittedHoweverLongThatTak
   commits = false;
   EXPECT_EQ(ask(End{producer, true, 2}), std::nullopt);
   pass(1min);
-  EXPECT_EQ(answer.value().error, COORDINATOR_NOT_AVAILABLE);
+  EXPECT_EQ(outcome.value().error, COORDINATOR_NOT_AVAILABLE);
   EXPECT_TRUE(markers.empty());
   EXPECT_EQ(state(), State::ONGOING);
   step(runtime::CommittedUpTo{std::ssize(log)});
@@ -94,16 +94,16 @@ TEST_F(Transactions, NothingLeavesBeforeTheDecisionIsCommittedHoweverLongThatTak
 
 TEST_F(Transactions, TheNextOneWaitsForTheMarkersButNotForLong) {
   ask(End{open(), true, 2});
-  const Producer next = answer->producer;
+  const Producer next = outcome->producer;
   EXPECT_EQ(ask(Verify{next, both}), CONCURRENT_TRANSACTIONS);
   EXPECT_EQ(ask(Add{next, both}), std::nullopt);
   pass(Shard::retry_interval);
-  EXPECT_EQ(answer.value().error, CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(outcome.value().error, CONCURRENT_TRANSACTIONS);
   ask(Add{next, both});
   step(MarkersWritten{"id", {{"t", 0}}});
-  EXPECT_FALSE(answer);
+  EXPECT_FALSE(outcome);
   step(MarkersWritten{"id", {{"t", 1}}});
-  EXPECT_EQ(answer.value().error, NONE);
+  EXPECT_EQ(outcome.value().error, NONE);
 }
 
 TEST_F(Transactions, ANewCoordinatorSendsTheMarkersAgainInItsOwnEpoch) {
@@ -111,7 +111,7 @@ TEST_F(Transactions, ANewCoordinatorSendsTheMarkersAgainInItsOwnEpoch) {
   ask(Init{1000});
   shard->resign();
   perform();
-  EXPECT_EQ(answer.value().error, NOT_COORDINATOR);
+  EXPECT_EQ(outcome.value().error, NOT_COORDINATOR);
   reload();
   EXPECT_EQ(markers.at(1).partitions, both);
   EXPECT_EQ(markers[1].marker.coordinator_epoch, 2);
@@ -166,12 +166,12 @@ TEST_F(Transactions, ABumpMayBeRepeatedByWhoAskedForIt) {
   EXPECT_EQ(ask(Init{1000}), CONCURRENT_TRANSACTIONS);
   write_markers();
   ask(Init{1000});
-  const Producer second = answer->producer;
+  const Producer second = outcome->producer;
   EXPECT_EQ(ask(Init{1000, first}), PRODUCER_FENCED);
   EXPECT_EQ(ask(Init{1000, Producer{7, second.epoch}}), PRODUCER_FENCED);
   for (int i = 0; i < 2; ++i) {
     EXPECT_EQ(ask(Init{1000, second}), NONE);
-    EXPECT_EQ(answer->producer.epoch, second.epoch + 1);
+    EXPECT_EQ(outcome->producer.epoch, second.epoch + 1);
   }
 }
 
@@ -180,13 +180,13 @@ TEST_F(Transactions, TheLastEpochEndsWithANewProducerIdAlsoOverAChangeOfCoordina
   begin_with({.producer = last, .timeout_ms = 1000});
   ask(Add{last, both, 2});
   ask(End{last, true, 2});
-  EXPECT_EQ(answer->producer, next);
+  EXPECT_EQ(outcome->producer, next);
   EXPECT_EQ(markers.at(0).producer, (Producer{7, INT16_MAX}));
   EXPECT_EQ(ask(Verify{next, both}), CONCURRENT_TRANSACTIONS);
   reload();
   write_markers();
   EXPECT_EQ(ask(End{last, true, 2}), NONE);
-  EXPECT_EQ(answer->producer, next);
+  EXPECT_EQ(outcome->producer, next);
   EXPECT_EQ(ask(Add{last, both}), INVALID_PRODUCER_ID_MAPPING);
   EXPECT_EQ(ask(Add{next, both}), NONE);
 }
@@ -199,7 +199,7 @@ TEST_F(Transactions, AProducerInItsLastEpochGoesOnAfterABumpAndAfterATimeout) {
     pass(1min);
     write_markers();
     EXPECT_EQ(ask(Init{1000, last}), NONE);
-    EXPECT_EQ(answer->producer, (Producer{next_id - 1, 0}));
+    EXPECT_EQ(outcome->producer, (Producer{next_id - 1, 0}));
   }
 }
 
@@ -219,7 +219,7 @@ TEST(TransactionRules, EndByStateEpochAndVersion) {
       for (const int16_t epoch : {4, 5, 6})
         for (const bool commit : {true, false}) {
           const Decision decision = decide(&known, End{{7, epoch}, commit, version}, {});
-          found += decision.next ? '+' : letters.at(decision.answer.error);
+          found += decision.next ? '+' : letters.at(decision.outcome.error);
         }
     EXPECT_EQ(found, old_protocol + new_protocol) << name_of(state);
   }

@@ -62,7 +62,7 @@ struct Resource {
   static constexpr Resource transactional_id(std::string_view id) { return {AclResourceType::TRANSACTIONAL_ID, id}; }
 };
 
-// Those that mean something for topics, for groups, for the cluster: answers tell of no others.
+// Those that mean something for topics, for groups, for the cluster: responses report no others.
 Operations operations_of(AclResourceType type);
 // What a client is told who lacks a right on a resource of this type.
 Error authorization_failure(AclResourceType type);

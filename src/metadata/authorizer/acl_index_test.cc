@@ -35,7 +35,7 @@ void expect_as_a_scan(const AclIndex& index, const std::string& principal, const
   ASSERT_EQ(index.covers(Resource::topic(name)), covered) << name;
 }
 
-TEST(AclIndex, AnswersAsAScanAfterAnyChangesAndLeavesEarlierOnesAlone) {
+TEST(AclIndex, MatchesAScanAfterAnyChangesAndLeavesEarlierOnesAlone) {
   const std::array principals{"User:a", "User:ab", "User:*"};
   const std::array hosts{"*", "0:0:0:0:0:0:0:1", "::2"};
   Prng prng(1);

@@ -35,7 +35,7 @@ class QuotaMeter {
   double per_second(MonotonicTime now);
   // After so long the rate is at the limit again; zero when it is not beyond.
   Duration delay(MonotonicTime now);
-  // Adds `amount` unless that goes beyond the limit: then it answers the delay. More than burst() never fits, and is
+  // Adds `amount` unless that goes beyond the limit: then it returns the delay. More than burst() never fits, and is
   // taken when it has been waited for.
   Duration try_add(MonotonicTime now, double amount);
   // So much may come at once after a pause.

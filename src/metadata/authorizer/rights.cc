@@ -20,11 +20,11 @@ std::string for_audit(std::string_view text) {
 
 }  // namespace
 
-Operations RecentAnswers::find(const Authorizer& authorizer, std::string_view principal, std::string_view host,
-                               Resource resource, uint64_t connection) {
+Operations RecentDecisions::find(const Authorizer& authorizer, std::string_view principal, std::string_view host,
+                                 Resource resource, uint64_t connection) {
   constexpr size_t slots = 4096, max_bytes = 512;
-  if (answers_.empty()) answers_.resize(slots);
-  Answer& known = answers_[(std::hash<std::string_view>{}(resource.name) + connection) % slots];
+  if (decisions_.empty()) decisions_.resize(slots);
+  Entry& known = decisions_[(std::hash<std::string_view>{}(resource.name) + connection) % slots];
   if (known.generation == authorizer.generation() && known.connection == connection && known.type == resource.type &&
       known.name == resource.name)
     return known.allowed;

@@ -25,20 +25,20 @@ using AuthorizerPtr = std::shared_ptr<const Authorizer>;
 
 // Producers and consumers ask the same with every request. For one thread, and the successors of one authorizer.
 // `connection` stands for the principal and the host: no two have one number, and a new login keeps its principal.
-class RecentAnswers {
+class RecentDecisions {
  public:
   Operations find(const Authorizer& authorizer, std::string_view principal, std::string_view host, Resource resource,
                   uint64_t connection);
 
  private:
-  struct Answer {
+  struct Entry {
     uint64_t generation = UINT64_MAX;
     uint64_t connection = 0;
     AclResourceType type = AclResourceType::UNKNOWN;
     Operations allowed = 0;
     std::string name;
   };
-  std::vector<Answer> answers_;
+  std::vector<Entry> decisions_;
 };
 
 class Rights {
@@ -47,7 +47,7 @@ class Rights {
   Rights() = default;
   // Everything too without an authorizer, and for the empty principal: this node itself. A client's is never empty.
   Rights(const Authorizer* authorizer, std::string_view principal, std::string_view host,
-         RecentAnswers* recent = nullptr, uint64_t connection = 0)
+         RecentDecisions* recent = nullptr, uint64_t connection = 0)
       : authorizer_(principal.empty() ? nullptr : authorizer),
         principal_(principal),
         host_(host),
@@ -82,7 +82,7 @@ class Rights {
   bool allow_creating(std::string_view topic) const {
     return has(AclOperation::CREATE) || allow(AclOperation::CREATE, Resource::topic(topic));
   }
-  // As answers tell them (KIP-430); of the cluster none without the right to describe it.
+  // As responses report them (KIP-430); of the cluster none without the right to describe it.
   Operations authorized_operations(Resource resource) const;
 
  private:
@@ -95,7 +95,7 @@ class Rights {
   std::string_view principal_;
   std::string_view host_;
   std::string_view api_;
-  RecentAnswers* recent_ = nullptr;
+  RecentDecisions* recent_ = nullptr;
   uint64_t connection_ = 0;
 };
 

@@ -3,7 +3,7 @@
 
 // The rules of ACLs by principal, resource type and name: a hash table whose copies share what neither has changed.
 //
-// A change copies one of its shards. A key that is not there, as most that are asked for, costs one line of memory; a
+// A change copies one of its shards. A key that is absent, as most that are asked for, costs one line of memory; a
 // tree costs several for each of its levels.
 //
 // Copies may be read by any thread. One may be changed only while the table that it was copied from is alive. Pure.
@@ -55,7 +55,7 @@ class RuleTable {
   };
 
   const Entry* find(const Scope& scope, std::string_view name) const;
-  // Made when it is not there. Good until it is erased.
+  // Created if it is absent. Valid until it is erased.
   Entry& to_change(const Scope& scope, std::string_view name);
   // One that to_change() has given.
   void erase(const Scope& scope, std::string_view name);

@@ -36,8 +36,9 @@ std::pair<std::string, std::string> split_principal(std::string_view principal) 
           std::string(colon == std::string_view::npos ? "" : principal.substr(colon + 1))};
 }
 
-wire::CreateDelegationTokenResponse answer_without_token(const wire::CreateDelegationTokenRequest& request,
-                                                         int16_t version, std::string_view requester, ErrorCode error) {
+wire::CreateDelegationTokenResponse response_without_token(const wire::CreateDelegationTokenRequest& request,
+                                                           int16_t version, std::string_view requester,
+                                                           ErrorCode error) {
   wire::CreateDelegationTokenResponse response;
   response.error_code = static_cast<int16_t>(error);
   std::tie(response.principal_type, response.principal_name) = split_principal(requester);

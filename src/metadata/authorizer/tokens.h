@@ -29,9 +29,10 @@ bool may_ask_for_tokens(config::SecurityProtocol protocol, std::string_view prin
 
 // "User:alice" as type and name.
 std::pair<std::string, std::string> split_principal(std::string_view principal);
-// An answer that has no token (yet), but names its owner and requester.
-wire::CreateDelegationTokenResponse answer_without_token(const wire::CreateDelegationTokenRequest& request,
-                                                         int16_t version, std::string_view requester, ErrorCode error);
+// A response that has no token (yet), but names its owner and requester.
+wire::CreateDelegationTokenResponse response_without_token(const wire::CreateDelegationTokenRequest& request,
+                                                           int16_t version, std::string_view requester,
+                                                           ErrorCode error);
 // Of RenewDelegationToken and ExpireDelegationToken.
 template <class Response>
 Response token_change_not_allowed() {

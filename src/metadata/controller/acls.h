@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// CreateAcls and DeleteAcls (KIP-140, KIP-801). Each ACL and each filter has an answer of its own.
+// CreateAcls and DeleteAcls (KIP-140, KIP-801). Each ACL and each filter has its own result.
 
 #pragma once
 
@@ -14,7 +14,7 @@ struct DeleteAclsRequest;
 
 namespace castellan::controller {
 
-// One that is there already is a success, and writes nothing.
+// One that already exists is a success, and writes nothing.
 ControllerResult create_acls(const Context& context, const wire::CreateAclsRequest& request);
 // Deletes nothing when the filters match more than one batch takes.
 ControllerResult delete_acls(const Context& context, const wire::DeleteAclsRequest& request);

@@ -21,7 +21,7 @@ constexpr Duration refusal_pause = milliseconds(50);
 constexpr Duration round_pause = milliseconds(5);  // doubled after each
 constexpr Duration round_pause_after_claim = milliseconds(100);
 constexpr Duration round_pause_max = milliseconds(500);
-// Under way at a time: each takes a descriptor.
+// Attempts in flight at a time: each takes a descriptor.
 constexpr size_t attempts_max = 100;
 
 }  // namespace
@@ -105,7 +105,7 @@ std::vector<BrokerWatch::Attempt> BrokerWatch::take_attempts(MonotonicTime now) 
   return attempts;
 }
 
-void BrokerWatch::tried(uint64_t number, Answer answer, MonotonicTime now, const std::string& where) {
+void BrokerWatch::tried(uint64_t number, Outcome outcome, MonotonicTime now, const std::string& where) {
   const auto attempt = attempts_.extract(number);
   const auto found = attempt ? brokers_.find(attempt.mapped()) : brokers_.end();
   if (found == brokers_.end()) return;
@@ -114,14 +114,14 @@ void BrokerWatch::tried(uint64_t number, Answer answer, MonotonicTime now, const
   if (address == broker.addresses.end()) return;  // of an earlier registration
   address->attempt = 0;
   if (!address->accepts) {
-    address->accepts = answer == Answer::ACCEPTED;
+    address->accepts = outcome == Outcome::ACCEPTED;
     if (address->accepts && !where.empty()) address->host = where;
     --address->tries_left;
     address->next = now + address->pause;
     address->pause *= 2;
     return;
   }
-  address->refused = answer == Answer::REFUSED;
+  address->refused = outcome == Outcome::REFUSED;
   if (round_due(broker)) end_round(found->first, broker, now);
 }
 

@@ -20,7 +20,7 @@
 //   BrokerWatch watch(own_id);
 //   watch.follow(image.cluster, now);                      // on every controller, with each new image
 //   for (const auto& attempt : watch.take_attempts(now)) ...   // try to connect, then:
-//   watch.tried(attempt.number, Answer::REFUSED, now);
+//   watch.tried(attempt.number, Outcome::REFUSED, now);
 //   for (const auto& [id, epoch] : watch.take_gone()) ...     // on the active controller: fence it
 //
 // Pure: time is an argument, and connections are somebody else's.
@@ -40,7 +40,7 @@ namespace castellan::controller {
 
 class BrokerWatch {
  public:
-  enum class Answer { ACCEPTED, REFUSED, SILENT };
+  enum class Outcome { ACCEPTED, REFUSED, SILENT };
   struct Attempt {
     uint64_t number = 0;
     std::string host;
@@ -60,11 +60,11 @@ class BrokerWatch {
   // The connection over which its heartbeats came has ended.
   void lost_touch(NodeId id, BrokerEpoch epoch, MonotonicTime now);
 
-  // What is to be tried now; each is answered once by tried().
+  // What is to be tried now; the caller reports each outcome once with tried().
   std::vector<Attempt> take_attempts(MonotonicTime now);
   // `where`: the numeric address that accepted. It is asked from then on: a name may soon stand for another process, or
   // for none.
-  void tried(uint64_t number, Answer answer, MonotonicTime now, const std::string& where = {});
+  void tried(uint64_t number, Outcome outcome, MonotonicTime now, const std::string& where = {});
   std::vector<Whose> take_gone() { return std::exchange(gone_, {}); }
   // When take_attempts has something, at the earliest.
   MonotonicTime next_deadline() const;
@@ -77,7 +77,7 @@ class BrokerWatch {
     int tries_left = 0;    // to find that out
     MonotonicTime next;    // not tried before
     Duration pause{0};
-    uint64_t attempt = 0;  // under way; 0: none
+    uint64_t attempt = 0;  // in flight; 0: none
     bool refused = false;  // in this round
   };
   struct Broker {

@@ -13,7 +13,7 @@ namespace castellan::controller {
 namespace broker_watch_test {
 
 using std::chrono::milliseconds;
-using Answer = BrokerWatch::Answer;
+using Outcome = BrokerWatch::Outcome;
 using Gone = std::vector<BrokerWatch::Whose>;
 
 // Brokers 1 and 2 listen on ports 101, 102 and 201, 202; this process is node 9.
@@ -41,10 +41,10 @@ class BrokerWatchTest : public testing::Test {
     for (;;) {
       for (const auto& attempt : watch.take_attempts(now)) {
         ++attempts;
-        const Answer answer = silent.contains(attempt.port)      ? Answer::SILENT
-                              : listening.contains(attempt.port) ? Answer::ACCEPTED
-                                                                 : Answer::REFUSED;
-        watch.tried(attempt.number, answer, now, "10.0.0.1");
+        const Outcome outcome = silent.contains(attempt.port)      ? Outcome::SILENT
+                                : listening.contains(attempt.port) ? Outcome::ACCEPTED
+                                                                   : Outcome::REFUSED;
+        watch.tried(attempt.number, outcome, now, "10.0.0.1");
       }
       std::ranges::copy(watch.take_gone(), std::back_inserter(gone));
       const MonotonicTime next = watch.next_deadline();
@@ -138,7 +138,7 @@ TEST_F(BrokerWatchTest, a_heartbeat_ends_the_suspicion) {
   EXPECT_EQ(run(milliseconds(60)), first_gone) << "one of an earlier registration does not";
 }
 
-TEST_F(BrokerWatchTest, a_new_registration_begins_anew) {
+TEST_F(BrokerWatchTest, a_new_registration_starts_again) {
   watch.claim(now);
   listening.clear();
   run(milliseconds(0));
@@ -161,8 +161,8 @@ TEST_F(BrokerWatchTest, no_more_than_a_hundred_connections_are_made_at_a_time) {
   EXPECT_LE(first.size(), 101u);
   EXPECT_TRUE(watch.take_attempts(now).empty());
   EXPECT_EQ(watch.next_deadline(), MonotonicTime::never());
-  watch.tried(first[0].number, Answer::ACCEPTED, now);
-  watch.tried(first[1].number, Answer::ACCEPTED, now);
+  watch.tried(first[0].number, Outcome::ACCEPTED, now);
+  watch.tried(first[1].number, Outcome::ACCEPTED, now);
   EXPECT_FALSE(watch.take_attempts(now).empty());
 }
 

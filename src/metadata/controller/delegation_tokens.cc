@@ -80,7 +80,7 @@ const std::string* TokenIndex::find(const Image& image, std::string_view secret,
 ControllerResult create_delegation_token(const Context& context, const wire::CreateDelegationTokenRequest& request,
                                          int16_t version) {
   const auto answer = [&](ErrorCode error) {
-    return security::answer_without_token(request, version, context.principal, error);
+    return security::response_without_token(request, version, context.principal, error);
   };
   const auto refuse = [&](ErrorCode error) { return ControllerResult{.reply = Reply::of(answer(error))}; };
   if (context.by_token) return refuse(ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);

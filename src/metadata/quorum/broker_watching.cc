@@ -29,13 +29,13 @@ void MetadataLoop::watch_brokers() {
     surroundings_.connector->try_to_connect(
         {attempt.host, attempt.port}, connect_timeout,
         [this, number = attempt.number](const Result<io::Endpoint>& where) {
-          using enum controller::BrokerWatch::Answer;
-          const auto answer = where                                                   ? ACCEPTED
-                              : where.error().code == ErrorCode::BROKER_NOT_AVAILABLE ? REFUSED
-                                                                                      : SILENT;
-          surroundings_.metadata.post([this, number, answer, host = where ? where->host : std::string()] {
+          using enum controller::BrokerWatch::Outcome;
+          const auto outcome = where                                                   ? ACCEPTED
+                               : where.error().code == ErrorCode::BROKER_NOT_AVAILABLE ? REFUSED
+                                                                                       : SILENT;
+          surroundings_.metadata.post([this, number, outcome, host = where ? where->host : std::string()] {
             take_contacts();
-            broker_watch_.tried(number, answer, now().monotonic, host);
+            broker_watch_.tried(number, outcome, now().monotonic, host);
             watch_brokers();
             fence_the_gone();
           });

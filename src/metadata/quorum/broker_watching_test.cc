@@ -61,9 +61,9 @@ class BrokerWatching : public testing::Test {
   }
   template <class Response, class Request>
   Response ask(const Request& request, int16_t version) {
-    const auto answer = node.call(Request::info().key, version, *wire::encode_to_bytes(request, version));
-    EXPECT_TRUE(answer) << answer.error().message;
-    return answer ? *wire::decode_exactly<Response>(version, *answer, wire::DecodeMode::LENIENT) : Response{};
+    const auto response = node.call(Request::info().key, version, *wire::encode_to_bytes(request, version));
+    EXPECT_TRUE(response) << response.error().message;
+    return response ? *wire::decode_exactly<Response>(version, *response, wire::DecodeMode::LENIENT) : Response{};
   }
   void heartbeat() {
     wire::BrokerHeartbeatRequest request;

@@ -19,15 +19,15 @@ class OldLeader : public io::Channel {
   explicit OldLeader(World& world) : world_(world) {}
 
   void send(const io::Endpoint&, int16_t key, int16_t version, Bytes body, Duration, Callback done) override {
-    world_.after(std::chrono::milliseconds(1), [answer = answer_to(key, version, body),
-                                                done = std::move(done)]() mutable { done(std::move(answer)); });
+    world_.after(std::chrono::milliseconds(1), [response = response_to(key, version, body),
+                                                done = std::move(done)]() mutable { done(std::move(response)); });
   }
 
   static constexpr int16_t api_versions = 18, fetch = 1, add_voter = 80;
   int asked_to_add = 0;
 
  private:
-  Result<Bytes> answer_to(int16_t key, int16_t version, const Bytes& body) {
+  Result<Bytes> response_to(int16_t key, int16_t version, const Bytes& body) {
     if (key == api_versions) {
       wire::ApiVersionsResponse response;
       for (const auto& [api, last] :

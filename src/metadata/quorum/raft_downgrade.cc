@@ -62,7 +62,7 @@ void RaftLoop::roll_after_downgrade() {
   if (!downgrade_ || downgrade_->waits_for_cleaning) return;
   const int64_t end = downgrade_->end.value;
   if (log_->active_segment_offset() >= end || log_->log_end_offset() < end) return;
-  // A power cut must not leave a hole in a log that votes. Such a log is synced before each append.
+  // A power loss must not leave a hole in a log that votes. Such a log is synced before each append.
   if (core_config_.can_become_voter && log_->recovery_point() < log_->log_end_offset()) return;
   const auto rolled = log_->roll(now().wall);
   if (rolled) return;

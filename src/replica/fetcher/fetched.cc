@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What a follower does with the leader's answers.
+// What a follower does with the leader's responses.
 
 #include <spdlog/spdlog.h>
 
@@ -49,7 +49,7 @@ Partition* Fetcher::still_followed(const TopicIdPartition& id, int32_t leader_ep
              : nullptr;
 }
 
-// The offset alone does not tell: a record may have been cut, and another have come in its place.
+// The offset alone does not tell: a record may have been truncated, and another have come in its place.
 bool Fetcher::ends_as_in(Partition& partition, const partition::FetchPosition& asked) const {
   const auto now = position_of(partition);
   return now.offset == asked.offset && now.last_fetched_epoch == asked.last_fetched_epoch;
@@ -114,7 +114,8 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     const int64_t start = log.log_start_offset();
     TRY_VOID(make_room_for_first_batch(log, data.records.view));
     if (log.log_start_offset() < start) partitions_.after_truncation(partition);
-    // A leader that was told of a later epoch meanwhile may have cut its log: what has that epoch is fetched under it.
+    // A leader that was told of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
+    // under it.
     TRY(const auto result,
         log.append_as_follower(data.records.view, context_.now().wall, partition.leader_epoch() + 1));
     metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));
@@ -202,8 +203,8 @@ void Fetcher::find_place(const TopicIdPartition& id) {
   ask_offset(*partition, LeaderClient::Position::latest, [this, id](Partition& there, int64_t leader_end) {
     log::Log& log = *there.log();
     if (leader_end >= log.log_end_offset()) return begin_at_leaders_start(id);
-    spdlog::warn("{}: the log of leader {} ends at {}, before ours at {}: cut there", there.name(), leader_, leader_end,
-                 log.log_end_offset());
+    spdlog::warn("{}: the log of leader {} ends at {}, before ours at {}: truncated to that offset", there.name(),
+                 leader_, leader_end, log.log_end_offset());
     if (auto done = partitions_.truncate(there, leader_end); !done) partitions_.on_storage_error(there, done.error());
     fetch_again(there);
   });
@@ -224,7 +225,7 @@ void Fetcher::begin_at_leaders_start(const TopicIdPartition& id) {
             partitions_.on_storage_error(there, done.error());
           return fetch_again(there);
         }
-        // The same fetch may get the same answer.
+        // The same fetch may get the same response.
         if (leader_start <= log.log_end_offset())
           return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});
         if (log.is_swapping()) return pause_for(id, *followed(id), partition_pause_first);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Requests to the leader. What becomes of their answers is in fetched.cc.
+// Requests to the leader. What becomes of their responses is in fetched.cc.
 
 #include "replica/fetcher/fetcher.h"
 
@@ -231,7 +231,7 @@ void Fetcher::on_session_response(const Result<Response>& response, const EarlyA
     return on_no_response(response.error());
   }
   const auto error = static_cast<ErrorCode>(response->error_code);
-  if (!session_.on_answer(error, response->session_id)) {
+  if (!session_.on_response(error, response->session_id)) {
     const bool session_only = error == ErrorCode::FETCH_SESSION_ID_NOT_FOUND ||
                               error == ErrorCode::INVALID_FETCH_SESSION_EPOCH ||
                               error == ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
@@ -246,9 +246,9 @@ void Fetcher::on_session_response(const Result<Response>& response, const EarlyA
 }
 
 int64_t Fetcher::lag_max() const {
-  int64_t most = 0;
-  for (const auto& [id, entry] : followed_) most = std::max(most, entry.lag);
-  return most;
+  int64_t largest = 0;
+  for (const auto& [id, entry] : followed_) largest = std::max(largest, entry.lag);
+  return largest;
 }
 
 size_t Fetcher::failed_partitions() const {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Copies partitions from one leader (Apache Kafka's ReplicaFetcherThread): fetches behind the end of each log, cuts a
-// log where the leader's parts from it, and appends what comes as it is, so that all replicas hold the same bytes.
+// Copies partitions from one leader (Apache Kafka's ReplicaFetcherThread): fetches behind the end of each log,
+// truncates a log where it diverges from the leader's, and appends what comes as it is, so that all replicas hold the
+// same bytes.
 //
-//   one request is always under way, which the leader holds until there are records;
-//   a partition that is new, or whose pause is over, does not wait for its answer: it is asked for apart, once, and
+//   one request is always in flight, which the leader holds until there are records;
+//   a partition that is new, or whose pause is over, does not wait for its response: it is asked for apart, once, and
 //   joins the next one.
 //
 // Owner: Replication. Reactor 0. Under load the responses arrive on another reactor (early_appends.h).
@@ -60,7 +61,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void on_flushed(Partition& partition);
   // The leader may have come back, or moved.
   void on_image();
-  // Nothing is sent any more, and answers are dropped.
+  // Nothing is sent any more, and responses are dropped.
   void stop() { stopped_ = true; }
 
   // The most records that one of its partitions lacks.
@@ -69,7 +70,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
 
  private:
   struct Followed {
-    int attempts = 0;  // since the last good answer
+    int attempts = 0;  // since the last good response
     bool paused = false;
     int64_t lag = 0;
   };

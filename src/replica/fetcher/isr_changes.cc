@@ -65,10 +65,10 @@ void IsrChanges::send() {
   busy_ = true;
   context_.controller.ask<wire::AlterPartitionResponse>(
       request, alter_partition_version,
-      [this, sent = std::move(sent)](const auto& response) { on_answer(sent, response); });
+      [this, sent = std::move(sent)](const auto& response) { on_response(sent, response); });
 }
 
-void IsrChanges::on_answer(const Sent& sent, const Result<wire::AlterPartitionResponse>& response) {
+void IsrChanges::on_response(const Sent& sent, const Result<wire::AlterPartitionResponse>& response) {
   if (!response || response->error_code != 0) {
     // No controller, or one that does not know this broker's epoch yet: what is asked for stays the same.
     for (const auto& [id, wanted] : sent) waiting_.try_emplace(id, wanted);

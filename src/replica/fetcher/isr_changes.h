@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Asks the controller for the in-sync replicas that leaders here want (KIP-497): gathered while a request is under way,
-// one request at a time, tried again until the controller has answered for each partition.
+// Asks the controller for the in-sync replicas that leaders here want (KIP-497): gathered while a request is in flight,
+// one request at a time, tried again until the controller has responded for each partition.
 //
 // Owner: Replication. One loop.
 
@@ -42,7 +42,7 @@ class IsrChanges {
   void send_soon();
   void send_in(Duration delay);
   void send();
-  void on_answer(const Sent& sent, const Result<wire::AlterPartitionResponse>& response);
+  void on_response(const Sent& sent, const Result<wire::AlterPartitionResponse>& response);
   void on_result(const TopicIdPartition& id, const partition::AlterPartition& asked,
                  const partition::AlterPartitionResult& result);
 
@@ -50,7 +50,7 @@ class IsrChanges {
   store::Partitions& partitions_;
   Metrics& metrics_;
   Sent waiting_;
-  bool busy_ = false;  // a request is under way or will be sent
+  bool busy_ = false;  // a request is in flight or will be sent
   Duration backoff_{};
 };
 

@@ -40,7 +40,7 @@ class Compaction {
   void stop();
   // log.cleaner.threads may be another number.
   void on_settings_changed();
-  // The partition's log was cut, or is gone: so may be the damage that kept it from being compacted.
+  // The partition's log was truncated, or is gone: so may be the damage that kept it from being compacted.
   // A task that runs on it is cancelled.
   void try_again(const TopicIdPartition& id);
 

@@ -35,7 +35,7 @@ class DirectoryMoves {
 
   // NONE when it moves there now, or is there already. Another move of the partition ends.
   ErrorCode begin(Partition& partition, const std::string& directory);
-  // Its log was cut: so is the copy, before records come that would hide the difference.
+  // Its log was truncated. The copy is truncated too, before records come that would hide the difference.
   void on_truncated(Partition& partition);
   // The partition is gone, or offline. One that comes back begins its move again.
   void on_removed(const TopicIdPartition& id);

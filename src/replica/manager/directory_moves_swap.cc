@@ -75,7 +75,7 @@ Result<void> DirectoryMoves::rename_copy(Partition& partition, Move& move) {
   return {};
 }
 
-// A power cut must take nothing from the copy that it would have left in the original.
+// A power loss must take nothing from the copy that it would have left in the original.
 Result<void> DirectoryMoves::swap_when_ready(Partition& partition, Move& move) {
   TRY(const bool caught_up, catch_up(partition, move));
   if (!caught_up) return copy(partition, move);
@@ -102,7 +102,7 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   // From here on the move cannot be ended by what the partition's listeners do.
   auto finished = moves_.extract(move.id);
   partition.moving = false;
-  // Until the old folder's new name is on disk, a power cut brings that folder back into use.
+  // Until the old folder's new name is on disk, a power loss brings that folder back into use.
   Flusher::hold(partition);
   if (auto replaced = partitions_.replace_log(partition, move.log, to); !replaced) {
     moves_.insert(std::move(finished));

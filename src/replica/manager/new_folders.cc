@@ -21,7 +21,7 @@ Result<Made> sync_folders(io::FileSystem& files, const std::string& directory,
   for (const auto& [id, folder] : folders) {
     const auto synced = log::sync_partition_folder(files, folder);
     if (synced) made.emplace_back(id.topic, id.index);
-    // A folder of that name may be there again, of a topic that was made anew.
+    // A folder of that name may exist again, for a topic that was re-created.
     else if (!io::is_not_found(synced.error()) && files.is_directory(folder)) return unexpected(synced.error());
   }
   TRY_VOID(files.sync_directory(directory));

@@ -3,7 +3,7 @@
 
 // Puts the folders of partitions that have just got their first record on disk, and notes there that this node made
 // them. Beside the loop, and many with one note: each takes some syncs, and a topic may have a thousand partitions.
-// Until then a power cut takes the folder with it, as it takes records that are not synced.
+// Until then a power loss takes the folder with it, as it takes records that are not synced.
 //
 // One loop.
 

@@ -28,7 +28,8 @@ class OperatorLines {
   void print(const std::vector<log::Notice>& notices);
   // An error, at a bounded rate.
   void complain(std::string line);
-  // The same for what may mend itself, and comes with every restart of a neighbour: nobody is to be woken for it.
+  // The same for a condition that may resolve itself, and comes with every restart of a neighbour: nobody is to be
+  // woken for it.
   void warn(std::string line);
 
  private:

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // One partition that this broker keeps: its log, what the metadata says of it, how far its replicas are, and who waits
-// for it. Without a log it is offline: it answers KAFKA_STORAGE_ERROR and says why in the log of the node.
+// for it. Without a log it is offline: it returns KAFKA_STORAGE_ERROR and says why in the log of the node.
 //
 // What it decides (high watermark, in-sync replicas) is replica/state/partition_state.h; who changes the log tells it
 // so, and hands the effects on: Partitions::act.
@@ -123,7 +123,7 @@ class Partition {
   bool under_min_isr() const { return state_.check_append() != ErrorCode::NONE; }
   // Fewer in-sync replicas than there are to be; those that a reassignment adds do not count yet.
   bool under_replicated() const;
-  // The answer of OffsetForLeaderEpoch: epoch and its end offset, (-1, -1) when unknown.
+  // The result of OffsetForLeaderEpoch: epoch and its end offset, (-1, -1) when unknown.
   struct EpochEnd {
     int32_t epoch = -1;
     int64_t end_offset = -1;

@@ -6,9 +6,9 @@
 // Apache Kafka's counterpart is ReplicaManager.
 //
 //   partitions.open_directories();                 // reads the folders, opens nothing yet
-//   partitions.on_image(before, after);            // the first one opens the logs that are there
+//   partitions.on_image(before, after);            // the first one opens the existing logs
 //   auto found = partitions.find("orders", 3);
-//   if (!found.partition) answer(found.error);
+//   if (!found.partition) respond(found.error);
 //
 // A bad partition goes offline with its reason in the node's log; a bad directory takes its partitions with it; the
 // rest is served. A lack of space or descriptors takes no directory offline, and a partition only until its log can be
@@ -57,10 +57,10 @@ class Partitions {
   // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
   // `done` is called when all is as `after` says. Not to be called again before that.
   void on_image(ImagePtr before, ImagePtr after, std::function<void()> done);
-  // Settings of the broker or of topics have changed: every partition's rules anew.
+  // Settings of the broker or of topics have changed: every partition's rules are computed again.
   void on_settings_changed();
 
-  // Of an earlier process, which had begun to copy them there: to be begun anew, when all logs are open.
+  // Of an earlier process, which had begun to copy them there: the copies start again when all logs are open.
   const std::map<log::TopicPartition, std::string>& unfinished_moves() const { return unfinished_moves_; }
 
   // True once, when all logs are open: the controller takes a replica for whole that has lost records since the clean
@@ -186,7 +186,7 @@ class Partitions {
   std::function<void(Partition& partition, partition::AlterPartition wanted)> on_isr_wanted;
   // A log directory went offline: the controller should hear of it soon.
   std::function<void(const std::string& path)> on_directory_failed;
-  // Its log was cut at the end.
+  // Its log was truncated at the end.
   std::function<void(Partition& partition)> on_truncated;
   // A flush has ended, well or not.
   std::function<void(Partition& partition)> on_flushed;

@@ -214,7 +214,7 @@ Result<void> Partitions::try_open_or_create(Partition& partition, const image::P
     // Whatever the checkpoints say: as long as it is eligible it cannot come back.
     eligible_in_error_ |= metadata.replicas().size() > 1 && image::contains(metadata.elr(), context_.node_id);
     const auto* way_out = metadata.replicas().size() > 1
-                              ? "It is copied anew when another replica leads, which may take an unclean election"
+                              ? "It is copied again when another replica leads, which may take an unclean election"
                               : "To go on without its records make the folder by hand and restart, or delete the topic";
     return refused(fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
   }

@@ -3,12 +3,12 @@
 
 // Replicas that cannot serve. Of a directory that has failed the heartbeats tell. Where a replica is offline, or has
 // lost records, in a directory that is well, the controller sees a healthy broker and would let it lead: the partition
-// would stand still, or the other replicas would cut their logs to fit. So it is told, in the two ways that every
+// would stand still, or the other replicas would truncate their logs to fit. So it is told, in the two ways that every
 // controller understands:
 //
 //   offline                    the replica's directory is reported as lost (KIP-858): it is not elected
 //   full disk, damage          the same, until it is well again (replica/manager/replica_health.h)
-//   eligible, and lacks some   the broker registers anew, as after a crash (KIP-966): it is not eligible any more
+//   eligible, and lacks some   the broker registers again, as after a crash (KIP-966): it is not eligible any more
 
 #include <spdlog/spdlog.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What was found in a log, as the records of an answer.
+// What was found in a log, as the records of a response.
 
 #pragma once
 

@@ -16,7 +16,7 @@ void WriteBack::after_append(log::Log& log) {
 }
 
 void WriteBack::add(const std::shared_ptr<const io::File>& file, uint64_t position, uint64_t length) {
-  if (waiting_.size() == waiting_most) return;
+  if (waiting_.size() == max_waiting) return;
   waiting_.push_back({file, position, length});
   if (waiting_.size() == 1) start_first();
 }

@@ -26,7 +26,7 @@ struct Context;
 class WriteBack {
  public:
   // Pieces that wait. A disk that is further behind is slower than the writers, and the kernel's to deal with.
-  static constexpr size_t waiting_most = 256;
+  static constexpr size_t max_waiting = 256;
 
   explicit WriteBack(Context& context);
   // Both outlive it, and the loop runs nothing after it is gone.

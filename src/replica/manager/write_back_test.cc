@@ -65,11 +65,11 @@ TEST_F(WriteBackTest, a_file_that_is_closed_meanwhile_is_passed_over) {
 }
 
 TEST_F(WriteBackTest, what_a_slow_disk_cannot_take_is_left_out_until_it_has_caught_up) {
-  for (uint64_t position = 0; position < 2 * WriteBack::waiting_most; ++position) write_back_.add(file_, position, 1);
+  for (uint64_t position = 0; position < 2 * WriteBack::max_waiting; ++position) write_back_.add(file_, position, 1);
   tasks_.run_all();
-  write_back_.add(file_, WriteBack::waiting_most, 1);
+  write_back_.add(file_, WriteBack::max_waiting, 1);
   tasks_.run_all();
-  std::vector<uint64_t> expected(WriteBack::waiting_most + 1);
+  std::vector<uint64_t> expected(WriteBack::max_waiting + 1);
   std::iota(expected.begin(), expected.end(), 0);
   EXPECT_EQ(sent_, expected);
 }

@@ -71,7 +71,7 @@ void LeaderSession::fill(wire::FetchRequest& request) {
   forgotten_.clear();
 }
 
-bool LeaderSession::on_answer(ErrorCode error, int32_t session_id) {
+bool LeaderSession::on_response(ErrorCode error, int32_t session_id) {
   if (error != ErrorCode::NONE) {
     const bool known = error != ErrorCode::FETCH_SESSION_ID_NOT_FOUND;
     if (!known) session_id_ = 0;

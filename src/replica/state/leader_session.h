@@ -6,7 +6,7 @@
 //
 //   session.set(key, position);  session.remove(other);
 //   session.fill(request);                       // what has changed since the last one
-//   session.on_answer(error, session_id) / on_no_response();
+//   session.on_response(error, session_id) / on_no_response();
 //
 // One request at a time. Pure; one thread.
 
@@ -25,7 +25,7 @@ struct FetchRequest;
 
 namespace castellan::partition {
 
-// What is asked for: where the follower's log ends, and what the leader needs to see whether the two logs part
+// What is asked for: where the follower's log ends, and what the leader needs to see whether the two logs diverge
 // (KIP-595).
 struct FetchPosition {
   int64_t offset = 0;
@@ -43,7 +43,7 @@ class LeaderSession {
   void set(const TopicIdPartition& key, const FetchPosition& position);
   void remove(const TopicIdPartition& key);
   const FetchPosition* position(const TopicIdPartition& key) const;
-  // What the request at hand asks for there; nothing when that has changed since: its answer is of no use then.
+  // What the request at hand asks for there; nothing when that has changed since: its response is of no use then.
   const FetchPosition* asked(const TopicIdPartition& key) const {
     return changed_.contains(key) ? nullptr : position(key);
   }
@@ -53,7 +53,7 @@ class LeaderSession {
   // Session id and epoch, and the partitions to name in this request.
   void fill(wire::FetchRequest& request);
   // False when the leader does not know the session (any more): the next request begins a new one.
-  bool on_answer(ErrorCode error, int32_t session_id);
+  bool on_response(ErrorCode error, int32_t session_id);
   void on_no_response();
   // The next request begins a new session, whose first response has every partition.
   void restart() { restarts_ = true; }

@@ -36,26 +36,26 @@ TEST(LeaderSession, names_everything_once_and_then_only_what_is_new) {
   session.set(first, {.offset = 5});
   session.set(second, {.offset = 7});
   EXPECT_EQ(next(session), "0/0 0@5 1@7");
-  EXPECT_TRUE(session.on_answer(ErrorCode::NONE, 44));
+  EXPECT_TRUE(session.on_response(ErrorCode::NONE, 44));
   EXPECT_EQ(next(session), "44/1");
-  EXPECT_TRUE(session.on_answer(ErrorCode::NONE, 44));
+  EXPECT_TRUE(session.on_response(ErrorCode::NONE, 44));
   session.set(first, {.offset = 6});
   session.set(second, {.offset = 7});
   EXPECT_EQ(next(session), "44/2 0@6");
-  EXPECT_TRUE(session.on_answer(ErrorCode::NONE, 44));
+  EXPECT_TRUE(session.on_response(ErrorCode::NONE, 44));
   session.remove(second);
   EXPECT_EQ(next(session), "44/3 -1");
 }
 
-TEST(LeaderSession, begins_anew_when_the_leader_has_forgotten_it_and_after_silence) {
+TEST(LeaderSession, starts_again_when_the_leader_has_forgotten_it_and_after_silence) {
   LeaderSession session;
   session.set(first, {.offset = 5});
   next(session);
-  session.on_answer(ErrorCode::NONE, 44);
+  session.on_response(ErrorCode::NONE, 44);
   next(session);
-  EXPECT_FALSE(session.on_answer(ErrorCode::FETCH_SESSION_ID_NOT_FOUND, 0));
+  EXPECT_FALSE(session.on_response(ErrorCode::FETCH_SESSION_ID_NOT_FOUND, 0));
   EXPECT_EQ(next(session), "0/0 0@5");
-  EXPECT_TRUE(session.on_answer(ErrorCode::NONE, 45));
+  EXPECT_TRUE(session.on_response(ErrorCode::NONE, 45));
   next(session);
   session.on_no_response();
   EXPECT_EQ(next(session), "45/0 0@5") << "the leader is told which session to drop";
@@ -66,9 +66,9 @@ TEST(LeaderSession, restarts_with_the_next_request_also_while_one_is_in_flight) 
   session.set(first, {.offset = 5});
   next(session);
   session.restart();
-  session.on_answer(ErrorCode::NONE, 44);
+  session.on_response(ErrorCode::NONE, 44);
   EXPECT_EQ(next(session), "44/0 0@5");
-  session.on_answer(ErrorCode::NONE, 45);
+  session.on_response(ErrorCode::NONE, 45);
   EXPECT_EQ(next(session), "45/1");
 }
 
@@ -76,11 +76,11 @@ TEST(LeaderSession, asks_for_everything_each_time_while_the_leader_has_no_room_f
   LeaderSession session;
   session.set(first, {.offset = 5});
   next(session);
-  EXPECT_TRUE(session.on_answer(ErrorCode::NONE, 0));
+  EXPECT_TRUE(session.on_response(ErrorCode::NONE, 0));
   EXPECT_EQ(next(session), "0/0 0@5");
 }
 
-TEST(LeaderSession, does_not_count_an_answer_for_what_is_asked_for_otherwise_by_now) {
+TEST(LeaderSession, ignores_a_response_for_a_fetch_position_that_has_changed) {
   LeaderSession session;
   session.set(first, {.offset = 5});
   next(session);
@@ -98,10 +98,10 @@ TEST(LeaderSession, without_a_session_partitions_that_got_records_go_last) {
   session.set(first, {.offset = 5});
   session.set(second, {.offset = 7});
   EXPECT_EQ(next(session), "0/0 0@5 1@7");
-  session.on_answer(ErrorCode::NONE, 0);
+  session.on_response(ErrorCode::NONE, 0);
   session.set(first, {.offset = 6});
   EXPECT_EQ(next(session), "0/0 1@7 0@6");
-  session.on_answer(ErrorCode::NONE, 0);
+  session.on_response(ErrorCode::NONE, 0);
   session.set(second, {.offset = 8});
   EXPECT_EQ(next(session), "0/0 0@6 1@8");
 }

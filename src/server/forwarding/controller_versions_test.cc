@@ -19,15 +19,15 @@ class FakeClock : public io::Clock {
   WallTime wall() const override { return {0}; }
 };
 
-// Keeps what it is asked, until the test answers.
+// Keeps each request until the test responds.
 class FakeChannel : public io::Channel {
  public:
   void send(const io::Endpoint& to, int16_t, int16_t, Bytes, Duration, Callback done) override {
     asked.push_back(to.host);
-    answer = std::move(done);
+    respond = std::move(done);
   }
   std::vector<std::string> asked;
-  Callback answer;
+  Callback respond;
 };
 
 Bytes serves_create_topics(int16_t first, int16_t last) {
@@ -48,14 +48,14 @@ TEST_F(ControllerVersionsTest, are_those_that_both_have_once_the_leader_has_told
   EXPECT_EQ(versions_.both(create_topics, own_), own_);
   versions_.on_leader(Epoch{1}, io::Endpoint{"older", 1});
   EXPECT_EQ(versions_.both(create_topics, own_), own_);
-  channel_.answer(serves_create_topics(3, 5));
+  channel_.respond(serves_create_topics(3, 5));
   EXPECT_EQ(versions_.both(create_topics, own_), (wire::VersionRange{3, 5}));
   EXPECT_TRUE(versions_.both(unregister_controller, {0, 0}).empty());
 }
 
 TEST_F(ControllerVersionsTest, are_the_brokers_own_again_when_its_node_leads) {
   versions_.on_leader(Epoch{1}, io::Endpoint{"older", 1});
-  const auto late = channel_.answer;
+  const auto late = channel_.respond;
   versions_.on_leader(Epoch{2}, std::nullopt);
   late(serves_create_topics(3, 5));
   EXPECT_EQ(versions_.both(create_topics, own_), own_);
@@ -63,12 +63,12 @@ TEST_F(ControllerVersionsTest, are_the_brokers_own_again_when_its_node_leads) {
 
 TEST_F(ControllerVersionsTest, are_asked_for_again_after_a_failure) {
   versions_.on_leader(Epoch{1}, io::Endpoint{"silent", 1});
-  channel_.answer(fail(ErrorCode::REQUEST_TIMED_OUT, "silence"));
+  channel_.respond(fail(ErrorCode::REQUEST_TIMED_OUT, "silence"));
   const auto due = versions_.next_deadline();
   ASSERT_NE(due, MonotonicTime::never());
   versions_.tick(due);
   EXPECT_EQ(channel_.asked, (std::vector<std::string>{"silent", "silent"}));
-  channel_.answer(serves_create_topics(0, 4));
+  channel_.respond(serves_create_topics(0, 4));
   EXPECT_EQ(versions_.both(create_topics, own_), (wire::VersionRange{2, 4}));
   EXPECT_EQ(versions_.next_deadline(), MonotonicTime::never());
 }

@@ -10,8 +10,8 @@
 
 namespace castellan::node {
 
-void Observability::answer_in_sync(net::HttpListener::Answer answer) {
-  const auto respond = [this, answer](bool is_observer) {
+void Observability::answer_in_sync(net::HttpListener::Answer done) {
+  const auto respond = [this, done](bool is_observer) {
     const config::ServerConfig& config = *parts_->config;
     InSyncFacts facts{.node = config.node_id, .is_broker = config.is_broker, .is_observer = is_observer};
     facts.must_vote = config.values.boolean("controller.quorum.auto.join.enable");
@@ -19,11 +19,11 @@ void Observability::answer_in_sync(net::HttpListener::Answer answer) {
     std::string text;
     for (const std::string& line : what_is_not_in_sync(facts, *parts_->metadata->image()))
       text += fmt::format("not in sync: {}\n", line);
-    if (text.empty()) return answer({.body = "in sync\n"});
-    answer({.status = 503, .body = std::move(text)});
+    if (text.empty()) return done({.body = "in sync\n"});
+    done({.status = 503, .body = std::move(text)});
   };
-  answer_ready([this, answer = std::move(answer), respond](net::HttpAnswer ready) {
-    if (ready.status != 200) return answer(std::move(ready));
+  answer_ready([this, done = std::move(done), respond](net::HttpAnswer ready) {
+    if (ready.status != 200) return done(std::move(ready));
     parts_->metadata->report([this, respond](const quorum::QuorumReport& report) {
       parts_->reactor.post([respond, is_observer = report.state == "observer"] { respond(is_observer); });
     });

@@ -40,7 +40,7 @@ class RegisteredIds {
   RegisteredIds(io::FileSystem& files, std::string folder, NodeId node)
       : files_(files), folder_(std::move(folder)), node_(node) {}
 
-  // What cannot be read is passed over: this is for a message, and half of the answer is better than none.
+  // What cannot be read is passed over: this is for a message, and a partial result is better than none.
   std::set<Uuid> find() {
     if (const auto snapshots = log::list_snapshots(files_, folder_)) {
       for (const auto& id : *snapshots) read_snapshot(id);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A listener's request as broker/ takes it, answers it and charges it to its client's quotas.
+// A listener's request as broker/ takes it, responds to it and charges it to its client's quotas.
 //
 // Thread: as net::Request.
 

@@ -131,7 +131,7 @@ struct OwnAnswers::Table {
 
   // A token is given only over a connection that proves who asks (KIP-48).
   static wire::CreateDelegationTokenResponse answer(const OwnAnswers&, const Asked& asked, const wire::CreateDelegationTokenRequest& request) {
-    return security::answer_without_token(request, asked.start.version, asked.principal, ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+    return security::response_without_token(request, asked.start.version, asked.principal, ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   }
   static wire::RenewDelegationTokenResponse answer(const OwnAnswers&, const Asked&, const wire::RenewDelegationTokenRequest&) {
     return security::token_change_not_allowed<wire::RenewDelegationTokenResponse>();

@@ -17,12 +17,12 @@ namespace {
 constexpr std::string_view state_path = "/state.json";
 constexpr std::chrono::seconds visit_ends_after{3};
 
-net::HttpAnswer for_browsers(net::HttpAnswer answer) {
-  answer.headers = {{"Content-Security-Policy", std::string(page::content_security_policy)},
-                    {"X-Content-Type-Options", "nosniff"},
-                    {"Referrer-Policy", "no-referrer"}};
-  answer.gives_way = true;
-  return answer;
+net::HttpAnswer for_browsers(net::HttpAnswer response) {
+  response.headers = {{"Content-Security-Policy", std::string(page::content_security_policy)},
+                      {"X-Content-Type-Options", "nosniff"},
+                      {"Referrer-Policy", "no-referrer"}};
+  response.gives_way = true;
+  return response;
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ struct PageService::Visit {
             .lost_after = std::chrono::milliseconds(500)};
   }
 
-  std::shared_ptr<bool> lasts = std::make_shared<bool>();  // answers that come after the visit are dropped
+  std::shared_ptr<bool> lasts = std::make_shared<bool>();  // responses that come after the visit are dropped
   net::TcpChannel to_controllers, to_brokers;
   page::Watch watch{to_controllers, to_brokers};
   MonotonicTime last_look;
@@ -62,20 +62,20 @@ bool PageService::serves(std::string_view path) { return path == state_path || p
 PageService::PageService(Parts parts) : parts_(std::move(parts)) {}
 PageService::~PageService() { close(); }
 
-void PageService::handle(const net::HttpRequest& request, net::HttpListener::Answer answer) {
+void PageService::handle(const net::HttpRequest& request, net::HttpListener::Answer respond) {
   if (const page::File* file = page::file_at(request.path))
-    return answer(for_browsers({.content_type = std::string(file->content_type), .body = std::string(file->text)}));
+    return respond(for_browsers({.content_type = std::string(file->content_type), .body = std::string(file->text)}));
   if (!thread_.joinable()) {
     thread_ = std::jthread([this] {
       pthread_setname_np(pthread_self(), "page");
       reactor_.run();
     });
   }
-  // `answer` is moved along: it owns a connection, which has to end on its own thread.
-  parts_.metadata.report([this, query = request.query, answer = std::move(answer)](auto report) mutable {
-    reactor_.post([this, query, report = std::move(report), answer = std::move(answer)]() mutable {
-      parts_.http_reactor.post([made = for_browsers(look(query, report)), answer = std::move(answer)]() mutable {
-        answer(std::move(made));
+  // `respond` is moved along: it owns a connection, which has to end on its own thread.
+  parts_.metadata.report([this, query = request.query, respond = std::move(respond)](auto report) mutable {
+    reactor_.post([this, query, report = std::move(report), respond = std::move(respond)]() mutable {
+      parts_.http_reactor.post([made = for_browsers(look(query, report)), respond = std::move(respond)]() mutable {
+        respond(std::move(made));
       });
     });
   });

@@ -41,7 +41,7 @@ class PageService {
   ~PageService();
 
   // For a path that it serves.
-  void handle(const net::HttpRequest& request, net::HttpListener::Answer answer);
+  void handle(const net::HttpRequest& request, net::HttpListener::Answer respond);
   void close() { reactor_.stop(); }
   bool is_logging_in() { return logins_.is_busy(); }
 

@@ -23,11 +23,11 @@ struct Observability::Scrape {
   metrics::Readings readings;
 };
 
-void Observability::answer_metrics(net::HttpListener::Answer answer) {
+void Observability::answer_metrics(net::HttpListener::Answer respond) {
   constexpr size_t max_waiting = 64;
   if (next_scrape_.size() >= max_waiting)
-    return answer({.status = 503, .body = "too many requests wait for a scrape that has not finished\n"});
-  next_scrape_.push_back(std::move(answer));
+    return respond({.status = 503, .body = "too many requests wait for a scrape that has not finished\n"});
+  next_scrape_.push_back(std::move(respond));
   if (this_scrape_.empty()) start_scrape();
 }
 
@@ -85,9 +85,9 @@ void Observability::finish_scrape(Scrape scrape) {
   bodies->push_back(readings.text());
   while (bodies->size() < scrape.requests) bodies->push_back(bodies->front());
   parts_->reactor.post([this, bodies] {
-    const auto answers = std::exchange(this_scrape_, {});
-    for (size_t i = 0; i < answers.size(); ++i)
-      answers[i]({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = std::move((*bodies)[i])});
+    const auto waiting = std::exchange(this_scrape_, {});
+    for (size_t i = 0; i < waiting.size(); ++i)
+      waiting[i]({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = std::move((*bodies)[i])});
     if (!next_scrape_.empty()) start_scrape();
   });
 }

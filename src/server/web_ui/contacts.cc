@@ -28,7 +28,7 @@ Contacts::Contact::Contact(io::Channel& channel, io::Endpoint to)
       client(channel, {.name = "it", .max_in_flight = 1, .on_capacity = [this] { send_queued(); }}) {}
 
 void Contacts::Contact::send_queued() {
-  if (standing.reach == Reach::answers) client.send_queued(address);
+  if (standing.reach == Reach::responds) client.send_queued(address);
 }
 
 void Contacts::tick(const std::map<NodeId, io::Endpoint>& addresses, MonotonicTime now) {
@@ -59,7 +59,7 @@ void Contacts::probe(const ContactPtr& contact, MonotonicTime now) {
       if (contact->standing.is_lost()) contact->next_probe = now + pause_after_failure;
       return lose(*contact, standing_after(response.error(), contact->address));
     }
-    contact->standing = {Reach::answers};
+    contact->standing = {Reach::responds};
     contact->client.versions = wire::NodeApiVersions(*response);
     contact->send_queued();
   });

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The nodes behind one listener: whether each answers, and questions to those that do.
+// The nodes behind one listener: whether each responds, and requests to those that do.
 //
 //   contacts.tick(addresses, now);
-//   contacts.ask<wire::ListGroupsResponse>(node, request, {.highest_version = 5}, [](auto answer) { ... });
+//   contacts.ask<wire::ListGroupsResponse>(node, request, {.highest_version = 5}, [](auto response) { ... });
 //
 // Each tick sends each node an ApiVersions, unless one is in flight. A node gets one question at a time, so its clients
-// are served in between. Questions to a node that is, or turns out to be, silent or gone fail then and there, also from
+// are served in between. Requests to a node that is, or turns out to be, silent or gone fail immediately, also from
 // inside ask: nobody waits for it.
 //
 // One loop, the channel's. The channel must not call back after this is destroyed.
@@ -22,7 +22,7 @@
 namespace castellan::page {
 
 // From good to bad.
-enum class Reach : uint8_t { answers, not_known, silent, unreachable, down };
+enum class Reach : uint8_t { responds, not_known, silent, unreachable, down };
 
 struct Standing {
   Reach reach = Reach::not_known;

@@ -26,7 +26,7 @@
 namespace castellan::page {
 namespace {
 
-// A broker answers a request in one go, on the loop that serves its clients.
+// A broker handles a request in one go, on the loop that serves its clients.
 constexpr size_t groups_at_once = 25, ends_at_once = 1000;
 constexpr std::chrono::microseconds pause_per_group{500}, pause_per_position{50};
 // Each denial is a line in a broker's log.
@@ -51,9 +51,9 @@ Group::Position position_in(const image::Topic* topic, const Shared::DescribeSha
 template <class Response, class Request, class Take>
 void GroupSurvey::ask(NodeId broker, Request request, Contacts::Terms terms, Take take) {
   ++round_.open;
-  brokers_.ask<Response>(broker, std::move(request), terms, [this, broker, take](const auto& answer) {
-    if (answer) take(**answer);
-    else round_.result.notes.insert(fmt::format("Broker {} could not be asked: {}.", broker, answer.error().message));
+  brokers_.ask<Response>(broker, std::move(request), terms, [this, broker, take](const auto& response) {
+    if (response) take(**response);
+    else round_.result.notes.insert(fmt::format("Broker {} could not be asked: {}.", broker, response.error().message));
     close_one();
   });
 }
@@ -105,18 +105,18 @@ void GroupSurvey::tick(const Facts& facts, MonotonicTime now) {
 // ListGroups leaves out in silence what may not be seen.
 void GroupSurvey::ask_rights(NodeId broker) {
   const wire::DescribeClusterRequest request{.include_cluster_authorized_operations = true};
-  ask<wire::DescribeClusterResponse>(broker, request, {0}, [this](const auto& answer) {
-    if (answer.cluster_authorized_operations & (1 << static_cast<int>(security::AclOperation::DESCRIBE))) return;
+  ask<wire::DescribeClusterResponse>(broker, request, {0}, [this](const auto& response) {
+    if (response.cluster_authorized_operations & (1 << static_cast<int>(security::AclOperation::DESCRIBE))) return;
     round_.denied = true;
     round_.result.notes.insert("Groups may be missing: this node's principal needs Describe on the cluster.");
   });
 }
 
 void GroupSurvey::ask_list(NodeId broker) {
-  ask<wire::ListGroupsResponse>(broker, wire::ListGroupsRequest{}, {5}, [this, broker](const auto& answer) {
-    if (!is_refused(broker, "groups", answer.error_code)) round_.listed.insert(broker);
+  ask<wire::ListGroupsResponse>(broker, wire::ListGroupsRequest{}, {5}, [this, broker](const auto& response) {
+    if (!is_refused(broker, "groups", response.error_code)) round_.listed.insert(broker);
     std::map<std::string, Names> by_type;
-    for (const auto& listed : answer.groups) {
+    for (const auto& listed : response.groups) {
       const std::string type = listed.group_type.empty() ? "classic" : listed.group_type;
       const Group group{.id = listed.group_id, .type = type, .state = listed.group_state, .coordinator = broker};
       if (!round_.groups.emplace(group.id, group).second) continue;
@@ -132,8 +132,8 @@ void GroupSurvey::ask_list(NodeId broker) {
 
 template <class Response, class Request>
 void GroupSurvey::ask_members(NodeId broker, Request request, int16_t highest_version) {
-  ask<Response>(broker, std::move(request), {highest_version}, [this, broker](const Response& answer) {
-    for (const auto& described : answer.groups) {
+  ask<Response>(broker, std::move(request), {highest_version}, [this, broker](const Response& response) {
+    for (const auto& described : response.groups) {
       Group* group = listed_by(broker, described.group_id);
       if (!group || is_refused(broker, "members", described.error_code)) continue;
       auto& members = group->members.emplace();
@@ -150,8 +150,8 @@ template <class Response, class Request>
 void GroupSurvey::ask_offsets(NodeId broker, const Names& names, Contacts::Terms terms) {
   Request request;
   for (const auto& name : names) request.groups.push_back({.group_id = name, .topics = std::nullopt});
-  ask<Response>(broker, std::move(request), terms, [this, broker](const Response& answer) {
-    for (const auto& told : answer.groups) {
+  ask<Response>(broker, std::move(request), terms, [this, broker](const Response& response) {
+    for (const auto& told : response.groups) {
       Group* group = listed_by(broker, told.group_id);
       if (!group || is_refused(broker, "offsets", told.error_code)) continue;
       group->complete = true;
@@ -223,8 +223,8 @@ void GroupSurvey::ask_ends() {
   for (auto& [key, request] : requests) {
     const NodeId leader = key.first;
     request.replica_id = no_node.value;  // as a consumer: up to the high watermark
-    ask<wire::ListOffsetsResponse>(leader, std::move(request), {7}, [this, leader](const auto& answer) {
-      for (const auto& topic : answer.topics) {
+    ask<wire::ListOffsetsResponse>(leader, std::move(request), {7}, [this, leader](const auto& response) {
+      for (const auto& topic : response.topics) {
         const image::Topic* known = round_.result.image->topics.by_name(topic.name);
         for (const auto& partition : topic.partitions) {
           if (is_refused(leader, "ends of logs", partition.error_code)) continue;

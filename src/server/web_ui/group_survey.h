@@ -75,7 +75,7 @@ class GroupSurvey {
   // Notes the error where there is one.
   bool is_refused(NodeId broker, std::string_view what, int16_t error);
   Group* listed_by(NodeId broker, const std::string& id);
-  // A broker does not answer, and is not fenced yet.
+  // A broker does not respond, and is not fenced yet.
   bool is_a_leader_lost() const;
 
   void ask_rights(NodeId broker);

@@ -18,7 +18,7 @@ std::string_view state_of(const Standing& standing, const image::BrokerRegistrat
   if (standing.reach == Reach::silent) return "silent";
   if (broker && broker->fenced) return "fenced";
   if (broker && broker->in_controlled_shutdown) return "stopping";
-  return standing.reach == Reach::answers ? "up" : "unknown";
+  return standing.reach == Reach::responds ? "up" : "unknown";
 }
 
 Json node_json(const Watch& watch, NodeId id) {

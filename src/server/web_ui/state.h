@@ -2,7 +2,7 @@
 // Castellan authors
 
 // state.json, which web/page.js shows. Its size does not grow with topics, partitions or groups: lists come a window
-// at a time, and long texts are cut. Always UTF-8. A number that is not known is negative. Pure.
+// at a time, and long texts are truncated. Always UTF-8. A number that is not known is negative. Pure.
 
 #pragma once
 

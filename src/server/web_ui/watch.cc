@@ -15,8 +15,8 @@ constexpr std::chrono::seconds pause_after_refusal{10};
 // Metadata that changes all the time is counted again with a small part of one processor.
 constexpr std::chrono::microseconds pause_per_partition{5};
 
-Result<QuorumProgress> progress_in(const Result<const wire::DescribeQuorumResponse*>& answer) {
-  TRY(const auto* described, answer);
+Result<QuorumProgress> progress_in(const Result<const wire::DescribeQuorumResponse*>& response) {
+  TRY(const auto* described, response);
   const bool is_empty = described->topics.empty() || described->topics[0].partitions.empty();
   const auto* log = is_empty ? nullptr : described->topics[0].partitions.data();
   const auto code = static_cast<ErrorCode>(log ? log->error_code : described->error_code);
@@ -25,7 +25,7 @@ Result<QuorumProgress> progress_in(const Result<const wire::DescribeQuorumRespon
   if (!log || code != ErrorCode::NONE) return fail(code, "{}", error_name(code));
 
   auto replicas = log->observers;
-  // A node with a new disk is there twice. The last counts: the voter, or the observer that has fetched last.
+  // A node with a new disk appears twice. The last counts: the voter, or the observer that has fetched last.
   std::ranges::sort(replicas, {}, [](const auto& one) { return one.last_fetch_timestamp; });
   replicas.insert(replicas.end(), log->current_voters.begin(), log->current_voters.end());
   // The leader's own row has its end, and the time by its clock.
@@ -75,8 +75,8 @@ void Watch::ask_quorum(MonotonicTime now) {
   wire::DescribeQuorumRequest request;
   request.topics.push_back({.topic_name = std::string(metadata_topic_name)});
   request.topics[0].partitions.emplace_back();
-  controllers_.ask<wire::DescribeQuorumResponse>(facts_.leader, request, {1}, [this, now](const auto& answer) {
-    const auto progress = progress_in(answer);
+  controllers_.ask<wire::DescribeQuorumResponse>(facts_.leader, request, {1}, [this, now](const auto& response) {
+    const auto progress = progress_in(response);
     const bool denied = !progress && progress.error().code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
     next_description_ = denied ? now + pause_after_refusal : now;
     if (progress) quorum_ = *progress;
@@ -92,7 +92,7 @@ Standing Watch::standing(NodeId node) const {
   const auto replica = quorum_.replicas.find(node);
   if (replica == quorum_.replicas.end() || replica->second.fetched_ms_ago < 0) return {};
   if (replica->second.fetched_ms_ago > fetch_overdue_ms) return {Reach::silent, "it does not fetch the metadata"};
-  return {Reach::answers};
+  return {Reach::responds};
 }
 
 }  // namespace castellan::page

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A power cut, and what it must not take. One thread, at the top level.
+// A power loss, and what it must not take. One thread, at the top level.
 
 #pragma once
 

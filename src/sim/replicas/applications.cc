@@ -124,15 +124,14 @@ void Applications::send(Writing& writing) {
                     .body = *wire::encode_to_bytes(request, produce_version),
                     .listener = "PLAINTEXT"},
                    response_timeout, nullptr,
-                   [this, &writing](const Result<Bytes>& answer) { on_written(writing, answer); });
+                   [this, &writing](const Result<Bytes>& body) { on_written(writing, body); });
 }
 
-void Applications::on_written(Writing& writing, const Result<Bytes>& answer) {
-  auto response =
-      answer ? wire::decode_exactly<wire::ProduceResponse>(produce_version, *answer) : unexpected(answer.error());
+void Applications::on_written(Writing& writing, const Result<Bytes>& body) {
+  auto response = body ? wire::decode_exactly<wire::ProduceResponse>(produce_version, *body) : unexpected(body.error());
   const auto* result = response ? &response->responses.at(0).partition_responses.at(0) : nullptr;
   const auto error = result ? static_cast<ErrorCode>(result->error_code) : response.error().code;
-  // One that was cut off may still take itself for the leader, and know nothing of what its successor has taken.
+  // One that was isolated may still take itself for the leader, and know nothing of what its successor has taken.
   if (error == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER && writing.leader == leader_of(writing.partition)) {
     return report_.violate(
         History::lost,
@@ -167,13 +166,11 @@ void Applications::read(Reading& reading) {
                     .api_version = fetch_version,
                     .body = *wire::encode_to_bytes(request, fetch_version),
                     .listener = "PLAINTEXT"},
-                   response_timeout, nullptr,
-                   [this, &reading](const Result<Bytes>& answer) { on_read(reading, answer); });
+                   response_timeout, nullptr, [this, &reading](const Result<Bytes>& body) { on_read(reading, body); });
 }
 
-void Applications::on_read(Reading& reading, const Result<Bytes>& answer) {
-  auto response =
-      answer ? wire::decode_exactly<wire::FetchResponse>(fetch_version, *answer) : unexpected(answer.error());
+void Applications::on_read(Reading& reading, const Result<Bytes>& body) {
+  auto response = body ? wire::decode_exactly<wire::FetchResponse>(fetch_version, *body) : unexpected(body.error());
   const auto* data = response && !response->responses.empty() ? &response->responses[0].partitions.at(0) : nullptr;
   const auto error = data ? static_cast<ErrorCode>(data->error_code) : ErrorCode::NETWORK_EXCEPTION;
   if (error == ErrorCode::NONE) {

@@ -38,9 +38,9 @@ class Applications : public Workload {
 
   void write(Writing& writing);
   void send(Writing& writing);
-  void on_written(Writing& writing, const Result<Bytes>& answer);
+  void on_written(Writing& writing, const Result<Bytes>& body);
   void read(Reading& reading);
-  void on_read(Reading& reading, const Result<Bytes>& answer);
+  void on_read(Reading& reading, const Result<Bytes>& body);
   int leader_of(int32_t partition) const;
 
   Schedule& schedule_;

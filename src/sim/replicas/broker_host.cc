@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view directory = "/data";
 
-// A request as the network brings it; the answer goes back without its header.
+// A request as the network brings it; the response goes back without its header.
 class Arrived final : public broker::Request {
  public:
   Arrived(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply)
@@ -139,8 +139,8 @@ void BrokerHost::follow_metadata() {
   Bytes has(sizeof(int64_t));
   store_big_endian<int64_t>(has.data(), broker_->image().last_offset.value);
   network_.channel(id_).send({Network::name_of(ControllerHost::id), 9093}, ControllerHost::metadata_key, 17,
-                             std::move(has), milliseconds(500), [this](const Result<Bytes>& answer) {
-                               if (!answer) {
+                             std::move(has), milliseconds(500), [this](const Result<Bytes>& response) {
+                               if (!response) {
                                  schedule_.after(milliseconds(20), [this, life = life_] {
                                    if (running() && life == life_) post([this] { follow_metadata(); });
                                  });

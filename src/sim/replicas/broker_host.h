@@ -24,7 +24,7 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   ~BrokerHost() override;
 
   void start();
-  // kill -9: what was written is still there.
+  // kill -9: what was written survives.
   void kill();
   // The power fails: what was not synced is lost.
   void crash();

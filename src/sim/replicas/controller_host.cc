@@ -74,10 +74,10 @@ void ControllerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNo
   wire::Reader reader(request.body);
   const auto decoded = wire::decode_message(*api->request, message.get(), request.api_version, reader);
   CHECK(decoded.has_value(), "{}", decoded.error().message);
-  const auto answer =
+  const auto response =
       decide({.api = api->key, .version = request.api_version, .message = std::move(message)}, request.principal);
   wire::Writer writer;
-  CHECK(wire::encode_message(*answer.info, answer.message.get(), request.api_version, writer).has_value());
+  CHECK(wire::encode_message(*response.info, response.message.get(), request.api_version, writer).has_value());
   const Duration delay = api->key == wire::ApiKey::BROKER_HEARTBEAT ? heartbeat_delay_ : Duration::zero();
   schedule_.after(commit + delay, [reply = std::move(reply), body = writer.take_bytes()] { reply(body); });
 }

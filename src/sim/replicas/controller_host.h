@@ -5,7 +5,7 @@
 // committed a moment later, and brokers hear of it through the network.
 //
 //   ControllerHost controller(schedule, network, random, properties);
-//   auto answer = controller.call<wire::CreateTopicsResponse>(request);      // at once, by the test itself
+//   auto response = controller.call<wire::CreateTopicsResponse>(request);      // at once, by the test itself
 //   controller.image();
 //
 // One thread.

@@ -2,15 +2,15 @@
 // Castellan authors
 
 // A leader asks for a follower to join the ISR, and the request is so long on its way that the follower loses its
-// power, and with it records, and registers anew (KIP-903). Too many things must meet for a storm to come upon it.
+// power, and with it records, and registers again (KIP-903). Too many things must meet for a storm to come upon it.
 
 #include "sim/replicas/replica_world.h"
 
 namespace castellan::sim {
 
 void ReplicaWorld::delay_isr_change(Prng& own) {
-  const auto wait = [&](int64_t most_ms) {
-    run_until([] { return false; }, std::chrono::milliseconds(own.between(0, most_ms)));
+  const auto wait = [&](int64_t max_ms) {
+    run_until([] { return false; }, std::chrono::milliseconds(own.between(0, max_ms)));
   };
   demand_everybody_in_sync();
   if (!report.clean()) return;

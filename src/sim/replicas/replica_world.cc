@@ -70,8 +70,8 @@ int ReplicaWorld::lives() const {
   return all;
 }
 
-bool ReplicaWorld::run_until(const std::function<bool()>& done, Duration patience) {
-  const MonotonicTime until = schedule.now() + patience;
+bool ReplicaWorld::run_until(const std::function<bool()>& done, Duration timeout) {
+  const MonotonicTime until = schedule.now() + timeout;
   while (!done()) {
     if (!schedule.run_one(until)) return false;
     if (schedule.events() > events_of_replicas_max) report.violate("busy loop", "{} events", schedule.events());
@@ -82,9 +82,9 @@ bool ReplicaWorld::run_until(const std::function<bool()>& done, Duration patienc
 }
 
 void ReplicaWorld::demand(std::string_view what, const std::function<bool()>& done) {
-  constexpr seconds patience{60};
-  if (report.clean() && !run_until(done, patience))
-    report.violate("progress", "{} within {} s after the storm", what, patience.count());
+  constexpr seconds timeout{60};
+  if (report.clean() && !run_until(done, timeout))
+    report.violate("progress", "{} within {} s after the storm", what, timeout.count());
 }
 
 void ReplicaWorld::tell_of_changes() {
@@ -233,7 +233,7 @@ BrokerEpoch ReplicaWorld::epoch_of(int broker) const {
 }
 
 // Records that were not synced are on the disks of others, as long as only one machine loses its power. One that was
-// killed counts among them only when it has registered anew: until then the controller takes it for another that lost
+// killed counts among them only when it has registered again: until then the controller takes it for another that lost
 // them.
 bool ReplicaWorld::may_lose_power(int broker) const {
   if (needs_nothing_of(broker)) return true;
@@ -260,8 +260,8 @@ void ReplicaWorld::harm(Prng& own) {
   const NodeId leader = metadata(static_cast<int32_t>(own.below(partitions()))).leader();
   const int any = static_cast<int>(own.below(brokers_.size())) + 1;
   BrokerHost& victim = host(own.chance(0.5) && leader != no_node ? leader.value : any);
-  const auto later = [this, &victim](int64_t most, Prng& random) {
-    schedule.after(milliseconds(random.between(1, most)), [&victim] { victim.start(); });
+  const auto later = [this, &victim](int64_t max_ms, Prng& random) {
+    schedule.after(milliseconds(random.between(1, max_ms)), [&victim] { victim.start(); });
   };
   switch (own.below(probes_ ? 14 : 12)) {
     case 0:

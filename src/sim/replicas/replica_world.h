@@ -35,7 +35,7 @@ class ReplicaWorld {
  private:
   static constexpr int32_t partitions_of_clients = 2;
 
-  bool run_until(const std::function<bool()>& done, Duration patience);
+  bool run_until(const std::function<bool()>& done, Duration timeout);
   void demand(std::string_view what, const std::function<bool()>& done);
   void create_topic(std::string_view name, int32_t partitions);
   Workload& begin_workload();

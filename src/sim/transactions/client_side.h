@@ -29,7 +29,7 @@ struct ClientSide {
   int32_t partitions(std::string_view name = topic) const {
     return static_cast<int32_t>(controller.image()->topics.by_name(name)->partitions.size());
   }
-  // 0, where nobody answers, when there is none.
+  // 0, where nobody responds, when there is none.
   int leader_of(std::string_view name, int32_t index) const {
     return std::max(controller.image()->topics.partition(name, index)->leader().value, 0);
   }
@@ -39,11 +39,11 @@ struct ClientSide {
   // A transactional id, and the group whose offsets it commits.
   static std::string name_of(int owner) { return fmt::format("producer-{}", owner); }
 
-  void after(int64_t least_ms, int64_t most_ms, std::function<void()> work) {
-    schedule.after(std::chrono::microseconds(random.between(least_ms * 1000, most_ms * 1000)), std::move(work));
+  void after(int64_t min_ms, int64_t max_ms, std::function<void()> work) {
+    schedule.after(std::chrono::microseconds(random.between(min_ms * 1000, max_ms * 1000)), std::move(work));
   }
 
-  // `done` gets null when there is no answer.
+  // `done` gets null when there is no response.
   template <class Response, class Request, class Done>
   void ask(int broker, const Request& request, int16_t version, Done done) {
     network.request(-1, broker,
@@ -51,9 +51,9 @@ struct ClientSide {
                      .api_version = version,
                      .body = wire::encode_to_bytes(request, version).value()},
                     std::chrono::milliseconds(1500), nullptr,
-                    [version, done = std::move(done)](const Result<Bytes>& answer) {
-                      if (!answer) return done(nullptr);
-                      const auto response = wire::decode_exactly<Response>(version, *answer).value();
+                    [version, done = std::move(done)](const Result<Bytes>& bytes) {
+                      if (!bytes) return done(nullptr);
+                      const auto response = wire::decode_exactly<Response>(version, *bytes).value();
                       done(&response);
                     });
   }

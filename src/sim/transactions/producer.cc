@@ -69,7 +69,7 @@ void TransactionalProducer::attempt() {
     straggle(step);
     if (step.kind != Kind::COMMIT && side_.random.chance(0.4)) steps_ = {{Kind::ABORT, identity_}};
   }
-  send(steps_.front(), std::bind_front(&TransactionalProducer::on_answer, this));
+  send(steps_.front(), std::bind_front(&TransactionalProducer::on_response, this));
 }
 
 void TransactionalProducer::straggle(const Step& step) {
@@ -78,7 +78,7 @@ void TransactionalProducer::straggle(const Step& step) {
               [this, step] { send(step, [this](ErrorCode, Identity) { --side_.stragglers; }); });
 }
 
-void TransactionalProducer::on_answer(ErrorCode error, Identity identity) {
+void TransactionalProducer::on_response(ErrorCode error, Identity identity) {
   if (error != ErrorCode::NONE) {
     if (needs_new_epoch(error)) steps_ = {Step{}};
     return side_.after(1, 150, [this] { attempt(); });

@@ -5,7 +5,8 @@
 // aborts, stalls beyond its timeout, gives up on requests that arrive after all, sends some twice, and goes on as a
 // zombie when another instance has taken its id.
 //
-// The old protocol cannot tell a late request from one of the next transaction; so there it takes a new epoch for each.
+// The old protocol cannot tell a late request from one of the next transaction; so with it the producer takes a new
+// epoch for each.
 //
 // One thread.
 
@@ -44,7 +45,7 @@ class TransactionalProducer {
   void go_on();
   void attempt();
   void straggle(const Step& step);
-  void on_answer(ErrorCode error, Identity identity);
+  void on_response(ErrorCode error, Identity identity);
   void send(const Step& step, const Done& done);
   void produce(const Step& step, const Done& done);
 

@@ -59,7 +59,7 @@ void TransactionWorkload::read(Reading& reading) {
                                  });
 }
 
-// As clients do: a producer's records are skipped from where the answer says until its next abort marker.
+// As clients do: a producer's records are skipped from where the response says until its next abort marker.
 bool TransactionWorkload::take(Reading& reading, const wire::FetchResponse& response) {
   const auto& data = response.responses.at(0).partitions.at(0);
   if (data.error_code != 0) return false;

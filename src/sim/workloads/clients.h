@@ -41,17 +41,17 @@ struct Clients {
   Uuid id_of(std::string_view topic) const { return metadata.image()->topics.by_name(topic)->id.value; }
   void count(Feature feature, uint64_t times = 1) const { environment.coverage.count(feature, times); }
 
-  void after(int64_t least_ms, int64_t most_ms, std::function<void()> work) {
-    const Duration delay = std::chrono::microseconds(random.between(least_ms * 1000, most_ms * 1000));
+  void after(int64_t min_ms, int64_t max_ms, std::function<void()> work) {
+    const Duration delay = std::chrono::microseconds(random.between(min_ms * 1000, max_ms * 1000));
     environment.schedule.after(std::max<Duration>(idle_until - environment.schedule.now(), {}) + delay,
                                std::move(work));
   }
 
   // As `after`, but the delay ends at a multiple of 400 ms: clients that use it act within the same few milliseconds.
-  void together_after(int64_t most_ms, std::function<void()> work) {
+  void together_after(int64_t max_ms, std::function<void()> work) {
     constexpr int64_t period_ms = 400;
     const int64_t now_ms = environment.schedule.now().nanoseconds / 1'000'000;
-    const int64_t delay_ms = ((now_ms + random.between(0, most_ms)) / period_ms + 1) * period_ms - now_ms;
+    const int64_t delay_ms = ((now_ms + random.between(0, max_ms)) / period_ms + 1) * period_ms - now_ms;
     after(delay_ms, delay_ms + 1, std::move(work));
   }
 

@@ -4,7 +4,7 @@
 // What stands between an accepted connection and those who serve it, until its client has logged in and whenever it
 // does so again. sasl/ implements it, net/ drives it:
 //
-//   if (authenticator.passes(frame, now)) serve it; else send authenticator.step(frame).answer
+//   if (authenticator.passes(frame, now)) serve it; else send authenticator.step(frame).response
 //
 // Frames are without their size. Owner: the connection. One thread at a time.
 
@@ -29,8 +29,8 @@ struct Identity {
 class Authenticator {
  public:
   struct Step {
-    Bytes answer;                      // with its size; may be empty beside a refusal
-    std::string refusal;               // for the log, without secrets: the connection ends behind the answer
+    Bytes response;                    // with its size; may be empty beside a refusal
+    std::string refusal;               // for the log, without secrets: the connection ends after the response
     bool expired = false;              // it is refused for its age, and no login has failed
     std::optional<Identity> identity;  // the login is complete
   };

@@ -16,9 +16,9 @@ class Connector {
   virtual ~Connector() = default;
 
   // `done` is called once, on any thread and never from inside this: with the numeric address that accepted,
-  // BROKER_NOT_AVAILABLE when all refused, any other error when that is not known (no answer within `patience`, a name
+  // BROKER_NOT_AVAILABLE when all refused, any other error when that is not known (no response within `timeout`, a name
   // that is not found).
-  virtual void try_to_connect(const Endpoint& to, Duration patience, std::function<void(Result<Endpoint>)> done) = 0;
+  virtual void try_to_connect(const Endpoint& to, Duration timeout, std::function<void(Result<Endpoint>)> done) = 0;
 };
 
 }  // namespace castellan::io

@@ -26,7 +26,7 @@ struct ControllerRequest {
   std::string client_host;
   std::string client_id;
   bool by_token = false;  // the principal has logged in with a delegation token
-  // The answer waits until this broker has the metadata as the controller has it now; for clients' requests it always
+  // The response waits until this broker has the metadata as the controller has it now; for clients' requests it always
   // does.
   bool after_metadata = false;
 };
@@ -35,11 +35,12 @@ class ControllerChannel {
  public:
   using Callback = std::function<void(Result<Bytes> response_body)>;
   virtual ~ControllerChannel() = default;
-  // Answers on the caller's loop, never from inside call. NOT_CONTROLLER, NETWORK_EXCEPTION or REQUEST_TIMED_OUT when
-  // there is no answer.
+  // Responds on the caller's loop, never from inside call. NOT_CONTROLLER, NETWORK_EXCEPTION or REQUEST_TIMED_OUT when
+  // there is no response.
   virtual void call(ControllerRequest request, Callback done) = 0;
-  // `call` for a message that this node has made itself, so `version` must be able to carry it. An answer that cannot
-  // be read is an error like a missing one. `how` says on whose behalf, and whether the answer waits for the metadata.
+  // `call` for a message that this node has made itself, so `version` must be able to carry it. A response that cannot
+  // be read is an error like a missing one. `how` says on whose behalf, and whether the response waits for the
+  // metadata.
   template <class Response, class Request>
   void ask(const Request& request, int16_t version, std::function<void(const Result<Response>&)> done,
            ControllerRequest how = {}) {
@@ -48,11 +49,11 @@ class ControllerChannel {
     how.api_key = Request::info().key;
     how.api_version = version;
     how.body = std::move(*body);
-    call(std::move(how), [version, done = std::move(done)](const Result<Bytes>& answer) {
-      if (!answer) return done(unexpected(answer.error()));
-      const auto response = wire::decode_exactly<Response>(version, *answer, wire::DecodeMode::LENIENT);
+    call(std::move(how), [version, done = std::move(done)](const Result<Bytes>& bytes) {
+      if (!bytes) return done(unexpected(bytes.error()));
+      const auto response = wire::decode_exactly<Response>(version, *bytes, wire::DecodeMode::LENIENT);
       if (response) return done(response);
-      done(fail(response.error().code, "the controller's answer cannot be read: {}", response.error().message));
+      done(fail(response.error().code, "the controller's response cannot be read: {}", response.error().message));
     });
   }
   // Those of `own` that the active controller serves too, as far as that is known: it may be none.

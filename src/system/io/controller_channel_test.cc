@@ -14,22 +14,22 @@ namespace controller_channel_test {
 using Request = wire::AllocateProducerIdsRequest;
 using Response = wire::AllocateProducerIdsResponse;
 
-// Keeps the call, for the test to answer.
+// Keeps the call, for the test to respond to.
 struct Channel final : ControllerChannel {
   void call(ControllerRequest request, Callback done) override {
     asked = std::move(request);
-    answer = std::move(done);
+    respond = std::move(done);
   }
   ControllerRequest asked;
-  Callback answer;
+  Callback respond;
 };
 
-Result<Response> told_after(const Result<Bytes>& answer) {
+Result<Response> told_after(const Result<Bytes>& bytes) {
   Channel channel;
   Result<Response> told = fail(ErrorCode::UNKNOWN_SERVER_ERROR, "nothing was told");
   channel.ask<Response>(Request{}, 0, [&](const Result<Response>& response) { told = response; });
   EXPECT_EQ(channel.asked.api_key, Request::info().key);
-  channel.answer(answer);
+  channel.respond(bytes);
   return told;
 }
 
@@ -39,24 +39,24 @@ Bytes block_from(int64_t start) {
   return *wire::encode_to_bytes(response, 0);
 }
 
-TEST(ControllerChannelTest, an_answer_comes_as_a_message) {
+TEST(ControllerChannelTest, a_response_comes_as_a_message) {
   const auto told = told_after(block_from(7000));
   ASSERT_TRUE(told.has_value());
   EXPECT_EQ(told->producer_id_start, 7000);
 }
 
-TEST(ControllerChannelTest, a_missing_answer_keeps_its_code) {
+TEST(ControllerChannelTest, a_missing_response_keeps_its_code) {
   const auto told = told_after(fail(ErrorCode::NOT_CONTROLLER, "none is active"));
   ASSERT_FALSE(told.has_value());
   EXPECT_EQ(told.error().code, ErrorCode::NOT_CONTROLLER);
 }
 
-TEST(ControllerChannelTest, an_answer_that_is_cut_short_is_an_error) {
-  for (Bytes answer = block_from(7000); !answer.empty();) {
-    answer.pop_back();
-    const auto told = told_after(answer);
-    ASSERT_FALSE(told.has_value()) << answer.size();
-    EXPECT_TRUE(told.error().message.starts_with("the controller's answer cannot be read")) << told.error().message;
+TEST(ControllerChannelTest, a_truncated_response_is_an_error) {
+  for (Bytes response = block_from(7000); !response.empty();) {
+    response.pop_back();
+    const auto told = told_after(response);
+    ASSERT_FALSE(told.has_value()) << response.size();
+    EXPECT_TRUE(told.error().message.starts_with("the controller's response cannot be read")) << told.error().message;
   }
 }
 

@@ -29,7 +29,7 @@ void NodeRequest::complete(int16_t version, const Result<Bytes>& body) const {
   const auto response = info.create();
   wire::Reader reader(*body, wire::DecodeMode::LENIENT);
   if (const auto read = wire::decode_message(info, response.get(), version, reader); !read)
-    return done(fail(ErrorCode::NETWORK_EXCEPTION, "the answer cannot be read: {}", read.error().message));
+    return done(fail(ErrorCode::NETWORK_EXCEPTION, "the response cannot be read: {}", read.error().message));
   done(response.get());
 }
 

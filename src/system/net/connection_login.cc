@@ -92,12 +92,12 @@ void Connection::log_in(Buffer frame) {
         if (!step.refusal.empty()) return refuse(std::move(step));
         if (step.identity) know(*step.identity);
         state_ = State::working;
-        respond(wire::OutputChain(std::move(step.answer)));
+        respond(wire::OutputChain(std::move(step.response)));
       });
 }
 
-// The answer is late, so that guessing is slow. Then the connection lingers: closed with bytes unread it would be
-// reset, and the client would never see the alert or the answer that tells it why.
+// The response is late, so that guessing is slow. Then the connection lingers: closed with bytes unread it would be
+// reset, and the client would never see the alert or the response that tells it why.
 void Connection::refuse(io::Authenticator::Step step) {
   listener_->complain(fmt::format("refused {} of listener {}: {}", info_.text, info_.listener, step.refusal));
   if (ListenerMetrics* counted = listener_->metrics.get()) {
@@ -105,13 +105,13 @@ void Connection::refuse(io::Authenticator::Step step) {
   }
   if (state_ == State::greeting) transport_ = std::make_unique<io::PlainTransport>(socket_.native_handle());
   state_ = State::logging_in;
-  const Duration delay = step.answer.empty() ? Duration::zero() : listener_->options.failed_login_delay;
-  reactor().after(delay, [weak = weak_from_this(), answer = std::move(step.answer)] {
+  const Duration delay = step.response.empty() ? Duration::zero() : listener_->options.failed_login_delay;
+  reactor().after(delay, [weak = weak_from_this(), response = std::move(step.response)] {
     const auto self = weak.lock();
     if (!self || self->state_ == State::closed) return;
     self->state_ = State::working;
     self->linger_when_written_ = true;
-    self->respond(wire::OutputChain(answer));
+    self->respond(wire::OutputChain(response));
   });
   reactor().after(delay + final_request_timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->close({});

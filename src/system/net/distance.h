@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// How far away a peer is, told by how long connections to it take: one round trip. What a node there answers within is
+// How far away a peer is, told by how long connections to it take: one round trip. What a node there responds within is
 // a multiple of it, so a healthy node in another region is not taken for dead where one in the next rack would be.
 //
 // Pure. One thread.
@@ -22,8 +22,8 @@ class Distance {
   }
   // How long a connection may take before the peer counts as gone: several round trips, but no more than a second,
   // whatever it took before.
-  Duration patience(Duration least) const {
-    return std::max(least, std::min<Duration>(4 * round_trip_, std::chrono::seconds(1)));
+  Duration timeout(Duration minimum) const {
+    return std::max(minimum, std::min<Duration>(4 * round_trip_, std::chrono::seconds(1)));
   }
 
  private:

@@ -19,18 +19,18 @@ class ListenerGroupTest : public ListenerTest {
     options.privileged = false;
     open(options);
   }
-  static bool answered(Client& client) {
+  static bool gets_response(Client& client) {
     client.send(frame(1));
     return correlation(client.response()) == 1;
   }
   static std::unique_ptr<Client> served_by(const Listener& listener) {
     auto client = std::make_unique<Client>(listener.port());
-    EXPECT_TRUE(answered(*client));
+    EXPECT_TRUE(gets_response(*client));
     return client;
   }
   // The loop has seen whatever was sent to it before.
   static void settle(Client& client) {
-    for (int turn = 0; turn < 5; ++turn) EXPECT_TRUE(answered(client));
+    for (int turn = 0; turn < 5; ++turn) EXPECT_TRUE(gets_response(client));
   }
 
   std::unique_ptr<Listener> other_;
@@ -53,10 +53,10 @@ TEST_F(ListenerGroupTest, the_longest_silent_makes_way_for_the_privileged_listen
   settle(*busy);
   const auto broker = served_by(*other_);
   EXPECT_EQ(sink_.closed, 1);
-  EXPECT_TRUE(answered(*busy));
+  EXPECT_TRUE(gets_response(*busy));
   const auto second = served_by(*other_), beyond_the_limit = served_by(*other_);
   EXPECT_EQ(sink_.closed, 2);
-  EXPECT_TRUE(answered(*broker));
+  EXPECT_TRUE(gets_response(*broker));
 }
 
 TEST_F(ListenerGroupTest, the_privileged_listener_is_held_to_its_own_limit_and_not_to_the_common_rate) {
@@ -71,7 +71,7 @@ TEST_F(ListenerGroupTest, the_connections_of_an_address_count_together) {
   open_two({.of_one_address = 1});
   const auto first = served_by(*listener_);
   Client second(other_->port());
-  EXPECT_FALSE(answered(second));
+  EXPECT_FALSE(gets_response(second));
 }
 
 TEST_F(ListenerGroupTest, a_large_request_waits_for_memory_until_the_one_before_is_whole_or_gone) {
@@ -85,11 +85,11 @@ TEST_F(ListenerGroupTest, a_large_request_waits_for_memory_until_the_one_before_
   const auto small = served_by(*listener_);
   for (const bool gone : {false, true}) {
     large_ones = 0;
-    auto slow = served_by(*listener_), impatient = served_by(*other_), waits = served_by(*other_);
+    auto slow = served_by(*listener_), disconnects = served_by(*other_), waits = served_by(*other_);
     slow->send(BytesView(large).first(100));
     settle(*small);
-    impatient->send(BytesView(large).first(100));
-    impatient.reset();
+    disconnects->send(BytesView(large).first(100));
+    disconnects.reset();
     waits->send(large);
     settle(*small);
     EXPECT_EQ(large_ones, 0);

@@ -19,7 +19,7 @@ Request::Request(std::shared_ptr<Connection> connection, Buffer frame, wire::Req
 // A connection does not move while it has a request in work.
 template <class Action>
 void Request::end(Action action) {
-  CHECK(connection_, "a request was answered twice");
+  CHECK(connection_, "a request got two responses");
   auto connection = std::exchange(connection_, nullptr);
   Reactor& reactor = connection->reactor();
   if (reactor_ == 0 || reactor.in_loop()) {
@@ -51,7 +51,7 @@ std::function<void()> Request::closer() const {
 }
 
 void Request::mute(Duration time) {
-  CHECK(connection_, "a request was answered twice");
+  CHECK(connection_, "a request got two responses");
   ending_.muted_until = connection_->now() + time;
 }
 

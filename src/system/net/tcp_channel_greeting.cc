@@ -46,7 +46,7 @@ void Link::note_rebuff() {
   constexpr int rebuffs_by_chance = 4;
   if (served_ || ++peer_.rebuffs <= rebuffs_by_chance) return;
   warn(
-      "it ends each connection without an answer. Does its listener have another security protocol (TLS, SASL) than "
+      "it ends each connection without a response. Does its listener have another security protocol (TLS, SASL) than "
       "listener.security.protocol.map says here?");
 }
 

@@ -46,7 +46,7 @@ void Link::connect() {
   awaits_address_ = peer_.addresses.empty();
   // How long a name server takes says nothing about the node.
   if (suspicious_) {
-    const auto patience = awaits_address_ ? look_up_patience : peer_.distance.patience(channel_->options.lost_after);
+    const auto patience = awaits_address_ ? look_up_patience : peer_.distance.timeout(channel_->options.lost_after);
     arm(std::min(state_ == State::connecting ? call_->deadline : Clock::time_point::max(), Clock::now() + patience));
   }
   if (awaits_address_) return;

@@ -26,8 +26,8 @@ class ConnectionAttempt : public std::enable_shared_from_this<ConnectionAttempt>
   ConnectionAttempt(asio::io_context& io, io::Endpoint to, Done done)
       : socket_(io), timer_(io), resolver_(io), to_(std::move(to)), done_(std::move(done)) {}
 
-  void start(Duration patience) {
-    timer_.expires_after(patience);
+  void start(Duration timeout) {
+    timer_.expires_after(timeout);
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
       if (!error) self->end(fail(ErrorCode::REQUEST_TIMED_OUT, "{} does not answer", self->name()));
     });
@@ -56,14 +56,14 @@ class ConnectionAttempt : public std::enable_shared_from_this<ConnectionAttempt>
         });
   }
 
-  void end(Result<io::Endpoint> answer) {
+  void end(Result<io::Endpoint> result) {
     if (!done_) return;  // the time was over before
     const auto done = std::exchange(done_, nullptr);
     timer_.cancel();
     resolver_.cancel();
     error_code ignored;
     socket_.close(ignored);  // NOLINT(bugprone-unused-return-value): it returns `ignored` once more
-    done(std::move(answer));
+    done(std::move(result));
   }
 
   std::string name() const { return address_text(to_.host, to_.port); }
@@ -75,10 +75,10 @@ class ConnectionAttempt : public std::enable_shared_from_this<ConnectionAttempt>
   Done done_;
 };
 
-void TcpConnector::try_to_connect(const io::Endpoint& to, Duration patience,
+void TcpConnector::try_to_connect(const io::Endpoint& to, Duration timeout,
                                   std::function<void(Result<io::Endpoint>)> done) {
-  reactor_.post([this, to, patience, done = std::move(done)]() mutable {
-    std::make_shared<ConnectionAttempt>(reactor_.core().io, to, std::move(done))->start(patience);
+  reactor_.post([this, to, timeout, done = std::move(done)]() mutable {
+    std::make_shared<ConnectionAttempt>(reactor_.core().io, to, std::move(done))->start(timeout);
   });
 }
 

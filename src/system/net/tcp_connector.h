@@ -3,7 +3,7 @@
 
 // Whether somebody listens at an address (system/io/connector.h), over TCP.
 //
-// Threads: any; answers come on the reactor's. To be destroyed when the reactor does not run any more.
+// Threads: any; callbacks run on the reactor's. To be destroyed when the reactor does not run any more.
 
 #pragma once
 
@@ -16,7 +16,7 @@ class TcpConnector : public io::Connector {
  public:
   explicit TcpConnector(Reactor& reactor) : reactor_(reactor) {}
 
-  void try_to_connect(const io::Endpoint& to, Duration patience,
+  void try_to_connect(const io::Endpoint& to, Duration timeout,
                       std::function<void(Result<io::Endpoint>)> done) override;
 
  private:

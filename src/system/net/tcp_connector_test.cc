@@ -44,10 +44,10 @@ class TcpConnectorTest : public testing::Test {
     reactor_.stop();
     thread_.join();
   }
-  Result<io::Endpoint> attempt(const std::string& host, uint16_t port, Duration patience = 10s) {
+  Result<io::Endpoint> attempt(const std::string& host, uint16_t port, Duration timeout = 10s) {
     auto promise = std::make_shared<std::promise<Result<io::Endpoint>>>();
-    connector_.try_to_connect({host, port}, patience,
-                              [promise](Result<io::Endpoint> answer) { promise->set_value(std::move(answer)); });
+    connector_.try_to_connect({host, port}, timeout,
+                              [promise](Result<io::Endpoint> result) { promise->set_value(std::move(result)); });
     return promise->get_future().get();
   }
 

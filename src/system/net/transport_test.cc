@@ -104,9 +104,9 @@ TEST_F(SealedListenerTest, ranges_of_files_go_through_the_transport_too) {
   Client client(listener_->port());
   greet(client, "alice");
   client.send(masked(frame(9)));
-  const Bytes answer = response(client);
-  EXPECT_EQ(correlation(answer), 9);
-  EXPECT_EQ(Bytes(answer.begin() + 4, answer.end()), content);
+  const Bytes received = response(client);
+  EXPECT_EQ(correlation(received), 9);
+  EXPECT_EQ(Bytes(received.begin() + 4, received.end()), content);
   ::close(fd);
 }
 

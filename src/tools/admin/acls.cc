@@ -19,10 +19,10 @@ namespace {
 Result<Acls> ask_acls(Admin& admin, const AclResource& filter, const Route& route = Route::controller()) {
   const wire::DescribeAclsRequest request{filter.type,  filter.name, filter.pattern, std::nullopt,
                                           std::nullopt, acl_any,     acl_any};
-  TRY(const auto answer, admin.ask<wire::DescribeAclsResponse>("describeAcls", route, request));
-  TRY_VOID(outcome(answer.error_code, answer.error_message));
+  TRY(const auto response, admin.ask<wire::DescribeAclsResponse>("describeAcls", route, request));
+  TRY_VOID(outcome(response.error_code, response.error_message));
   Acls acls;
-  for (const auto& resource : answer.resources) {
+  for (const auto& resource : response.resources) {
     AclRules& rules = acls[{resource.resource_type, resource.resource_name, resource.pattern_type}];
     for (const auto& one : resource.acls) rules.insert({one.principal, one.host, one.operation, one.permission_type});
   }
@@ -62,10 +62,10 @@ Result<void> add_acls(Invocation& run, const AclResource& resource, const AclRul
   }
   if (rules.empty()) return {};
   run.print("Adding ACLs for resource `{}`: \n {}\n", resource.text(), rule_lines(rules));
-  TRY(const auto answer,
+  TRY(const auto response,
       run.admin().ask<wire::CreateAclsResponse>("createAcls", Route::controller(), request,
                                                 [](const auto& response) { return first_code(response.results); }));
-  TRY_VOID(each_outcome(answer.results));
+  TRY_VOID(each_outcome(response.results));
   until_acls_known(run.admin(), resource, rules, rules.size());
   return {};
 }
@@ -77,10 +77,10 @@ Result<bool> is_confirmed(Invocation& run, const AclResource& filter, const AclR
   else
     run.print("Are you sure you want to remove ACLs: \n {} from resource filter `{}`? (y/n)\n", rule_lines(rules),
               filter.text());
-  std::string answer;
-  for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) answer += static_cast<char>(c);
-  if (answer.empty() && std::feof(stdin)) return mistake("there is nobody to answer; --force does not ask");
-  return answer == "y" || answer == "Y";
+  std::string input;
+  for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) input += static_cast<char>(c);
+  if (input.empty() && std::feof(stdin)) return mistake("there is nobody to answer; --force does not ask");
+  return input == "y" || input == "Y";
 }
 
 Result<void> remove_acls(Invocation& run, const AclResource& filter, const AclRules& rules) {
@@ -92,12 +92,12 @@ Result<void> remove_acls(Invocation& run, const AclResource& filter, const AclRu
   for (const AclRule& rule : rules)
     request.filters.push_back(
         {filter.type, filter.name, filter.pattern, rule.principal, rule.host, rule.operation, rule.permission});
-  TRY(const auto answer,
+  TRY(const auto response,
       run.admin().ask<wire::DeleteAclsResponse>("deleteAcls", Route::controller(), request, [](const auto& response) {
         return first_code(response.filter_results);
       }));
-  TRY_VOID(each_outcome(answer.filter_results));
-  for (const auto& result : answer.filter_results) TRY_VOID(each_outcome(result.matching_acls));
+  TRY_VOID(each_outcome(response.filter_results));
+  for (const auto& result : response.filter_results) TRY_VOID(each_outcome(result.matching_acls));
   until_acls_known(run.admin(), filter, rules, 0);
   return {};
 }

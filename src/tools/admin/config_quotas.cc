@@ -54,9 +54,9 @@ Result<std::vector<QuotaEntry>> ask_quotas(Admin& admin, const Route& route, con
                                                               : any,
                                   name});
   }
-  TRY(auto answer, admin.ask<wire::DescribeClientQuotasResponse>("describeClientQuotas", route, request));
-  TRY_VOID(outcome(answer.error_code, answer.error_message));
-  return std::move(answer.entries).value_or(std::vector<QuotaEntry>());
+  TRY(auto response, admin.ask<wire::DescribeClientQuotasResponse>("describeClientQuotas", route, request));
+  TRY_VOID(outcome(response.error_code, response.error_message));
+  return std::move(response.entries).value_or(std::vector<QuotaEntry>());
 }
 
 std::optional<double> quota_in(const std::vector<QuotaEntry>& entries, const std::string& key) {
@@ -71,10 +71,10 @@ Result<std::vector<ScramUser>> ask_scram_users(Admin& admin, const Route& route,
   wire::DescribeUserScramCredentialsRequest request;
   auto& asked = request.users.emplace();
   for (const std::string& user : users) asked.push_back({user});
-  TRY(auto answer,
+  TRY(auto response,
       admin.ask<wire::DescribeUserScramCredentialsResponse>("describeUserScramCredentials", route, request));
-  TRY_VOID(outcome(answer.error_code, answer.error_message));
-  return std::move(answer.results);
+  TRY_VOID(outcome(response.error_code, response.error_message));
+  return std::move(response.results);
 }
 
 void print_quotas(Invocation& run, const QuotaEntry& entry) {
@@ -133,8 +133,8 @@ Result<void> change_quotas(Admin& admin, const Entities& entities, const ConfigC
       return mistake("Cannot parse quota configuration value for {}: {}", key, text);
   }
   for (const std::string& key : changes.deleted) entry.ops.push_back({key, 0, true});
-  TRY(const auto answer, admin.ask<wire::AlterClientQuotasResponse>("alterClientQuotas", Route::broker(), request));
-  TRY_VOID(first_outcome(answer.entries));
+  TRY(const auto response, admin.ask<wire::AlterClientQuotasResponse>("alterClientQuotas", Route::broker(), request));
+  TRY_VOID(first_outcome(response.entries));
   admin.until_known([&](const Route& broker) -> Result<bool> {
     TRY(const auto now, ask_quotas(admin, broker, entities));
     return std::ranges::all_of(entry.ops, [&](const auto& one) {
@@ -178,10 +178,10 @@ Result<void> change_credentials(Invocation& run, const std::string& user, const 
   for (const auto& [key, text] : changes.added) {
     TRY(request.upsertions.emplace_back(), scram_credential(user, key, text, run.environment.entropy));
   }
-  TRY(const auto answer, run.admin().ask<wire::AlterUserScramCredentialsResponse>(
-                             "alterUserScramCredentials", Route::broker(), request,
-                             [](const auto& response) { return first_code(response.results); }));
-  TRY_VOID(each_outcome(answer.results));
+  TRY(const auto response, run.admin().ask<wire::AlterUserScramCredentialsResponse>(
+                               "alterUserScramCredentials", Route::broker(), request,
+                               [](const auto& response) { return first_code(response.results); }));
+  TRY_VOID(each_outcome(response.results));
   run.admin().until_known([&](const Route& broker) -> Result<bool> {
     TRY(const auto users, ask_scram_users(run.admin(), broker, {user}));
     std::map<int32_t, int32_t> iterations;

@@ -21,7 +21,7 @@ ResourceType resource_type_of(const std::string& type) {
   return type == "groups" ? ResourceType::GROUP : ResourceType::CLIENT_METRICS;
 }
 
-// Those that are there, and those that have only settings; if the latter cannot be listed, `asked` may be such.
+// Those that exist, and those that have only settings; if the latter cannot be listed, `asked` may be such.
 Result<Names> configurable_groups(Admin& admin, const Names& asked) {
   TRY(const auto groups, list_groups(admin));
   Names names;

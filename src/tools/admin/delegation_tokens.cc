@@ -80,9 +80,9 @@ Result<std::vector<Token>> ask_tokens(Admin& admin, const Route& route, const Na
   wire::DescribeDelegationTokenRequest request{std::nullopt};
   if (!owners.empty())
     request.owners = principals_on_wire<wire::DescribeDelegationTokenRequest::DescribeDelegationTokenOwner>(owners);
-  TRY(auto answer, admin.ask<wire::DescribeDelegationTokenResponse>("describeDelegationToken", route, request));
-  TRY_VOID(outcome(answer.error_code));
-  return std::move(answer.tokens);
+  TRY(auto response, admin.ask<wire::DescribeDelegationTokenResponse>("describeDelegationToken", route, request));
+  TRY_VOID(outcome(response.error_code));
+  return std::move(response.tokens);
 }
 
 // `expiry` none: until it is gone.
@@ -122,12 +122,12 @@ Result<void> change_expiry(Invocation& run, const std::string& verb, FlagName fl
   run.print("Calling {0} token operation with hmac :{1} , {0}-time-period :{2}\n", verb, run.value("hmac"), period);
   const auto hmac = decode_base64(run.value("hmac"));
   if (!hmac) return mistake("Illegal base64 in --hmac");
-  TRY(const auto answer,
+  TRY(const auto response,
       run.admin().ask<Response>(verb + "DelegationToken", Route::broker(), Request{*hmac, period}, top_code));
-  TRY_VOID(outcome(answer.error_code));
-  run.print("Completed {} operation. New expiry date : {}", verb, token_date(answer.expiry_timestamp_ms));
+  TRY_VOID(outcome(response.error_code));
+  run.print("Completed {} operation. New expiry date : {}", verb, token_date(response.expiry_timestamp_ms));
   until_token_known(run.admin(), *hmac,
-                    verb == "expire" && period < 0 ? std::nullopt : std::optional(answer.expiry_timestamp_ms));
+                    verb == "expire" && period < 0 ? std::nullopt : std::optional(response.expiry_timestamp_ms));
   return {};
 }
 

@@ -40,7 +40,7 @@ std::vector<Key> hash_order(std::vector<Key> keys, size_t capacity = 16) {
   return hash_order_by(std::move(keys), [](const Key& key) { return java_hash(key); }, capacity);
 }
 
-// Those that are there more than once, as a HashSet.
+// Those that occur more than once, as a HashSet.
 template <class Key>
 std::vector<Key> duplicates(std::vector<Key> keys) {
   std::set<Key> seen;

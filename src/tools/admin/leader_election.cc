@@ -74,12 +74,12 @@ Result<void> elect_leaders(Invocation& run) {
       topics[places[one.topic]].partitions.push_back(one.index);
     }
   }
-  TRY(const auto answer,
+  TRY(const auto response,
       run.admin().ask<wire::ElectLeadersResponse>("electLeaders", Route::broker(), request, top_code));
-  TRY_VOID(outcome(answer.error_code));
+  TRY_VOID(outcome(response.error_code));
   Partitions elected, needless, failed;
   std::map<Partition, Error> errors;
-  for (const auto& topic : answer.replica_election_results) {
+  for (const auto& topic : response.replica_election_results) {
     for (const auto& one : topic.partition_result) {
       const Partition partition{topic.topic, one.partition_id};
       const auto done = outcome(one.error_code, one.error_message);

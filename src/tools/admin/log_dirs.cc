@@ -48,12 +48,12 @@ Result<void> describe_log_dirs(Invocation& run) {
   Json brokers = Json::array();
   for (const int32_t id : hash_order(ids, ids.size())) {
     run.progress.show(fmt::format("Asking broker {}", id));
-    TRY(const auto answer, run.admin().ask<wire::DescribeLogDirsResponse>("describeLogDirs", Route::node(id),
-                                                                          wire::DescribeLogDirsRequest{std::nullopt}));
-    TRY_VOID(outcome(answer.error_code));
+    TRY(const auto response, run.admin().ask<wire::DescribeLogDirsResponse>(
+                                 "describeLogDirs", Route::node(id), wire::DescribeLogDirsRequest{std::nullopt}));
+    TRY_VOID(outcome(response.error_code));
     Json directories = Json::array();
-    for (const auto& directory :
-         hash_order_by(answer.results, [](const auto& one) { return java_hash(one.log_dir); }, answer.results.size())) {
+    for (const auto& directory : hash_order_by(
+             response.results, [](const auto& one) { return java_hash(one.log_dir); }, response.results.size())) {
       directories.add(directory_json(directory, run.list("topic-list")));
     }
     const Json broker = Json::object().set("broker", id).set("logDirs", directories);

@@ -111,11 +111,11 @@ Result<Names> alter_reassignments(Invocation& run, const Assignment& wanted) {
     entry_for(request.topics, partition.topic)
         .partitions.push_back({partition.index, ids.empty() ? std::nullopt : std::optional(ids)});
   }
-  TRY(const auto answer, run.admin().ask<wire::AlterPartitionReassignmentsResponse>(
-                             "alterPartitionReassignments", Route::controller(), request, top_code));
-  TRY_VOID(outcome(answer.error_code, answer.error_message));
+  TRY(const auto response, run.admin().ask<wire::AlterPartitionReassignmentsResponse>(
+                               "alterPartitionReassignments", Route::controller(), request, top_code));
+  TRY_VOID(outcome(response.error_code, response.error_message));
   Names errors;
-  for (const auto& topic : answer.responses) {
+  for (const auto& topic : response.responses) {
     for (const auto& one : topic.partitions) {
       if (const auto done = outcome(one.error_code, one.error_message); !done)
         errors.push_back(fmt::format("{}-{}: {}", topic.name, one.partition_index, done.error().message));

@@ -19,10 +19,10 @@ Result<bool> ask_for_move(Admin& admin, const Replica& replica, const std::strin
   wire::AlterReplicaLogDirsRequest request;
   request.dirs.push_back({path});
   request.dirs.front().topics.push_back({replica.partition.topic, {replica.partition.index}});
-  TRY(const auto answer,
+  TRY(const auto response,
       admin.ask<wire::AlterReplicaLogDirsResponse>("alterReplicaLogDirs", Route::node(replica.broker), request));
-  const auto code = answer.results.empty() ? ErrorCode::UNKNOWN_SERVER_ERROR
-                                           : static_cast<ErrorCode>(first_code(answer.results.front().partitions));
+  const auto code = response.results.empty() ? ErrorCode::UNKNOWN_SERVER_ERROR
+                                             : static_cast<ErrorCode>(first_code(response.results.front().partitions));
   if (code == ErrorCode::NONE || code == ErrorCode::REPLICA_NOT_AVAILABLE) return code == ErrorCode::NONE;
   return client::failure(code);
 }
@@ -54,10 +54,10 @@ Result<std::map<Replica, ReplicaPlace>> places_of(Admin& admin, const std::vecto
     if (!contains(brokers, replica.broker)) brokers.push_back(replica.broker);
   }
   for (const int32_t broker : brokers) {
-    TRY(const auto answer, admin.ask<wire::DescribeLogDirsResponse>("describeReplicaLogDirs", Route::node(broker),
-                                                                    wire::DescribeLogDirsRequest{std::nullopt}));
-    TRY_VOID(outcome(answer.error_code));
-    for (const auto& directory : answer.results) {
+    TRY(const auto response, admin.ask<wire::DescribeLogDirsResponse>("describeReplicaLogDirs", Route::node(broker),
+                                                                      wire::DescribeLogDirsRequest{std::nullopt}));
+    TRY_VOID(outcome(response.error_code));
+    for (const auto& directory : response.results) {
       for (const auto& topic : directory.topics) {
         for (const auto& one : topic.partitions) {
           const auto found = places.find({broker, {topic.name, one.partition_index}});

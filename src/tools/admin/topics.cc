@@ -110,10 +110,10 @@ Result<void> create_topic(Invocation& run) {
   for (const Ids& replicas : assignment)
     topic.assignments.push_back({static_cast<int32_t>(topic.assignments.size()), replicas});
   for (const auto& [key, value] : settings) topic.configs.push_back({key, value});
-  TRY(const auto answer,
+  TRY(const auto response,
       run.admin().ask<wire::CreateTopicsResponse>("createTopics", Route::broker(), request,
                                                   [](const auto& response) { return first_code(response.topics); }));
-  auto made = first_outcome(answer.topics);
+  auto made = first_outcome(response.topics);
   if (made) run.print("Created topic {}.\n", name);
   else if (made.error().code != ErrorCode::TOPIC_ALREADY_EXISTS || !run.has("if-not-exists")) return made;
   until_topics_known(run.admin(), {name}, [](const Topic& shown) { return !shown.partitions.empty(); });
@@ -132,10 +132,10 @@ Result<void> grow_topics(Invocation& run, const Topics& all, const Names& names)
     for (size_t i = all.by_name.at(name).partitions.size(); i < assignment.size(); ++i)
       added.push_back({assignment[i]});
   }
-  TRY(const auto answer, run.admin().ask<wire::CreatePartitionsResponse>(
-                             "createPartitions", Route::broker(), request,
-                             [](const auto& response) { return first_code(response.results); }));
-  TRY_VOID(each_outcome(answer.results));
+  TRY(const auto response, run.admin().ask<wire::CreatePartitionsResponse>(
+                               "createPartitions", Route::broker(), request,
+                               [](const auto& response) { return first_code(response.results); }));
+  TRY_VOID(each_outcome(response.results));
   until_topics_known(run.admin(), names, [&](const Topic& shown) { return std::ssize(shown.partitions) >= count; });
   return {};
 }

@@ -119,7 +119,7 @@ Result<void> print_transaction(Invocation& run) {
               {"CurrentTransactionStartTimeMs"},
               {"TransactionDurationMs"},
               {"TopicPartitions"}};
-  table.add({run.admin().answerer().id,
+  table.add({run.admin().responder().id,
              id,
              found->producer_id,
              found->producer_epoch,

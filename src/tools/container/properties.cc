@@ -77,7 +77,8 @@ Result<std::string> lines_of_secrets(const config::ConfigMap& variables, const c
     if (name.empty()) continue;
     const std::string path = fmt::format("{}/{}", folder, name);
     const auto content = files.read_file(path);
-    // Where apache/kafka does not look at the variable, it only fills a gap: what starts there starts here.
+    // Where apache/kafka does not look at the variable, it only fills a gap: a configuration that starts in that image
+    // starts in this one.
     const bool binding = serves_tls && (checks_clients || !key.contains("truststore"));
     if (!binding && (!content || settings.contains(key))) continue;
     if (!content) return fail(content.error().code, "{}: {}", variable, content.error().message);

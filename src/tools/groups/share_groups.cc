@@ -120,14 +120,14 @@ Result<void> delete_share_offsets(Invocation& run) {
   const Names& topics = run.given.values("topic");
   for (const std::string& topic : std::set<std::string>(topics.begin(), topics.end()))
     request.topics.push_back({topic});
-  TRY(const auto answer, run.admin().ask<wire::DeleteShareGroupOffsetsResponse>(
-                             "deleteShareGroupOffsets", Route::group(request.group_id), request, top_code));
-  const auto whole = outcome(answer.error_code, answer.error_message);
+  TRY(const auto response, run.admin().ask<wire::DeleteShareGroupOffsetsResponse>(
+                               "deleteShareGroupOffsets", Route::group(request.group_id), request, top_code));
+  const auto whole = outcome(response.error_code, response.error_message);
   if (!whole) print_error(run, whole.error().message);
   Table table{{"TOPIC", 15}, {"STATUS", 0, Column::fixed}};
   for (const auto& topic : request.topics) {
     auto done = whole;
-    for (const auto& one : answer.responses) {
+    for (const auto& one : response.responses) {
       if (done && one.topic_name == topic.topic_name) done = outcome(one.error_code, one.error_message);
     }
     table.add({topic.topic_name, done ? "Successful" : "Error: " + done.error().message});

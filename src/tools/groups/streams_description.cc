@@ -146,10 +146,10 @@ void print_topology(Invocation& run, const StreamsGroup& group) {
 Result<StreamsGroup> describe_streams_group(Invocation& run, const std::string& id) {
   const wire::StreamsGroupDescribeRequest request{.group_ids = {id},
                                                   .include_topology_description = run.has("topology")};
-  TRY(auto answer, run.admin().ask<Streams>("describeStreamsGroups", Route::group(id), request,
-                                            [](const auto& response) { return first_code(response.groups); }));
-  TRY_VOID(first_outcome(answer.groups));
-  return std::move(answer.groups.front());
+  TRY(auto response, run.admin().ask<Streams>("describeStreamsGroups", Route::group(id), request,
+                                              [](const auto& response) { return first_code(response.groups); }));
+  TRY_VOID(first_outcome(response.groups));
+  return std::move(response.groups.front());
 }
 
 std::span<const Streams::Subtopology> subtopologies_of(const StreamsGroup& group) {
@@ -160,7 +160,7 @@ std::span<const Streams::Subtopology> subtopologies_of(const StreamsGroup& group
 Result<void> print_streams_group(Invocation& run, const std::string& id) {
   TRY(const StreamsGroup group, describe_streams_group(run, id));
   if (run.has("topology")) print_topology(run, group);
-  else if (run.has("state")) print_streams_state(run, group, run.admin().answerer());
+  else if (run.has("state")) print_streams_state(run, group, run.admin().responder());
   else if (group.members.empty()) return {};
   else if (run.has("members")) print_streams_members(run, group);
   else return print_streams_offsets(run, group);

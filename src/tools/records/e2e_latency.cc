@@ -86,7 +86,7 @@ Result<Probes> read_probes(const FlagValues& given) {
   return probes;
 }
 
-// After an error the consumer must not be used: the answer may still come.
+// After an error the consumer must not be used: the response may still come.
 Result<void> create_topic(Consumer& consumer, const std::string& topic) {
   wire::CreateTopicsRequest request{.timeout_ms =
                                         static_cast<int32_t>(consumer.settings().client.request_timeout.count())};
@@ -94,14 +94,14 @@ Result<void> create_topic(Consumer& consumer, const std::string& topic) {
   Link* link = nullptr;
   TRY_VOID(consumer.await("connecting", [&] { return (link = consumer.metadata().any_link()) != nullptr; }));
   Result<void> created = client::failure(ErrorCode::NETWORK_EXCEPTION);
-  bool answered = false;
+  bool responded = false;
   link->ask(request, {.versions = {4, 7}}, [&](const Reply& reply) {
-    answered = true;
+    responded = true;
     const auto* response = reply.as<wire::CreateTopicsResponse>();
     if (response != nullptr && !response->topics.empty())
       created = client::outcome(response->topics[0].error_code, response->topics[0].error_message);
   });
-  TRY_VOID(consumer.await("creating the topic", [&] { return answered; }));
+  TRY_VOID(consumer.await("creating the topic", [&] { return responded; }));
   return created;
 }
 

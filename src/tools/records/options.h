@@ -15,7 +15,7 @@ using config::ConfigMap;
 
 // Of whichever of the flags is given; empty without any.
 Result<ConfigMap> properties_of_file(const FlagValues& given, FlagNames flags);
-// KEY=VALUE of each of the flags, over what is there.
+// KEY=VALUE of each of the flags, over the existing properties.
 void add_pairs(ConfigMap& properties, const FlagValues& given, FlagNames flags);
 // Of --command-config or of its deprecated name, with the warning.
 Result<ConfigMap> properties_of_file(const Parsed& parsed, OptionName old_name, Environment& environment);

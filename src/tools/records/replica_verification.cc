@@ -15,7 +15,7 @@ namespace castellan::cli::records {
 
 namespace {
 
-constexpr int32_t debugging_replica = -2;  // on the wire: followers answer too
+constexpr int32_t debugging_replica = -2;  // on the wire: followers respond too
 
 const FlagLine& replica_verification_line() {
   static const FlagLine line{
@@ -128,11 +128,11 @@ class Verifier {
     const auto* response = reply.as<wire::FetchResponse>();
     if (response == nullptr) return;
     for (const auto& topic : response->responses) {
-      for (const auto& answer : topic.partitions) {
-        const auto found = partitions_.find({topic.topic, answer.partition_index});
+      for (const auto& result : topic.partitions) {
+        const auto found = partitions_.find({topic.topic, result.partition_index});
         if (found == partitions_.end()) continue;
-        found->second.high_watermark = std::max(found->second.high_watermark, answer.high_watermark);
-        found->second.copies[broker] = {{answer.records.view, reply.frame}, answer.high_watermark};
+        found->second.high_watermark = std::max(found->second.high_watermark, result.high_watermark);
+        found->second.copies[broker] = {{result.records.view, reply.frame}, result.high_watermark};
       }
     }
   }

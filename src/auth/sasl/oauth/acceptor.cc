@@ -65,7 +65,8 @@ class IssuerKeys {
   }
 
  private:
-  static constexpr Duration spared = std::chrono::seconds(10);  // between questions that strangers or failures cause
+  static constexpr Duration spared =
+      std::chrono::seconds(10);  // between requests that unauthenticated clients or failures cause
   std::string stamp() const { return io::file_stamp(address_.file().value_or("")); }
 
   const WebAddress address_;

@@ -118,9 +118,9 @@ Result<std::string> issued_token(const Setup& setup, const WebAddress& issuer) {
   TRY(const auto body,
       issuer.ask_with_retries(settings.milliseconds("sasl.login.retry.backoff.ms"),
                               settings.milliseconds("sasl.login.retry.backoff.max.ms"), form, authorization));
-  const Json answer = parse_object(body).value_or(Json());
-  std::string token = string_at(answer, answer.contains("access_token") ? "access_token" : "id_token");
-  if (token.empty()) return fail(login_failed, "{}: the answer has no access_token", issuer.text());
+  const Json response = parse_object(body).value_or(Json());
+  std::string token = string_at(response, response.contains("access_token") ? "access_token" : "id_token");
+  if (token.empty()) return fail(login_failed, "{}: the response has no access_token", issuer.text());
   return token;
 }
 

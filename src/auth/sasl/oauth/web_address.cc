@@ -98,9 +98,9 @@ Result<std::string> WebAddress::ask_with_retries(Duration pause, Duration timeou
                                                  const std::string& authorization) const {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   for (pause = std::max<Duration>(pause, std::chrono::milliseconds(1));; pause *= 2) {
-    auto answer = ask(form, authorization);
+    auto response = ask(form, authorization);
     const Duration left = deadline - std::chrono::steady_clock::now();
-    if (answer || answer.error().code != ErrorCode::NETWORK_EXCEPTION || left <= Duration::zero()) return answer;
+    if (response || response.error().code != ErrorCode::NETWORK_EXCEPTION || left <= Duration::zero()) return response;
     std::this_thread::sleep_for(std::min(pause, left));
   }
 }

@@ -24,7 +24,7 @@ class WebAddress {
   // Its path, when it is a file.
   std::optional<std::string> file() const { return request_.host.empty() ? std::optional(path_) : std::nullopt; }
 
-  // The body of the answer to a GET or, with a form, a POST. NETWORK_EXCEPTION when another attempt may help.
+  // The body of the response to a GET or, with a form, a POST. NETWORK_EXCEPTION when another attempt may help.
   Result<std::string> ask(const std::string& form = {}, const std::string& authorization = {}) const;
   // The same until it succeeds or `timeout` is over, with pauses that double.
   Result<std::string> ask_with_retries(Duration pause, Duration timeout, const std::string& form = {},

@@ -20,7 +20,7 @@ std::optional<ClassicGroup> downgraded(const Edit& edit);
 // Whether the member could join: INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED.
 Result<void> check_classic_join(const Edit& edit, const MemberHeartbeat& beat, const wire::JoinGroupRequest& request);
 Result<wire::JoinGroupResponse> classic_join(Edit& edit, MemberHeartbeat beat, const wire::JoinGroupRequest& request);
-// These two answer REBALANCE_IN_PROGRESS to a member that is to join again.
+// These two return REBALANCE_IN_PROGRESS to a member that is to join again.
 Result<wire::SyncGroupResponse> classic_sync(const Edit& edit, const wire::SyncGroupRequest& request);
 ErrorCode classic_heartbeat(Edit& edit, const wire::HeartbeatRequest& request);
 

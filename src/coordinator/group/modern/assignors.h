@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Who is to have which partitions. Each answers one target for each member, in the group's order. Pure.
+// Who is to have which partitions. Each returns one target for each member, in the group's order. Pure.
 //
 // Topics with the same subscribers are one pool. Mostly there is a single one, and then the work is about
 // (members + partitions) x log.

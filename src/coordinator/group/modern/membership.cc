@@ -16,7 +16,7 @@ bool is_blank(std::string_view text) {
 
 Result<void> check_epoch(const CurrentAssignment& known, const MemberHeartbeat& beat) {
   if (beat.is_classic || beat.epoch == known.epoch) return {};
-  // The answer that brought the new epoch may be lost.
+  // The response that brought the new epoch may be lost.
   if (beat.epoch < known.epoch && beat.epoch == known.previous_epoch && beat.owned &&
       std::ranges::includes(known.assigned, *beat.owned))
     return {};
@@ -131,7 +131,7 @@ void set_away(Edit& edit, const std::string& id) {
   CurrentAssignment progress = edit.group().member(id)->progress;
   progress.epoch = away_epoch;
   progress.revoking.clear();
-  for (Unit& unit : progress.assigned) unit.epoch = 0;  // who comes back begins there
+  for (Unit& unit : progress.assigned) unit.epoch = 0;  // a member that rejoins starts from it
   edit.set_progress(id, progress);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Who may commit and fetch the offsets of a consumer or streams group. Both answer NONE, UNKNOWN_MEMBER_ID, or for a
+// Who may commit and fetch the offsets of a consumer or streams group. Both return NONE, UNKNOWN_MEMBER_ID, or for a
 // wrong epoch STALE_MEMBER_EPOCH (to a classic member ILLEGAL_GENERATION). Pure.
 
 #pragma once

@@ -255,7 +255,7 @@ TEST_F(ShareGroup, IsDeletedOnlyAfterItsState) {
   EXPECT_EQ(group_in(h), nullptr);
 }
 
-TEST_F(ShareGroup, AnAlterationIsAnsweredWhateverBecomesOfIt) {
+TEST_F(ShareGroup, AnAlterationGetsAResponseWhateverItsOutcome) {
   const wire::AlterShareGroupOffsetsRequest request{"g", {{"t", {{0, 7}, {-1, 7}}}}};
   Token token = h.send(request, 0);
   respond_to_share_changes(h, Error{FENCED_STATE_EPOCH});
@@ -337,7 +337,7 @@ TEST_F(StreamsGroup, TheFirstAssignmentWaitsAndPutsTasksWhereTheirStateIs) {
   EXPECT_EQ(b.partitions(), (Partitions{0, 3}));
 }
 
-TEST_F(StreamsGroup, WhoHasLostAnAnswerIsToldItsTasksAgain) {
+TEST_F(StreamsGroup, AMemberThatLostAResponseGetsItsTasksAgain) {
   settle();
   b.leave();
   a.send();

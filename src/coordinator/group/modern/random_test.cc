@@ -45,7 +45,7 @@ class Course {
       case 0: h_.advance(prng_.between(0, 30'000)); break;
       case 1: h_.advance(1'000); break;
       case 2: change_topics(); break;
-      case 3: member.send(); break;  // the answer is lost
+      case 3: member.send(); break;  // the response is lost
       case 4:
         member.topics = prng_.chance(0.5) ? std::vector<std::string>{"t", "u"} : std::vector<std::string>{"t"};
         break;
@@ -150,7 +150,7 @@ struct Assignors : ::testing::Test {
     group.set_member(id, std::make_shared<Member>(
                              Member{{.instance_id = std::move(instance), .topics = sorted_set(std::move(names))}}));
   }
-  // Answers the sizes that occur.
+  // Returns the sizes that occur.
   std::set<size_t> assign(decltype(assign_uniform) assignor) {
     const auto targets = assignor(group, topics.metadata);
     std::set<size_t> sizes;

@@ -79,23 +79,23 @@ struct TestMember {
     return take(streams_response = h.reply<StreamsAnswer>(token));
   }
 
-  template <class Answer>
-  ErrorCode take(const Answer& answer) {
-    const auto error = static_cast<ErrorCode>(answer.error_code);
+  template <class Response>
+  ErrorCode take(const Response& response) {
+    const auto error = static_cast<ErrorCode>(response.error_code);
     if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE) return error;
-    epoch = std::max(answer.member_epoch, joining_epoch);
-    interval_ms = answer.heartbeat_interval_ms;
+    epoch = std::max(response.member_epoch, joining_epoch);
+    interval_ms = response.heartbeat_interval_ms;
     if (epoch == joining_epoch) owned.clear();
-    if constexpr (requires { answer.assignment; }) {
-      if (answer.assignment) owned = from_topics(answer.assignment->topic_partitions);
-    } else if (answer.active_tasks) {
-      owned = streams::from_tasks(*answer.active_tasks, *answer.standby_tasks, *answer.warmup_tasks);
+    if constexpr (requires { response.assignment; }) {
+      if (response.assignment) owned = from_topics(response.assignment->topic_partitions);
+    } else if (response.active_tasks) {
+      owned = streams::from_tasks(*response.active_tasks, *response.standby_tasks, *response.warmup_tasks);
     }
     return error;
   }
 };
 
-// Answers what was asked of the share coordinators so far.
+// Responds to the requests sent to the share coordinators so far.
 inline void respond_to_share_changes(testing::Harness& h, const std::optional<Error>& failure = {}) {
   for (ShareStateChange& change : std::exchange(h.share_changes, {})) {
     change.topics.begin()->second.begin()->second.failure = failure;

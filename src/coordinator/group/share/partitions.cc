@@ -88,14 +88,14 @@ ShareStateChange begin_change(Edit& edit, const wire::AlterShareGroupOffsetsRequ
   edit.next_epoch(edit.group().header);  // fences what the partitions' leaders remember
   Intent intent(edit);
   for (const auto& topic : request.topics) {
-    auto& answer = response.responses.emplace_back();
-    answer.topic_name = topic.topic_name;
-    answer.topic_id = edit.metadata.topic_id(topic.topic_name);
+    auto& result = response.responses.emplace_back();
+    result.topic_name = topic.topic_name;
+    result.topic_id = edit.metadata.topic_id(topic.topic_name);
     for (const auto& partition : topic.partitions) {
-      answer.partitions.emplace_back().partition_index = partition.partition_index;
+      result.partitions.emplace_back().partition_index = partition.partition_index;
       if (edit.metadata.has_partition(topic.topic_name, partition.partition_index))
-        intent.initialize(answer.topic_id, topic.topic_name, partition.partition_index, partition.start_offset);
-      else set_error(answer.partitions.back(), unknown_partition());
+        intent.initialize(result.topic_id, topic.topic_name, partition.partition_index, partition.start_offset);
+      else set_error(result.partitions.back(), unknown_partition());
     }
   }
   return intent.record();
@@ -107,15 +107,15 @@ ShareStateChange begin_change(Edit& edit, const wire::DeleteShareGroupOffsetsReq
   std::set<std::string_view> seen;
   for (const auto& topic : request.topics) {
     if (!seen.insert(topic.topic_name).second) continue;
-    auto& answer = response.responses.emplace_back();
-    answer.topic_name = topic.topic_name;
+    auto& result = response.responses.emplace_back();
+    result.topic_name = topic.topic_name;
     const Uuid id = edit.metadata.topic_id(topic.topic_name);
     if (id.is_zero()) {
-      set_error(answer, unknown_partition());
+      set_error(result, unknown_partition());
     } else if (!edit.group().shared_topics.contains(id)) {
-      set_error(answer, {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete."});
+      set_error(result, {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete."});
     } else {
-      answer.topic_id = id;
+      result.topic_id = id;
       intent.remove(id);
     }
   }

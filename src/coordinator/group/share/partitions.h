@@ -24,7 +24,7 @@ ShareStateChange begin_deleting_all(Edit& edit);
 
 // A topic of which a partition has failed stays as intended, for the next attempt.
 void finish(Edit& edit, const ShareStateChange& done);
-// Puts the failures into the answer to AlterShareGroupOffsets, DeleteShareGroupOffsets or DeleteGroups; false: none.
+// Puts the failures into the response to AlterShareGroupOffsets, DeleteShareGroupOffsets or DeleteGroups; false: none.
 bool report_failures(const ShareStateChange& done, ResponseBody& response);
 
 // The share coordinator drops their state by itself.

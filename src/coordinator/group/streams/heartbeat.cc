@@ -20,8 +20,8 @@ using Heartbeat = wire::StreamsGroupHeartbeatRequest;
 constexpr ErrorCode invalid_request = ErrorCode::INVALID_REQUEST;
 constexpr int16_t version_knows_missing_tags = 1;
 
-void add_status(StreamsAnswer& answer, StatusCode code, const std::string& detail) {
-  answer.status->push_back({static_cast<int8_t>(code), shortened(detail), {}});
+void add_status(StreamsAnswer& response, StatusCode code, const std::string& detail) {
+  response.status->push_back({static_cast<int8_t>(code), shortened(detail), {}});
 }
 
 MemberMetadata profile_after(const MemberHeartbeat& beat, const Heartbeat& request, const MemberMetadata& before) {
@@ -128,16 +128,17 @@ Result<void> take_task_offsets(Edit& edit, const Heartbeat& request) {
   return {};
 }
 
-void assign_or_tell_why_not(Edit& edit, StreamsAnswer& answer) {
+void assign_or_tell_why_not(Edit& edit, StreamsAnswer& response) {
   const ModernGroup& group = edit.group();
   if (edit.now.monotonic < group.soft.delayed_until)
-    add_status(answer, StatusCode::ASSIGNMENT_DELAYED,
+    add_status(response, StatusCode::ASSIGNMENT_DELAYED,
                "The first assignment waits for more members: streams.initial.rebalance.delay.ms.");
   else if (is_assignment_due(edit))
     set_targets(edit, assign_sticky(group, *group.soft.configured,
                                     static_cast<size_t>(edit.setting(edit.configuration.standby_replicas))));
   else if (group.assignment_epoch < group.header.epoch)
-    add_status(answer, StatusCode::ASSIGNMENT_DELAYED, "The next assignment waits for streams.assignment.interval.ms.");
+    add_status(response, StatusCode::ASSIGNMENT_DELAYED,
+               "The next assignment waits for streams.assignment.interval.ms.");
 }
 
 void add_partitions(const Edit& edit, const std::vector<StreamsAnswer::TaskIds>& tasks,
@@ -166,33 +167,33 @@ std::vector<StreamsAnswer::EndpointToPartitions> endpoints_of(const Edit& edit) 
   return endpoints;
 }
 
-void tell_tasks(Edit& edit, const Heartbeat& request, const Member& before, StreamsAnswer& answer) {
+void tell_tasks(Edit& edit, const Heartbeat& request, const Member& before, StreamsAnswer& response) {
   const MemberPointer member = edit.group().member(request.member_id);
-  answer.member_id = request.member_id;
-  answer.member_epoch = member->progress.epoch;
+  response.member_id = request.member_id;
+  response.member_epoch = member->progress.epoch;
   const bool other_tasks = member->progress.assigned != before.progress.assigned;
-  // One that joins, or has missed the answer with its epoch, does not know them either.
+  // One that joins, or has missed the response with its epoch, does not know them either.
   if (other_tasks || request.member_epoch == joining_epoch || request.member_epoch != before.progress.epoch)
-    to_tasks(edit.group(), member->progress.assigned, answer.active_tasks.emplace(), answer.standby_tasks.emplace(),
-             answer.warmup_tasks.emplace());
+    to_tasks(edit.group(), member->progress.assigned, response.active_tasks.emplace(), response.standby_tasks.emplace(),
+             response.warmup_tasks.emplace());
   if (member->profile.endpoint != before.profile.endpoint || (other_tasks && member->profile.endpoint))
     ++edit.soft().endpoints_epoch;
-  answer.endpoint_information_epoch = edit.soft().endpoints_epoch;
-  if (request.endpoint_information_epoch != answer.endpoint_information_epoch)
-    answer.partitions_by_user_endpoint = endpoints_of(edit);
+  response.endpoint_information_epoch = edit.soft().endpoints_epoch;
+  if (request.endpoint_information_epoch != response.endpoint_information_epoch)
+    response.partitions_by_user_endpoint = endpoints_of(edit);
 }
 
-void tell_troubles(const Edit& edit, const MemberMetadata& profile, int16_t version, StreamsAnswer& answer) {
+void tell_troubles(const Edit& edit, const MemberMetadata& profile, int16_t version, StreamsAnswer& response) {
   const ModernGroup::Soft& soft = edit.group().soft;
-  if (const auto& obstacle = soft.configured->obstacle) add_status(answer, obstacle->first, obstacle->second);
-  answer.missing_topics = soft.configured->missing;
+  if (const auto& obstacle = soft.configured->obstacle) add_status(response, obstacle->first, obstacle->second);
+  response.missing_topics = soft.configured->missing;
   if (!soft.shutdown_by.empty())
-    add_status(answer, StatusCode::SHUTDOWN_APPLICATION,
+    add_status(response, StatusCode::SHUTDOWN_APPLICATION,
                fmt::format("Member {} has failed and asks the whole application to shut down.", soft.shutdown_by));
   auto tags = rack_aware_tags(edit);
   std::erase_if(tags, [&](std::string_view tag) { return profile.tags.contains(std::string(tag)); });
   if (!tags.empty() && version >= version_knows_missing_tags)
-    add_status(answer, StatusCode::MISSING_CLIENT_TAGS,
+    add_status(response, StatusCode::MISSING_CLIENT_TAGS,
                fmt::format("The group asks for tags that the member has not. Set client.tag.{}.",
                            fmt::join(tags, ", client.tag.")));
 }
@@ -244,23 +245,23 @@ Result<StreamsAnswer> heartbeat(Edit& edit, MemberHeartbeat beat, const Heartbea
   TRY_VOID(check_owned(request, *group.soft.configured));
   TRY_VOID(take_task_offsets(edit, request));
 
-  StreamsAnswer answer;
+  StreamsAnswer response;
   if (profile.topology_epoch < group.topology->value.epoch)
-    add_status(answer, StatusCode::STALE_TOPOLOGY,
+    add_status(response, StatusCode::STALE_TOPOLOGY,
                fmt::format("The member's topology has epoch {}, the group's {}.", profile.topology_epoch,
                            group.topology->value.epoch));
-  assign_or_tell_why_not(edit, answer);
+  assign_or_tell_why_not(edit, response);
   TRY_VOID(reconcile(edit, beat, false));
-  tell_tasks(edit, request, *before, answer);
-  if (is_new_group) answer.endpoint_information_epoch = edit.soft().endpoints_epoch = 0;  // it counts from here
-  tell_troubles(edit, profile, version, answer);
+  tell_tasks(edit, request, *before, response);
+  if (is_new_group) response.endpoint_information_epoch = edit.soft().endpoints_epoch = 0;  // it counts from here
+  tell_troubles(edit, profile, version, response);
   // Clients measure their timeout for missing topics in heartbeat intervals.
-  answer.heartbeat_interval_ms = group.soft.configured->obstacle
-                                     ? static_cast<int32_t>(edit.setting(edit.protocol().heartbeat_interval_ms))
-                                     : heartbeat_interval_ms(edit, beat, *before);
-  answer.task_offset_interval_ms = static_cast<int32_t>(edit.setting(edit.configuration.task_offset_interval_ms));
-  answer.acceptable_recovery_lag = edit.setting(edit.configuration.acceptable_recovery_lag);
-  return answer;
+  response.heartbeat_interval_ms = group.soft.configured->obstacle
+                                       ? static_cast<int32_t>(edit.setting(edit.protocol().heartbeat_interval_ms))
+                                       : heartbeat_interval_ms(edit, beat, *before);
+  response.task_offset_interval_ms = static_cast<int32_t>(edit.setting(edit.configuration.task_offset_interval_ms));
+  response.acceptable_recovery_lag = edit.setting(edit.configuration.acceptable_recovery_lag);
+  return response;
 }
 
 }  // namespace castellan::group::streams
