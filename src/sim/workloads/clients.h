@@ -72,9 +72,9 @@ struct Clients {
     const std::string client_id = fmt::format("{}-{}", connection.client, connection.number);
     environment.network.request(
         -1, broker, {.api_key = key, .api_version = version, .body = std::move(body), .client_id = client_id}, timeout,
-        nullptr, [&connection, number = connection.number, done = std::move(done)](Result<Bytes> response) {
+        nullptr, [&connection, number = connection.number, done = std::move(done)](const Result<Bytes>& response) {
           if (!response && connection.number == number) ++connection.number;
-          done(std::move(response));
+          done(response);
         });
   }
 };
