@@ -197,6 +197,11 @@ class Node:
         self.process.kill()
         self.process.wait()
 
+    def pause(self):
+        """SIGSTOP. On a busy machine some threads run on after the signal is sent, so this waits for them."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
     def restart(self, kind=None, properties=None):
         if self.running():
             self.stop()

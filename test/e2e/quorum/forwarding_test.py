@@ -3,7 +3,6 @@
 """What a broker asks of the controller for its clients: in whose name, and what they hear when nobody answers."""
 
 import os
-import signal
 import struct
 import sys
 import time
@@ -156,7 +155,7 @@ class WithoutAController(unittest.TestCase):
         quorum.start()
         controller = quorum.controllers[0]
         with self.subTest("it is silent"):
-            controller.process.send_signal(signal.SIGSTOP)
+            controller.pause()
             os.waitpid(controller.process.pid, os.WUNTRACED)
             self.assert_all_time_out(quorum.broker)
         with self.subTest("it is gone"):

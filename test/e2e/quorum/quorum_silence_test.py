@@ -69,7 +69,7 @@ class SilentLeader(unittest.TestCase):
             epoch = leader.newest_epoch()
             others = [controller for controller in quorum.controllers if controller is not leader]
             stopped_at = time.monotonic()
-            leader.process.send_signal(signal.SIGSTOP)
+            leader.pause()
             try:
                 wait_until(lambda: any(c.newest_epoch() > epoch for c in others), 10, "the others elect")
                 names += [f"meanwhile-{number}" for number in range(5)]

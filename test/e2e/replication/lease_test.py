@@ -52,10 +52,10 @@ class Lease(unittest.TestCase):
     def test_without_a_controller_records_are_accepted_as_long_as_the_follower_fetches(self):
         self.start(session_ms=2000, heartbeat_ms=200)
         self.wait_for_log("lasts 1100 ms")
-        self.controller.process.send_signal(signal.SIGSTOP)
+        self.controller.pause()
         self.wait_for_log("has no lease")
         self.assertEqual(produce(self.leader), 0)
-        self.follower.process.send_signal(signal.SIGSTOP)
+        self.follower.pause()
         wait_until(lambda: error_and_leader(self.leader) == (LEADER_NOT_AVAILABLE, -1), 30, "Metadata names no leader")
         self.assertEqual(produce(self.leader), NOT_LEADER_OR_FOLLOWER)
         with self.leader.connect() as connection:
@@ -68,9 +68,9 @@ class Lease(unittest.TestCase):
         self.start(session_ms=2000, heartbeat_ms=200)
         self.wait_for_log("lasts 1100 ms")
         with self.leader.connect(timeout=30) as connection:
-            self.leader.process.send_signal(signal.SIGSTOP)
+            self.leader.pause()
             wait_until(lambda: error_and_leader(self.follower) == (0, 102), 30, "the follower leads")
-            self.controller.process.send_signal(signal.SIGSTOP)  # so nobody tells the former leader
+            self.controller.pause()  # so nobody tells the former leader
             connection.send_produce("t", 0, BATCH, acks=1)
             self.leader.process.send_signal(signal.SIGCONT)
             self.assertEqual(connection.produce_answer()[0], NOT_LEADER_OR_FOLLOWER)
@@ -78,7 +78,7 @@ class Lease(unittest.TestCase):
     def test_a_broken_connection_ends_the_lease_without_waiting_for_a_heartbeat(self):
         self.start(session_ms=600_000, heartbeat_ms=200_000)
         self.wait_for_log("lasts 594000 ms")
-        self.follower.process.send_signal(signal.SIGSTOP)
+        self.follower.pause()
         self.assertEqual(produce(self.leader), 0)
         self.controller.kill()
         self.wait_for_log("has no lease")

@@ -7,7 +7,6 @@ KILLS sets how often a leader is killed.
 """
 
 import os
-import signal
 import statistics
 import sys
 import time
@@ -91,7 +90,7 @@ class Replication(unittest.TestCase):
 
         with Cluster(properties={"request.timeout.ms": "600000"}) as cluster, ThreadPoolExecutor() as pool:
             silent = active_controller(cluster)
-            silent.process.send_signal(signal.SIGSTOP)
+            silent.pause()
             errors = pool.map(create_by, [node for node in cluster.nodes if node is not silent])
             self.assertEqual(list(errors), [0, 0])
 

@@ -68,7 +68,7 @@ class SecuredCluster(unittest.TestCase):
         wait_until(lambda: len({self.cluster.log_bytes(n, "t") for n in self.nodes}) == 1, 30, "replicas are equal")
 
     def freeze_until_given_up(self, victim):
-        victim.process.send_signal(signal.SIGSTOP)
+        victim.pause()
         with next(node for node in self.nodes if node is not victim).connect() as other:
             wait_until(lambda: victim.node_id not in other.replicas(["t"])["t"][0][2], 60, "it leaves the ISR")
         victim.process.send_signal(signal.SIGCONT)

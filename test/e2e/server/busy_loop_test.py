@@ -62,7 +62,7 @@ class BusyLoop(unittest.TestCase):
         leader.produce("t", 0, batch)
         connections = [self.enterContext(leader.connect(timeout=60)) for _ in range(min(2500, most // 4))]
         follower = next(node for node in cluster.nodes if node is not leader)
-        follower.process.send_signal(signal.SIGSTOP)
+        follower.pause()
         for connection in connections:
             connection.send_produce("t", 0, batch)
             connection.send_produce("t", 0, batch)

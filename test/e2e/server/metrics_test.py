@@ -253,7 +253,7 @@ class ThreeNodes(MetricsCase):
         with coordinator.connect(timeout=30) as client:
             self.assertEqual(client.create_topic("r", replicas=[[node.node_id for node in (coordinator, *others)]]), 0)
             coordinator.produce("r", 0, TEN)
-            hanging.process.send_signal(signal.SIGSTOP)
+            hanging.pause()
             self.addCleanup(hanging.process.send_signal, signal.SIGCONT)
             self.assertEqual(client.produce("r", 0, TEN, acks=1)[0], 0)
         labels = '{topic="r",partition="0"}'

@@ -149,7 +149,7 @@ class ObservabilityTest(unittest.TestCase):
             for node in quorum.nodes():
                 node.wait_ready()
             leader = quorum.leader()
-            leader.process.send_signal(signal.SIGSTOP)
+            leader.pause()
             try:
                 others = [node for node in quorum.controllers if node is not leader]
                 begun = time.monotonic()

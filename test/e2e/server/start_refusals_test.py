@@ -69,7 +69,7 @@ class Refusals(unittest.TestCase):
         first.produce("kept", 0, wire.record_batch([(b"k", b"v")]))
         second = self.node(start=False)
         second.properties["log.dirs"] = str(first.data)
-        first.process.send_signal(signal.SIGSTOP)  # what changes now is the second one's doing
+        first.pause()  # what changes now is the second one's doing
         try:
             before = picture(first.data)
             self.assert_refused(second, first.data)
