@@ -95,13 +95,13 @@ target_include_directories(castellan_flags INTERFACE ${CMAKE_SOURCE_DIR}/src ${C
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # gcc collects its garbage from 128 MB on, and finds little: that is a tenth of its time. scripts/build counts on 2 GB a job.
   target_compile_options(castellan_flags INTERFACE --param=ggc-min-heapsize=1000000)
+  # Nearly all that -O1 wins in this code is won by inlining. Without these passes a file takes a quarter less.
+  set(CASTELLAN_FEWER_PASSES tree-pta ipa-modref ipa-pure-const ipa-reference tree-dominator-opts tree-loop-optimize move-loop-invariants dse
+      tree-dse forward-propagate tree-sink tree-reassoc tree-bit-ccp cprop-registers shrink-wrap)
+  list(TRANSFORM CASTELLAN_FEWER_PASSES PREPEND -fno-)
+  list(APPEND CASTELLAN_FEWER_PASSES -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow)   # they need those passes
   if(CASTELLAN_BUILD_SOON)
-    # Nearly all that -O1 wins in this code is won by inlining. Without these a file takes a quarter less.
-    set(PASSES tree-pta ipa-modref ipa-pure-const ipa-reference tree-dominator-opts tree-loop-optimize move-loop-invariants dse tree-dse
-        forward-propagate tree-sink tree-reassoc tree-bit-ccp cprop-registers shrink-wrap)
-    list(TRANSFORM PASSES PREPEND -fno-)
-    # Without them these warnings guess badly. The release preset has them.
-    target_compile_options(castellan_flags INTERFACE ${PASSES} -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow)
+    target_compile_options(castellan_flags INTERFACE ${CASTELLAN_FEWER_PASSES})
   endif()
 endif()
 if(CASTELLAN_SANITIZE)
@@ -116,8 +116,16 @@ if(CASTELLAN_FUZZ)
   target_compile_options(castellan_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
+# A release build compiles these files as the dev preset does, in half the time. For code that handles no records.
+function(castellan_optimise_lightly)
+  if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1 ${CASTELLAN_FEWER_PASSES})
+  endif()
+endfunction()
+
+# COLD optimises the library lightly, except for the subfolders of APART that HOT names.
 function(castellan_library NAME)
-  cmake_parse_arguments(A "" "" "LINK;EXCLUDE;APART;FOR_TESTS" ${ARGN})
+  cmake_parse_arguments(A "COLD" "" "LINK;EXCLUDE;APART;HOT;FOR_TESTS" ${ARGN})
   set(HOME ${CASTELLAN_FOLDER_OF_${NAME}})
   file(GLOB SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${HOME}/*.cc ${CMAKE_CURRENT_SOURCE_DIR}/${HOME}/*/*.cc)
   foreach(FOLDER ${CASTELLAN_FOLDERS})
@@ -146,8 +154,14 @@ function(castellan_library NAME)
       list(FILTER SOURCES EXCLUDE REGEX "/${HOME}/${FOLDER}/[^/]*$")
       castellan_compile_together(${NAME}_${FOLDER} INSIDE)
       list(APPEND GROUPS ${INSIDE})
+      if(A_COLD AND NOT FOLDER IN_LIST A_HOT)
+        castellan_optimise_lightly(${INSIDE})
+      endif()
     endforeach()
     castellan_compile_together(${NAME} SOURCES)
+    if(A_COLD)
+      castellan_optimise_lightly(${SOURCES})
+    endif()
     add_library(castellan_${NAME} STATIC ${SOURCES} ${GROUPS})
     set(KIND PUBLIC)
     if(NAME STREQUAL "base")
