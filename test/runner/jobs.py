@@ -13,8 +13,9 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -57,6 +58,19 @@ def end_all(*_: object) -> None:
     for process in list(_living):
         process.terminate()
     sys.exit(143)
+
+
+@contextmanager
+def background(command: Sequence[str | Path]) -> Iterator[subprocess.Popen]:
+    """A process that writes to the runner's output. SIGTERM to the runner ends it too."""
+    process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL)
+    _living.add(process)
+    try:
+        yield process
+    finally:
+        process.terminate()
+        process.wait()
+        _living.discard(process)
 
 
 def run(job: Job) -> Tally:
@@ -102,8 +116,7 @@ def _wait(job: Job, folder: Path) -> Ended:
 
 
 def run_all(jobs: Iterable[Job], at_once: int) -> Tally:
-    """Up to at_once of them together; the idle ones beside them."""
-    jobs = list(jobs)
+    """Up to at_once of them together; the idle ones beside them. A job begins while the iterable waits for the next."""
     total = Tally()
     with ThreadPoolExecutor(max(at_once, 1)) as pool, ThreadPoolExecutor(1) as idle:
         for ended in [(idle if job.idle else pool).submit(run, job) for job in jobs]:
