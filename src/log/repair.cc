@@ -146,8 +146,9 @@ Result<void> RepairTask::copy_kept_bytes() {
   const DamagedRange& range = ranges_[range_];
   TRY_VOID(copy_up_to(range.position));
   if (std::exchange(skipped_, 0) == 0) return {};
-  return range.is_gap() ? write(Bytes(record::batch_header_size))
-                        : copy_bytes(range.position, range.position + range.length);
+  // A truncated batch at the end of the file would seem to contain the batches that now follow it.
+  if (range.position + range.length == source_size_) TRY_VOID(write(Bytes(record::batch_header_size)));
+  return copy_bytes(range.position, range.position + range.length);
 }
 
 Result<void> RepairTask::end_range() {

@@ -3,6 +3,8 @@
 
 #include "log/segment_scan.h"
 
+#include "common/base/saturating.h"
+#include "log/damaged_batches.h"
 #include "protocol/record/old_format.h"
 
 namespace castellan::log {
@@ -144,6 +146,7 @@ Result<void> SegmentScanner::resync(std::string reason) {
     const auto length = load_big_endian<int32_t>(bytes + record::header::length);
     return length >= static_cast<int32_t>(record::old_message_size_min - record::batch_prefix_size) && static_cast<uint64_t>(length) <= end_ - at_;
   };
+  DamagedBatches damaged(file_, at_, end_, next_offset_, saturating_add(base_offset_, int64_t{INT32_MAX}));
   for (uint64_t candidate = at_ + 1; candidate + smallest <= end_;) {
     TRY(const BytesView bytes, load(candidate, smallest));
     if (bytes.size() < smallest) break;
@@ -154,7 +157,8 @@ Result<void> SegmentScanner::resync(std::string reason) {
     if (i > last) continue;
     size_t size = 0;
     TRY(const std::string why_not, examine(candidate, ScanDepth::checksums, size));
-    if (why_not.empty()) {
+    TRY(const bool is_nested, why_not.empty() ? damaged.contains(candidate) : Result<bool>(false));
+    if (why_not.empty() && !is_nested) {
       TRY(const BytesView good, load(candidate, smallest));
       bad.end = candidate;
       bad.good_follows = true;

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/damaged_batches.h"
+
+#include "common/base/crc32c.h"
+#include "protocol/record/batch.h"
+
+namespace castellan::log {
+
+Result<bool> DamagedBatches::checksum_matches(uint64_t end) {
+  constexpr uint64_t max_block_bytes = 256 << 10;
+  for (Bytes block; checksum_end_ < end; checksum_end_ += block.size()) {
+    block.resize(std::min(max_block_bytes, end - checksum_end_));
+    TRY_VOID(file_.read_at(checksum_end_, block));
+    checksum_ = crc32c(block, checksum_);
+  }
+  return checksum_ == stored_checksum_;
+}
+
+Result<void> DamagedBatches::read_header() {
+  Bytes bytes(record::batch_header_size);
+  TRY(const size_t got, file_.read_at(batch_end_, bytes));
+  const auto length = load_big_endian<int32_t>(bytes.data() + record::header::length);
+  is_credible_ = got == bytes.size() && length >= static_cast<int32_t>(bytes.size() - record::batch_prefix_size);
+  if (!is_credible_) return {};
+  const record::BatchView header{BytesView(bytes)};
+  batch_begin_ = std::exchange(batch_end_, batch_end_ + header.size());
+  stored_checksum_ = header.crc();
+  checksum_ = 0;
+  checksum_end_ = batch_begin_ + record::header::attributes;
+  // Random bytes seldom have correct fields on both sides of the length. Otherwise the checksum must confirm it.
+  if (header.magic() == record::current_magic && header.base_offset() >= min_offset_ &&
+      header.base_offset() <= max_offset_)
+    return {};
+  is_credible_ = batch_end_ <= file_end_;
+  if (is_credible_) {
+    TRY(is_credible_, checksum_matches(batch_end_));
+  }
+  return {};
+}
+
+Result<bool> DamagedBatches::contains(uint64_t position) {
+  while (is_credible_ && position > batch_end_) TRY_VOID(read_header());
+  if (!is_credible_ || position == batch_end_) return false;
+  if (position < batch_begin_ + record::batch_header_size || position < checksum_end_) return true;
+  // The checksum does not cover the length. If it matches here, the length is the only damage.
+  TRY(const bool ends_here, checksum_matches(position));
+  return !ends_here;
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The value of a record may hold a record batch. The search for the next batch behind damage must not find that one.
+
+#include <gtest/gtest.h>
+
+#include "log/lost_files_testing.h"
+#include "log/repair.h"
+
+namespace castellan::log {
+namespace nested_batch_test {
+
+// Offsets 0 to 5, one in each batch. The values of 2 and 3 hold a batch with offset 5000.
+class NestedBatch : public LostFiles {
+ protected:
+  void fill_with_nested_batches() {
+    bench_.config.segment_bytes = 1 << 20;
+    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->directory()));
+    const auto log = bench_.open();
+    Bytes value = bench_.batch(1, {.base_offset = 5000});
+    value.resize(value.size() + padding);
+    positions_.clear();
+    for (int offset = 0; offset < 6; ++offset) {
+      positions_.push_back(log->size());
+      record::BatchBuilder builder({});
+      builder.append(1000, std::nullopt, offset == 2 || offset == 3 ? BytesView(value) : as_bytes("plain"));
+      Bytes batch = builder.finish();
+      ASSERT_TRUE(log->append_as_leader(batch, 0, WallTime{1000}));
+    }
+  }
+  std::unique_ptr<io::File> file() {
+    return *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+  }
+  void flip(uint64_t position, uint8_t bits = 0x40) {
+    Bytes byte(1);
+    ASSERT_TRUE(file()->read_at(position, byte));
+    byte[0] ^= bits;
+    ASSERT_TRUE(file()->write_at(position, byte));
+  }
+  void expect_damage(int64_t first_offset, int64_t end_offset) {
+    const auto log = bench_.open();
+    EXPECT_EQ(log->log_end_offset(), 6);
+    ASSERT_EQ(log->damaged_ranges().size(), 1U);
+    EXPECT_EQ(log->damaged_ranges()[0].first_offset, first_offset);
+    EXPECT_EQ(log->damaged_ranges()[0].end_offset, end_offset);
+  }
+
+  static constexpr size_t padding = 100;
+  std::vector<uint64_t> positions_;  // by offset
+};
+
+TEST_F(NestedBatch, in_a_torn_write_is_truncated_with_it) {
+  fill_with_nested_batches();
+  ASSERT_TRUE(file()->truncate(positions_[3] - (padding / 2)));
+  const auto log = bench_.open();
+  EXPECT_EQ(log->log_end_offset(), 2);
+  EXPECT_TRUE(log->damaged_ranges().empty());
+}
+
+TEST_F(NestedBatch, is_skipped_whichever_field_of_the_outer_batch_is_damaged) {
+  constexpr size_t in_padding = 200;
+  for (const size_t byte : {record::header::base_offset, record::header::length, record::header::length + 2,
+                            record::header::magic, record::header::crc, record::header::attributes, in_padding}) {
+    SCOPED_TRACE(byte);
+    fill_with_nested_batches();
+    flip(positions_[2] + byte);
+    expect_damage(2, 3);
+  }
+}
+
+TEST_F(NestedBatch, is_skipped_in_the_second_of_two_damaged_batches) {
+  fill_with_nested_batches();
+  flip(positions_[3] - 2);
+  flip(positions_[4] - 2);
+  expect_damage(2, 4);
+}
+
+TEST_F(NestedBatch, a_destroyed_header_hides_no_later_batch) {
+  fill_with_nested_batches();
+  ASSERT_TRUE(file()->write_at(positions_[1], Bytes(record::batch_header_size, record::current_magic)));
+  expect_damage(1, 2);
+}
+
+TEST_F(NestedBatch, a_truncated_batch_that_a_repair_keeps_hides_no_repaired_batch) {
+  fill_with_nested_batches();
+  auto log = bench_.open();
+  const std::vector<Bytes> batches = bench_.read_all(*log);
+  ASSERT_TRUE(log->roll(WallTime{1000}) && log->close());
+  ASSERT_TRUE(file()->truncate(positions_[3] + record::batch_header_size + 1));
+  log = bench_.open();
+  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  ASSERT_TRUE(task->scan() && task->keep() && task->add(batches[4], true) && task->add(batches[5], true));
+  ASSERT_TRUE(task->finish() && task->install());
+  expect_damage(3, 4);
+}
+
+}  // namespace nested_batch_test
+}  // namespace castellan::log
