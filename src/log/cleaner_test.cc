@@ -42,6 +42,29 @@ TEST(Cleaner, the_latest_of_each_key_stays_with_its_offset_and_time) {
   for (const auto& entry : *entries) EXPECT_FALSE(entry.name.ends_with(".deleted")) << entry.name;
 }
 
+TEST(Cleaner, a_scan_from_a_compacted_segment_reopens_no_transaction_whose_marker_is_gone) {
+  CleanerBench bench;
+  auto log = bench.open();
+  const auto roll = [&] { ASSERT_TRUE(log->roll(bench.now) && log->flush()); };
+  bench.put(*log, "first", std::string(700, 'x'));
+  bench.put(*log, "key", "old", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  roll();
+  bench.put(*log, "second", std::string(700, 'x'));
+  bench.end_transaction(*log, 7, true);
+  for (int pass = 0; pass < 4; ++pass) {
+    bench.put(*log, "key", "new", {.producer_id = 7, .producer_epoch = 0, .base_sequence = pass + 1});
+    roll();
+    ASSERT_TRUE(bench.clean(*log));
+    bench.now = bench.now + std::chrono::milliseconds(2000);
+  }
+  int markers = 0;
+  bench.contents(*log, nullptr, &markers);
+  ASSERT_EQ(markers, 0);
+  ASSERT_EQ(log->segments()[1].base_offset, 2);
+  bench.options = {.recovery_point = 3, .high_watermark = log->log_end_offset(), .now = bench.now};
+  EXPECT_EQ(bench.open()->producers().first_undecided_offset(), std::nullopt);
+}
+
 TEST(Cleaner, a_tombstone_goes_once_its_horizon_has_passed) {
   CleanerBench bench;
   auto log = bench.open();

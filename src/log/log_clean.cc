@@ -125,14 +125,14 @@ Result<void> Log::finish_swap(const Result<void>& synced, WallTime now) {
     for (const int64_t base_offset : swap->replaced) {
       const auto replaced = segments_.extract(base_offset);
       dismiss_gap(replaced.mapped()->path());
+      // The snapshot may hold an open transaction whose marker the cleaner has removed. A scan from it would never end that transaction.
+      TRY_VOID(retire(path(segment_file_name(base_offset, snapshot_suffix)), &removal));
       for (const std::string& file : replaced.mapped()->existing_paths()) TRY_VOID(retire(file, &removal));
     }
     for (const auto& cleaned : swap->cleaned) {
       TRY_VOID(cleaned->change_suffix(""));
       segments_[cleaned->base_offset()] = cleaned;
     }
-    for (const int64_t base_offset : swap->replaced)
-      if (!segments_.contains(base_offset)) TRY_VOID(retire(path(segment_file_name(base_offset, snapshot_suffix)), &removal));
     removals_.push_back(std::move(removal));
     set_segment_limits();
     return {};
