@@ -27,7 +27,7 @@ Result<int64_t> indexed_end(io::FileSystem& files, const std::string& folder, in
 
 }  // namespace
 
-Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder) {
+Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder, bool clean_shutdown) {
   TRY(const auto entries, files.list(folder));
   FolderEvidence evidence;
   std::optional<int64_t> last_indexed;
@@ -42,7 +42,7 @@ Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::st
     if (suffix == time_index_suffix && last_segment != offset)
       evidence.orphans.push_back(*offset);  // sorted after .log
     if (suffix == ".log.swap" || suffix == ".log.deleted") evidence.replaced.insert(*offset);
-    if (suffix.ends_with(deleted_suffix)) evidence.has_deleted_files = true;
+    if (suffix.ends_with(deleted_suffix)) evidence.has_deleted_files = !clean_shutdown;
     else if (suffix == snapshot_suffix) evidence.end_offset = *offset;
     else if (suffix == index_suffix || suffix == time_index_suffix) last_indexed = offset;
     else if (suffix == log_suffix) last_segment = offset;

@@ -21,7 +21,7 @@ inline constexpr std::string_view stale_epochs_mark = "castellan.stale-epochs";
 struct FolderEvidence {
   // The log has reached this offset, by the names of producer snapshots and by indexes without a segment.
   int64_t end_offset = 0;
-  // Retention or a truncation was at work shortly before the node stopped.
+  // Retention or a truncation may have been interrupted. A clean shutdown interrupts neither.
   bool has_deleted_files = false;
   bool has_stale_epochs = false;
   // Base offsets of indexes without a segment. Empty where a deletion or a compaction may explain them.
@@ -30,6 +30,6 @@ struct FolderEvidence {
   std::set<int64_t> replaced;
 };
 
-Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder);
+Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::string& folder, bool clean_shutdown);
 
 }  // namespace castellan::log

@@ -24,7 +24,7 @@ Result<void> complete_swap(io::FileSystem& files, const std::string& directory, 
   for (const std::string& name : names) {
     const auto offset = parse_segment_file_name(name);
     const bool segment_file = has_suffix(name, log_suffix) || has_suffix(name, index_suffix) || has_suffix(name, time_index_suffix) ||
-                              has_suffix(name, transaction_index_suffix);
+                              has_suffix(name, transaction_index_suffix) || has_suffix(name, snapshot_suffix);
     // The one with its own base goes too: whatever it holds was compacted into the new one.
     if (offset && segment_file && *offset >= base && *offset < std::max(scanner.next_offset(), base + 1)) TRY_VOID(files.remove(io::join(directory, name)));
   }
@@ -33,7 +33,7 @@ Result<void> complete_swap(io::FileSystem& files, const std::string& directory, 
 
 }  // namespace
 
-Result<void> remove_leftovers(io::FileSystem& files, const std::string& directory, std::vector<Notice>& notices) {
+Result<void> remove_leftovers(io::FileSystem& files, const std::string& directory) {
   TRY(const auto entries, files.list(directory));
   int64_t first_cleaned = INT64_MAX;
   std::set<std::string> names;
@@ -64,7 +64,7 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
   for (const std::string& name : cleaned) TRY_VOID(files.remove(io::join(directory, name)));
   if (!swapped.empty()) TRY_VOID(files.sync_directory(directory));  // before the segments that they replace are removed
   for (const int64_t base : swapped) TRY_VOID(complete_swap(files, directory, base, names));
-  // Index files of swapped segments whose .log took its place already, and indexes without a segment.
+  // Index files of swapped segments whose .log took its place already.
   for (const std::string& name : names) {
     const auto offset = parse_segment_file_name(name);
     if (!offset) continue;
@@ -73,6 +73,10 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
       if (files.exists(io::join(directory, name))) TRY_VOID(files.rename(io::join(directory, name), io::join(directory, final_name)));
     }
   }
+  return {};
+}
+
+Result<void> remove_orphan_indexes(io::FileSystem& files, const std::string& directory, std::vector<Notice>& notices) {
   TRY(const auto left, files.list(directory));
   for (const auto& entry : left) {
     const auto offset = parse_segment_file_name(entry.name);

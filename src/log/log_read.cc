@@ -62,9 +62,13 @@ Result<uint64_t> Log::sendable_end(SegmentMap::iterator segment, const BatchPlac
     TRY(const auto file, bytes.file());
     SegmentScanner scanner = bytes.scan(*file, place.position, ScanDepth::checksums);
     while (scanner.end_position() < end) {
+      const int64_t expected = scanner.next_offset();
       TRY(const auto batch, scanner.next());
       if (!batch) break;
       bytes.verified().add(scanner.position(), scanner.end_position());
+      // The verification skips these bytes now, so its checks are made here.
+      was_compacted_ |= (scanner.position() == 0 || scanner.position() > place.position) && scanner.bad().empty() && batch->base_offset() > expected;
+      if (scanner.end_position() == bytes.size()) check_for_gap(segment, batch->next_offset());
     }
     for (const BadBytes& bad : scanner.bad()) add_damage(segment, bad);
   }

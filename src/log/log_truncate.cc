@@ -50,8 +50,8 @@ Result<bool> Log::truncate_to(int64_t offset) {
       TRY(const int64_t kept_end, holding->second->read_next_offset());
       if (kept_end <= end_outside_damage) end = std::max(end, kept_end);
     }
-    // The base offset of the batch that went may have been wrong. Without compaction the batch before it tells where the log ends.
-    if (place && !config_.cleanup_compact && config_.is_partition) {
+    // The base offset of the batch that went may have been wrong. The batch before it tells where the log ends.
+    if (place && config_.is_partition) {
       TRY(const int64_t kept_end, holding->second->read_next_offset());
       end = std::min(end, std::max(kept_end, log_start_offset_));
       recovery_point_ = std::min(recovery_point_, end);

@@ -12,9 +12,9 @@ namespace castellan::log {
 
 Result<void> Recovery::run() {
   TRY_VOID(log_.files_.make_directories(log_.directory_));
-  TRY(evidence_, read_folder_evidence(log_.files_, log_.directory_));
+  TRY(evidence_, read_folder_evidence(log_.files_, log_.directory_, options_.clean_shutdown));
   log_.epochs_marked_stale_ = evidence_.has_stale_epochs;
-  TRY_VOID(remove_leftovers(log_.files_, log_.directory_, log_.notices_));
+  TRY_VOID(remove_leftovers(log_.files_, log_.directory_));
   TRY_VOID(open_segments());
   TRY_VOID(load_epochs());
   TRY_VOID(check_for_lost_files());
@@ -63,6 +63,7 @@ Result<void> Recovery::open_segments() {
     if (options_.had_records)
       log_.notice(Notice::Level::error, fmt::format("{} has held records, but none of its segment files is there any more", log_.directory_));
     for (const int64_t base : std::exchange(transaction_indexes_, {})) TRY_VOID(check_transaction_index(base));
+    TRY_VOID(remove_orphan_indexes(log_.files_, log_.directory_, log_.notices_));
     TRY_VOID(add_segment(options_.log_start_offset));
   }
   log_.set_segment_limits();
@@ -78,7 +79,8 @@ Result<void> Recovery::check_for_lost_files() {
   const bool lost_start = known_start < first_base && !evidence_.has_deleted_files && !evidence_.has_stale_epochs && log_.config_.is_partition;
   if (lost_start)
     log_.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing", log_.directory_, known_start, first_base - 1));
-  return options_.only_replica || !log_.config_.is_partition ? Result<void>{} : add_lost_segments(lost_start ? known_start : first_base);
+  if (options_.only_replica || !log_.config_.is_partition) return remove_orphan_indexes(log_.files_, log_.directory_, log_.notices_);
+  return add_lost_segments(lost_start ? known_start : first_base);
 }
 
 // An empty segment is what a repair fills. At the front it also keeps the log start, or this replica's followers would delete those records too.
@@ -92,9 +94,11 @@ Result<void> Recovery::add_lost_segments(int64_t known_start) {
       TRY(const int64_t end_before, std::prev(after)->second->read_next_offset());
       if (end_before > base) continue;  // a compacted segment covers it
     }
-    TRY_VOID(add_segment(base));
+    log_.mark_gap(after->first);
     lost.push_back(base);
   }
+  TRY_VOID(remove_orphan_indexes(log_.files_, log_.directory_, log_.notices_));
+  for (const int64_t base : lost) TRY_VOID(add_segment(base));
   if (known_start < log_.segments_.begin()->first) {
     constexpr int64_t max_batch_offsets = 1 << 20;  // DeleteRecords may have left the log start inside a batch
     const int64_t base = std::max<int64_t>(known_start - max_batch_offsets, 0);

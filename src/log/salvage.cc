@@ -9,6 +9,13 @@ namespace castellan::log {
 
 namespace {
 
+// The topic's settings are in the metadata. No producer expires by these.
+LogConfig salvage_config() {
+  LogConfig config{.producer_id_expiration_ms = INT64_MAX};
+  config.is_partition = true;  // or the open would remove the evidence of lost segments without recording their loss
+  return config;
+}
+
 Result<void> keep_bytes(io::FileSystem& files, const DamagedRange& range) {
   TRY(const auto segment, files.open(range.file, io::OpenMode::read_only));
   Bytes bytes(range.length);
@@ -18,8 +25,7 @@ Result<void> keep_bytes(io::FileSystem& files, const DamagedRange& range) {
 
 Result<std::unique_ptr<Log>> open_and_verify(io::FileSystem& files, const std::string& folder,
                                              const OpenOptions& options) {
-  // The topic's settings are in the metadata. No producer expires by these.
-  TRY(auto log, Log::open(files, folder, {.producer_id_expiration_ms = INT64_MAX}, options));
+  TRY(auto log, Log::open(files, folder, salvage_config(), options));
   while (auto task = log->begin_verify(uint64_t{64} << 20)) {
     task->run();
     TRY_VOID(log->finish_verify(*task));
@@ -59,7 +65,7 @@ Result<std::vector<DamagedRange>> salvage(io::FileSystem& files, const std::stri
   options.recovery_point = log->log_end_offset();
   log.reset();
   for (const auto& task : tasks) TRY_VOID(task->install());
-  TRY(log, Log::open(files, folder, {.producer_id_expiration_ms = INT64_MAX}, options));
+  TRY(log, Log::open(files, folder, salvage_config(), options));
   TRY_VOID(log->close());
   TRY_VOID(files.sync_directory(folder));
   return damage;

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A lost segment is found, whatever happens to the log before a replica can repair it.
+
+#include <gtest/gtest.h>
+
+#include "log/lost_files_testing.h"
+#include "log/salvage.h"
+
+namespace castellan::log {
+namespace lost_segments_test {
+
+// Offsets 0 to 5 in three segments of a compacted log, after a clean shutdown.
+class LostSegment : public LostFiles {
+ protected:
+  void fill_and_close() {
+    bench_.config.cleanup_compact = true;
+    fill();
+    ASSERT_TRUE(bench_.open()->close());
+    bench_.options = {.clean_shutdown = true, .recovery_point = 6, .high_watermark = 6, .now = WallTime{1000}};
+  }
+};
+
+TEST_F(LostSegment, is_found_after_an_open_that_failed_at_any_step) {
+  for (int failing = 0, operations = 1; failing < operations; ++failing) {
+    bench_.options = {.now = WallTime{1000}};
+    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->directory()));
+    fill_and_close();
+    remove(2, {log_suffix});
+    operations = 0;
+    bench_.files.fail_when([&](auto /*operation*/, const std::string& /*path*/) {
+      return operations++ >= failing ? std::optional(EMFILE) : std::nullopt;
+    });
+    const bool opened = Log::open(bench_.files, bench_.directory, bench_.config, bench_.options).has_value();
+    bench_.files.fail_when(nullptr);
+    EXPECT_FALSE(bench_.open()->damaged_ranges().empty()) << "operation " << failing;
+    if (!opened) ++operations;
+  }
+}
+
+TEST_F(LostSegment, is_listed_by_salvage_and_found_afterwards) {
+  fill_and_close();
+  remove(2, {log_suffix});
+  EXPECT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->size(), 1U);
+  EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
+}
+
+TEST_F(LostSegment, is_found_beside_deleted_files_that_a_clean_shutdown_has_left) {
+  fill_and_close();
+  remove(0, {log_suffix});
+  ASSERT_TRUE(bench_.files.open(bench_.path(segment_file_name(3, ".log.deleted")), io::OpenMode::create));
+  const auto log = bench_.open();
+  EXPECT_EQ(log->log_start_offset(), 0);
+  EXPECT_EQ(log->damaged_ranges().size(), 1U);
+}
+
+TEST_F(LostSegment, is_found_by_a_read_that_comes_before_the_verification) {
+  fill_and_close();
+  bench_.config.cleanup_compact = false;
+  bench_.options.repairs_gaps = true;
+  remove(2, {log_suffix, index_suffix, time_index_suffix});
+  const auto log = bench_.open();
+  ASSERT_TRUE(log->damaged_ranges().empty());
+  ASSERT_TRUE(log->read(0, 1000, 6, true));
+  EXPECT_EQ(log->damaged_ranges().size(), 1U);
+}
+
+TEST_F(LostSegment, a_truncation_that_removes_a_batch_with_a_wrong_offset_ends_before_its_real_offset) {
+  fill_and_close();
+  const auto file = *bench_.files.open(bench_.path(segment_file_name(4, log_suffix)), io::OpenMode::read_write);
+  ASSERT_TRUE(file->write_at(bench_.batch(1).size() + 6, Bytes{1}));
+  const auto log = bench_.open();
+  ASSERT_TRUE(log->truncate_to(6));
+  EXPECT_EQ(log->log_end_offset(), 5);
+}
+
+}  // namespace lost_segments_test
+}  // namespace castellan::log
