@@ -16,10 +16,14 @@ using std::chrono::milliseconds;
 
 // Offsets 0 to 9, two in each segment. Broker 1 leads.
 struct CrashedFollower : TestCluster {
-  explicit CrashedFollower(const std::string& cleanup_policy = "delete")
-      : TestCluster(2, {{"log.cleaner.enable", "false"}}) {
+  explicit CrashedFollower(const std::string& cleanup_policy = "delete", const std::vector<int32_t>& brokers = {1, 2},
+                           int min_isr = 1)
+      : TestCluster(static_cast<int>(brokers.size()), {{"log.cleaner.enable", "false"}}) {
     enable_directory_assignment();
-    create_topic("t", {1, 2}, {{"internal.segment.bytes", "200"}, {"cleanup.policy", cleanup_policy}});
+    create_topic("t", brokers,
+                 {{"internal.segment.bytes", "200"},
+                  {"cleanup.policy", cleanup_policy},
+                  {"min.insync.replicas", std::to_string(min_isr)}});
     for (int i = 0; i < 10; ++i) put();
     EXPECT_EQ(partition(2, "t").log()->segments().size(), 5U);
   }
@@ -91,6 +95,41 @@ TEST(BoundaryChecks, it_keeps_what_follows_the_gap_when_the_leader_has_a_gap_in_
   }
 }
 
+TEST(BoundaryChecks, it_keeps_what_lies_above_the_stale_high_watermark_of_a_restarted_leader) {
+  CrashedFollower cluster("delete", {1, 2}, 2);
+  cluster.crash_follower([&] {
+    TestBroker::must(cluster.open(2, 2)->truncate(0));  // the leader's first response ends before the gap
+    cluster.cut_off(1);
+  });
+  cluster.restart(1, [&] {
+    cluster.lose_second_batch_of(6, 1);
+    TestBroker::must(log::write_checkpoint(cluster.disk(1), "/data/replication-offset-checkpoint", {{{"t", 0}, 0}}));
+  });
+  cluster.reconnect(1);
+  cluster.expect_whole();
+}
+
+TEST(BoundaryChecks, a_gap_that_two_replicas_share_is_filled_from_the_third) {
+  CrashedFollower cluster("delete", {1, 2, 3});
+  cluster.cut_off(3);
+  for (const int32_t broker : {1, 2}) cluster.restart(broker, [&] { cluster.lose_second_batch_of(2, broker); });
+  for (int i = 0; i < 100; ++i) cluster.pass(milliseconds(50));
+  cluster.reconnect(3);
+  for (int i = 0; i < 600; ++i) cluster.pass(milliseconds(50));
+  for (const int32_t broker : {1, 2, 3}) EXPECT_EQ(cluster.values(broker, "t"), cluster.sent) << "broker " << broker;
+}
+
+TEST(BoundaryChecks, a_gap_that_all_replicas_share_is_accepted) {
+  for (const std::vector<int32_t>& brokers : {std::vector{1, 2}, std::vector{1, 2, 3}}) {
+    CrashedFollower cluster("delete", brokers);
+    for (const int32_t broker : brokers) cluster.lose_second_batch_of(2, broker);
+    for (const int32_t broker : brokers) cluster.restart(broker, [] {});
+    for (int i = 0; i < 1200; ++i) cluster.pass(milliseconds(50));
+    EXPECT_EQ(cluster.isr("t").size(), brokers.size());
+    for (const int32_t broker : brokers) EXPECT_TRUE(cluster.partition(broker, "t").damage().empty()) << broker;
+  }
+}
+
 TEST(BoundaryChecks, a_restart_after_the_recovery_point_has_passed_the_gap_finds_it_again) {
   CrashedFollower cluster("compact");
   cluster.cut_off(1);
@@ -115,6 +154,16 @@ TEST(BoundaryChecks, a_follower_does_not_copy_a_gap_that_its_leader_knows_of) {
   for (int i = 0; i < 100; ++i) cluster.pass(milliseconds(100));
   EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 7);
   EXPECT_EQ(cluster.partition(1, "t").damage().size(), 1U);
+}
+
+TEST(BoundaryChecks, a_follower_does_not_copy_a_gap_that_its_leader_has_not_found_yet) {
+  CrashedFollower cluster;
+  cluster.restart(1, [] {});
+  // The offset is too far for the active segment, so the log has a gap that no verification reads.
+  const Bytes beyond_gap = batch_of({"b"}, {.base_offset = int64_t{1} << 32, .leader_epoch = 0});
+  TestBroker::must(cluster.partition(1, "t").log()->append_as_follower(beyond_gap, cluster.at(1).now().wall));
+  for (int i = 0; i < 20; ++i) cluster.pass(milliseconds(100));
+  EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 10);
 }
 
 TEST(BoundaryChecks, it_truncates_nothing_while_the_leader_does_not_respond) {

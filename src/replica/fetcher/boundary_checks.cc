@@ -80,7 +80,10 @@ void BoundaryChecks::on_response(const CheckPtr& check, store::Partition& partit
   if (outcome != Outcome::continues) return finish(check, partition, outcome);
   check->empty_responses = check->offset == asked ? check->empty_responses + 1 : 0;
   const bool nothing_comes = check->empty_responses >= max_empty_responses && partition.log()->config().cleanup_compact;
-  if (nothing_comes || (check->offset >= data->high_watermark && check->differs_from))
+  // A leader that has restarted may report its checkpoint's high watermark, so later records may be acknowledged too.
+  const auto is_gap = [](const log::SegmentBoundary& boundary) { return boundary.end_offset < boundary.next_base; };
+  const bool may_differ = check->differs_from || std::ranges::any_of(partition.log()->unconfirmed_boundaries(), is_gap);
+  if (nothing_comes || (check->offset >= data->high_watermark && may_differ))
     return finish(check, partition, Outcome::leader_incomplete);
   if (check->offset >= data->high_watermark) {
     check->differs_from = check->offset;  // the rest is not committed, and cannot be compared

@@ -130,7 +130,7 @@ void Partitions::report(Partition& partition, DirectoryId directory) {
 
 void Partitions::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
   if (from >= end || metadata.replicas().size() < 2) return;
-  spdlog::error("{}: the records from offset {} to {} are gone here; they are copied anew when another replica leads",
+  spdlog::error("{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
                 partition.name(), from, end - 1);
   eligible_in_error_ |= image::contains(metadata.elr(), context_.node_id);
 }
