@@ -103,7 +103,8 @@ bool Storm::disturb_process(Disturbance disturbance, BrokerMachine& victim) {
 
 bool Storm::disturb_controllers(Disturbance disturbance) {
   const bool all = random_.chance(0.5);
-  const Duration time = up_to(3000) + std::chrono::seconds(random_.chance(0.3) ? 6 : 0);
+  const std::chrono::seconds longer(random_.chance(0.3) ? 6 : 0);  // not an operand: their order differs on ARM64
+  const Duration time = up_to(3000) + longer;
   bool any = false;
   for (const auto& controller : cluster_.controllers) {
     Node& node = controller->node();

@@ -288,7 +288,12 @@ void ReplicaWorld::harm(Prng& own) {
       if (!victim.running()) return;
       return victim.pause_until(schedule.now() + milliseconds(own.between(10, 4000)));
     case 5: return cut(victim.id(), true, true, true);
-    case 6: return cut(victim.id(), own.chance(0.5), own.chance(0.5), own.chance(0.6));
+    case 6: {
+      // One draw for each statement: x86-64 and ARM64 evaluate arguments in opposite orders.
+      const bool both_ways = own.chance(0.6);
+      const bool from_controller = own.chance(0.5);
+      return cut(victim.id(), own.chance(0.5), from_controller, both_ways);
+    }
     case 7:
     case 8: return network.heal();
     case 9:
