@@ -100,7 +100,7 @@ void ActiveController::ask_remote(CallPtr call, const io::Endpoint& leader) {
   const auto& request = call->request;
   if (!call->of_client()) {
     channel_.send(leader, request.api_key, request.api_version, request.body, limits_.own_timeout,
-                  [this, call, leader](Result<Bytes> body) mutable {
+                  [this, call, leader](Result<Bytes>&& body) mutable {
                     if (body && call->request.after_metadata) return wait_for_image(std::move(call), std::move(*body), leader);
                     on_answer(std::move(call), std::move(body));
                   });
