@@ -4,6 +4,8 @@
 // JSON web tokens (RFC 7519), their signatures (RFC 7515) and the keys for those (RFC 7517): RS, PS and ES with 256,
 // 384 and 512, and EdDSA. HS only with a key of type "oct": a public key must not serve as a shared secret.
 //
+// OpenSSL does the cryptography. Debian's JWT library, cpp-jwt 1.4, has no JWK, PS or EdDSA.
+//
 // Errors are for the log and quote no token. Pure, but for the randomness of a signature.
 
 #pragma once
