@@ -109,16 +109,6 @@ TEST(BoundaryChecks, it_keeps_what_lies_above_the_stale_high_watermark_of_a_rest
   cluster.expect_whole();
 }
 
-TEST(BoundaryChecks, a_gap_that_two_replicas_share_is_filled_from_the_third) {
-  CrashedFollower cluster("delete", {1, 2, 3});
-  cluster.cut_off(3);
-  for (const int32_t broker : {1, 2}) cluster.restart(broker, [&] { cluster.lose_second_batch_of(2, broker); });
-  for (int i = 0; i < 100; ++i) cluster.pass(milliseconds(50));
-  cluster.reconnect(3);
-  for (int i = 0; i < 600; ++i) cluster.pass(milliseconds(50));
-  for (const int32_t broker : {1, 2, 3}) EXPECT_EQ(cluster.values(broker, "t"), cluster.sent) << "broker " << broker;
-}
-
 TEST(BoundaryChecks, a_gap_that_all_replicas_share_is_accepted) {
   for (const std::vector<int32_t>& brokers : {std::vector{1, 2}, std::vector{1, 2, 3}}) {
     CrashedFollower cluster("delete", brokers);
@@ -154,16 +144,6 @@ TEST(BoundaryChecks, a_follower_does_not_copy_a_gap_that_its_leader_knows_of) {
   for (int i = 0; i < 100; ++i) cluster.pass(milliseconds(100));
   EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 7);
   EXPECT_EQ(cluster.partition(1, "t").damage().size(), 1U);
-}
-
-TEST(BoundaryChecks, a_follower_does_not_copy_a_gap_that_its_leader_has_not_found_yet) {
-  CrashedFollower cluster;
-  cluster.restart(1, [] {});
-  // The offset is too far for the active segment, so the log has a gap that no verification reads.
-  const Bytes beyond_gap = batch_of({"b"}, {.base_offset = int64_t{1} << 32, .leader_epoch = 0});
-  TestBroker::must(cluster.partition(1, "t").log()->append_as_follower(beyond_gap, cluster.at(1).now().wall));
-  for (int i = 0; i < 20; ++i) cluster.pass(milliseconds(100));
-  EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 10);
 }
 
 TEST(BoundaryChecks, it_truncates_nothing_while_the_leader_does_not_respond) {

@@ -139,7 +139,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   }
   // A follower that copied the gap would later seem to confirm that those offsets never had records.
   const auto lacks_offset = [&](const log::DamagedRange& range) { return range.is_gap() && range.first_offset <= target.offset && target.offset < range.end_offset; };
-  if (from_follower && std::ranges::any_of(partition.damage(), lacks_offset)) return refuse(ErrorCode::CORRUPT_MESSAGE);
+  if (from_follower && !limits.compares && std::ranges::any_of(partition.damage(), lacks_offset)) return refuse(ErrorCode::CORRUPT_MESSAGE);
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
   if (!read && io::is_too_many_open_files(read.error())) {
@@ -152,10 +152,6 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       result.at_once = true;
       return data;
     }
-  }
-  if (from_follower && read && read->segment_base_offset > target.offset) {
-    log.check_boundary({target.offset, read->segment_base_offset});  // the verification may not have come so far
-    if (std::ranges::any_of(partition.damage(), lacks_offset)) read = fail(ErrorCode::CORRUPT_MESSAGE, "offsets up to {} are missing", read->segment_base_offset - 1);
   }
   if (!read) {
     if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory

@@ -48,6 +48,9 @@ TEST(Cleaner, a_scan_from_a_compacted_segment_reopens_no_transaction_whose_marke
   const auto roll = [&] { ASSERT_TRUE(log->roll(bench.now) && log->flush()); };
   bench.put(*log, "first", std::string(700, 'x'));
   bench.put(*log, "key", "old", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  ASSERT_TRUE(log->close());  // its snapshot lies inside the first segment
+  log = bench.open();
+  bench.put(*log, "other", "value");
   roll();
   bench.put(*log, "second", std::string(700, 'x'));
   bench.end_transaction(*log, 7, true);
@@ -60,8 +63,8 @@ TEST(Cleaner, a_scan_from_a_compacted_segment_reopens_no_transaction_whose_marke
   int markers = 0;
   bench.contents(*log, nullptr, &markers);
   ASSERT_EQ(markers, 0);
-  ASSERT_EQ(log->segments()[1].base_offset, 2);
-  bench.options = {.recovery_point = 3, .high_watermark = log->log_end_offset(), .now = bench.now};
+  ASSERT_EQ(log->segments()[1].base_offset, 3);
+  bench.options = {.recovery_point = 4, .high_watermark = log->log_end_offset(), .now = bench.now};
   EXPECT_EQ(bench.open()->producers().first_undecided_offset(), std::nullopt);
 }
 

@@ -8,6 +8,15 @@
 
 namespace castellan::log {
 
+namespace {
+
+bool has_possible_length(BytesView header) {
+  const auto length = load_big_endian<int32_t>(header.data() + record::header::length);
+  return length >= static_cast<int32_t>(record::batch_header_size - record::batch_prefix_size);
+}
+
+}  // namespace
+
 Result<bool> DamagedBatches::checksum_matches(uint64_t end) {
   constexpr uint64_t max_block_bytes = 256 << 10;
   for (Bytes block; checksum_end_ < end; checksum_end_ += block.size()) {
@@ -21,8 +30,7 @@ Result<bool> DamagedBatches::checksum_matches(uint64_t end) {
 Result<void> DamagedBatches::read_header() {
   Bytes bytes(record::batch_header_size);
   TRY(const size_t got, file_.read_at(batch_end_, bytes));
-  const auto length = load_big_endian<int32_t>(bytes.data() + record::header::length);
-  is_credible_ = got == bytes.size() && length >= static_cast<int32_t>(bytes.size() - record::batch_prefix_size);
+  is_credible_ = got == bytes.size() && has_possible_length(bytes);
   if (!is_credible_) return {};
   const record::BatchView header{BytesView(bytes)};
   batch_begin_ = std::exchange(batch_end_, batch_end_ + header.size());
@@ -40,13 +48,28 @@ Result<void> DamagedBatches::read_header() {
   return {};
 }
 
+Result<uint64_t> DamagedBatches::follow_lengths(uint64_t position) const {
+  for (Bytes bytes(record::batch_header_size); file_end_ - position >= bytes.size();) {
+    TRY_VOID(file_.read_at(position, bytes));
+    const record::BatchView header{BytesView(bytes)};
+    if (header.magic() != record::current_magic || !has_possible_length(bytes) || header.size() > file_end_ - position)
+      break;
+    position += header.size();
+  }
+  return position;
+}
+
 Result<bool> DamagedBatches::contains(uint64_t position) {
   while (is_credible_ && position > batch_end_) TRY_VOID(read_header());
   if (!is_credible_ || position == batch_end_) return false;
   if (position < batch_begin_ + record::batch_header_size || position < checksum_end_) return true;
   // The checksum does not cover the length. If it matches here, the length is the only damage.
   TRY(const bool ends_here, checksum_matches(position));
-  return !ends_here;
+  if (ends_here) return false;
+  if (position < chain_end_) return true;  // this keeps the search linear
+  // The length may be damaged too. A value never reaches the end of a complete file, because headers follow it.
+  TRY(chain_end_, follow_lengths(position));
+  return chain_end_ != file_end_;
 }
 
 }  // namespace castellan::log

@@ -27,6 +27,8 @@ class DamagedBatches {
   Result<void> read_header();
   // Of the current batch, as if it ended at that position.
   Result<bool> checksum_matches(uint64_t end);
+  // Where the batches from that position on end, by their headers alone.
+  Result<uint64_t> follow_lengths(uint64_t position) const;
 
   const io::File& file_;
   const uint64_t file_end_;
@@ -38,6 +40,7 @@ class DamagedBatches {
   uint32_t stored_checksum_ = 0;
   uint32_t checksum_ = 0;  // of the bytes up to checksum_end_
   uint64_t checksum_end_ = 0;
+  uint64_t chain_end_ = 0;  // the last result of follow_lengths
 };
 
 }  // namespace castellan::log

@@ -16,7 +16,9 @@
 
 namespace castellan::log {
 
-Log::Log(io::FileSystem& files, std::string directory, const LogConfig& config) : files_(files), directory_(std::move(directory)), config_(config) {}
+Log::Log(io::FileSystem& files, std::string directory, const LogConfig& config) : files_(files), directory_(std::move(directory)), config_(config) {
+  was_compacted_ = config.cleanup_compact;
+}
 Log::~Log() = default;
 
 Segment& Log::active() const {

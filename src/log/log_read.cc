@@ -62,13 +62,9 @@ Result<uint64_t> Log::sendable_end(SegmentMap::iterator segment, const BatchPlac
     TRY(const auto file, bytes.file());
     SegmentScanner scanner = bytes.scan(*file, place.position, ScanDepth::checksums);
     while (scanner.end_position() < end) {
-      const int64_t expected = scanner.next_offset();
       TRY(const auto batch, scanner.next());
       if (!batch) break;
       bytes.verified().add(scanner.position(), scanner.end_position());
-      // The verification skips these bytes now, so its checks are made here.
-      was_compacted_ |= (scanner.position() == 0 || scanner.position() > place.position) && scanner.bad().empty() && batch->base_offset() > expected;
-      if (scanner.end_position() == bytes.size()) check_for_gap(segment, batch->next_offset());
     }
     for (const BadBytes& bad : scanner.bad()) add_damage(segment, bad);
   }
@@ -89,7 +85,10 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     std::vector<BadBytes> bad;
     TRY(const auto place, bytes.find(offset, bad));
     for (const BadBytes& range : bad) add_damage(segment, range);
-    if (const DamagedRange* range = damage_holding(offset)) return damaged(*range, offset);
+    // From a gap that compaction has left, the read must not pass over damage either.
+    const int64_t passed_end = std::max(offset + 1, place ? place->base_offset : end_of(segment));
+    for (const DamagedRange& range : damaged_)
+      if (!range.is_gap() && std::max(range.first_offset, offset) < std::min(range.end_offset, passed_end)) return damaged(range, offset);
     if (!place) continue;  // compacted away: the next segment has what follows
     if (place->base_offset >= limit) return data;
 

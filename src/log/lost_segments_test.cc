@@ -55,15 +55,26 @@ TEST_F(LostSegment, is_found_beside_deleted_files_that_a_clean_shutdown_has_left
   EXPECT_EQ(log->damaged_ranges().size(), 1U);
 }
 
-TEST_F(LostSegment, is_found_by_a_read_that_comes_before_the_verification) {
+TEST_F(LostSegment, a_read_from_a_compaction_gap_does_not_skip_the_damage_behind_it) {
   fill_and_close();
-  bench_.config.cleanup_compact = false;
-  bench_.options.repairs_gaps = true;
+  const auto open = [&](int64_t base) {
+    return *bench_.files.open(bench_.path(segment_file_name(base, log_suffix)), io::OpenMode::read_write);
+  };
+  ASSERT_TRUE(open(0)->truncate(bench_.batch(1).size()) && open(2)->write_at(record::header::magic, Bytes{7}));
+  const auto read = bench_.open()->read(1, 1000, 6, true);
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code, ErrorCode::CORRUPT_MESSAGE);
+}
+
+TEST_F(LostSegment, a_gap_is_no_loss_after_the_policy_has_changed_from_compact_to_delete) {
+  fill_and_close();
   remove(2, {log_suffix, index_suffix, time_index_suffix});
+  bench_.options.repairs_gaps = true;
   const auto log = bench_.open();
-  ASSERT_TRUE(log->damaged_ranges().empty());
-  ASSERT_TRUE(log->read(0, 1000, 6, true));
-  EXPECT_EQ(log->damaged_ranges().size(), 1U);
+  bench_.config.cleanup_compact = false;
+  log->set_config(bench_.config);
+  log->check_boundary({2, 4});
+  EXPECT_TRUE(log->damaged_ranges().empty());
 }
 
 TEST_F(LostSegment, a_truncation_that_removes_a_batch_with_a_wrong_offset_ends_before_its_real_offset) {

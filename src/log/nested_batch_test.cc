@@ -76,6 +76,13 @@ TEST_F(NestedBatch, is_skipped_in_the_second_of_two_damaged_batches) {
   expect_damage(2, 4);
 }
 
+TEST_F(NestedBatch, a_batch_with_a_damaged_length_and_damaged_records_hides_no_later_batch) {
+  fill_with_nested_batches();
+  flip(positions_[2] + record::header::length);
+  flip(positions_[3] - 2);
+  expect_damage(2, 3);
+}
+
 TEST_F(NestedBatch, a_destroyed_header_hides_no_later_batch) {
   fill_with_nested_batches();
   ASSERT_TRUE(file()->write_at(positions_[1], Bytes(record::batch_header_size, record::current_magic)));

@@ -66,6 +66,8 @@ Result<int64_t> Recovery::load_snapshot(int64_t limit) {
     const auto offset = parse_segment_file_name(entry->name);
     if (!offset || *offset > limit || entry->name != segment_file_name(*offset, snapshot_suffix)) continue;
     if (*offset < log_.segments_.begin()->first) continue;
+    // A clean shutdown leaves one inside a segment. The cleaner may since have removed the markers of its transactions.
+    if (!log_.segments_.contains(*offset) && *offset < log_.segment_holding(limit)->first) continue;
     TRY(const Bytes bytes, log_.files_.read_file(log_.path(entry->name), uint64_t{1} << 30));
     const auto decoded =
         log_.producers_.decode_snapshot(bytes, options_.now.milliseconds, log_.config_.producer_id_expiration_ms);

@@ -24,15 +24,6 @@ Result<BytesView> records_in(const Result<LeaderClient::PartitionData>& data) {
   return data->records.view;
 }
 
-// A leader that knows of its own gap refuses to confirm it, because a third replica may have the records.
-bool no_replica_fills_gap(const store::Partition& partition, NodeId self, const std::string& file) {
-  const auto damage = partition.damage();
-  const auto gap = std::ranges::find_if(damage, [&](const auto& one) { return one.is_gap() && one.file == file; });
-  return gap != damage.end() && std::ranges::none_of(partition.metadata().replicas(), [&](NodeId other) {
-           return other != self && partition.health.repairable_from(other, {gap, 1});
-         });
-}
-
 }  // namespace
 
 bool Repairs::start(store::Partition& partition) {
@@ -86,17 +77,17 @@ void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
   const log::RepairTask& task = *repair->task;
   if (task.wanted() && task.needs_batches()) return fetch(repair, partition);
   if (task.wanted()) return on_worker(repair, [](auto& same) { return same.add({}, false); }, &Repairs::go_on);
-  if (task.improved()) return on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::install);
-  if (!task.gap_confirmed()) note_tried(partition, repair->leader, task.end_offset());
-  if (task.gap_confirmed() || no_replica_fills_gap(partition, context_.node_id, task.file())) {
+  if (!task.improved() && task.gap_confirmed()) {
     spdlog::info("the log of broker {} has the same gap behind {}", repair->leader, task.file());
     partition.log()->dismiss_gap(task.file());
     cancel(partition.id());
     partitions_.note_damage(partition);
     return on_ended(partition);
   }
+  if (task.improved()) return on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::install);
   context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
                                       task.file(), repair->leader));
+  note_tried(partition, repair->leader, task.end_offset());
   cancel(partition.id());
   partitions_.update_resignation(partition);
   on_ended(partition);
