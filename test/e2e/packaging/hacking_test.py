@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
+# Runs alone: it starts the unit test programs, which may still be compiling while the other files run.
 """Each command in HACKING.md is tried. One that takes long, or changes the tree, is tried as far as it can be: the
 targets, presets, options and names that it gives must be there."""
 

@@ -48,7 +48,9 @@ class Background(unittest.TestCase):
             self.assertEqual((found.returncode, found.stdout), (1, "No kafka server to stop\n"))
         self.assertTrue(self.node.ready())
         stopped = self.stop(this)
-        self.assertEqual((stopped.returncode, stopped.stdout, stopped.stderr), (0, "", ""))
+        # The containers of other tests have configuration files that cannot be read from here.
+        complaints = [line for line in stopped.stderr.splitlines() if " is left alone: cannot open " not in line]
+        self.assertEqual((stopped.returncode, stopped.stdout, complaints), (0, "", []))
         wait_until(lambda: self.stop(this).returncode == 1, 60, "it has ended")
         self.assertRegex((logs / "kafkaServer.out").read_text(), re.compile(r"has stopped$", re.M))
 

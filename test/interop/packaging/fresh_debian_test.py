@@ -20,8 +20,10 @@ from lib.paths import ROOT, skip
 from lib.secure import run
 
 # ROOT IDENTITY SCRIPT. The mounts and all processes end with the namespaces.
+# With chroot instead of pivot_root, a test that enters a mount namespace would leave the fresh system.
 ENTER = """mount --bind "$1" "$1"; cd "$1"; mount -t proc proc proc; mount --rbind /dev dev; mount --rbind /sys sys
-exec chroot . $2 bash -ec "cd /castellan; $3"
+mkdir -p .old; pivot_root . .old; cd /; umount -l .old
+exec $2 bash -ec "cd /castellan; $3"
 """
 AS_ROOT = "env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin"
 AS_USER = "setpriv --reuid tester --regid tester --init-groups env -i HOME=/home/tester PATH=/usr/bin:/bin"
