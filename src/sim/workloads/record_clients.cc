@@ -26,6 +26,13 @@ wire::ListOffsetsRequest list_offsets(const RecordLedger& ledger, int64_t timest
   return request;
 }
 
+// Its offset lies beyond every log's end.
+std::string nested_batch() {
+  record::BatchBuilder builder({.base_offset = 1'000'000});
+  builder.append(0, std::nullopt, as_bytes("never produced"));
+  return std::string(as_text(builder.finish()));
+}
+
 // A replica that is current and future in one log directory shows a move that is half done.
 void describe_log_dirs(Clients& clients, ClientConnection& connection, int broker) {
   const auto check = [&clients, broker](const wire::DescribeLogDirsResponse* response) {
@@ -65,6 +72,7 @@ void Producer::next_batch() {
     if (ledger_.compacted()) record.key = fmt::format("key-{}", random.below(12));
     if (ledger_.compacted() && random.chance(0.15)) continue;
     record.value = fmt::format("{}:{}:{}", connection_.client, written_++, std::string(random.below(80), 'x'));
+    if (clients_.environment.plan.nested_batches) record.value->append(nested_batch()).append(20, 'x');
   }
   send();
 }
