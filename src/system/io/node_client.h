@@ -11,7 +11,8 @@
 // The owner decides where the node is, when its versions are requested, and when it counts as lost. Nothing is retried.
 // Errors: those of the Channel, UNSUPPORTED_VERSION, and NETWORK_EXCEPTION for a malformed response.
 //
-// One loop, the channel's. A response that arrives after the client is destroyed is ignored.
+// One loop, the channel's. A response that arrives after the client is destroyed is ignored. A request's `done` must
+// not destroy the client.
 
 #pragma once
 
