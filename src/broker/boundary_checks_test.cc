@@ -133,19 +133,6 @@ TEST(BoundaryChecks, a_restart_after_the_recovery_point_has_passed_the_gap_finds
   EXPECT_FALSE(cluster.disk(2).exists("/data/t-0/" + log::segment_file_name(4, log::unconfirmed_suffix)));
 }
 
-TEST(BoundaryChecks, a_follower_does_not_copy_a_gap_that_its_leader_knows_of) {
-  CrashedFollower cluster;
-  cluster.crash_follower([&] {
-    cluster.cut_off(1);
-    for (const int64_t base : {2, 4, 6, 8}) TestBroker::must(cluster.disk(2).remove(CrashedFollower::segment(base)));
-  });
-  cluster.restart(1, [&] { cluster.lose_second_batch_of(6, 1); });
-  cluster.reconnect(1);
-  for (int i = 0; i < 100; ++i) cluster.pass(milliseconds(100));
-  EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), 7);
-  EXPECT_EQ(cluster.partition(1, "t").damage().size(), 1U);
-}
-
 TEST(BoundaryChecks, it_truncates_nothing_while_the_leader_does_not_respond) {
   CrashedFollower cluster;
   cluster.cut_off(1);

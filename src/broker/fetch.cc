@@ -8,6 +8,7 @@
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
+#include "replica/manager/gap_copying.h"
 #include "replica/manager/partitions.h"
 #include "replica/manager/sendable.h"
 
@@ -137,9 +138,6 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     result.throttled = true;
     return data;
   }
-  // A follower that copied the gap would later seem to confirm that those offsets never had records.
-  const auto lacks_offset = [&](const log::DamagedRange& range) { return range.is_gap() && range.first_offset <= target.offset && target.offset < range.end_offset; };
-  if (from_follower && !limits.compares && std::ranges::any_of(partition.damage(), lacks_offset)) return refuse(ErrorCode::CORRUPT_MESSAGE);
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
   if (!read && io::is_too_many_open_files(read.error())) {
@@ -152,6 +150,10 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       result.at_once = true;
       return data;
     }
+  }
+  if (read && from_follower && !limits.compares) {
+    auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read);
+    if (!may_copy) read = unexpected(std::move(may_copy).error());
   }
   if (!read) {
     if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory

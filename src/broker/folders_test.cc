@@ -129,6 +129,32 @@ TEST_F(Folders, offsets_are_not_given_out_again_when_the_files_of_a_log_are_gone
   EXPECT_EQ(error_of(test_->call<wire::FetchResponse>(fetch("t", 0, 0), 12)), ErrorCode::OFFSET_OUT_OF_RANGE);
 }
 
+TEST_F(Folders, a_missing_index_is_rebuilt_on_a_worker_before_the_partition_is_served) {
+  begin();
+  test_->create_topic("t", 1, {{"internal.segment.bytes", "100"}});
+  put({"a", "b", "c"});
+  for (const bool clean : {true, false}) {
+    for (const char* name : {"00000000000000000000.index", "00000000000000000001.timeindex"}) {
+      if (clean) test_->broker->begin_shutdown([] {});
+      test_->loop.run();
+      const std::string index = io::join("/data/t-0", name);
+      ASSERT_TRUE(disk_->exists(index) && disk_->remove(index));
+      auto metadata = test_->image;
+      test_.reset();
+      test_ = std::make_unique<TestBroker>(settings_, disk_);
+      test_->image = metadata;
+      disk_->fail_when([&](auto /*operation*/, const std::string& path) {
+        EXPECT_TRUE(path != index || test_->workers.working) << path;
+        return std::nullopt;
+      });
+      test_->start();
+      disk_->fail_when(nullptr);
+      EXPECT_TRUE(disk_->exists(index)) << index;
+      EXPECT_EQ(from(1), (Values{"b"}));
+    }
+  }
+}
+
 TEST_F(Folders, of_a_topic_that_was_made_again_while_the_broker_was_away_is_set_aside) {
   begin();
   const TopicId first = test_->create_topic("t", 1);

@@ -32,6 +32,7 @@ Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::st
   FolderEvidence evidence;
   std::optional<int64_t> last_indexed;
   std::optional<int64_t> last_segment;
+  std::optional<int64_t> last_offset_index;
   bool in_change = false;
   for (const auto& entry : entries) {
     evidence.has_stale_epochs |= entry.name == stale_epochs_mark;
@@ -41,12 +42,16 @@ Result<FolderEvidence> read_folder_evidence(io::FileSystem& files, const std::st
     in_change |= suffix.ends_with(swap_suffix) || suffix.ends_with(cleaned_suffix);
     if (suffix == time_index_suffix && last_segment != offset)
       evidence.orphans.push_back(*offset);  // sorted after .log
+    if (suffix == index_suffix) last_offset_index = offset;
+    if (suffix == log_suffix) evidence.unindexed.insert(*offset);
+    if (suffix == time_index_suffix && last_offset_index == offset) evidence.unindexed.erase(*offset);
     if (suffix == ".log.swap" || suffix == ".log.deleted") evidence.replaced.insert(*offset);
     if (suffix.ends_with(deleted_suffix)) evidence.has_deleted_files = !clean_shutdown;
     else if (suffix == snapshot_suffix) evidence.end_offset = *offset;
     else if (suffix == index_suffix || suffix == time_index_suffix) last_indexed = offset;
     else if (suffix == log_suffix) last_segment = offset;
   }
+  if (last_segment) evidence.unindexed.erase(*last_segment);
   if (in_change || evidence.has_deleted_files) evidence.orphans.clear();
   if (last_indexed > last_segment && *last_indexed < INT64_MAX - INT32_MAX) {
     TRY(const int64_t end, indexed_end(files, folder, *last_indexed));

@@ -26,6 +26,8 @@ struct FolderEvidence {
   bool has_stale_epochs = false;
   // Base offsets of indexes without a segment. Empty where a deletion or a compaction may explain them.
   std::vector<int64_t> orphans;
+  // Base offsets of segments that lack an index file, except the last one.
+  std::set<int64_t> unindexed;
   // Base offsets of segments that the cleaner has just written, perhaps before its checkpoint says so.
   std::set<int64_t> replaced;
 };

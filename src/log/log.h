@@ -234,6 +234,11 @@ class Log {
   size_t segment_count() const { return segments_.size(); }
   std::vector<SegmentInfo> segments() const;
 
+  // The open has found sealed segments that lack an index file. A rebuild reads all headers of a segment, so the owner runs it on a thread
+  // that may wait. What is left after an error or a cancellation is rebuilt on its first use.
+  bool lacks_indexes() const { return !unindexed_.empty(); }
+  void rebuild_missing_indexes(const std::atomic<bool>& cancelled);
+
   // --- damage
   const std::vector<DamagedRange>& damaged_ranges() const { return damaged_; }
   // Where a recovery has found segments that may not fit together, in order. Nothing is dropped: only another replica can tell. Every open
@@ -308,7 +313,7 @@ class Log {
   Result<uint64_t> sendable_end(SegmentMap::iterator segment, const BatchPlace& place, uint64_t end);
   Result<Bytes> load_batch(SegmentMap::iterator segment, const BatchPlace& place);
   std::unexpected<Error> damaged(const DamagedRange& range, int64_t offset) const;
-  const DamagedRange* damage_holding(int64_t offset) const;
+  const DamagedRange* damaged_bytes_in(int64_t first_offset, int64_t end_offset) const;
   void add_damage(SegmentMap::const_iterator segment, const BadBytes& bad);
   // The last batch of a sealed segment ends at `next_offset`. `is_lost`: compaction does not explain it, by other evidence.
   void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset, bool is_lost = false);
@@ -337,6 +342,7 @@ class Log {
   std::deque<PendingRemoval> removals_;
   std::vector<BatchPlace> batches_;                         // of the append at hand
   std::vector<std::shared_ptr<io::File>> unsynced_snapshots_;
+  std::vector<std::weak_ptr<Segment>> unindexed_;
   std::set<int64_t> unverifiable_;                          // segments whose check came to nothing
   std::optional<std::pair<int64_t, Bytes>> unwritten_snapshot_;
   std::optional<PendingSwap> swap_;

@@ -27,9 +27,9 @@ std::unexpected<Error> Log::damaged(const DamagedRange& range, int64_t offset) c
   return fail(ErrorCode::CORRUPT_MESSAGE, "offset {} cannot be read: {}", offset, range.text());
 }
 
-const DamagedRange* Log::damage_holding(int64_t offset) const {
+const DamagedRange* Log::damaged_bytes_in(int64_t first_offset, int64_t end_offset) const {
   for (const DamagedRange& range : damaged_)
-    if (!range.is_gap() && range.first_offset <= offset && offset < range.end_offset) return &range;
+    if (!range.is_gap() && std::max(range.first_offset, first_offset) < std::min(range.end_offset, end_offset)) return &range;
   return nullptr;
 }
 
@@ -62,9 +62,12 @@ Result<uint64_t> Log::sendable_end(SegmentMap::iterator segment, const BatchPlac
     TRY(const auto file, bytes.file());
     SegmentScanner scanner = bytes.scan(*file, place.position, ScanDepth::checksums);
     while (scanner.end_position() < end) {
+      const int64_t expected = std::max(scanner.next_offset(), place.position == 0 ? 0 : place.base_offset);
       TRY(const auto batch, scanner.next());
       if (!batch) break;
-      bytes.verified().add(scanner.position(), scanner.end_position());
+      // The verification does not read these batches again. It needs the last one to check for a gap behind the segment.
+      was_compacted_ |= scanner.bad().empty() && batch->base_offset() > expected;
+      if (scanner.end_position() < bytes.size() || std::next(segment) == segments_.end()) bytes.verified().add(scanner.position(), scanner.end_position());
     }
     for (const BadBytes& bad : scanner.bad()) add_damage(segment, bad);
   }
@@ -87,8 +90,7 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     for (const BadBytes& range : bad) add_damage(segment, range);
     // From a gap that compaction has left, the read must not pass over damage either.
     const int64_t passed_end = std::max(offset + 1, place ? place->base_offset : end_of(segment));
-    for (const DamagedRange& range : damaged_)
-      if (!range.is_gap() && std::max(range.first_offset, offset) < std::min(range.end_offset, passed_end)) return damaged(range, offset);
+    if (const DamagedRange* range = damaged_bytes_in(offset, passed_end)) return damaged(*range, offset);
     if (!place) continue;  // compacted away: the next segment has what follows
     if (place->base_offset >= limit) return data;
 
@@ -107,7 +109,7 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     end = std::min(end, place->position + most);
     TRY(end, sendable_end(segment, *place, end));
     if (end == place->position) {
-      if (const DamagedRange* range = damage_holding(std::max(offset, place->base_offset))) return damaged(*range, offset);
+      if (const DamagedRange* range = damaged_bytes_in(offset, std::max(offset, place->base_offset) + 1)) return damaged(*range, offset);
       return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", bytes.path(), place->position);
     }
     TRY(data.file, bytes.file());
@@ -149,7 +151,7 @@ Result<std::vector<AbortedTransaction>> Log::aborted_transactions(int64_t offset
 Result<Bytes> Log::load_batch(SegmentMap::iterator segment, const BatchPlace& place) {
   TRY(const uint64_t end, sendable_end(segment, place, place.position + place.size));
   if (end < place.position + place.size) {
-    if (const DamagedRange* range = damage_holding(place.base_offset)) return damaged(*range, place.base_offset);
+    if (const DamagedRange* range = damaged_bytes_in(place.base_offset, place.base_offset + 1)) return damaged(*range, place.base_offset);
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
   }
   TRY(const auto file, segment->second->file());

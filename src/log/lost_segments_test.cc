@@ -77,6 +77,52 @@ TEST_F(LostSegment, a_gap_is_no_loss_after_the_policy_has_changed_from_compact_t
   EXPECT_TRUE(log->damaged_ranges().empty());
 }
 
+// A consumer reads all from that offset on before the verification begins.
+size_t damage_after_read_and_verification(Log& log, int64_t offset) {
+  for (; offset < log.log_end_offset(); ++offset) EXPECT_TRUE(log.read(offset, 1000, log.log_end_offset(), true));
+  while (auto task = log.begin_verify(1000)) {
+    task->run();
+    EXPECT_TRUE(log.finish_verify(*task));
+  }
+  return log.damaged_ranges().size();
+}
+
+TEST_F(LostSegment, a_read_does_not_hide_it_from_the_verification) {
+  fill_and_close();
+  remove(2, {log_suffix, index_suffix, time_index_suffix});
+  bench_.config.cleanup_compact = false;
+  bench_.options.repairs_gaps = true;
+  EXPECT_EQ(damage_after_read_and_verification(*bench_.open(), 0), 1U);
+}
+
+TEST_F(LostSegment, a_read_does_not_hide_that_the_log_was_compacted) {
+  auto log = bench_.open();
+  for (const int64_t offset : {0, 2, 3, 4, 5})
+    ASSERT_TRUE(log->append_as_follower(bench_.batch(1, {.base_offset = offset, .leader_epoch = 0}), WallTime{1000}));
+  ASSERT_TRUE(log->close());
+  log.reset();
+  remove(3, {log_suffix, index_suffix, time_index_suffix});  // as compaction does
+  bench_.options = {.clean_shutdown = true, .recovery_point = 6, .now = WallTime{1000}, .repairs_gaps = true};
+  EXPECT_EQ(damage_after_read_and_verification(*bench_.open(), 0), 0U);
+}
+
+TEST_F(LostSegment, an_index_whose_rebuild_fails_or_is_cancelled_is_rebuilt_on_its_first_use) {
+  fill_and_close();
+  for (const bool cancelled : {false, true}) {
+    remove(2, {time_index_suffix});
+    const auto log = bench_.open();
+    ASSERT_TRUE(log->lacks_indexes());
+    bench_.files.fail_when([&](auto /*operation*/, const std::string& /*path*/) {
+      EXPECT_FALSE(cancelled);
+      return std::optional(EMFILE);
+    });
+    log->rebuild_missing_indexes(cancelled);
+    bench_.files.fail_when(nullptr);
+    EXPECT_EQ(log->read(3, 1000, 6, true)->position, bench_.batch(1).size());
+    EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(2, time_index_suffix))));
+  }
+}
+
 TEST_F(LostSegment, a_truncation_that_removes_a_batch_with_a_wrong_offset_ends_before_its_real_offset) {
   fill_and_close();
   const auto file = *bench_.files.open(bench_.path(segment_file_name(4, log_suffix)), io::OpenMode::read_write);

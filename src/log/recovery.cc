@@ -34,6 +34,10 @@ Result<void> Recovery::run() {
     for (const std::string& mark : rescan_marks_) TRY_VOID(log_.files_.remove(mark));
   }
   TRY_VOID(log_.usable());
+  for (const int64_t base : evidence_.unindexed) {
+    const auto segment = log_.segments_.find(base);
+    if (segment != log_.segments_.end() && segment->second->size() > 0 && !scanned_ends_.contains(base)) log_.unindexed_.push_back(segment->second);
+  }
   log_.let_go();
   return {};
 }
@@ -262,6 +266,16 @@ Result<void> Recovery::go_on_at_known_end() {
   }
   cut_ = true;
   return {};
+}
+
+void Log::rebuild_missing_indexes(const std::atomic<bool>& cancelled) {
+  for (const auto& unindexed : std::exchange(unindexed_, {})) {
+    const auto segment = unindexed.lock();
+    if (!segment || cancelled) continue;
+    const auto rebuilt = segment->rebuild_indexes(config_.index_interval_bytes, ScanDepth::headers);
+    notice(Notice::Level::warning, fmt::format("an index of {} was missing: {}", segment->path(), rebuilt ? "it is rebuilt" : rebuilt.error().message));
+    segment->let_go();
+  }
 }
 
 Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string directory, const LogConfig& config, const OpenOptions& options) {

@@ -78,7 +78,7 @@ void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
   if (task.wanted() && task.needs_batches()) return fetch(repair, partition);
   if (task.wanted()) return on_worker(repair, [](auto& same) { return same.add({}, false); }, &Repairs::go_on);
   if (!task.improved() && task.gap_confirmed()) {
-    spdlog::info("the log of broker {} has the same gap behind {}", repair->leader, task.file());
+    spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task.file(), repair->leader);
     partition.log()->dismiss_gap(task.file());
     cancel(partition.id());
     partitions_.note_damage(partition);

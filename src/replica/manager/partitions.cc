@@ -267,6 +267,7 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   });
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
+  if (!leads) partition.health.followers_stopped_at.clear();
   const bool new_epoch = epoch_before != partition.leader_epoch();
   start_leader_epoch(partition);
   act(partition, std::move(effects));

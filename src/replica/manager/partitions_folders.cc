@@ -73,16 +73,23 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
       directory.state->forget(name);
   }
   const auto options = open_options(directory, partition, metadata);
-  if (!options.clean_shutdown) {
-    if (!partition.reopening) partition.reopening = std::make_shared<Reopening>();
-    partition.reopening->options = options;
-    partition.set_offline("its log is being recovered");
-    recovery_.start(partition);
-    return {};
+  std::unique_ptr<log::Log> opened;
+  if (options.clean_shutdown) {
+    TRY(opened, log::Log::open(files, folder, log_config_of(partition), options));
+    note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
+    if (!opened->lacks_indexes()) {
+      serve(partition, std::move(opened), directory);
+      return {};
+    }
   }
-  TRY(auto opened, log::Log::open(files, folder, log_config_of(partition), options));
-  note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
-  serve(partition, std::move(opened), directory);
+  if (!partition.reopening) partition.reopening = std::make_shared<Reopening>();
+  partition.reopening->options = options;
+  if (opened) {
+    partition.reopening->log = std::move(opened);
+    partition.reopening->step = [](Reopening& /*reopening*/) { return true; };  // every recovery rebuilds indexes
+  }
+  partition.set_offline("its log is being recovered");
+  recovery_.start(partition);
   return {};
 }
 

@@ -28,6 +28,8 @@ struct ReplicaHealth {
     int64_t broker_epoch = -1;
   };
   std::map<NodeId, Tried> repair_tried;
+  // While this replica leads: the lowest offset at which each follower has met a gap (gap_copying.h).
+  std::map<NodeId, int64_t> followers_stopped_at;
   // Repairs in a row that ended for another reason.
   int repairs_postponed = 0;
   MonotonicTime next_repair_at{INT64_MIN};

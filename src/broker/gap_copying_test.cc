@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A follower copies past offsets that its leader has lost only when no other replica may have them.
+
+#include "replica/manager/gap_copying.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/test_cluster.h"
+#include "log/segment.h"
+#include "protocol/wire/messages/fence_broker_record.h"
+#include "protocol/wire/messages/partition_change_record.h"
+
+namespace castellan::broker {
+namespace gap_copying_test {
+
+// Offsets 0 to 9, two in each segment. Broker 1 leads alone, and the other brokers are cut off.
+struct LoneLeader : TestCluster {
+  explicit LoneLeader(const std::vector<int32_t>& replicas, const std::string& cleanup_policy = "delete")
+      : TestCluster(static_cast<int>(replicas.size()), {{"log.cleaner.enable", "false"}}), brokers(replicas) {
+    enable_directory_assignment();
+    create_topic("t", brokers, {{"internal.segment.bytes", "200"}, {"cleanup.policy", cleanup_policy}});
+    for (int i = 0; i < 10; ++i) {
+      sent.push_back(fmt::format("{:02}", i));
+      record::BatchBuilder builder({});
+      builder.append(at(1).now().wall.milliseconds, as_bytes(sent.back()), as_bytes(sent.back()));
+      const Bytes batch = builder.finish();
+      EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, -1), 9)), ErrorCode::NONE);
+    }
+    grants = false;  // a follower's last fetch would take it into the ISR again
+    for (const int32_t broker : brokers) {
+      if (broker != 1) cut_off(broker);
+    }
+    elect("t", 1, {1});
+  }
+
+  static std::string segment(int64_t base) { return "/data/t-0/" + log::segment_file_name(base, log::log_suffix); }
+  void end_log_at(int32_t broker, int64_t offset) {
+    TestBroker::must(at(broker).partitions().truncate(partition(broker, "t"), offset));
+    restart(broker, [] {});
+  }
+  void lose_offsets_6_and_7() {
+    restart(1, [&] { TestBroker::must(disk(1).remove(segment(6))); });
+    grants = true;
+  }
+  void run() {
+    for (int i = 0; i < 600; ++i) pass(std::chrono::milliseconds(50));
+  }
+  int64_t end_of(int32_t broker) { return partition(broker, "t").log()->log_end_offset(); }
+  void expect_in_sync_without(const std::vector<std::string>& lost) {
+    run();
+    for (const std::string& value : lost) std::erase(sent, value);
+    EXPECT_EQ(isr("t").size(), brokers.size());
+    for (const int32_t broker : brokers) {
+      EXPECT_TRUE(partition(broker, "t").damage().empty()) << "broker " << broker;
+      EXPECT_EQ(values(broker, "t"), sent) << "broker " << broker;
+    }
+  }
+
+  std::vector<int32_t> brokers;
+  std::vector<std::string> sent;
+};
+
+TEST(GapCopying, a_follower_waits_for_a_replica_that_may_have_the_offsets) {
+  for (const std::string policy : {"delete", "compact"}) {
+    LoneLeader cluster({1, 2, 3}, policy);
+    cluster.end_log_at(2, 2);
+    cluster.lose_offsets_6_and_7();
+    cluster.reconnect(2);
+    cluster.run();
+    EXPECT_EQ(cluster.end_of(2), 6);
+    cluster.reconnect(3);
+    cluster.expect_in_sync_without({});
+  }
+}
+
+TEST(GapCopying, followers_that_all_lack_the_offsets_catch_up) {
+  for (const std::vector<int32_t>& brokers : {std::vector{1, 2}, std::vector{1, 2, 3}}) {
+    LoneLeader cluster(brokers);
+    for (const int32_t follower : std::span(brokers).subspan(1)) cluster.end_log_at(follower, follower);
+    cluster.lose_offsets_6_and_7();
+    for (const int32_t broker : brokers) cluster.reconnect(broker);
+    cluster.expect_in_sync_without({"06", "07"});
+  }
+}
+
+TEST(GapCopying, the_part_that_one_follower_has_reaches_all_replicas) {
+  LoneLeader cluster({1, 2, 3});
+  cluster.end_log_at(2, 2);
+  cluster.end_log_at(3, 7);
+  cluster.lose_offsets_6_and_7();
+  for (const int32_t broker : {2, 3}) cluster.reconnect(broker);
+  cluster.expect_in_sync_without({"07"});
+}
+
+TEST(GapCopying, a_fenced_replica_that_is_being_removed_is_not_waited_for) {
+  LoneLeader cluster({1, 2, 3});
+  cluster.end_log_at(2, 2);
+  cluster.lose_offsets_6_and_7();
+  cluster.reconnect(2);
+  const auto apply_and_run = [&](auto record) {
+    image::Image& image = cluster.image;
+    TestBroker::must(image::apply(image, {.version = 0, .message = std::move(record)}, image.last_offset + 1));
+    image.last_offset = image.last_offset + 1;
+    cluster.release_metadata(1);
+    cluster.run();
+  };
+  wire::PartitionChangeRecord removal{.partition_id = 0, .topic_id = cluster.image.topics.by_name("t")->id.value};
+  removal.removing_replicas = std::vector{3};
+  apply_and_run(removal);
+  EXPECT_EQ(cluster.end_of(2), 6);
+  apply_and_run(wire::FenceBrokerRecord{.id = 3, .epoch = 13});
+  EXPECT_EQ(cluster.end_of(2), 10);
+}
+
+TEST(GapCopying, a_gap_that_the_leader_has_not_found_yet_is_found_by_the_fetch) {
+  LoneLeader cluster({1, 2, 3});
+  cluster.restart(1, [] {});
+  // The offset is too far for the active segment, so the log has a gap that no verification reads.
+  const Bytes beyond_gap = batch_of({"b"}, {.base_offset = int64_t{1} << 32, .leader_epoch = 1});
+  TestBroker::must(cluster.partition(1, "t").log()->append_as_follower(beyond_gap, cluster.at(1).now().wall));
+  cluster.reconnect(2);
+  for (int i = 0; i < 100; ++i) cluster.pass(std::chrono::milliseconds(100));  // the scrub begins later
+  EXPECT_EQ(cluster.end_of(2), 10);
+  EXPECT_EQ(cluster.partition(1, "t").damage().size(), 1U);
+}
+
+TEST(GapCopying, a_fetch_from_a_compaction_gap_does_not_pass_over_a_lost_segment_behind_it) {
+  LoneLeader cluster({1, 2, 3}, "compact");
+  cluster.end_log_at(2, 2);
+  cluster.lose_offsets_6_and_7();
+  const auto copies = [&](int64_t offset, int64_t segment_read) {
+    return store::check_gap_copying(cluster.partition(1, "t"), cluster.image.cluster, NodeId{2}, offset,
+                                    {.segment_base_offset = segment_read});
+  };
+  EXPECT_TRUE(copies(5, 4));
+  const auto refused = copies(5, 8);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, ErrorCode::CORRUPT_MESSAGE);
+  EXPECT_TRUE(refused.error().message.contains("broker 3 may have them")) << refused.error().message;
+}
+
+}  // namespace gap_copying_test
+}  // namespace castellan::broker
