@@ -146,6 +146,7 @@ Result<void> RepairTask::copy_kept_bytes() {
   const DamagedRange& range = ranges_[range_];
   TRY_VOID(copy_up_to(range.position));
   if (std::exchange(skipped_, 0) == 0) return {};
+  source_lacked_offsets_ = true;
   // A truncated batch at the end of the file would seem to contain the batches that now follow it.
   if (range.position + range.length == source_size_) TRY_VOID(write(Bytes(record::batch_header_size)));
   return copy_bytes(range.position, range.position + range.length);
@@ -160,7 +161,7 @@ Result<void> RepairTask::end_range() {
   } else if (skipped_ == 0) {
     gap_confirmed_ = true;
   }
-  skipped_ = 0;
+  source_lacked_offsets_ |= std::exchange(skipped_, 0) > 0;
   took_any_ = false;
   taken_bytes_ = 0;
   if (++range_ < ranges_.size()) next_offset_ = ranges_[range_].first_offset;

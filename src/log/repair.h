@@ -53,6 +53,8 @@ class RepairTask {
   bool improved() const { return improved_; }
   // The other replica lacks the offsets behind the segment's last batch too: they never had records.
   bool gap_confirmed() const { return gap_confirmed_; }
+  // The other replica could not supply some offsets. Otherwise remaining() is damage that has come since scan().
+  bool source_lacked_offsets() const { return source_lacked_offsets_; }
   const std::string& file() const { return source_path_; }
   int64_t base_offset() const { return base_offset_; }
   int64_t end_offset() const { return end_offset_; }
@@ -101,6 +103,7 @@ class RepairTask {
   int64_t skipped_ = 0;      // offsets from there on that could not be had
   bool took_any_ = false;    // of that range
   bool improved_ = false;
+  bool source_lacked_offsets_ = false;
   bool has_transactions_ = false;
   bool has_unindexed_abort_ = false;
   bool may_lack_tombstones_ = false;    // or markers: the cleaner has had the time to remove later ones

@@ -137,11 +137,13 @@ void Repairs::install(const RepairPtr& repair, store::Partition& partition) {
   }
   auto task = std::move(repair->task);
   repairs_.erase(partition.id());
+  const bool is_partial = !task->remaining().empty() && task->source_lacked_offsets();
   spdlog::info("{} is repaired from broker {}{}", task->file(), repair->leader,
-               task->remaining().empty() ? "" : ", except where that broker is damaged too");
+               is_partial ? ", except where that broker is damaged too" : "");
   context_.metrics.segments_repaired.add();
-  partition.health.repairs_postponed = 0;
-  if (!task->remaining().empty()) note_tried(partition, repair->leader, task->end_offset());
+  if (is_partial) note_tried(partition, repair->leader, task->end_offset());
+  if (is_partial || task->remaining().empty()) partition.health.repairs_postponed = 0;
+  else postpone(partition, {ErrorCode::OPERATION_NOT_ATTEMPTED, "its segment was damaged again during the repair"});
   partitions_.install_repair(partition, std::move(task));
 }
 
