@@ -76,6 +76,20 @@ TEST(ReplicaRepair, the_scrub_finds_a_followers_damage_and_the_leader_supplies_i
   cluster.expect_whole({1, 2});
 }
 
+TEST(ReplicaRepair, damage_that_appears_during_a_repair_is_repaired_too) {
+  Replicas cluster;
+  cluster.flip(2, 3);
+  bool flipped = false;
+  cluster.disk(2).fail_when([&](Operation /*operation*/, const std::string& path) {
+    if (path.ends_with(".repair.cleaned") && !std::exchange(flipped, true)) cluster.flip(2, 7);
+    return std::nullopt;
+  });
+  cluster.run_for(scrub_and_repair);
+  cluster.disk(2).fail_when(nullptr);
+  EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 2U);
+  cluster.expect_whole({1, 2});
+}
+
 TEST(ReplicaRepair, replicas_that_are_damaged_in_different_places_end_up_whole) {
   Replicas cluster;
   cluster.flip(1, 5), cluster.flip(1, 9);
