@@ -134,6 +134,8 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
                                                 : data.high_watermark;
   if (target.offset >= limit) return data;
   const bool from_follower = limits.replica_id >= 0;
+  const bool copies = from_follower && !limits.compares;
+  if (copies) store::note_follower_end(partition, NodeId{limits.replica_id}, target.offset);
   if (from_follower && broker.replication().holds_back(processor.context(), partition, NodeId{limits.replica_id})) {
     result.throttled = true;
     return data;
@@ -151,7 +153,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       return data;
     }
   }
-  if (read && from_follower && !limits.compares) {
+  if (read && copies) {
     auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read);
     if (!may_copy) read = unexpected(std::move(may_copy).error());
   }

@@ -17,10 +17,11 @@ namespace gap_copying_test {
 
 // Offsets 0 to 9, two in each segment. Broker 1 leads alone, and the other brokers are cut off.
 struct LoneLeader : TestCluster {
-  explicit LoneLeader(const std::vector<int32_t>& replicas, const std::string& cleanup_policy = "delete")
+  explicit LoneLeader(const std::vector<int32_t>& replicas, config::ConfigMap settings = {})
       : TestCluster(static_cast<int>(replicas.size()), {{"log.cleaner.enable", "false"}}), brokers(replicas) {
     enable_directory_assignment();
-    create_topic("t", brokers, {{"internal.segment.bytes", "200"}, {"cleanup.policy", cleanup_policy}});
+    settings["internal.segment.bytes"] = "200";
+    create_topic("t", brokers, settings);
     for (int i = 0; i < 10; ++i) {
       sent.push_back(fmt::format("{:02}", i));
       record::BatchBuilder builder({});
@@ -64,7 +65,7 @@ struct LoneLeader : TestCluster {
 
 TEST(GapCopying, a_follower_waits_for_a_replica_that_may_have_the_offsets) {
   for (const std::string policy : {"delete", "compact"}) {
-    LoneLeader cluster({1, 2, 3}, policy);
+    LoneLeader cluster({1, 2, 3}, {{"cleanup.policy", policy}});
     cluster.end_log_at(2, 2);
     cluster.lose_offsets_6_and_7();
     cluster.reconnect(2);
@@ -92,6 +93,26 @@ TEST(GapCopying, the_part_that_one_follower_has_reaches_all_replicas) {
   cluster.lose_offsets_6_and_7();
   for (const int32_t broker : {2, 3}) cluster.reconnect(broker);
   cluster.expect_in_sync_without({"07"});
+}
+
+TEST(GapCopying, a_follower_that_is_stopped_by_earlier_damage_is_not_waited_for) {
+  LoneLeader cluster({1, 2, 3});
+  cluster.end_log_at(2, 6);
+  cluster.end_log_at(3, 1);
+  const auto file = *cluster.disk(1).open(LoneLeader::segment(0), io::OpenMode::read_write);
+  TestBroker::must(file->write_at(*file->size() - 1, Bytes{0xff}));
+  cluster.lose_offsets_6_and_7();
+  for (const int32_t broker : {2, 3}) cluster.reconnect(broker);
+  cluster.expect_in_sync_without({"06", "07"});
+}
+
+TEST(GapCopying, no_follower_waits_where_unclean_elections_are_enabled) {
+  LoneLeader cluster({1, 2, 3}, {{"unclean.leader.election.enable", "true"}});
+  cluster.end_log_at(2, 2);
+  cluster.lose_offsets_6_and_7();
+  cluster.reconnect(2);
+  cluster.run();
+  EXPECT_EQ(cluster.end_of(2), 10);
 }
 
 TEST(GapCopying, a_fenced_replica_that_is_being_removed_is_not_waited_for) {
@@ -127,7 +148,7 @@ TEST(GapCopying, a_gap_that_the_leader_has_not_found_yet_is_found_by_the_fetch) 
 }
 
 TEST(GapCopying, a_fetch_from_a_compaction_gap_does_not_pass_over_a_lost_segment_behind_it) {
-  LoneLeader cluster({1, 2, 3}, "compact");
+  LoneLeader cluster({1, 2, 3}, {{"cleanup.policy", "compact"}});
   cluster.end_log_at(2, 2);
   cluster.lose_offsets_6_and_7();
   const auto copies = [&](int64_t offset, int64_t segment_read) {
@@ -138,7 +159,10 @@ TEST(GapCopying, a_fetch_from_a_compaction_gap_does_not_pass_over_a_lost_segment
   const auto refused = copies(5, 8);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::CORRUPT_MESSAGE);
-  EXPECT_TRUE(refused.error().message.contains("broker 3 may have them")) << refused.error().message;
+  EXPECT_TRUE(refused.error().message.contains("broker 3 may have them. If that broker cannot return"));
+  cluster.set_metadata_version(16);  // no replica can resign
+  cluster.elect("t", 1, {1, 3});
+  EXPECT_TRUE(copies(5, 8).error().message.contains("If this broker does not resign, restart it"));
 }
 
 }  // namespace gap_copying_test

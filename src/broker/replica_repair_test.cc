@@ -79,13 +79,11 @@ TEST(ReplicaRepair, the_scrub_finds_a_followers_damage_and_the_leader_supplies_i
 TEST(ReplicaRepair, damage_that_appears_during_a_repair_is_repaired_too) {
   Replicas cluster;
   cluster.flip(2, 3);
-  bool flipped = false;
-  cluster.disk(2).fail_when([&](Operation /*operation*/, const std::string& path) {
-    if (path.ends_with(".repair.cleaned") && !std::exchange(flipped, true)) cluster.flip(2, 7);
-    return std::nullopt;
-  });
-  cluster.run_for(scrub_and_repair);
-  cluster.disk(2).fail_when(nullptr);
+  cluster.cut_off(1);  // the repair waits after its scan
+  for (int i = 0; i < 500 && cluster.partition(2, "t").damage().empty(); ++i) cluster.pass(milliseconds(50));
+  cluster.flip(2, 7);
+  cluster.reconnect(1);
+  cluster.run_for(scrub_and_repair * 2);
   EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 2U);
   cluster.expect_whole({1, 2});
 }

@@ -48,13 +48,18 @@ Result<void> DamagedBatches::read_header() {
   return {};
 }
 
+Result<uint64_t> DamagedBatches::batch_size_at(uint64_t position) const {
+  if (position + record::batch_header_size > file_end_) return 0;
+  Bytes bytes(record::batch_header_size);
+  TRY_VOID(file_.read_at(position, bytes));
+  const record::BatchView header{BytesView(bytes)};
+  const bool is_header = header.magic() == record::current_magic && has_possible_length(bytes);
+  return is_header && header.size() <= file_end_ - position ? header.size() : 0;
+}
+
 Result<uint64_t> DamagedBatches::follow_lengths(uint64_t position) const {
-  for (Bytes bytes(record::batch_header_size); file_end_ - position >= bytes.size();) {
-    TRY_VOID(file_.read_at(position, bytes));
-    const record::BatchView header{BytesView(bytes)};
-    if (header.magic() != record::current_magic || !has_possible_length(bytes) || header.size() > file_end_ - position)
-      break;
-    position += header.size();
+  for (uint64_t size = 1; size > 0; position += size) {
+    TRY(size, batch_size_at(position));
   }
   return position;
 }
@@ -67,7 +72,9 @@ Result<bool> DamagedBatches::contains(uint64_t position) {
   TRY(const bool ends_here, checksum_matches(position));
   if (ends_here) return false;
   if (position < chain_end_) return true;  // this keeps the search linear
-  // The length may be damaged too. A value never reaches the end of a complete file, because headers follow it.
+  TRY(const uint64_t next_size, batch_size_at(batch_end_));
+  if (next_size > 0 || batch_end_ == file_end_) return true;  // what follows confirms the length
+  // The length may be damaged too. Batches that lead to the end of the file are then the log's own.
   TRY(chain_end_, follow_lengths(position));
   return chain_end_ != file_end_;
 }

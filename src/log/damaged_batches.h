@@ -27,6 +27,8 @@ class DamagedBatches {
   Result<void> read_header();
   // Of the current batch, as if it ended at that position.
   Result<bool> checksum_matches(uint64_t end);
+  // By its header alone. 0 where no batch begins, or where it would reach beyond the file.
+  Result<uint64_t> batch_size_at(uint64_t position) const;
   // Where the batches from that position on end, by their headers alone.
   Result<uint64_t> follow_lengths(uint64_t position) const;
 

@@ -69,6 +69,30 @@ TEST_F(NestedBatch, is_skipped_whichever_field_of_the_outer_batch_is_damaged) {
   }
 }
 
+TEST_F(NestedBatch, is_skipped_in_a_header_that_ends_with_the_outer_batch) {
+  for (const int64_t nested_offset : {5, 5000}) {
+    for (const bool is_last : {false, true}) {
+      SCOPED_TRACE(fmt::format("offset {}, last batch: {}", nested_offset, is_last));
+      fill_with_nested_batches();
+      auto log = bench_.open();
+      ASSERT_TRUE(log->truncate_to(is_last ? 5 : 4));
+      const uint64_t position = log->size();
+      const Bytes nested = bench_.batch(1, {.base_offset = nested_offset});
+      const std::vector<record::Header> headers{{.key = "batch", .value = BytesView(nested)}};
+      record::BatchBuilder builder({});
+      builder.append(1000, std::nullopt, as_bytes("plain"), headers);
+      Bytes outer = builder.finish();
+      ASSERT_TRUE(log->append_as_leader(outer, 0, WallTime{1000}));
+      if (!is_last) bench_.append(*log, 1);
+      ASSERT_TRUE(log->close());
+      flip(position + record::header::crc);
+      bench_.options.recovery_point = 6;
+      expect_damage(is_last ? 5 : 4, is_last ? 6 : 5);
+      bench_.options.recovery_point = 0;
+    }
+  }
+}
+
 TEST_F(NestedBatch, is_skipped_in_the_second_of_two_damaged_batches) {
   fill_with_nested_batches();
   flip(positions_[3] - 2);

@@ -95,6 +95,7 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            2267,  // a broker skipped the image in which it had resigned, did not report its directory twice, and nobody was elected
            2936,  // an append failed after a roll beyond a gap, and the next leader sent offsets from before the new segment
            3955,  // a follower of an idle partition resigned for a failed flush, and never joined the ISR again
+           13000320,  // damage that appeared during a repair was taken for damage that the leader has too
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

@@ -17,6 +17,12 @@ bool is_down_and_being_removed(const image::Partition& metadata, const image::Cl
 
 }  // namespace
 
+void note_follower_end(Partition& partition, NodeId follower, int64_t offset) {
+  if (partition.damage().empty()) return;
+  int64_t& lowest = partition.health.follower_ends.try_emplace(follower, offset).first->second;
+  lowest = std::min(lowest, offset);
+}
+
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data) {
   const size_t known_ranges = partition.damage().size();
@@ -31,18 +37,22 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
   const std::string missing = fmt::format("offsets {} to {} are missing", gap->first_offset, gap->end_offset - 1);
   if (damage.size() > known_ranges) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", missing);
 
+  // Such a leader resigns only when all replicas are in the ISR, so the follower would wait forever.
+  if (partition.config().unclean_leader_election_enable) return {};
+
   // The follower with the longest log goes first. It then joins the ISR, and this leader resigns.
-  auto& stopped_at = partition.health.followers_stopped_at;
-  if (!stopped_at.contains(follower) || offset < stopped_at[follower]) stopped_at[follower] = offset;
+  const auto& ends = partition.health.follower_ends;
   const image::Partition& metadata = partition.metadata();
   for (const NodeId other : metadata.replicas()) {
     if (other == follower || other == metadata.leader() || is_down_and_being_removed(metadata, cluster, other))
       continue;
-    if (const auto stopped = stopped_at.find(other); stopped != stopped_at.end() && stopped->second <= offset) continue;
+    if (const auto end = ends.find(other); end != ends.end() && end->second <= offset) continue;
+    const auto* way_out = image::contains(metadata.isr(), other)
+                              ? "If this broker does not resign, restart it"
+                              : "If that broker cannot return, reassign the partition without it";
     return fail(ErrorCode::CORRUPT_MESSAGE,
-                "{}. Broker {} does not copy past them, because broker {} may have them. If that broker cannot "
-                "return, reassign the partition without it",
-                missing, follower, other);
+                "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
+                way_out);
   }
   return {};
 }

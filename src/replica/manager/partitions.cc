@@ -267,8 +267,8 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   });
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
-  if (!leads) partition.health.followers_stopped_at.clear();
   const bool new_epoch = epoch_before != partition.leader_epoch();
+  if (new_epoch) partition.health.follower_ends.clear();
   start_leader_epoch(partition);
   act(partition, std::move(effects));
   if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch)))

@@ -28,8 +28,9 @@ struct ReplicaHealth {
     int64_t broker_epoch = -1;
   };
   std::map<NodeId, Tried> repair_tried;
-  // While this replica leads: the lowest offset at which each follower has met a gap (gap_copying.h).
-  std::map<NodeId, int64_t> followers_stopped_at;
+  // The lowest log end of each follower in this leader epoch, since this replica has damage. What a follower has behind
+  // that offset is a copy of this log (gap_copying.h).
+  std::map<NodeId, int64_t> follower_ends;
   // Repairs in a row that ended for another reason.
   int repairs_postponed = 0;
   MonotonicTime next_repair_at{INT64_MIN};

@@ -88,7 +88,7 @@ struct Plan {
 
   int producers = 1;
   bool acks_one = false;        // one more producer, whose records may be lost
-  bool nested_batches = false;  // values hold a record batch, which no recovery may take for one of the log
+  bool nested_batches = false;  // records hold a record batch, which no recovery may take for one of the log
   bool high_rate = false;       // of that producer: hundreds of batches in a segment, and indexes of several blocks
   bool transactions = false;
   int classic_members = 0;

@@ -82,9 +82,12 @@ void Producer::send() {
       producer_id_
           ? record::BatchOptions{.producer_id = *producer_id_, .producer_epoch = epoch_, .base_sequence = sequence_}
           : record::BatchOptions{});
+  static const std::string nested = nested_batch();
+  std::vector<record::Header> headers;
+  if (clients_.environment.plan.nested_batches) headers.push_back({.key = "batch", .value = as_bytes(nested)});
   for (const StoredRecord& record : batch_) {
     builder.append(record.timestamp, record.key.empty() ? std::nullopt : std::optional(as_bytes(record.key)),
-                   record.value ? std::optional(as_bytes(*record.value)) : std::nullopt);
+                   record.value ? std::optional(as_bytes(*record.value)) : std::nullopt, headers);
   }
   wire::ProduceRequest request{.acks = static_cast<int16_t>(producer_id_ ? -1 : 1), .timeout_ms = 1000};
   request.topic_data.push_back(
