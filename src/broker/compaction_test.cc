@@ -216,6 +216,19 @@ TEST(Compaction, comes_back_to_a_log_whose_damage_was_cut_off) {
   due.expect_compacted_and_whole();
 }
 
+TEST(Compaction, waits_while_a_later_segment_is_damaged) {
+  DueLog due;
+  const auto active = *due.test.files->open("/data/t-0/00000000000000000009.log", io::OpenMode::read_write);
+  TestBroker::must(active->write_at(*active->size() - 1, Bytes{0xff}));
+  due.partition().log()->forget_verified();
+  ASSERT_FALSE(due.partition().log()->read(9, 1000, 10, true));
+  due.test.pass(std::chrono::seconds(16));
+  EXPECT_TRUE(due.partition().log()->segments().at(0).size > 0 && due.partition().log()->segments().size() == 10);
+  due.cut_to(9);
+  due.fill();
+  due.expect_compacted_and_whole();
+}
+
 TEST(Compaction, swaps_nothing_in_whose_files_somebody_has_removed) {
   DueLog due;
   due.test.workers.meanwhile = [&] { TestBroker::must(due.test.files->remove("/data/t-0/00000000000000000000.log.cleaned")); };

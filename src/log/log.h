@@ -146,7 +146,7 @@ class Log {
   Result<FetchData> read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch);
   // Whether `end` lies in a later segment than `offset`: then a read there gives what is left of that segment, and no append adds to it.
   bool is_in_earlier_segment(int64_t offset, int64_t end);
-  // Aborted transactions that overlap [offset, what `data` holds), for read_committed.
+  // Aborted transactions that overlap [offset, what `data` holds), for read_committed. CORRUPT_MESSAGE when damage may hide a commit marker.
   Result<std::vector<AbortedTransaction>> aborted_transactions(int64_t offset, const FetchData& data);
   // The first record whose timestamp is at least `timestamp`, below `limit`.
   Result<std::optional<TimestampOffset>> offset_for_timestamp(int64_t timestamp, int64_t limit = INT64_MAX);

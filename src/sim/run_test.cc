@@ -96,6 +96,8 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            2936,  // an append failed after a roll beyond a gap, and the next leader sent offsets from before the new segment
            3955,  // a follower of an idle partition resigned for a failed flush, and never joined the ISR again
            13000320,  // damage that appeared during a repair was taken for damage that the leader has too
+           13003594,  // a damaged follower restarted its log at the leader's log start offset, and stayed resigned
+           13005994,  // committed records before a damaged commit marker were reported as aborted
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

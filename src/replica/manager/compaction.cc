@@ -79,7 +79,8 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   auto* log = partition.log();
   // A tombstone that went during a move would never reach the copy, which has the key already.
   if (partition.moving || !partition.repair.expired()) return std::nullopt;
-  if (partition.may_have_gap()) return std::nullopt;
+  // Damage may hide a commit marker, and the transaction's records would then be removed as aborted.
+  if (partition.may_have_gap() || !partition.damage().empty()) return std::nullopt;
   if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
     return std::nullopt;
   if (running_.contains(partition.topic_partition())) return std::nullopt;

@@ -95,6 +95,7 @@ void Partitions::after_truncation(Partition& partition) {
   lower_checkpoints(partition);
   flusher_.on_truncated(partition);
   partition.damage_noted = std::min(partition.damage_noted, partition.log()->damaged_ranges().size());
+  if (partition.health.resigned) update_resignation(partition);  // its damage may be gone
   if (on_truncated) on_truncated(partition);
   act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
   partition.waiting.look();

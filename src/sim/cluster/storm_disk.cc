@@ -102,9 +102,10 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
     committed_end = std::min(committed_end, log->high_watermark());
     compacted = log->config().cleanup_compact;
   }
-  // A repair waits for a leader that has compacted less. One whose segments have grown may never compact again.
+  // A repair waits for a leader that has compacted less. One whose segments are large may never compact again.
   const Plan& plan = environment_.plan;
-  if (compacted && !plan.keeps_tombstones && plan.has(Disturbance::config_change)) return false;
+  const bool has_large_segments = plan.segment_bytes > 8192 || plan.has(Disturbance::config_change);
+  if (compacted && !plan.keeps_tombstones && has_large_segments) return false;
   damaged_[partition];
   const size_t first = random_.below(replicas.size());
   for (size_t position = 0; position < replicas.size(); ++position) {
