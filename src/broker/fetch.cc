@@ -167,7 +167,10 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   if (read->segment_base_offset >= 0 && log.is_in_earlier_segment(target.offset, limit)) result.at_once = true;
   if (limits.read_committed && read->length > 0) {
     auto aborted = log.aborted_transactions(target.offset, *read);
-    if (!aborted) return refuse(aborted.error().code);
+    if (!aborted) {
+      if (aborted.error().code == ErrorCode::CORRUPT_MESSAGE) processor.context().lines.complain(aborted.error().message);
+      return refuse(aborted.error().code);
+    }
     for (const auto& transaction : *aborted) {
       data.aborted_transactions->push_back({.producer_id = transaction.producer_id, .first_offset = transaction.first_offset});
     }

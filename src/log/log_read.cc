@@ -141,8 +141,9 @@ Result<std::vector<AbortedTransaction>> Log::aborted_transactions(int64_t offset
     for (const AbortedTransaction& entry : *entries) {
       if (entry.last_offset >= offset && entry.first_offset < upper_bound) {
         // A recovery that has passed over a damaged commit marker joins that transaction with its producer's next one.
-        if (const DamagedRange* range = damaged_bytes_in(std::max(offset, entry.first_offset), entry.last_offset))
-          return fail(ErrorCode::CORRUPT_MESSAGE, "the outcome of the transaction at offset {} is unknown: {}", entry.first_offset, range->text());
+        for (const DamagedRange& range : damaged_)
+          if (std::max(offset, entry.first_offset) < range.first_offset && range.first_offset < std::min(range.end_offset, entry.last_offset))
+            return fail(ErrorCode::CORRUPT_MESSAGE, "the outcome of the transaction at offset {} is unknown: {}", entry.first_offset, range.text());
         result.push_back(entry);
       }
       if (entry.last_stable_offset >= upper_bound) return result;

@@ -73,8 +73,10 @@ class Recovery {
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;
-  int32_t scanned_epoch_ = -1;   // of the last batch
-  std::vector<int64_t> damage_;  // the segment of each of bad_
+  int64_t replayed_end_ = INT64_MAX;  // of the last batch
+  int64_t missed_end_ = -1;           // of the last offsets that the replay has passed over
+  int32_t scanned_epoch_ = -1;        // of the last batch
+  std::vector<int64_t> damage_;       // the segment of each of bad_
   std::vector<BadBytes> bad_;
   std::map<int64_t, int64_t> scanned_ends_;  // of sealed segments that end with a good batch
 };

@@ -38,6 +38,7 @@ Result<void> Recovery::replay_segment(Log::SegmentMap::iterator at, int64_t from
 }
 
 void Recovery::replay(const record::BatchView& batch, std::vector<AbortedTransaction>* aborted) {
+  if (batch.base_offset() > std::exchange(replayed_end_, batch.next_offset())) missed_end_ = batch.base_offset();
   if (!batch.has_producer_id()) return;
   ProducerStates& producers = log_.producers_;
   if (!batch.is_control()) {

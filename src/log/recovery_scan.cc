@@ -98,6 +98,13 @@ Result<void> Recovery::store_aborted(Segment& segment, std::vector<AbortedTransa
                                      const std::vector<BadBytes>& bad, int64_t scanned_end) const {
   const auto old = segment.aborted();
   if (!old && old.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(old.error());
+  // A scan that has missed a marker takes the producer's earlier transaction for a part of this one.
+  for (AbortedTransaction& entry : scanned) {
+    if (!old || entry.first_offset >= missed_end_) continue;
+    const auto known = std::ranges::lower_bound(**old, entry.last_offset, {}, &AbortedTransaction::last_offset);
+    if (known != (*old)->end() && known->last_offset == entry.last_offset && known->producer_id == entry.producer_id)
+      entry.first_offset = std::max(entry.first_offset, known->first_offset);
+  }
   const bool is_sealed = segment.limit_offset() != INT64_MAX;
   if (old && (!bad.empty() || is_sealed)) {
     const int64_t end_offset = is_sealed ? segment.limit_offset() : options_.recovery_point;

@@ -200,6 +200,7 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
   TRY_VOID(write(batch.bytes()));
   next_offset_ = batch.next_offset();
   has_transactions_ |= batch.is_transactional();
+  if (batch.is_control()) markers_[batch.producer_id()].insert(batch.base_offset());
   if (batch.leader_epoch() > epoch.value_or(record::no_leader_epoch)) {
     found_epochs_.push_back({batch.leader_epoch(), std::max(batch.base_offset(), log_start_offset_)});
     epochs_.insert(found_epochs_.back());
@@ -320,6 +321,7 @@ Result<void> RepairTask::store_found_epochs() {
 Result<void> RepairTask::install() {
   source_.reset();
   TRY_VOID(store_found_epochs());
+  TRY_VOID(correct_transaction_indexes(*files_, directory_, base_offset_, markers_));
   // A recovery that passed over the damage has missed these batches, and has taken later transactions for others.
   const auto path_of = [this](std::string_view suffix) {
     return io::join(directory_, segment_file_name(base_offset_, suffix));

@@ -114,6 +114,7 @@ class RepairTask {
   bool may_have_gaps_ = false;          // the log is compacted, or was
   bool ends_in_gap_ = false;
   bool gap_confirmed_ = false;
+  MarkerOffsets markers_;  // among the batches that were taken
   std::vector<DamagedRange> remaining_;
   std::vector<EpochEntry> found_epochs_;  // of batches that were taken, where the cache had an older epoch
 };
