@@ -16,7 +16,7 @@ import threading
 import unittest
 from pathlib import Path
 
-from lib import maven
+from lib import conda, maven
 from lib.paths import INTEROP, ROOT, need_program, skip
 
 SOURCES = ROOT / "test" / "interop" / "clients"
@@ -78,10 +78,18 @@ def _librdkafka():
         "g++", [need_program("g++"), "-std=c++20", "-O1", "-o", folder / "client", source, "-lrdkafka++"])) / "client"]
 
 
+def _go():
+    """From 1.21 on, Go downloads the version that go.mod names. Debian 12 has 1.19."""
+    go = shutil.which("go")
+    if go and subprocess.run([go, "env", "GOTOOLCHAIN"], capture_output=True, text=True, cwd="/").stdout.strip():
+        return go
+    return conda.environment("go", ["go-nocgo=1.26"]) / "bin/go"
+
+
 def _franz():
-    go, source = need_program("go"), SOURCES / "franz"
+    go, source = _go(), SOURCES / "franz"
     return [_once("franz", _hash(source / "main.go", source / "go.mod"), lambda folder: _run_or_skip(
-        "Go modules or a newer Go", [go, "build", "-o", folder / "client", "."], cwd=source)) / "client"]
+        "Go modules", ["env", "CGO_ENABLED=0", go, "build", "-o", folder / "client", "."], cwd=source)) / "client"]
 
 
 def _kafkajs():

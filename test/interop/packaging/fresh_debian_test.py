@@ -27,6 +27,7 @@ exec $2 bash -ec "cd /castellan; $3"
 """
 AS_ROOT = "env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin"
 AS_USER = "setpriv --reuid tester --regid tester --init-groups env -i HOME=/home/tester PATH=/usr/bin:/bin"
+SYSTEM_AUTHORITIES = "NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt"  # npm has its own list
 ADD_USER = """useradd --create-home tester; chown -R tester: .; git config --global safe.directory /castellan
 echo 'tester ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/tester"""
 IMPORT_ALL = """cd test; export CASTELLAN_BIN=/usr/bin/true  # some ask for its path while they are imported
@@ -44,6 +45,9 @@ class FreshDebian(unittest.TestCase):
         cls.root = debootstrap(Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "root", "git,make,sudo")
         for name in ("hosts", "resolv.conf"):
             shutil.copy(f"/etc/{name}", cls.root / "etc")
+        # A mirror of the registries may have a certificate of a local authority.
+        if (authorities := Path("/usr/local/share/ca-certificates")).is_dir():
+            shutil.copytree(authorities, cls.root / authorities.relative_to("/"), dirs_exist_ok=True)
         no_services = cls.root / "usr/sbin/policy-rc.d"  # or installing a package would start its server
         no_services.write_text("#!/bin/sh\nexit 101\n")
         no_services.chmod(0o755)
@@ -79,7 +83,7 @@ class FreshDebian(unittest.TestCase):
         self.shell("! command -v java mvn npm go")
 
     def test_4_make_interop_passes(self):
-        self.assertRegex(self.shell("make interop", AS_ROOT), r"\d+ passed, 0 failed")
+        self.assertRegex(self.shell(f"{SYSTEM_AUTHORITIES} make interop", AS_ROOT), r"\d+ passed, 0 failed")
 
 
 if __name__ == "__main__":
