@@ -187,6 +187,23 @@ TEST_F(DirectoryMoves, leave_a_leader_without_records_its_epoch) {
   EXPECT_EQ(empty.log()->leader_epochs().latest().transform([](auto entry) { return entry.epoch; }), 0);
 }
 
+// A replica that has diverged is truncated to that offset.
+TEST_F(DirectoryMoves, keep_the_start_of_an_epoch_whose_first_records_are_compacted_away) {
+  begin({{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
+  wire::PartitionChangeRecord elected{.partition_id = 0, .topic_id = partition().id().topic.value, .leader = 1};
+  test_->apply(elected, 1);
+  test_->publish();
+  for (const auto* value : {"c", "d", "e"}) {
+    test_->clock.advance(std::chrono::milliseconds(5));
+    put(value);
+  }
+  test_->pass(std::chrono::seconds(16));
+  ASSERT_EQ(values(), Values{"d"});
+  EXPECT_EQ(move("t", to_), ErrorCode::NONE);
+  wait_until_moved();
+  EXPECT_EQ(partition().log()->leader_epochs().entries(), (std::vector<log::EpochEntry>{{0, 0}, {1, 2}}));
+}
+
 TEST_F(DirectoryMoves, of_a_replica_that_is_not_here_yet_say_where_it_is_made) {
   begin();
   const auto assign = [&, topic = partition().id().topic](int32_t broker) {

@@ -86,6 +86,26 @@ TEST(Groups, committed_offsets_are_there_after_a_restart_with_or_without_a_clean
   }
 }
 
+TEST(Groups, a_commit_that_has_gone_bad_on_disk_since_it_was_written_is_not_loaded) {
+  TestBroker test(config::ConfigMap{{"offsets.topic.num.partitions", "1"}});
+  test.start();
+  test.create_topic("t", 1);
+  test.create_topic(std::string(store::offsets_topic), 1, {{"cleanup.policy", "compact"}});
+  ASSERT_EQ(error_of(test.call<wire::OffsetCommitResponse>(commit("g", 0x777777), 8)), ErrorCode::NONE);
+  const std::string path = "/data/__consumer_offsets-0/00000000000000000000.log";
+  const size_t position = as_text(*test.files->read_file(path)).find("\x77\x77\x77");
+  TestBroker::must((*test.files->open(path, io::OpenMode::read_write))->write_at(position, Bytes{0x76}));
+  const Uuid topic = test.image.topics.by_name(store::offsets_topic)->id.value;
+  for (const int32_t leader : {-1, 1}) {
+    test.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic, .leader = leader}, 1);
+    test.publish();
+  }
+  test.pass(std::chrono::seconds(1));
+  wire::OffsetFetchRequest ask;
+  ask.groups.emplace_back().group_id = "g";
+  EXPECT_EQ(test.call<wire::OffsetFetchResponse>(ask, 8).groups.at(0).error_code, static_cast<int16_t>(ErrorCode::NOT_COORDINATOR));
+}
+
 // A log that was upgraded from before 0.11 begins with messages of formats 0 and 1, alone or compressed.
 TEST(Groups, offsets_that_lie_there_in_old_messages_are_read) {
   const auto disk = std::make_shared<io::MemoryFileSystem>();

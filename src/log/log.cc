@@ -232,6 +232,14 @@ Result<void> Log::start_leader_epoch(int32_t epoch) {
   return assign_epoch(epoch, log_end_offset_);
 }
 
+void Log::copy_epochs_from(const Log& original) {
+  LeaderEpochCache epochs = original.leader_epochs_;
+  epochs.truncate_from_end(log_end_offset_);
+  if (epochs.entries() == leader_epochs_.entries()) return;
+  leader_epochs_ = std::move(epochs);
+  epochs_unwritten_ = true;
+}
+
 Result<void> Log::forget_epochs_from(int64_t offset) {
   TRY_VOID(usable());
   LeaderEpochCache changed = leader_epochs_;

@@ -88,6 +88,9 @@ struct FetchData {
   bool first_batch_too_large = false;
 
   Result<Bytes> load() const;
+  // For a reader that acts on the records: bytes can go bad after the log has checked them. Returns the whole batches before the
+  // first damaged one. CORRUPT_MESSAGE if there are none, or if offsets are out of order.
+  Result<Bytes> load_checked() const;
 };
 
 // Segments go to the disk in pieces of this size (Log::take_filled_piece). A multiple of the largest pages of the page cache, so that no
@@ -159,6 +162,8 @@ class Log {
   bool has_unwritten_epochs() const { return epochs_unwritten_; }
   // A new leader's epoch starts at the log's end. On disk with the next flush.
   Result<void> start_leader_epoch(int32_t epoch);
+  // For a copy of `original`. Its batches do not tell where an epoch began whose first records are compacted away.
+  void copy_epochs_from(const Log& original);
   const ProducerStates& producers() const { return producers_; }
   void expire_producers(WallTime now);
 

@@ -8,6 +8,7 @@
 #include "log/log.h"
 #include "log/segment.h"
 #include "protocol/record/log_reader.h"
+#include "protocol/record/old_format.h"
 
 namespace castellan::log {
 
@@ -16,6 +17,24 @@ Result<Bytes> FetchData::load() const {
   if (length == 0) return bytes;
   TRY(const size_t got, file->read_at(position, bytes));
   bytes.resize(got);
+  return bytes;
+}
+
+Result<Bytes> FetchData::load_checked() const {
+  TRY(Bytes bytes, load());
+  record::LogReader reader(bytes);
+  size_t previous = 0, end = 0;
+  for (int64_t next_offset = segment_base_offset; reader.next_batch().value_or(false);) {
+    const record::BatchView batch = reader.batch();
+    if (!(record::is_old(batch) ? record::old_checksum_valid(BytesView(bytes).subspan(end, batch.size())) : batch.crc_valid())) break;
+    if (batch.base_offset() < std::exchange(next_offset, batch.next_offset())) {
+      // No checksum covers a base offset, so either batch may have the wrong one.
+      return fail(ErrorCode::CORRUPT_MESSAGE, "segment {} has offsets out of order at byte {}", segment_base_offset, position + previous);
+    }
+    previous = std::exchange(end, end + batch.size());
+  }
+  if (end == 0 && length > 0) return fail(ErrorCode::CORRUPT_MESSAGE, "segment {} has a damaged batch at byte {}", segment_base_offset, position);
+  bytes.resize(end);
   return bytes;
 }
 

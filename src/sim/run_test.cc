@@ -98,6 +98,8 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            13000320,  // damage that appeared during a repair was taken for damage that the leader has too
            13003594,  // a damaged follower restarted its log at the leader's log start offset, and stayed resigned
            13005994,  // committed records before a damaged commit marker were reported as aborted
+           22006338,  // a coordinator loaded a batch that had gone bad since it was written, and served a wrong offset
+           22013728,  // a move between directories lost the start of an epoch, and a replica kept diverged records
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

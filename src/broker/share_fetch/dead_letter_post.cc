@@ -48,7 +48,7 @@ class Post : public std::enable_shared_from_this<Post> {
     log::Log& log = *(*origin)->log();
     const int64_t offset = std::max(letters_.front().first_offset, log.log_start_offset());
     if (const auto data = log.read(offset, originals_bytes, log.log_end_offset(), true))
-      originals_ = data->load().value_or(Bytes{});
+      originals_ = data->load_checked().value_or(Bytes{});
   }
 
   void send() {

@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds load_retry_backoff{200};
 Result<Bytes> read_slice(log::Log& log, int64_t offset) {
   log.read_end();  // what the shard writes next goes there
   TRY(auto data, log.read(offset, load_slice_bytes, log.log_end_offset(), true));
-  return data.load();
+  return data.load_checked();
 }
 
 Result<void> take_in(const Result<Bytes>& slice, int64_t end, WallTime now, int64_t& next_offset,

@@ -260,10 +260,10 @@ void RaftLoop::feed_reader() {
   auto data = log_->read(from.value, read_chunk, limit.value, true);
   if (!data) return fail_node(fmt::format("metadata log: cannot read offset {}: {}", from, data.error().message));
   surroundings_.workers.post([this, read = reads_, data = std::move(*data)] {
-    auto bytes = data.load();
+    auto bytes = data.load_checked();
     surroundings_.raft.post([this, read, bytes = std::move(bytes)]() mutable {
       if (read != reads_) return;  // asked anew meanwhile
-      if (!bytes) return fail_node(bytes.error().message);
+      if (!bytes) return fail_node(fmt::format("metadata log: {}", bytes.error().message));
       tell([shared = std::make_shared<const Bytes>(std::move(*bytes))](QuorumListener& listener) { listener.on_batches(shared); });
     });
   });

@@ -146,6 +146,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
   if (bytes.size() >= record::batch_header_size && first.base_offset() < move.log->log_end_offset())
     TRY_VOID(move.log->truncate_fully_and_start_at(first.base_offset()));
   TRY(const auto appended, move.log->append_as_follower(bytes, context_.now().wall));
+  move.log->copy_epochs_from(from);
   partitions_.write_back().after_append(*move.log);
   rate_.add(context_.now().monotonic, appended.bytes);
   if (appended.bytes == 0)

@@ -158,6 +158,8 @@ std::string Plan::broker_properties() const {
   text += fmt::format("replica.lag.time.max.ms={}\nreplica.fetch.wait.max.ms={}\nreplica.socket.timeout.ms={}\n",
                       slow_timers ? 3000 : 1200, slow_timers ? 1000 : 200, slow_timers ? 2000 : 700);
   text += fmt::format("log.cleaner.threads={0}\nnum.recovery.threads.per.data.dir={0}\n", reactors);
+  // Such a run can have thousands of segments, and the scrub must reach them all before the end.
+  if (high_rate) text += "castellan.log.scrub.bytes.per.second=67108864\n";
   for (const char* key : {"log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.segment.delete.delay.ms",
                           "transaction.abort.timed.out.transaction.cleanup.interval.ms"})
     text += fmt::format("{}={}\n", key, period);

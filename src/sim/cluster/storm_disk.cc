@@ -105,7 +105,7 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
   // A repair waits for a leader that has compacted less. One whose segments are large may never compact again.
   const Plan& plan = environment_.plan;
   const bool has_large_segments =
-      plan.has(Disturbance::config_change) || (partition.topic == table_topic && plan.segment_bytes > 8192);
+      plan.has(Disturbance::config_change) || (partition.topic == table_topic && plan.segment_bytes >= 8192);
   if (compacted && !plan.keeps_tombstones && has_large_segments) return false;
   damaged_[partition];
   const size_t first = random_.below(replicas.size());

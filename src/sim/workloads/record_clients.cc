@@ -186,7 +186,9 @@ void Consumer::on_response(int broker, const wire::FetchResponse* response) {
   }
   // Now and then it reads everything again, also what has been compacted or repaired since.
   if (!clients_.calm && clients_.random.chance(0.01)) position_ = 0;
-  clients_.after(0, 60, [this] { fetch(); });
+  // A fetch returns one segment, and thousands may be left at the end of a run.
+  const bool hurries = clients_.finishing && clients_.environment.plan.high_rate;
+  clients_.after(0, hurries ? 1 : 60, [this] { fetch(); });
 }
 
 void Consumer::reset_position() {
