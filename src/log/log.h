@@ -51,6 +51,7 @@ struct BadBytes;
 struct CleanCandidate;
 struct CleanStats;
 struct BatchPlace;
+struct TransactionEvidence;
 
 // Files that have left a log, and when they may be removed.
 struct PendingRemoval {
@@ -319,6 +320,7 @@ class Log {
   Result<Bytes> load_batch(SegmentMap::iterator segment, const BatchPlace& place);
   std::unexpected<Error> damaged(const DamagedRange& range, int64_t offset) const;
   const DamagedRange* damaged_bytes_in(int64_t first_offset, int64_t end_offset) const;
+  Result<TransactionEvidence> transaction_evidence(SegmentMap::const_iterator segment);
   void add_damage(SegmentMap::const_iterator segment, const BadBytes& bad);
   // The last batch of a sealed segment ends at `next_offset`. `is_lost`: compaction does not explain it, by other evidence.
   void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset, bool is_lost = false);

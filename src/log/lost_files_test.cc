@@ -104,7 +104,8 @@ TEST_F(LostFiles, salvage_gives_up_a_gap_and_only_when_it_is_told_to) {
   fill();
   remove(2, {log_suffix});
   const std::string folder = bench_.open()->directory();
-  for (const bool apply : {false, true}) ASSERT_EQ(salvage(bench_.files, folder, bench_.options, apply)->size(), 1U);
+  for (const bool apply : {false, true})
+    ASSERT_EQ(salvage(bench_.files, folder, bench_.options, apply)->damage.size(), 1U);
   EXPECT_TRUE(bench_.open()->damaged_ranges().empty());
 }
 
@@ -213,8 +214,8 @@ TEST_F(LostFiles, one_scan_finds_the_earlier_batches_of_all_producers) {
 TEST_F(LostFiles, salvage_gives_up_the_damaged_batch_only_when_told_and_keeps_its_bytes) {
   fill();
   flip_last_byte_of(2);
-  ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->size(), 1U);
-  const auto damage = *salvage(bench_.files, bench_.directory, bench_.options, true);
+  ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->damage.size(), 1U);
+  const auto damage = salvage(bench_.files, bench_.directory, bench_.options, true)->damage;
   ASSERT_EQ(damage.size(), 1U);
   EXPECT_EQ(bench_.files.read_file(salvaged_bytes_path(damage[0]))->size(), bench_.batch(1).size());
   bench_.files.crash();
@@ -234,7 +235,7 @@ TEST_F(LostFiles, a_transaction_stays_aborted_when_its_marker_is_damaged_and_sal
     ASSERT_TRUE(log->flush());
   }
   flip_last_byte_of(0);
-  ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, true)->size(), 1U);
+  ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, true)->damage.size(), 1U);
   const auto log = bench_.open();
   log->set_high_watermark(3);
   EXPECT_EQ(log->last_stable_offset(), 3);

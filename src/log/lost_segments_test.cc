@@ -42,7 +42,7 @@ TEST_F(LostSegment, is_found_after_an_open_that_failed_at_any_step) {
 TEST_F(LostSegment, is_listed_by_salvage_and_found_afterwards) {
   fill_and_close();
   remove(2, {log_suffix});
-  EXPECT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->size(), 1U);
+  EXPECT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->damage.size(), 1U);
   EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
 }
 

@@ -27,11 +27,12 @@ Result<void> Recovery::run() {
     TRY_VOID(scan_unsynced());
   }
   TRY_VOID(place_positions());
+  TRY_VOID(check_marked_segments());
   TRY_VOID(finish_producers());
   if (options_.rewrite_unsynced) TRY_VOID(log_.files_.remove(log_.path(failed_sync_mark)));
   // A mark that stays because the flush failed only costs the next open the same scan.
   if (!rescan_marks_.empty() && log_.flush()) {
-    for (const std::string& mark : rescan_marks_) TRY_VOID(log_.files_.remove(mark));
+    for (const int64_t base : rescan_marks_) TRY_VOID(log_.files_.remove(log_.path(segment_file_name(base, rescan_suffix))));
   }
   TRY_VOID(log_.usable());
   for (const int64_t base : evidence_.unindexed) {
@@ -54,10 +55,11 @@ Result<void> Recovery::open_segments() {
     if (!offset || entry.is_directory) continue;
     if (entry.name == segment_file_name(*offset, transaction_index_suffix)) transaction_indexes_.push_back(*offset);
     if (entry.name == segment_file_name(*offset, rescan_suffix)) {
-      rescan_marks_.push_back(log_.path(entry.name));
+      rescan_marks_.insert(*offset);
       options_.clean_shutdown = false;
       scan_from_ = std::min(scan_from_, *offset);
     }
+    if (entry.name == segment_file_name(*offset, damaged_suffix)) damage_marks_.insert(*offset);
     if (entry.name == segment_file_name(*offset, unconfirmed_suffix)) unconfirmed_.insert(*offset);
     if (entry.name == segment_file_name(*offset, gap_suffix)) log_.marked_gaps_.insert(*offset);
     if (entry.name != segment_file_name(*offset, log_suffix)) continue;
@@ -224,7 +226,10 @@ Result<void> Recovery::load_marked_boundaries() {
   const auto boundary_before = [this](int64_t next_base) -> Result<std::optional<SegmentBoundary>> {
     const auto next = log_.segments_.find(next_base);
     if (next == log_.segments_.end() || next == log_.segments_.begin() || next_base <= log_.log_start_offset_) return std::nullopt;
-    TRY(const int64_t end, std::prev(next)->second->read_next_offset());
+    TRY(int64_t end, std::prev(next)->second->read_next_offset());
+    if (end == INT64_MAX) {
+      TRY(end, find_damage(std::prev(next)));
+    }
     return SegmentBoundary{std::min(end, next_base), next_base};
   };
   for (const int64_t next_base : std::set(log_.marked_gaps_)) {

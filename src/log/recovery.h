@@ -47,8 +47,10 @@ class Recovery {
   Result<void> walk_tail();
   Result<void> scan_unsynced();
   Result<void> check_cancelled() const;
-  Result<void> store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned,
-                             const std::vector<BadBytes>& bad, int64_t scanned_end) const;
+  // Returns the offset behind the segment's last intact batch.
+  Result<int64_t> find_damage(Log::SegmentMap::iterator at);
+  Result<void> check_marked_segments();
+  Result<void> store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned) const;
   Result<void> scan(Log::SegmentMap::iterator at);
   bool file_confirms_epoch_start(const record::BatchView& batch) const;
   void note_unconfirmed(SegmentBoundary boundary);
@@ -58,6 +60,8 @@ class Recovery {
   Result<void> replay_up_to(Log::SegmentMap::iterator first);
   Result<void> replay_segment(Log::SegmentMap::iterator at, int64_t from_offset);
   void replay(const record::BatchView& batch, std::vector<AbortedTransaction>* aborted);
+  Result<void> replay_missing(Segment& segment, const SegmentScanner& scanner,
+                              const std::optional<record::BatchView>& next, std::vector<AbortedTransaction>* aborted);
   Result<int64_t> load_snapshot(int64_t limit);
   Result<void> finish_producers();
 
@@ -66,17 +70,18 @@ class Recovery {
   Log& log_;
   OpenOptions options_;
   FolderEvidence evidence_;
-  std::vector<std::string> rescan_marks_;
+  std::set<int64_t> rescan_marks_;            // by base offset
+  std::set<int64_t> damage_marks_;            // likewise
   std::vector<int64_t> transaction_indexes_;  // by base offset
   std::set<int64_t> unconfirmed_;             // boundaries, by the base offsets of the segments behind them
   std::optional<int64_t> filled_;             // where the log ended before it was continued at known_end
   int64_t scan_from_ = INT64_MAX;
   bool epochs_changed_ = false;
   bool cut_ = false;
-  int64_t replayed_end_ = INT64_MAX;  // of the last batch
-  int64_t missed_end_ = -1;           // of the last offsets that the replay has passed over
-  int32_t scanned_epoch_ = -1;        // of the last batch
-  std::vector<int64_t> damage_;       // the segment of each of bad_
+  int64_t replayed_end_ = 0;     // of the last batch
+  int64_t missed_end_ = -1;      // of the last offsets that the replay has passed over
+  int32_t scanned_epoch_ = -1;   // of the last batch
+  std::vector<int64_t> damage_;  // the segment of each of bad_
   std::vector<BadBytes> bad_;
   std::map<int64_t, int64_t> scanned_ends_;  // of sealed segments that end with a good batch
 };

@@ -22,23 +22,30 @@ Result<void> Recovery::replay_segment(Log::SegmentMap::iterator at, int64_t from
   TRY(const auto file, segment.file());
   uint64_t position = 0;
   if (from_offset > at->first) {
-    std::vector<BadBytes> ignored;
-    TRY(const auto place, segment.find(from_offset, ignored));
-    if (!place) return {};
-    position = place->position;
+    std::vector<BadBytes> passed;
+    TRY(const auto place, segment.find(from_offset, passed));
+    position = place ? place->position : segment.size();
+    for (const BadBytes& bad : passed) {
+      if (!bad.good_follows || bad.resumed_offset > from_offset) position = std::min(position, bad.position);
+    }
   }
-  SegmentScanner scanner = segment.scan(*file, position, ScanDepth::headers);
+  SegmentScanner scanner = segment.scan(*file, position, ScanDepth::transactions);
+  replayed_end_ = std::max(at->first, from_offset);
   for (;;) {
     TRY(const auto batch, scanner.next());
+    TRY_VOID(replay_missing(segment, scanner, batch, nullptr));
     if (!batch) break;
     if (batch->base_offset() >= from_offset) replay(*batch, nullptr);
   }
+  for (const BadBytes& bad : scanner.bad()) log_.add_damage(at, bad);
+  if (position < segment.size() && log_.producers_.first_undecided_offset() && at->first >= options_.log_start_offset)
+    log_.check_for_gap(at, scanner.next_offset());
   segment.let_go();
   return check_cancelled();
 }
 
 void Recovery::replay(const record::BatchView& batch, std::vector<AbortedTransaction>* aborted) {
-  if (batch.base_offset() > std::exchange(replayed_end_, batch.next_offset())) missed_end_ = batch.base_offset();
+  replayed_end_ = batch.next_offset();
   if (!batch.has_producer_id()) return;
   ProducerStates& producers = log_.producers_;
   if (!batch.is_control()) {
@@ -56,6 +63,40 @@ void Recovery::replay(const record::BatchView& batch, std::vector<AbortedTransac
   if (completed && completed->aborted && aborted)
     aborted->push_back({completed->producer_id, completed->first_offset, completed->last_offset,
                         producers.last_stable_offset_after(*completed)});
+}
+
+// For the offsets before `next`, or at the segment's end, that the scanner has not returned. Only the transaction index
+// knows the abort markers among them, and nothing knows the commit markers.
+Result<void> Recovery::replay_missing(Segment& segment, const SegmentScanner& scanner,
+                                      const std::optional<record::BatchView>& next,
+                                      std::vector<AbortedTransaction>* aborted) {
+  const bool is_sealed = segment.limit_offset() != INT64_MAX;
+  const int64_t end = next ? next->base_offset() : is_sealed ? segment.limit_offset() : options_.recovery_point;
+  if (end <= replayed_end_) return {};
+  missed_end_ = end;
+  const bool is_damaged =
+      !scanner.bad().empty() && scanner.bad().back().end == (next ? scanner.position() : segment.size());
+  if (!is_damaged && (next || !is_sealed)) return {};
+  ProducerStates& producers = log_.producers_;
+  // A transaction that has missed its marker seems to last until its producer's next one. Readers and the cleaner
+  // distrust it only while the damage is known, so no open may forget that.
+  if (is_damaged && producers.first_undecided_offset()) log_.set_mark(segment.base_offset(), damaged_suffix);
+  const auto entries = segment.aborted();
+  if (!entries)
+    return entries.error().code == ErrorCode::CORRUPT_MESSAGE ? Result<void>{} : unexpected(entries.error());
+  for (AbortedTransaction entry : **entries) {
+    if (entry.last_offset < replayed_end_ || entry.last_offset >= end) continue;
+    entry.first_offset = std::max(entry.first_offset, replayed_end_);
+    if (const ProducerState* state = producers.find(entry.producer_id)) {
+      const auto completed = producers.end_transaction(
+          entry.producer_id, state->epoch, {false, state->coordinator_epoch}, entry.last_offset, state->last_timestamp);
+      if (completed) entry.first_offset = completed->first_offset;
+    }
+    entry.last_stable_offset =
+        std::min(entry.last_stable_offset, producers.first_undecided_offset().value_or(INT64_MAX));
+    if (aborted) aborted->push_back(entry);
+  }
+  return {};
 }
 
 // Puts the newest readable snapshot with an offset <= limit into producers_ and returns its offset, or the first offset

@@ -92,31 +92,41 @@ Result<void> Recovery::check_cancelled() const {
   return {};
 }
 
-// A marker may lie in damaged bytes or in a sealed segment's lost end, and then only the old index knows that its
-// transaction was aborted.
-Result<void> Recovery::store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned,
-                                     const std::vector<BadBytes>& bad, int64_t scanned_end) const {
+Result<int64_t> Recovery::find_damage(Log::SegmentMap::iterator at) {
+  TRY(const auto file, at->second->file());
+  SegmentScanner scanner = at->second->scan(*file, 0, ScanDepth::checksums);
+  for (bool more = true; more;) {
+    TRY_VOID(check_cancelled());
+    TRY(const auto batch, scanner.next());
+    more = batch.has_value();
+  }
+  for (const BadBytes& bad : scanner.bad()) log_.add_damage(at, bad);
+  return scanner.next_offset();
+}
+
+Result<void> Recovery::check_marked_segments() {
+  for (const int64_t base : damage_marks_) {
+    if (const auto at = log_.segments_.find(base); at != log_.segments_.end()) {
+      TRY(const int64_t end, find_damage(at));
+      log_.check_for_gap(at, end);
+      if (std::ranges::find(log_.damaged_, at->second->path(), &DamagedRange::file) != log_.damaged_.end()) continue;
+    }
+    log_.remove_mark(base, damaged_suffix);
+  }
+  return {};
+}
+
+Result<void> Recovery::store_aborted(Segment& segment, std::vector<AbortedTransaction> scanned) const {
   const auto old = segment.aborted();
   if (!old && old.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(old.error());
   // A scan that has missed a marker takes the producer's earlier transaction for a part of this one.
   for (AbortedTransaction& entry : scanned) {
     if (!old || entry.first_offset >= missed_end_) continue;
+    // But the old entry may have missed a first batch that a repair has just brought back.
+    if (rescan_marks_.contains(log_.segment_holding(entry.first_offset)->first)) continue;
     const auto known = std::ranges::lower_bound(**old, entry.last_offset, {}, &AbortedTransaction::last_offset);
     if (known != (*old)->end() && known->last_offset == entry.last_offset && known->producer_id == entry.producer_id)
       entry.first_offset = std::max(entry.first_offset, known->first_offset);
-  }
-  const bool is_sealed = segment.limit_offset() != INT64_MAX;
-  if (old && (!bad.empty() || is_sealed)) {
-    const int64_t end_offset = is_sealed ? segment.limit_offset() : options_.recovery_point;
-    const auto is_lost = [&](const AbortedTransaction& entry) {
-      if (is_sealed && entry.last_offset >= scanned_end && entry.last_offset < end_offset) return true;
-      return std::ranges::any_of(bad, [&](const BadBytes& range) {
-        return entry.last_offset >= range.next_offset &&
-               entry.last_offset < (range.good_follows ? range.resumed_offset : end_offset);
-      });
-    };
-    std::ranges::copy_if(**old, std::back_inserter(scanned), is_lost);
-    std::ranges::sort(scanned, {}, &AbortedTransaction::last_offset);
   }
   if (old && **old == scanned && !options_.rewrite_unsynced) return {};
   return segment.write_aborted(std::move(scanned));
@@ -132,9 +142,11 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
   SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::checksums);
   std::vector<AbortedTransaction> aborted;
   int64_t next_offset = at->first;
+  replayed_end_ = at->first;
   while (true) {
     TRY_VOID(check_cancelled());
     TRY(const auto batch, scanner.next());
+    TRY_VOID(replay_missing(segment, scanner, batch, &aborted));
     if (!batch) break;
     TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
     const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
@@ -147,7 +159,7 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
     log_.was_compacted_ |= batch->base_offset() > next_offset && scanner.bad().empty();
     next_offset = batch->next_offset();
   }
-  TRY_VOID(store_aborted(segment, std::move(aborted), scanner.bad(), next_offset));
+  TRY_VOID(store_aborted(segment, std::move(aborted)));
   if (!is_last) TRY_VOID(segment.seal());
   if (!is_last && !rescan_marks_.empty()) {
     TRY_VOID(log_.take_producer_snapshot(std::next(at)->first));

@@ -6,9 +6,6 @@
 #include <algorithm>
 
 #include "log/segment.h"
-#include "protocol/record/builder.h"
-#include "protocol/record/control.h"
-#include "protocol/record/reader.h"
 
 namespace castellan::log {
 
@@ -30,13 +27,6 @@ std::vector<DamagedRange> ranges_of(const std::vector<BadBytes>& bad, const std:
                       .reason = bytes.reason});
   }
   return ranges;
-}
-
-bool is_abort_marker(const record::BatchView& batch) {
-  if (!batch.is_control()) return false;
-  record::RecordReader reader(batch);
-  record::Record record;
-  return reader.next(record).value_or(false) && record::parse_control_key(record.key) == record::ControlType::abort;
 }
 
 }  // namespace
@@ -66,11 +56,10 @@ Result<std::unique_ptr<RepairTask>> Log::begin_repair(const DamagedRange& range,
   task->index_interval_bytes_ = config_.index_interval_bytes;
   task->epochs_ = leader_epochs_;
   TRY(const auto* aborted, segment.aborted());
-  task->aborted_ = *aborted;
+  TRY(task->transactions_, transaction_evidence(at));
   task->may_have_gaps_ = config_.cleanup_compact || was_compacted_;
   task->may_lack_tombstones_ =
       config_.cleanup_compact && now.milliseconds - task->modified_ms_ >= config_.delete_retention_ms;
-  task->has_open_transaction_ = producers_.first_undecided_offset().value_or(INT64_MAX) < task->end_offset_;
   for (const AbortedTransaction& entry : *aborted) {
     if (const ProducerState* state = producers_.find(entry.producer_id)) task->producers_[entry.producer_id] = *state;
   }
@@ -141,6 +130,11 @@ Result<void> RepairTask::copy_up_to(uint64_t position) {
   return copy_bytes(from, position);
 }
 
+Result<void> RepairTask::complete_copy() {
+  TRY_VOID(write({}));
+  return copy_up_to(source_size_);
+}
+
 // The damaged bytes stand where offsets were skipped, or a reader would pass over them without an error.
 Result<void> RepairTask::copy_kept_bytes() {
   const DamagedRange& range = ranges_[range_];
@@ -191,16 +185,10 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
                 "the leader has compacted offsets {} to {} less than {} had, and deleted records might come back",
                 range.first_offset, range.end_offset - 1, source_path_);
   }
-  // The transaction index may have been lost with the batches.
-  if (may_have_lost_bytes(range) && is_abort_marker(batch)) {
-    has_unindexed_abort_ |=
-        std::ranges::find(aborted_, batch.base_offset(), &AbortedTransaction::last_offset) == aborted_.end();
-  }
   TRY_VOID(copy_kept_bytes());
   TRY_VOID(write(batch.bytes()));
   next_offset_ = batch.next_offset();
   has_transactions_ |= batch.is_transactional();
-  if (batch.is_control()) markers_[batch.producer_id()].insert(batch.base_offset());
   if (batch.leader_epoch() > epoch.value_or(record::no_leader_epoch)) {
     found_epochs_.push_back({batch.leader_epoch(), std::max(batch.base_offset(), log_start_offset_)});
     epochs_.insert(found_epochs_.back());
@@ -210,23 +198,6 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
     has_unknown_sequences_ |= known == last_offsets_.end() || known->second < batch.last_offset();
   }
   took_any_ = true;
-  return {};
-}
-
-// For the offsets up to `end`, which nobody supplies. This replica may still have the aborted records, and without
-// their marker the cleaner or a recovery would join them with their producer's next transaction.
-Result<void> RepairTask::restore_abort_markers(int64_t end) {
-  if (next_offset_ >= end || skipped_ > 0) return {};
-  lacks_offsets_ = true;
-  for (auto entry = std::ranges::lower_bound(aborted_, next_offset_, {}, &AbortedTransaction::last_offset);
-       entry != aborted_.end() && entry->last_offset < end; ++entry) {
-    const ProducerState& producer = producers_[entry->producer_id];
-    Bytes marker = record::end_transaction_batch(modified_ms_, entry->producer_id, std::max<int16_t>(producer.epoch, 0),
-                                                 {false, std::max(producer.coordinator_epoch, 0)});
-    record::set_base_offset(marker, entry->last_offset);
-    record::set_leader_epoch(marker, epochs_.epoch_for_offset(entry->last_offset).value_or(record::no_leader_epoch));
-    TRY_VOID(take(record::BatchView(marker), false));
-  }
   return {};
 }
 
@@ -270,7 +241,7 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
     const bool has_records = (*batch)->records_count() > 0 && !(*batch)->is_control();
     if (!may_have_gaps_ && !ranges_[range_].is_gap() && has_records)
       skipped_ += std::max<int64_t>((*batch)->base_offset() - *wanted(), 0);
-    TRY_VOID(restore_abort_markers(std::min((*batch)->base_offset(), end)));
+    TRY_VOID(pass_missing_offsets(std::min((*batch)->base_offset(), end), false));
     if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
     TRY_VOID(take(**batch, compare_epochs));
   }
@@ -286,18 +257,20 @@ Result<void> RepairTask::keep() {
 }
 
 Result<void> RepairTask::drop() {
-  TRY_VOID(restore_abort_markers(ranges_[range_].end_offset));
-  if (const int64_t last = ranges_[range_].end_offset - 1; last >= next_offset_) {
-    const int32_t epoch = epochs_.epoch_for_offset(last).value_or(record::no_leader_epoch);
-    const Bytes empty = record::BatchBuilder({.base_offset = last, .leader_epoch = epoch}).finish(last);
-    TRY_VOID(take(record::BatchView(empty), false));
-  }
+  transactions_.later_damage.clear();
+  TRY_VOID(take_recovered_markers());
+  TRY_VOID(pass_missing_offsets(ranges_[range_].end_offset, true));
+  took_any_ = true;
   return end_range();
 }
 
 Result<void> RepairTask::finish() {
-  TRY_VOID(write({}));
-  TRY_VOID(copy_up_to(source_size_));
+  TRY(const LostMarkers lost, search_markers());
+  unknown_outcomes_ = lost.unknown;
+  improved_ |= !lost.commits.empty();
+  if (!improved_) return {};
+  TRY_VOID(complete_copy());
+  TRY_VOID(fill_missing_offsets(lost));
   TRY(const auto bad, copy_->rebuild_indexes(index_interval_bytes_, ScanDepth::checksums));
   remaining_ = ranges_of(bad, source_path_, end_offset_);
   std::vector<std::shared_ptr<io::File>> files;
@@ -321,15 +294,11 @@ Result<void> RepairTask::store_found_epochs() {
 Result<void> RepairTask::install() {
   source_.reset();
   TRY_VOID(store_found_epochs());
-  TRY_VOID(correct_transaction_indexes(*files_, directory_, base_offset_, markers_));
-  // A recovery that passed over the damage has missed these batches, and has taken later transactions for others.
   const auto path_of = [this](std::string_view suffix) {
     return io::join(directory_, segment_file_name(base_offset_, suffix));
   };
-  // But a scan that misses a commit marker would reopen a transaction that the log knows to have ended.
-  const bool is_whole = (has_transactions_ || has_unknown_sequences_) && !lacks_offsets_;
-  if (is_whole || has_unindexed_abort_ || (has_transactions_ && has_open_transaction_))
-    TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
+  // A replay that passed over the damage has missed these batches, and has taken later transactions for others.
+  if (has_transactions_ || has_unknown_sequences_) TRY_VOID(files_->open(path_of(rescan_suffix), io::OpenMode::create));
   // No index may ever stand beside the other version of the segment. One that is missing is rebuilt.
   for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files_->remove(path_of(suffix)));
   TRY_VOID(files_->sync_directory(directory_));

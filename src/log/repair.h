@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "log/log.h"
+#include "log/lost_markers.h"
 
 namespace castellan::log {
 
@@ -39,10 +40,11 @@ class RepairTask {
   Result<void> add(BytesView batches, bool compare_epochs);
   // wanted() cannot be had: the damaged bytes stay. It moves on by growing steps, since later batches may be intact.
   Result<void> keep();
-  // The rest of the range is given up. The abort markers that the transaction index knows, and an empty batch,
-  // take its place.
+  // The rest of the range is given up. The transaction markers that can be restored, and an empty batch, take its
+  // place. Damage in later segments must have been given up before.
   Result<void> drop();
-  // Copies the rest of the segment, builds its indexes, and syncs the copy.
+  // Copies the rest of the segment, restores commit markers, builds the indexes, and syncs the copy. There is nothing
+  // to install unless improved() is true afterwards.
   Result<void> finish();
   // No Log may have the folder open. After an error or a crash the segment is the old or the new one.
   Result<void> install();
@@ -60,6 +62,8 @@ class RepairTask {
   int64_t end_offset() const { return end_offset_; }
   // After finish(): the damage that the copy still has.
   const std::vector<DamagedRange>& remaining() const { return remaining_; }
+  // After finish().
+  const std::vector<UnknownOutcome>& unknown_outcomes() const { return unknown_outcomes_; }
 
  private:
   friend class Log;
@@ -68,14 +72,23 @@ class RepairTask {
   Result<void> copy_bytes(uint64_t begin, uint64_t end);
   Result<void> copy_up_to(uint64_t position);
   Result<void> copy_kept_bytes();
+  Result<void> complete_copy();
   Result<void> write(BytesView bytes);
   bool may_have_lost_bytes(const DamagedRange& range) const;
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
   // The batch among `batches` that the damaged bytes were, if they were one.
   Result<std::optional<record::BatchView>> find_original(BytesView batches) const;
-  Result<void> restore_abort_markers(int64_t end);
   Result<void> end_range();
   Result<void> store_found_epochs();
+
+  // --- repair_markers.cc
+  Result<void> pass_missing_offsets(int64_t end, bool is_given_up);
+  Result<void> note_missing(int64_t end, bool is_given_up);
+  Result<void> take_recovered_markers();
+  Bytes placed_at(int64_t offset, Bytes batch) const;
+  Result<LostMarkers> search_markers();
+  Result<void> fill_missing_offsets(const LostMarkers& lost);
+  Result<void> insert(uint64_t position, BytesView bytes);
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
@@ -90,8 +103,8 @@ class RepairTask {
   int64_t log_start_offset_ = 0;
   int32_t index_interval_bytes_ = 0;
   LeaderEpochCache epochs_;
-  std::vector<AbortedTransaction> aborted_;
-  std::map<int64_t, ProducerState> producers_;  // of those transactions
+  TransactionEvidence transactions_;
+  std::map<int64_t, ProducerState> producers_;  // of the segment's aborted transactions
   std::vector<DamagedRange> ranges_;            // by position
   std::map<int64_t, int64_t> last_offsets_;     // of each producer that the log knows
   int64_t producers_expire_before_ = 0;
@@ -105,16 +118,14 @@ class RepairTask {
   bool improved_ = false;
   bool source_lacked_offsets_ = false;
   bool has_transactions_ = false;
-  bool has_unindexed_abort_ = false;
   bool may_lack_tombstones_ = false;    // or markers: the cleaner has had the time to remove later ones
   uint64_t taken_bytes_ = 0;            // of that range, without markers
   bool has_unknown_sequences_ = false;  // a producer's last batch is among those that were taken
-  bool lacks_offsets_ = false;          // compaction has removed them, or they were given up
-  bool has_open_transaction_ = false;   // by the log, since before this segment's end
   bool may_have_gaps_ = false;          // the log is compacted, or was
   bool ends_in_gap_ = false;
   bool gap_confirmed_ = false;
-  MarkerOffsets markers_;  // among the batches that were taken
+  std::vector<MissingOffsets> missing_;
+  std::vector<UnknownOutcome> unknown_outcomes_;
   std::vector<DamagedRange> remaining_;
   std::vector<EpochEntry> found_epochs_;  // of batches that were taken, where the cache had an older epoch
 };

@@ -11,12 +11,17 @@
 #include <vector>
 
 #include "log/log.h"
+#include "log/lost_markers.h"
 
 namespace castellan::log {
 
-// Opens the log as a start does, checks all of it, and returns what is damaged. With `apply` that is given up.
-Result<std::vector<DamagedRange>> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options,
-                                          bool apply);
+struct SalvageReport {
+  std::vector<DamagedRange> damage;
+  std::vector<UnknownOutcome> unknown_outcomes;  // only with `apply`
+};
+
+// Opens the log as a start does, checks all of it, and reports what is damaged. With `apply` that is given up.
+Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options, bool apply);
 
 // Where the bytes of that range are kept.
 std::string salvaged_bytes_path(const DamagedRange& range);

@@ -36,6 +36,8 @@ inline constexpr std::string_view cleaned_suffix = ".cleaned";
 inline constexpr std::string_view swap_suffix = ".swap";
 // Ours: an empty file that tells the next open to rebuild transaction indexes and producer state from this segment on (log/repair.h).
 inline constexpr std::string_view rescan_suffix = ".rescan";
+// Ours, empty: producer state was rebuilt past damage in this segment, so each open looks for that damage.
+inline constexpr std::string_view damaged_suffix = ".damaged";
 // Empty files about the boundary before a segment (log/log_boundaries.cc).
 inline constexpr std::string_view unconfirmed_suffix = ".unconfirmed";
 inline constexpr std::string_view gap_suffix = ".gap";

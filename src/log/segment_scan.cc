@@ -44,7 +44,7 @@ Result<std::string> SegmentScanner::examine(uint64_t position, ScanDepth depth, 
     return fmt::format("a batch cannot have offsets {} to {} here, after {}", header.base_offset(), header.last_offset(), next_offset_ - 1);
   if (header.records_count() < 0) return "the header makes no sense";  // any attributes may be there: producers of later releases set them
   if (size > end_ - position) return fmt::format("a batch of {} bytes is cut off after {}", size, end_ - position);
-  if (depth == ScanDepth::headers) {
+  if (depth == ScanDepth::headers || (depth == ScanDepth::transactions && !header.is_transactional() && !header.is_control())) {
     if (header.is_control()) TRY_VOID(load(position, size));
     return std::string();
   }
@@ -66,7 +66,7 @@ Result<std::string> SegmentScanner::examine_old(uint64_t position, ScanDepth dep
   if (view.base_offset() < next_offset_ || view.base_offset() - base_offset_ > INT32_MAX || view.base_offset() >= limit_offset_)
     return fmt::format("a message of format {} cannot have offset {} here, after {}", view.magic(), view.base_offset(), next_offset_ - 1);
   if (size > end_ - position) return fmt::format("a message of {} bytes is cut off after {}", size, end_ - position);
-  if (depth == ScanDepth::headers) return std::string();
+  if (depth != ScanDepth::checksums) return std::string();
   TRY(const BytesView whole, load(position, size));
   if (whole.size() < size) return fmt::format("a message of {} bytes is cut off after {}", size, whole.size());
   if (!record::old_checksum_valid(whole.first(size))) return fmt::format("a message of format {} has a wrong checksum", view.magic());

@@ -3,8 +3,6 @@
 
 #include "log/transaction_index.h"
 
-#include "log/segment.h"
-
 namespace castellan::log {
 namespace {
 
@@ -56,28 +54,6 @@ Result<void> TransactionIndex::write(io::FileSystem& files, const std::string& p
   for (size_t i = 0; i < entries.size(); ++i) encode(bytes.data() + i * aborted_transaction_size, entries[i]);
   // An empty or shorter file would look valid, so the old one stays until the new one is complete.
   return files.replace_file(path, bytes, ".tmp", sync);
-}
-
-Result<void> correct_transaction_indexes(io::FileSystem& files, const std::string& folder, int64_t base_offset, const MarkerOffsets& markers) {
-  if (markers.empty()) return {};
-  TRY(const auto names, files.list(folder));
-  for (const auto& file : names) {
-    const auto base = parse_segment_file_name(file.name);
-    if (!base || *base < base_offset || file.name != segment_file_name(*base, transaction_index_suffix)) continue;
-    const std::string path = io::join(folder, file.name);
-    const auto before = TransactionIndex::read(files, path);
-    if (!before && before.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(before.error());
-    if (!before) continue;  // the next open rebuilds it
-    std::vector<AbortedTransaction> entries = *before;
-    for (AbortedTransaction& entry : entries) {
-      const auto own = markers.find(entry.producer_id);
-      if (own == markers.end()) continue;
-      const auto later = own->second.lower_bound(entry.last_offset);
-      if (later != own->second.begin()) entry.first_offset = std::max(entry.first_offset, *std::prev(later) + 1);
-    }
-    if (entries != *before) TRY_VOID(TransactionIndex::write(files, path, entries, true));
-  }
-  return {};
 }
 
 }  // namespace castellan::log

@@ -6,9 +6,6 @@
 
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "system/io/file.h"
 
 namespace castellan::log {
@@ -32,12 +29,5 @@ class TransactionIndex {
   // Replaces the whole file; without entries it is removed.
   static Result<void> write(io::FileSystem& files, const std::string& path, std::span<const AbortedTransaction> entries, bool sync = false);
 };
-
-// By producer id, the offsets of transaction markers.
-using MarkerOffsets = std::map<int64_t, std::set<int64_t>>;
-
-// No transaction spans a marker of its own producer. An entry does if it was made while that marker was unreadable, and it then begins behind the
-// marker. For the indexes of the folder's segments from `base_offset` on, while no Log has it open.
-Result<void> correct_transaction_indexes(io::FileSystem& files, const std::string& folder, int64_t base_offset, const MarkerOffsets& markers);
 
 }  // namespace castellan::log

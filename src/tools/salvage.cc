@@ -27,7 +27,7 @@ CommandLine salvage_command_line() {
             .positional_help = "A partition's folder, such as /var/lib/kafka/__consumer_offsets-7."}}};
 }
 
-Result<std::vector<log::DamagedRange>> salvage_folder(const std::string& given, bool apply, Environment& environment) {
+Result<log::SalvageReport> salvage_folder(const std::string& given, bool apply, Environment& environment) {
   auto& files = environment.files;
   std::error_code ignored;
   std::string folder = std::filesystem::absolute(given, ignored).lexically_normal().string();
@@ -56,15 +56,16 @@ int run_salvage(std::span<const std::string> arguments, Environment& environment
   const bool apply = parsed.has("--yes");
   bool damage_left = false;
   for (const std::string& folder : parsed.positionals) {
-    const auto damage = salvage_folder(folder, apply, environment);
-    if (!damage) return end_with(1, fmt::format("castellan salvage: {}\n", damage.error().message), environment);
-    if (damage->empty()) environment.out << fmt::format("{} is not damaged.\n", folder);
-    for (const log::DamagedRange& range : *damage) {
+    const auto report = salvage_folder(folder, apply, environment);
+    if (!report) return end_with(1, fmt::format("castellan salvage: {}\n", report.error().message), environment);
+    if (report->damage.empty()) environment.out << fmt::format("{} is not damaged.\n", folder);
+    for (const log::DamagedRange& range : report->damage) {
       environment.out << range.text() << "\n";
       if (apply)
         environment.out << fmt::format("  Given up. The bytes are kept in {}.\n", log::salvaged_bytes_path(range));
     }
-    damage_left |= !apply && !damage->empty();
+    for (const log::UnknownOutcome& outcome : report->unknown_outcomes) environment.out << outcome.text() << "\n";
+    damage_left |= !apply && !report->damage.empty();
   }
   if (!damage_left) return 0;
   return end_with(1, "Nothing was given up. If no other replica has these offsets, run again with --yes.\n",

@@ -77,14 +77,24 @@ void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
   const log::RepairTask& task = *repair->task;
   if (task.wanted() && task.needs_batches()) return fetch(repair, partition);
   if (task.wanted()) return on_worker(repair, [](auto& same) { return same.add({}, false); }, &Repairs::go_on);
-  if (!task.improved() && task.gap_confirmed()) {
+  on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::on_finished);
+}
+
+void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) {
+  const log::RepairTask& task = *repair->task;
+  for (const log::UnknownOutcome& outcome : task.unknown_outcomes()) {
+    // Compaction leaves offsets missing inside most transactions.
+    if (outcome.assumed == log::UnknownOutcome::Assumed::committed || !partition.log()->config().cleanup_compact)
+      spdlog::warn("{}: {}", partition.name(), outcome.text());
+  }
+  if (task.improved()) return install(repair, partition);
+  if (task.gap_confirmed()) {
     spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task.file(), repair->leader);
     partition.log()->dismiss_gap(task.file());
     cancel(partition.id());
     partitions_.note_damage(partition);
     return on_ended(partition);
   }
-  if (task.improved()) return on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::install);
   context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
                                       task.file(), repair->leader));
   note_tried(partition, repair->leader, task.end_offset());

@@ -56,6 +56,7 @@ class Repairs {
   void fetch(const RepairPtr& repair, store::Partition& partition);
   void on_response(const RepairPtr& repair, store::Partition& partition,
                    const Result<LeaderClient::PartitionData>& data);
+  void on_finished(const RepairPtr& repair, store::Partition& partition);
   void install(const RepairPtr& repair, store::Partition& partition);
   void note_tried(store::Partition& partition, NodeId source, int64_t below);
   void postpone(store::Partition& partition, const Error& error);
