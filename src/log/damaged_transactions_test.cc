@@ -237,6 +237,14 @@ TEST(DamagedTransactions, keep_their_outcomes_through_a_repair) {
   }
 }
 
+// A truncation believed the damaged last offset of a batch, because the next batch was damaged too.
+TEST(DamagedTransactions, a_truncation_behind_two_damaged_batches_keeps_what_lies_between) {
+  World world(20551);
+  world.disturb(all_harms);
+  world.repair();
+  world.expect_all_outcomes();
+}
+
 TEST(DamagedTransactions, keep_their_outcomes_through_a_salvage_of_flipped_bits) {
   for (uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);

@@ -89,8 +89,8 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
   if (next.magic() != record::current_magic || next.base_offset() >= follows || next.base_offset() < next_offset_) return false;
   size_t next_size = 0;
   TRY(const std::string why_not, examine(behind, ScanDepth::checksums, next_size));
-  if (!why_not.empty() || after_gap) return why_not.empty();
-  // It begins where it should. If its checksum confirms where it ends, the next one is too low.
+  if (why_not.empty() && after_gap) return true;
+  // If its checksum confirms where it ends, the next one is too low.
   TRY(const std::string own_fault, examine(position, ScanDepth::checksums, size));
   return !own_fault.empty();
 }
