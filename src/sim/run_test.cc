@@ -100,6 +100,7 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            13005994,  // committed records before a damaged commit marker were reported as aborted
            22006338,  // a coordinator loaded a batch that had gone bad since it was written, and served a wrong offset
            22013728,  // a move between directories lost the start of an epoch, and a replica kept diverged records
+           22033927,  // a resigned follower of an idle partition ignored a response of an old leader epoch, and got no other
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

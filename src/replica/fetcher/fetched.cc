@@ -71,6 +71,7 @@ void Fetcher::take(const Response& response, const Asked& asked, const EarlyAppe
               : ends_as_in(*partition, *position);
       // Otherwise the response is late, or the log was replaced by a move. The session needs the new position then too.
       if (is_current) take(*partition, *followed(id), data, end != nullptr);
+      else force_response_if_unhealthy(*partition);
       if (session_.position(id)) session_.set(id, position_of(*partition));  // not when it is paused or offline
     }
   }
@@ -86,8 +87,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
                               : append(partition, data, is_appended);
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
-    // Only a response tells the replica that it has caught up, and a session has none for a partition without news.
-    if (diverges && (partition.health.cannot_write || partition.health.incomplete)) session_.restart();
+    if (diverges) force_response_if_unhealthy(partition);
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     partition.fetch_lag.store(followed.lag, std::memory_order_relaxed);

@@ -34,7 +34,14 @@ Fetcher::Followed* Fetcher::followed(const TopicIdPartition& id) {
 void Fetcher::add(const TopicIdPartition& id) {
   followed_[id] = {};
   stop_asking(id);
-  fetch_again(*partitions_.hosted(id));
+  Partition& partition = *partitions_.hosted(id);
+  force_response_if_unhealthy(partition);  // the leader's session may still have it from an earlier epoch
+  fetch_again(partition);
+}
+
+// Only a response tells the replica that it has caught up, and a session has none for a partition without news.
+void Fetcher::force_response_if_unhealthy(const Partition& partition) {
+  if (partition.health.cannot_write || partition.health.incomplete) session_.restart();
 }
 
 bool Fetcher::waits_for_disk(const Partition& partition) {
@@ -51,8 +58,7 @@ void Fetcher::fetch_again(Partition& partition) {
 
 void Fetcher::on_flushed(Partition& partition) {
   if (partition.awaits_flush() && !partition.flush.failed) return;  // another flush has begun
-  // It has resigned for a flush that failed. Only a response ends that, and a session has none without news.
-  if (partition.health.cannot_write && !partition.flush.failed) session_.restart();
+  if (!partition.flush.failed) force_response_if_unhealthy(partition);
   if (flushing_.erase(partition.id()) == 0) return;
   if (waits_for_disk(partition)) fetch_again(partition);
   send_soon();

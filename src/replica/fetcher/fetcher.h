@@ -86,6 +86,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   using OnResponse = std::function<void(const Result<Response>&, const EarlyAppends&)>;
   void ask(wire::FetchRequest request, size_t reactor, OnResponse done);
   void permit_early_appends(const wire::FetchRequest& request);
+  void force_response_if_unhealthy(const Partition& partition);
   // It leaves the session, and no response that is in flight is appended to it.
   void stop_asking(const TopicIdPartition& id);
   void on_session_response(const Result<Response>& response, const EarlyAppends& early);
