@@ -35,5 +35,11 @@ TEST_F(LoadChecked, refuses_offsets_that_are_out_of_order) {
   EXPECT_EQ(load_from(0).error().code, ErrorCode::CORRUPT_MESSAGE);
 }
 
+TEST_F(LoadChecked, refuses_a_last_batch_with_offsets_beyond_its_segment) {
+  const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+  ASSERT_TRUE(file->write_at(bench_.read_all(*log_).at(0).size() + 5, Bytes{1}));
+  EXPECT_EQ(load_from(0).error().code, ErrorCode::CORRUPT_MESSAGE);
+}
+
 }  // namespace load_checked_test
 }  // namespace castellan::log

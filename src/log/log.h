@@ -85,6 +85,7 @@ struct FetchData {
   uint64_t position = 0;
   uint32_t length = 0;
   int64_t segment_base_offset = -1;
+  int64_t segment_end_offset = -1;
   // The first batch did not fit into max_bytes and min_one_batch was not asked for: length is 0 then.
   bool first_batch_too_large = false;
 

@@ -27,7 +27,7 @@ Result<Bytes> FetchData::load_checked() const {
   for (int64_t next_offset = segment_base_offset; reader.next_batch().value_or(false);) {
     const record::BatchView batch = reader.batch();
     if (!(record::is_old(batch) ? record::old_checksum_valid(BytesView(bytes).subspan(end, batch.size())) : batch.crc_valid())) break;
-    if (batch.base_offset() < std::exchange(next_offset, batch.next_offset())) {
+    if (batch.base_offset() < std::exchange(next_offset, batch.next_offset()) || next_offset > segment_end_offset) {
       // No checksum covers a base offset, so either batch may have the wrong one.
       return fail(ErrorCode::CORRUPT_MESSAGE, "segment {} has offsets out of order at byte {}", segment_base_offset, position + previous);
     }
@@ -120,6 +120,7 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
       if (beyond) end = beyond->position;
     }
     data.segment_base_offset = bytes.base_offset();
+    data.segment_end_offset = end_of(segment);
     if (place->size > max_bytes && !min_one_batch) {
       data.first_batch_too_large = true;
       return data;

@@ -61,7 +61,7 @@ class MarkerSearch {
     for (;;) {
       TRY(const auto batch, scanner.next());
       if (!batch) return {};
-      if (batch->is_transactional()) take(*batch);
+      if (batch->is_transactional() && !is_emptied_marker(*batch)) take(*batch);
     }
   }
 

@@ -55,7 +55,7 @@ struct UnknownOutcome {
   enum class Assumed : uint8_t { committed, aborted, open };
 
   int64_t producer_id = -1;
-  int64_t offset = -1;  // of its last record before the missing offsets
+  int64_t offset = -1;  // of its last record before the missing offsets, or of its emptied marker
   Assumed assumed = Assumed::open;
 
   std::string text() const;
@@ -66,6 +66,11 @@ struct LostMarkers {
   std::map<int64_t, LostCommit> commits;  // by the missing offset that each is to take
   std::vector<UnknownOutcome> unknown;
 };
+
+// The cleaner keeps a producer's last marker as a batch without records, which ends no transaction in a replay.
+inline bool is_emptied_marker(const record::BatchView& batch) {
+  return batch.is_transactional() && batch.is_control() && batch.records_count() == 0;
+}
 
 // `evidence.segments` names the copy instead of the repaired segment. `repaired` and `missing` are in order.
 Result<LostMarkers> find_lost_markers(io::FileSystem& files, const TransactionEvidence& evidence,

@@ -58,6 +58,7 @@ class Recovery {
 
   // --- recovery_producers.cc
   Result<void> replay_up_to(Log::SegmentMap::iterator first);
+  Result<void> end_transactions_without_batches(int64_t end);
   Result<void> replay_segment(Log::SegmentMap::iterator at, int64_t from_offset);
   void replay(const record::BatchView& batch, std::vector<AbortedTransaction>* aborted);
   Result<void> replay_missing(Segment& segment, const SegmentScanner& scanner,

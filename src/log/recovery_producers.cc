@@ -12,8 +12,35 @@ namespace castellan::log {
 // Loads the newest snapshot that is not beyond `first`'s base and replays the batches up to there.
 Result<void> Recovery::replay_up_to(Log::SegmentMap::iterator first) {
   TRY(int64_t at, load_snapshot(first->first));
+  if (!rescan_marks_.empty()) TRY_VOID(end_transactions_without_batches(at));
   for (auto segment = log_.segment_holding(at); segment != first && segment != log_.segments_.end(); ++segment)
     TRY_VOID(replay_segment(segment, at));
+  return {};
+}
+
+// The snapshot at `end` may be old. A transaction whose batches have been removed since may have lost its marker too,
+// and would stay open for ever.
+Result<void> Recovery::end_transactions_without_batches(int64_t end) {
+  std::map<int64_t, ProducerState> unseen;  // by producer id
+  for (const auto& [id, state] : log_.producers_.all()) {
+    if (state.current_transaction_first_offset >= 0) unseen[id] = state;
+  }
+  for (auto at = log_.segment_holding(log_.producers_.first_undecided_offset().value_or(end));
+       !unseen.empty() && at != log_.segments_.end() && at->first < end; ++at) {
+    TRY_VOID(check_cancelled());
+    TRY(const auto file, at->second->file());
+    SegmentScanner scanner = at->second->scan(*file, 0, ScanDepth::transactions);
+    while (!unseen.empty()) {
+      TRY(const auto batch, scanner.next());
+      if (!batch) break;
+      const auto open = unseen.find(batch->producer_id());
+      if (open != unseen.end() && batch->base_offset() >= open->second.current_transaction_first_offset)
+        unseen.erase(open);
+    }
+    at->second->let_go();
+  }
+  for (const auto& [id, state] : unseen)
+    log_.producers_.end_transaction(id, state.epoch, {true, state.coordinator_epoch}, end - 1, state.last_timestamp);
   return {};
 }
 
@@ -32,9 +59,11 @@ Result<void> Recovery::replay_segment(Log::SegmentMap::iterator at, int64_t from
   SegmentScanner scanner = segment.scan(*file, position, ScanDepth::transactions);
   replayed_end_ = std::max(at->first, from_offset);
   for (;;) {
+    const int64_t expected = scanner.next_offset();
     TRY(const auto batch, scanner.next());
     TRY_VOID(replay_missing(segment, scanner, batch, nullptr));
     if (!batch) break;
+    log_.was_compacted_ |= position == 0 && scanner.bad().empty() && batch->base_offset() > expected;
     if (batch->base_offset() >= from_offset) replay(*batch, nullptr);
   }
   for (const BadBytes& bad : scanner.bad()) log_.add_damage(at, bad);
@@ -134,7 +163,7 @@ Result<void> Recovery::finish_producers() {
 }
 
 Result<void> Log::load_producers(WallTime now) {
-  const OpenOptions options{.now = now};
+  const OpenOptions options{.recovery_point = log_end_offset_, .now = now};
   Recovery recovery(*this, options);
   TRY(const int64_t at, recovery.load_snapshot(log_end_offset_));
   for (auto segment = segment_holding(at); segment != segments_.end(); ++segment)

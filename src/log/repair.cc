@@ -243,7 +243,7 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
       skipped_ += std::max<int64_t>((*batch)->base_offset() - *wanted(), 0);
     TRY_VOID(pass_missing_offsets(std::min((*batch)->base_offset(), end), false));
     if ((*batch)->base_offset() >= end) break;  // compaction has removed the rest
-    TRY_VOID(take(**batch, compare_epochs));
+    TRY_VOID(is_emptied_marker(**batch) ? take_emptied_marker(**batch, compare_epochs) : take(**batch, compare_epochs));
   }
   return end_range();
 }
@@ -266,7 +266,7 @@ Result<void> RepairTask::drop() {
 
 Result<void> RepairTask::finish() {
   TRY(const LostMarkers lost, search_markers());
-  unknown_outcomes_ = lost.unknown;
+  std::ranges::copy(lost.unknown, std::back_inserter(unknown_outcomes_));
   improved_ |= !lost.commits.empty();
   if (!improved_) return {};
   TRY_VOID(complete_copy());

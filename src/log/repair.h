@@ -84,6 +84,7 @@ class RepairTask {
   // --- repair_markers.cc
   Result<void> pass_missing_offsets(int64_t end, bool is_given_up);
   Result<void> note_missing(int64_t end, bool is_given_up);
+  Result<void> take_emptied_marker(const record::BatchView& emptied, bool compare_epochs);
   Result<void> take_recovered_markers();
   Bytes placed_at(int64_t offset, Bytes batch) const;
   Result<LostMarkers> search_markers();

@@ -65,8 +65,21 @@ Result<void> RepairTask::note_missing(int64_t end, bool is_given_up) {
   if (first >= end) return {};
   const uint64_t position = (copy_ ? copy_->size() : 0) + range.position - std::min(copied_, range.position);
   const bool ends_salvaged_range = is_given_up && end == range.end_offset;
-  missing_.push_back({first, end, position, ends_salvaged_range, range.is_gap()});
+  missing_.push_back({first, end, position, ends_salvaged_range, may_have_lost_bytes(range)});
   return {};
+}
+
+// The leader has none of that transaction's records any more, but this replica may.
+Result<void> RepairTask::take_emptied_marker(const record::BatchView& emptied, bool compare_epochs) {
+  const int64_t offset = emptied.base_offset();
+  const bool commit = !std::ranges::binary_search(transactions_.aborted, offset, {}, &AbortedTransaction::last_offset);
+  if (commit && may_have_lost_bytes(ranges_[range_]))
+    unknown_outcomes_.push_back({emptied.producer_id(), offset, UnknownOutcome::Assumed::committed});
+  Bytes marker =
+      record::end_transaction_batch(modified_ms_, emptied.producer_id(), emptied.producer_epoch(), {.commit = commit});
+  record::set_base_offset(marker, offset);
+  record::set_leader_epoch(marker, emptied.leader_epoch());
+  return take(record::BatchView(marker), compare_epochs);
 }
 
 // It follows the lengths of the damaged batches, because a record's value may look like a marker too.

@@ -84,7 +84,7 @@ void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) 
   const log::RepairTask& task = *repair->task;
   for (const log::UnknownOutcome& outcome : task.unknown_outcomes()) {
     // Compaction leaves offsets missing inside most transactions.
-    if (outcome.assumed == log::UnknownOutcome::Assumed::committed || !partition.log()->config().cleanup_compact)
+    if (outcome.assumed != log::UnknownOutcome::Assumed::aborted || !partition.log()->config().cleanup_compact)
       spdlog::warn("{}: {}", partition.name(), outcome.text());
   }
   if (task.improved()) return install(repair, partition);
