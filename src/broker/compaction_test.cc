@@ -81,6 +81,33 @@ TEST(Compaction, keeps_the_last_of_each_key_and_remembers_how_far_it_came) {
   EXPECT_TRUE(test.files->exists("/data/cleaner-offset-checkpoint"));
 }
 
+// A segment that a power loss brings back below the checkpoint would never be compacted again.
+TEST(Compaction, remembers_how_far_it_came_only_when_the_old_segments_are_gone_for_good) {
+  TestBroker test;
+  test.start();
+  test.create_topic("t", 1, {{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
+  for (int i = 0; i < 4; ++i) {
+    produce(test, "a", "x");
+    test.clock.advance(std::chrono::milliseconds(5));
+  }
+  using Operation = io::MemoryFileSystem::Operation;
+  bool has_unsynced_renames = false;
+  int checkpoints = 0;
+  test.files->fail_when([&](Operation operation, const std::string& path) {
+    if (operation == Operation::rename && path.starts_with("/data/t-0/0")) has_unsynced_renames = true;
+    if (operation == Operation::sync_directory && path == "/data/t-0") has_unsynced_renames = false;
+    if (operation == Operation::write && path.contains("cleaner-offset-checkpoint")) {
+      ++checkpoints;
+      EXPECT_FALSE(has_unsynced_renames);
+    }
+    return std::nullopt;
+  });
+  test.pass(std::chrono::seconds(16));
+  test.files->fail_when(nullptr);
+  EXPECT_EQ(keys_in(test).at("a"), 2);
+  EXPECT_GT(checkpoints, 0);
+}
+
 TEST(Compaction, leaves_a_log_alone_whose_policy_is_deletion) {
   TestBroker test;
   test.start();

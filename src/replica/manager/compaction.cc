@@ -224,42 +224,60 @@ bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTa
     }
     return false;
   }
-  context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log, stats = task->stats(),
-                         name = partition->topic_partition(), folder = partition->log()->directory()] {
-    loop.post([this, log, stats, name, synced = files.sync_directory(folder)] {
-      finish_swap(log, stats, synced);
-      end(name);
-    });
+  sync_folder(*partition, [this, stats = task->stats()](Partition& same, const Result<void>& synced) {
+    finish_swap(same, stats, synced);
   });
   return true;
 }
 
-void Compaction::finish_swap(const LogId& log, const log::CleanStats& stats, const Result<void>& synced) {
-  auto* partition = partitions_.still_with(log);
-  if (!partition) return;
-  if (const auto swapped = partition->log()->finish_swap(synced, context_.now().wall); !swapped)
-    return on_failed(*partition, swapped.error());
-  partitions_.collect_removals(*partition);
-  failures_.erase(log.partition);
+// It ends the compaction if the log is gone meanwhile. Otherwise `then` has to.
+void Compaction::sync_folder(Partition& partition, std::function<void(Partition&, const Result<void>&)> then) {
+  context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log = partition.log_id(),
+                         name = partition.topic_partition(), folder = partition.log()->directory(),
+                         then = std::move(then)] {
+    loop.post([this, log, name, then, synced = files.sync_directory(folder)] {
+      if (auto* same = partitions_.still_with(log)) then(*same, synced);
+      else end(name);
+    });
+  });
+}
+
+void Compaction::finish_swap(Partition& partition, const log::CleanStats& stats, const Result<void>& synced) {
+  if (const auto swapped = partition.log()->finish_swap(synced, context_.now().wall); !swapped) {
+    on_failed(partition, swapped.error());
+    return end(partition.topic_partition());
+  }
+  partitions_.collect_removals(partition);
+  // A power loss can bring back a replaced segment. Below the checkpoint it would never be compacted again, and its
+  // records would outlive their tombstones.
+  sync_folder(partition, [this, stats](Partition& same, const Result<void>& durable) {
+    if (durable) on_swap_durable(same, stats);
+    else on_failed(same, durable.error());
+    end(same.topic_partition());
+  });
+}
+
+void Compaction::on_swap_durable(Partition& partition, const log::CleanStats& stats) {
+  failures_.erase(partition.id());
   cleaned_any_ = true;
-  const Running& running = running_.at(partition->topic_partition());
+  const Running& running = running_.at(partition.topic_partition());
   if (*running.cancelled) return;  // a truncation has come between
   context_.metrics.compactions.add();
   context_.metrics.clean_seconds.set(std::chrono::duration<double>(context_.now().monotonic - running.begun).count());
   context_.metrics.recopy_percent.set(100.0 * static_cast<double>(stats.bytes_written) /
                                       static_cast<double>(std::max<uint64_t>(stats.bytes_read, 1)));
-  spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition->name(),
+  spdlog::info("compacted {} up to {}: {} of {} records and {} of {} bytes are left", partition.name(),
                stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_written, stats.bytes_read);
-  partitions_.directories().by_path(partition->directory())->state->cleaned[partition->topic_partition()] =
+  partitions_.directories().by_path(partition.directory())->state->cleaned[partition.topic_partition()] =
       stats.end_offset;
-  partitions_.checkpoints().store(partition->directory(), Checkpoints::cleaned);
+  partitions_.checkpoints().store(partition.directory(), Checkpoints::cleaned);
   for (int round = 0;
-       round < 2 && planted(Fault::markers_dropped_at_once) && partition->log()->config().delete_retention_ms == 0;
+       round < 2 && planted(Fault::markers_dropped_at_once) && partition.log()->config().delete_retention_ms == 0;
        ++round) {
-    auto task = partition->log()->begin_clean(
+    auto task = partition.log()->begin_clean(
         {.first_dirty_offset = stats.end_offset, .first_uncleanable_offset = stats.end_offset}, context_.now().wall);
     log::OffsetMap map(1 << 16, 0.9);
-    if (!task || !(*task)->run(map) || !partition->log()->finish_clean(**task, context_.now().wall)) break;
+    if (!task || !(*task)->run(map) || !partition.log()->finish_clean(**task, context_.now().wall)) break;
   }
 }
 

@@ -59,7 +59,9 @@ class Compaction {
   void end(const log::TopicPartition& name);
   void clean(Partition& partition, const log::CleanCandidate& candidate);
   bool begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task);
-  void finish_swap(const LogId& log, const log::CleanStats& stats, const Result<void>& synced);
+  void sync_folder(Partition& partition, std::function<void(Partition&, const Result<void>&)> then);
+  void finish_swap(Partition& partition, const log::CleanStats& stats, const Result<void>& synced);
+  void on_swap_durable(Partition& partition, const log::CleanStats& stats);
   void on_failed(Partition& partition, const Error& error);
   bool backs_off(const Partition& partition) const;
 
