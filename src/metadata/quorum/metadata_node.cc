@@ -3,6 +3,7 @@
 
 #include "metadata/quorum/metadata_node.h"
 
+#include "metadata/authorizer/authorizer.h"
 #include "metadata/quorum/logged_access.h"
 #include "metadata/quorum/metadata_loop.h"
 #include "metadata/quorum/raft_loop.h"
