@@ -106,16 +106,20 @@ class World {
     return std::nullopt;
   }
 
+  // Whether an undamaged marker of the producer lies in [from, to).
+  bool has_marker(int64_t producer_id, int64_t from, int64_t to) const {
+    for (int64_t offset = from; offset < to; ++offset) {
+      if (written_[offset].producer_id == producer_id && written_[offset].commits && !damaged_.contains(offset))
+        return true;
+    }
+    return false;
+  }
+
   bool is_reported(int64_t offset) const {
     return allows_reported_ && std::ranges::any_of(unknown_, [&](const UnknownOutcome& outcome) {
-             if (outcome.producer_id != written_[offset].producer_id || outcome.offset < offset) return false;
-             // An earlier batch of that transaction, as far as the remaining markers tell.
-             for (int64_t later = offset; later < outcome.offset; ++later) {
-               if (written_[later].producer_id == outcome.producer_id && written_[later].commits &&
-                   !damaged_.contains(later))
-                 return false;
-             }
-             return true;
+             // The outcome may name a later batch of the same transaction.
+             return outcome.producer_id == written_[offset].producer_id && outcome.offset >= offset &&
+                    !has_marker(outcome.producer_id, offset, outcome.offset);
            });
   }
 
