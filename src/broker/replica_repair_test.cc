@@ -76,6 +76,26 @@ TEST(ReplicaRepair, the_scrub_finds_a_followers_damage_and_the_leader_supplies_i
   cluster.expect_whole({1, 2});
 }
 
+TEST(ReplicaRepair, a_follower_that_has_not_heard_of_its_place_in_the_isr_keeps_its_records) {
+  Replicas cluster;
+  cluster.grants = false;
+  cluster.elect("t", 1, {1});
+  cluster.withhold_metadata(2);
+  cluster.grants = true;
+  cluster.run_for(milliseconds(3000));
+  ASSERT_EQ(cluster.in_sync(), (std::set{1, 2}));
+  cluster.flip(2, 3);
+  for (milliseconds time{}; time < scrub_and_repair; time += milliseconds(10)) {
+    cluster.pass(milliseconds(10));
+    const auto& follower = cluster.partition(2, "t");
+    ASSERT_TRUE(follower.offline() || follower.log()->log_end_offset() == 10);
+  }
+  EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 1U);
+  cluster.release_metadata(2);
+  cluster.run_for(milliseconds(3000));
+  cluster.expect_whole({1, 2});
+}
+
 TEST(ReplicaRepair, damage_that_appears_during_a_repair_is_repaired_too) {
   Replicas cluster;
   cluster.flip(2, 3);

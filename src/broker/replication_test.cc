@@ -164,6 +164,26 @@ TEST(Replication, a_replica_that_was_away_while_records_were_deleted_begins_wher
   EXPECT_EQ(cluster.isr("t"), (std::vector<int32_t>{1, 2}));
 }
 
+TEST(Replication, a_diverged_replica_follows_a_leader_whose_log_starts_inside_a_batch) {
+  TestCluster cluster(2);
+  cluster.create_topic("t", {1, 2});
+  cluster.produce(1, "t", "a");
+  cluster.cut_off(2);
+  cluster.produce(1, "t", "diverged", 1);
+  cluster.produce(1, "t", "diverged too", 1);
+  cluster.cut_off(1);
+  cluster.reconnect(2);
+  cluster.elect("t", 2, {2});
+  const auto batch = batch_of({"b", "c", "d"});
+  ASSERT_EQ(error_of(cluster.call<wire::ProduceResponse>(2, produce("t", 0, batch), 9)), ErrorCode::NONE);
+  ASSERT_TRUE(cluster.partition(2, "t").log()->advance_log_start(2));
+  cluster.reconnect(1);
+  for (int i = 0; i < 10; ++i) cluster.pass(milliseconds(500));
+  EXPECT_EQ(cluster.partition(1, "t").log()->log_start_offset(), 2);
+  EXPECT_EQ(cluster.values(1, "t"), cluster.values(2, "t"));
+  EXPECT_EQ(cluster.isr("t").size(), 2U);
+}
+
 TEST(Replication, a_refusal_by_the_controller_leaves_the_isr_as_it_is_and_is_tried_again_without_haste) {
   TestCluster cluster(2);
   cluster.create_topic("t", {1, 2});

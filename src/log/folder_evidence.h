@@ -14,8 +14,8 @@
 
 namespace castellan::log {
 
-// An empty file, which needs no space: the leader epoch checkpoint could not be written, and may begin with segments
-// that retention has deleted.
+// An empty file or directory: the leader epoch checkpoint could not be written, and may begin with segments that
+// retention has deleted.
 inline constexpr std::string_view stale_epochs_mark = "castellan.stale-epochs";
 
 struct FolderEvidence {

@@ -151,6 +151,10 @@ Result<void> Recovery::load_epochs() {
   }
   epochs_changed_ = true;
   if (!cache) log_.notice(Notice::Level::warning, cache.error().message + "; the epochs are read from the log");
+  return read_epochs_from_batches();
+}
+
+Result<void> Recovery::read_epochs_from_batches() {
   for (const auto& [base, segment] : log_.segments_) {
     TRY(const auto file, segment->file());
     SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
@@ -200,7 +204,11 @@ Result<void> Recovery::place_positions() {
     epochs_changed_ = false;
   }
   if (log_.log_end_offset_ < options_.known_end) TRY_VOID(go_on_at_known_end());
-  epochs_changed_ |= log_.leader_epochs_.truncate_from_end(log_.log_end_offset_);
+  if (log_.leader_epochs_.truncate_from_end(log_.log_end_offset_)) {
+    epochs_changed_ = true;
+    // The file may be newer than the checkpoint of the log start offset, and then omits the epochs before its own start.
+    if (log_.leader_epochs_.entries().empty() && log_.log_start_offset_ < log_.log_end_offset_) TRY_VOID(read_epochs_from_batches());
+  }
   epochs_changed_ |= log_.leader_epochs_.truncate_from_start(log_.log_start_offset_);
   if (epochs_changed_ || evidence_.has_stale_epochs) {
     log_.epochs_unwritten_ = true;
@@ -277,7 +285,7 @@ void Log::rebuild_missing_indexes(const std::atomic<bool>& cancelled) {
   for (const auto& unindexed : std::exchange(unindexed_, {})) {
     const auto segment = unindexed.lock();
     if (!segment || cancelled) continue;
-    const auto rebuilt = segment->rebuild_indexes(config_.index_interval_bytes, ScanDepth::headers);
+    const auto rebuilt = segment->rebuild_indexes(config_.index_interval_bytes, ScanDepth::timestamps);
     notice(Notice::Level::warning, fmt::format("an index of {} was missing: {}", segment->path(), rebuilt ? "it is rebuilt" : rebuilt.error().message));
     segment->let_go();
   }

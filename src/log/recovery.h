@@ -34,6 +34,7 @@ class Recovery {
   Result<void> check_transaction_index(int64_t base);
   Result<void> add_segment(int64_t base);
   Result<void> load_epochs();
+  Result<void> read_epochs_from_batches();
   void note_epoch(const record::BatchView& batch);
   void drop_epochs_that_are_not_there(const record::BatchView& batch);
   Result<void> place_positions();

@@ -36,7 +36,7 @@ Result<SegmentScanner> Recovery::tail_scanner(const Segment& segment, const io::
     after_gap = !first && batch->base_offset() > expected && expected < options_.recovery_point;
   }
   if (options_.recovery_point == 0 || headers.next_offset() <= options_.recovery_point)
-    return segment.scan(file, position, ScanDepth::headers);
+    return segment.scan(file, position, ScanDepth::timestamps);
   // No checksum covers a base offset.
   const int64_t limit = after_gap && !log_.config_.cleanup_compact ? options_.recovery_point : INT64_MAX;
   return SegmentScanner(file, position, segment.size(), segment.base_offset(), segment.base_offset(), limit,

@@ -143,7 +143,7 @@ Result<bool> Segment::indexes_full(int32_t segment_index_bytes) {
 Result<int64_t> Segment::first_timestamp() {
   if (!first_timestamp_ && size_ > 0) {
     TRY(const auto log, file());
-    SegmentScanner scanner = scan(*log, 0, ScanDepth::headers);
+    SegmentScanner scanner = scan(*log, 0, ScanDepth::timestamps);
     TRY(const auto first, scanner.next());
     if (first && scanner.position() == 0) first_timestamp_ = first->max_timestamp();
   }

@@ -20,7 +20,7 @@ Result<void> Segment::sane_indexes() {
     return {};
   }
   const io::WaitingReads whole;
-  TRY_VOID(rebuild_indexes(4096, ScanDepth::headers));
+  TRY_VOID(rebuild_indexes(4096, ScanDepth::timestamps));
   return {};
 }
 

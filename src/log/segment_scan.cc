@@ -12,6 +12,15 @@ namespace {
 
 // A look-up needs a few headers, a scan everything: each read takes more than the one before.
 constexpr size_t largest_window = 256 << 10;
+// A damaged largest timestamp may postpone retention by at most this time.
+constexpr int64_t max_unchecked_timestamp_span_ms = 10'000;
+
+bool needs_checksum(const record::BatchView& header, ScanDepth depth) {
+  if (depth == ScanDepth::transactions) return header.is_transactional() || header.is_control();
+  if (depth != ScanDepth::timestamps) return depth == ScanDepth::checksums;
+  const int64_t span = saturating_subtract(header.max_timestamp(), header.base_timestamp());
+  return span < 0 || span > max_unchecked_timestamp_span_ms;
+}
 
 }  // namespace
 
@@ -44,7 +53,7 @@ Result<std::string> SegmentScanner::examine(uint64_t position, ScanDepth depth, 
     return fmt::format("a batch cannot have offsets {} to {} here, after {}", header.base_offset(), header.last_offset(), next_offset_ - 1);
   if (header.records_count() < 0) return "the header makes no sense";  // any attributes may be there: producers of later releases set them
   if (size > end_ - position) return fmt::format("a batch of {} bytes is cut off after {}", size, end_ - position);
-  if (depth == ScanDepth::headers || (depth == ScanDepth::transactions && !header.is_transactional() && !header.is_control())) {
+  if (!needs_checksum(header, depth)) {
     if (header.is_control()) TRY_VOID(load(position, size));
     return std::string();
   }

@@ -30,6 +30,7 @@ struct BadBytes {
 
 enum class ScanDepth {
   headers,    // bodies are skipped, but for control batches; trusts lengths as long as headers make sense
+  timestamps,  // as headers, but with the checksum of a batch whose first and largest timestamp are far apart
   transactions,  // as headers, but with the checksums of transactional batches and markers
   checksums,
 };

@@ -101,6 +101,11 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            22006338,  // a coordinator loaded a batch that had gone bad since it was written, and served a wrong offset
            22013728,  // a move between directories lost the start of an epoch, and a replica kept diverged records
            22033927,  // a resigned follower of an idle partition ignored a response of an old leader epoch, and got no other
+           23001255,  // a power loss brought back a segment below the cleaner checkpoint
+           23011745,  // a flipped bit in a timestamp stopped retention
+           23012483,  // a crash between the leader epoch checkpoint and the log start checkpoint left records without an epoch
+           23022024,  // segments that retention had deleted without file descriptors counted as lost
+           23039751,  // a diverged follower was stuck where the leader's log started inside a batch
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

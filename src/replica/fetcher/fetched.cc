@@ -31,12 +31,13 @@ bool is_stale_metadata(ErrorCode error) {
          error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::INCONSISTENT_TOPIC_ID;
 }
 
-// Where the leader's log starts in the middle of a batch (DeleteRecords), the whole batch comes: an empty log that
-// starts there has to start with it.
-Result<void> make_room_for_first_batch(log::Log& log, BytesView records) {
-  if (log.log_end_offset() != log.log_start_offset() || records.size() < record::batch_header_size) return {};
+// Where the leader's log starts in the middle of a batch (DeleteRecords), the whole batch comes. A log that has no
+// records from that start on has to start with the batch.
+Result<void> make_room_for_first_batch(log::Log& log, BytesView records, int64_t leader_log_start) {
+  if (log.log_end_offset() > std::max(log.log_start_offset(), leader_log_start)) return {};
+  if (log.is_swapping() || records.size() < record::batch_header_size) return {};
   const record::BatchView first(records);
-  if (first.base_offset() >= log.log_end_offset() || first.last_offset() < log.log_start_offset()) return {};
+  if (first.base_offset() >= log.log_end_offset() || first.last_offset() < log.log_end_offset()) return {};
   return log.truncate_fully_and_start_at(first.base_offset());
 }
 
@@ -111,9 +112,9 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
   auto appended = [&]() -> Result<void> {
     if (data.records.view.empty() || is_appended) return {};
     TRY_VOID(partitions_.seal(partition));
-    const int64_t start = log.log_start_offset();
-    TRY_VOID(make_room_for_first_batch(log, data.records.view));
-    if (log.log_start_offset() < start) partitions_.after_truncation(partition);
+    const int64_t end = log.log_end_offset();
+    TRY_VOID(make_room_for_first_batch(log, data.records.view, data.log_start_offset));
+    if (log.log_end_offset() < end) partitions_.after_truncation(partition);
     // A leader that was told of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
     TRY(const auto result,

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Retention and recovery after a failure that has left the files of a log in disagreement.
+
+#include <gtest/gtest.h>
+
+#include "log/lost_files_testing.h"
+
+namespace castellan::log {
+namespace retention_damage_test {
+
+class RetentionAfterFailure : public LostFiles {
+ protected:
+  static void delete_before(Log& log, int64_t offset) {
+    log.set_high_watermark(log.log_end_offset());
+    ASSERT_TRUE(log.advance_log_start(offset));
+  }
+  void raise_max_timestamp(int64_t base, size_t batch) {
+    const auto file = *bench_.files.open(bench_.path(segment_file_name(base, log_suffix)), io::OpenMode::read_write);
+    ASSERT_TRUE(file->write_at(batch * bench_.batch(1).size() + record::header::max_timestamp + 2, Bytes{1}));
+  }
+};
+
+TEST_F(RetentionAfterFailure, segments_deleted_without_file_descriptors_are_not_missing_after_a_crash) {
+  fill();
+  {
+    const auto log = bench_.open();
+    bench_.files.fail_when([](auto operation, const std::string& /*path*/) {
+      return operation == io::MemoryFileSystem::Operation::open ? std::optional(EMFILE) : std::nullopt;
+    });
+    delete_before(*log, 2);
+    ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
+    log->remove_deleted_files(WallTime{1'000'000});
+  }
+  bench_.files.fail_when(nullptr);
+  const auto log = bench_.open();
+  EXPECT_EQ(errors_of(*log), "");
+  EXPECT_EQ(log->log_start_offset(), 2);
+  EXPECT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
+}
+
+TEST_F(RetentionAfterFailure, records_keep_their_epoch_if_the_new_log_start_offset_was_not_stored) {
+  fill();
+  {
+    const auto log = bench_.open();
+    delete_before(*log, 6);
+    ASSERT_TRUE(log->flush());
+  }
+  const auto log = bench_.open();
+  ASSERT_EQ(log->log_start_offset(), 0);
+  EXPECT_EQ(log->leader_epochs().epoch_for_offset(5), 0);
+}
+
+TEST_F(RetentionAfterFailure, a_damaged_timestamp_does_not_postpone_retention) {
+  bench_.config.retention_ms = 1000;
+  fill();
+  ASSERT_TRUE(bench_.open()->close());
+  raise_max_timestamp(0, 1);
+  remove(0, {time_index_suffix});  // it is rebuilt from the headers
+  raise_max_timestamp(4, 0);       // the active segment's largest timestamp is always read from the headers
+  bench_.options = {.clean_shutdown = true, .recovery_point = 6, .high_watermark = 6, .now = WallTime{1000}};
+  const auto log = bench_.open();
+  EXPECT_EQ(log->delete_old_segments(WallTime{3000}), 3);
+}
+
+}  // namespace retention_damage_test
+}  // namespace castellan::log
