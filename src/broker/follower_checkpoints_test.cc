@@ -11,9 +11,17 @@ namespace castellan::broker {
 namespace follower_checkpoints_test {
 
 struct TwoReplicas : TestCluster {
-  TwoReplicas() : TestCluster(2) {
-    create_topic("t", {1, 2}, {{"flush.messages", "1"}});
-    for (const auto* value : {"a", "b"}) EXPECT_EQ(produce(1, "t", value), ErrorCode::NONE);
+  explicit TwoReplicas(const config::ConfigMap& settings = {{"flush.messages", "1"}}) : TestCluster(2) {
+    enable_directory_assignment();
+    create_topic("t", {1, 2}, settings);
+    put("a", 0);
+    put("b", 10);
+  }
+  void put(std::string_view key, int64_t delay_ms) {
+    record::BatchBuilder builder({});
+    builder.append(1'700'000'000'000 + delay_ms, as_bytes(key), as_bytes("value"));
+    const Bytes batch = builder.finish();
+    EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch), 9)), ErrorCode::NONE);
   }
   void run_for_seconds(int seconds) {
     for (int i = 0; i < 10 * seconds; ++i) pass(std::chrono::milliseconds(100));
@@ -50,6 +58,26 @@ TEST(FollowerCheckpoints, a_truncation_lowers_the_stored_recovery_point_at_once)
   cluster.run_for_seconds(2);
   ASSERT_EQ(cluster.partition(1, "t").log()->log_end_offset(), 2);
   EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
+}
+
+TEST(FollowerCheckpoints, a_repaired_segment_is_installed_after_the_cleaner_checkpoint_is_lowered) {
+  TwoReplicas cluster({{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
+  cluster.run_for_seconds(70);
+  ASSERT_TRUE(cluster.has_stored(2, "cleaner-offset-checkpoint", 1));
+  cluster.disk(2).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains("cleaner-offset-checkpoint") ? std::optional(EMFILE) : std::nullopt;
+  });
+  const auto file = *cluster.disk(2).open("/data/t-0/00000000000000000000.log", io::OpenMode::read_write);
+  ASSERT_TRUE(file->write_at(record::header::crc, Bytes(4)));
+  cluster.at(2).partitions().suspect_damage(cluster.partition(2, "t"));
+  cluster.run_for_seconds(10);
+  const auto& repaired = cluster.at(2).context().metrics.segments_repaired;
+  EXPECT_EQ(cluster.partition(2, "t").damage().size(), 1U);
+  EXPECT_EQ(repaired.value(), 0U);
+  cluster.disk(2).fail_when(nullptr);
+  for (int i = 0; i < 3000 && repaired.value() == 0; ++i) cluster.pass(std::chrono::milliseconds(10));
+  EXPECT_EQ(repaired.value(), 1U);
+  EXPECT_TRUE(cluster.has_stored(2, "cleaner-offset-checkpoint", 0));
 }
 
 }  // namespace follower_checkpoints_test

@@ -202,11 +202,15 @@ Result<void> Log::epochs_changed() {
 Result<void> Log::write_epochs_if_possible() {
   auto written = epochs_unwritten_ ? write_epochs_until_flush(leader_epochs_) : Result<void>{};
   if (written || !io::is_shortage(written.error())) return written;
-  if (!config_.is_partition || epochs_marked_stale_) return {};
+  mark_epochs_stale();
+  return {};
+}
+
+void Log::mark_epochs_stale() {
+  if (!config_.is_partition || epochs_marked_stale_) return;
   // An empty file needs no space, and a directory needs no file descriptor.
   const std::string mark = path(stale_epochs_mark);
   epochs_marked_stale_ = files_.open(mark, io::OpenMode::create).has_value() || files_.make_directories(mark).has_value();
-  return {};
 }
 
 // The batches say what the file says, so it need not be on disk before they are: the flush that moves the recovery point

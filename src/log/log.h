@@ -91,7 +91,7 @@ struct FetchData {
 
   Result<Bytes> load() const;
   // For a reader that acts on the records: bytes can go bad after the log has checked them. Returns the whole batches before the
-  // first damaged one. CORRUPT_MESSAGE if there are none, or if offsets are out of order.
+  // first damaged one, without a last one whose offset nothing confirms. CORRUPT_MESSAGE if there are none, or if offsets are out of order.
   Result<Bytes> load_checked() const;
 };
 
@@ -294,6 +294,7 @@ class Log {
   Result<void> epochs_changed();
   // Without a sync. An epoch file that begins before the first segment is how a start tells that segments were lost.
   Result<void> write_epochs_if_possible();
+  void mark_epochs_stale();
   // The file leaves the log: renamed to .deleted and added to `removal`, or removed at once without one.
   Result<void> retire(const std::string& file, PendingRemoval* removal);
   // Before anything else changes which segments there are.
@@ -325,8 +326,9 @@ class Log {
   void add_damage(SegmentMap::const_iterator segment, const BadBytes& bad);
   // The last batch of a sealed segment ends at `next_offset`. `is_lost`: compaction does not explain it, by other evidence.
   void check_for_gap(SegmentMap::const_iterator segment, int64_t next_offset, bool is_lost = false);
-  // Without space or a descriptor the mark is left out, and only this process knows.
+  // Without space or a descriptor the mark is written by the next flush.
   void set_mark(int64_t next_base, std::string_view suffix);
+  Result<void> write_marks();
   void remove_mark(int64_t next_base, std::string_view suffix);
   void mark_gap(int64_t next_base);
   void remove_stale_gap_marks();
@@ -356,6 +358,7 @@ class Log {
   std::optional<PendingSwap> swap_;
   std::set<int64_t> reported_gaps_;  // by their end offsets
   std::set<int64_t> marked_gaps_;    // likewise: compaction does not explain them
+  std::set<std::string> unwritten_marks_;
   bool repairs_gaps_ = false;
   bool was_compacted_ = false;       // batches inside a segment do not follow one another
   // Where the scrub goes on. The position counts only in that very segment.

@@ -10,13 +10,23 @@
 namespace castellan::log {
 
 void Log::set_mark(int64_t next_base, std::string_view suffix) {
-  const auto created = files_.open(path(segment_file_name(next_base, suffix)), io::OpenMode::create);
-  if (created) directory_dirty_ = true;
-  else notice(Notice::Level::warning, created.error().message);
+  unwritten_marks_.insert(segment_file_name(next_base, suffix));
+  if (const auto written = write_marks(); !written) notice(Notice::Level::warning, written.error().message);
+}
+
+Result<void> Log::write_marks() {
+  while (!unwritten_marks_.empty()) {
+    TRY_VOID(files_.open(path(*unwritten_marks_.begin()), io::OpenMode::create));
+    unwritten_marks_.erase(unwritten_marks_.begin());
+    directory_dirty_ = true;
+  }
+  return {};
 }
 
 void Log::remove_mark(int64_t next_base, std::string_view suffix) {
-  const auto removed = files_.remove(path(segment_file_name(next_base, suffix)));
+  const std::string name = segment_file_name(next_base, suffix);
+  unwritten_marks_.erase(name);
+  const auto removed = files_.remove(path(name));
   if (removed) directory_dirty_ = true;
   else notice(Notice::Level::warning, removed.error().message);
 }
@@ -43,7 +53,9 @@ void Log::report_unconfirmed_gaps() {
     reported_gaps_.erase(boundary.next_base);
     check_boundary(boundary, true);
   }
-  confirm_boundaries();
+  // Until the new marks are written, the old ones make the next open compare the log again.
+  if (unwritten_marks_.empty()) confirm_boundaries();
+  else unconfirmed_.clear();
 }
 
 void Log::check_boundary(const SegmentBoundary& boundary, bool is_lost) {

@@ -20,6 +20,7 @@ FlushTask Log::begin_flush() {
   task.failed_ = failed_;
   if (failed_) return task;
   if (auto written = write_producer_snapshot(); !written) task.failed_ = written.error();
+  if (auto written = write_marks(); !written) task.failed_ = written.error();
   task.sync_directory_ = std::exchange(directory_dirty_, false);
   task.files_ = std::exchange(unsynced_snapshots_, {});
   if (epochs_unwritten_) {

@@ -39,6 +39,31 @@ TEST_F(LostSegment, is_found_after_an_open_that_failed_at_any_step) {
   }
 }
 
+TEST_F(LostSegment, is_found_after_an_open_that_could_not_write_its_mark) {
+  fill_and_close();
+  remove(2, {log_suffix});
+  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
+    return path.ends_with(gap_suffix) ? std::optional(ENOSPC) : std::nullopt;
+  });
+  EXPECT_FALSE(Log::open(bench_.files, bench_.directory, bench_.config, bench_.options));
+  bench_.files.fail_when(nullptr);
+  EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
+}
+
+TEST_F(LostSegment, its_mark_is_written_by_a_later_flush) {
+  fill_and_close();
+  remove(2, {log_suffix, index_suffix, time_index_suffix});
+  const auto log = bench_.open();
+  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
+    return path.ends_with(gap_suffix) ? std::optional(EMFILE) : std::nullopt;
+  });
+  log->check_boundary({2, 4}, true);
+  EXPECT_FALSE(log->flush());
+  bench_.files.fail_when(nullptr);
+  ASSERT_TRUE(log->close());
+  EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
+}
+
 TEST_F(LostSegment, is_listed_by_salvage_and_found_afterwards) {
   fill_and_close();
   remove(2, {log_suffix});

@@ -51,7 +51,9 @@ void ProducerStates::add_history(int64_t producer_id, std::vector<BatchMetadata>
   const auto found = states_.find(producer_id);
   if (found == states_.end()) return;
   auto& batches = found->second.batches;
-  batches.insert(batches.begin(), older.begin(), older.end());
+  // They come from headers without a checksum. A damaged sequence could make a new batch pass for a duplicate.
+  for (; !older.empty() && !batches.empty() && in_sequence(older.back().last_sequence, batches.front().first_sequence()); older.pop_back())
+    batches.insert(batches.begin(), older.back());
   if (batches.size() > ProducerState::batches_kept) batches.erase(batches.begin(), batches.end() - static_cast<ptrdiff_t>(ProducerState::batches_kept));
 }
 

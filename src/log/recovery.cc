@@ -14,6 +14,8 @@ Result<void> Recovery::run() {
   TRY_VOID(log_.files_.make_directories(log_.directory_));
   TRY(evidence_, read_folder_evidence(log_.files_, log_.directory_, options_.clean_shutdown));
   log_.epochs_marked_stale_ = evidence_.has_stale_epochs;
+  // If this open fails, the next one no longer sees the files that retention had renamed.
+  if (evidence_.has_deleted_files) log_.mark_epochs_stale();
   TRY_VOID(remove_leftovers(log_.files_, log_.directory_));
   TRY_VOID(open_segments());
   TRY_VOID(load_epochs());
@@ -103,6 +105,9 @@ Result<void> Recovery::add_lost_segments(int64_t known_start) {
     log_.mark_gap(after->first);
     lost.push_back(base);
   }
+  // The marks take the place of the indexes as evidence.
+  TRY_VOID(log_.write_marks());
+  if (!lost.empty()) TRY_VOID(log_.files_.sync_directory(log_.directory_));
   TRY_VOID(remove_orphan_indexes(log_.files_, log_.directory_, log_.notices_));
   for (const int64_t base : lost) TRY_VOID(add_segment(base));
   if (known_start < log_.segments_.begin()->first) {
@@ -210,7 +215,7 @@ Result<void> Recovery::place_positions() {
     if (log_.leader_epochs_.entries().empty() && log_.log_start_offset_ < log_.log_end_offset_) TRY_VOID(read_epochs_from_batches());
   }
   epochs_changed_ |= log_.leader_epochs_.truncate_from_start(log_.log_start_offset_);
-  if (epochs_changed_ || evidence_.has_stale_epochs) {
+  if (epochs_changed_ || log_.epochs_marked_stale_) {
     log_.epochs_unwritten_ = true;
     TRY_VOID(log_.write_epochs_if_possible());
   }

@@ -56,7 +56,8 @@ Result<void> Recovery::replay_segment(Log::SegmentMap::iterator at, int64_t from
       if (!bad.good_follows || bad.resumed_offset > from_offset) position = std::min(position, bad.position);
     }
   }
-  SegmentScanner scanner = segment.scan(*file, position, ScanDepth::transactions);
+  // A damaged sequence would make a producer's next batch pass for a duplicate.
+  SegmentScanner scanner = segment.scan(*file, position, ScanDepth::checksums);
   replayed_end_ = std::max(at->first, from_offset);
   for (;;) {
     const int64_t expected = scanner.next_offset();

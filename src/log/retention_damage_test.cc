@@ -64,5 +64,32 @@ TEST_F(RetentionAfterFailure, a_damaged_timestamp_does_not_postpone_retention) {
   EXPECT_EQ(log->delete_old_segments(WallTime{3000}), 3);
 }
 
+TEST_F(RetentionAfterFailure, a_truncation_does_not_believe_a_damaged_timestamp) {
+  bench_.config.retention_ms = 1000;
+  const auto log = bench_.open();
+  for (int i = 0; i < 2; ++i) bench_.append(*log, 1);
+  raise_max_timestamp(0, 0);
+  ASSERT_TRUE(log->truncate_to(1));
+  log->set_high_watermark(1);
+  EXPECT_EQ(log->delete_old_segments(WallTime{1'000'000'000}), 1);
+}
+
+TEST_F(RetentionAfterFailure, an_open_that_fails_does_not_make_deleted_segments_look_lost) {
+  fill();
+  {
+    const auto log = bench_.open();
+    delete_before(*log, 2);
+    // As a kill between the renames and the leader epoch checkpoint leaves it.
+    bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
+      return path.contains("leader-epoch") ? std::optional(EIO) : std::nullopt;
+    });
+    ASSERT_FALSE(log->delete_old_segments(WallTime{1000}));
+  }
+  ASSERT_FALSE(Log::open(bench_.files, bench_.directory, bench_.config, bench_.options));
+  bench_.files.fail_when(nullptr);
+  EXPECT_EQ(errors_of(*bench_.open()), "");
+  EXPECT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
+}
+
 }  // namespace retention_damage_test
 }  // namespace castellan::log

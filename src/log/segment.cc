@@ -231,7 +231,7 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   largest_known_ = true;
   TRY(const auto last_entry, offset_index_.last());
   const uint64_t from = last_entry ? last_entry->position : 0;
-  SegmentScanner scanner = scan(*log, from, ScanDepth::headers);
+  SegmentScanner scanner = scan(*log, from, ScanDepth::timestamps);
   for (;;) {
     TRY(const auto batch, scanner.next());
     if (!batch) break;

@@ -63,14 +63,16 @@ store::Partition* Repairs::running(const RepairPtr& repair) {
 void Repairs::on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next) {
   context_.recovery_workers().run(
       [this, &loop = context_.loop, repair, task = repair->task, step = std::move(step), next] {
-        loop.post([this, repair, next, result = step(*task)] {
-          auto* partition = running(repair);
-          if (!partition) return;
-          if (result) return (this->*next)(repair, *partition);
-          postpone(*partition, result.error());
-          if (!partition->offline()) on_ended(*partition);
-        });
+        loop.post([this, repair, next, result = step(*task)] { after_step(repair, next, result); });
       });
+}
+
+void Repairs::after_step(const RepairPtr& repair, Next next, const Result<void>& result) {
+  auto* partition = running(repair);
+  if (!partition) return;
+  if (result) return (this->*next)(repair, *partition);
+  postpone(*partition, result.error());
+  if (!partition->offline()) on_ended(*partition);
 }
 
 void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
@@ -87,7 +89,13 @@ void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) 
     if (outcome.assumed != log::UnknownOutcome::Assumed::aborted || !partition.log()->config().cleanup_compact)
       spdlog::warn("{}: {}", partition.name(), outcome.text());
   }
-  if (task.improved()) return install(repair, partition);
+  if (task.improved()) {
+    // The leader may not have compacted what it sent. Below the checkpoint those records would outlive their
+    // tombstones.
+    const auto stored = std::bind_front(&Repairs::after_step, this, repair, &Repairs::install);
+    if (!partitions_.lower_cleaner_checkpoint(partition, task.base_offset(), stored)) install(repair, partition);
+    return;
+  }
   if (task.gap_confirmed()) {
     spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task.file(), repair->leader);
     partition.log()->dismiss_gap(task.file());

@@ -52,6 +52,7 @@ class Repairs {
   // Null when the repair was cancelled.
   store::Partition* running(const RepairPtr& repair);
   void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next);
+  void after_step(const RepairPtr& repair, Next next, const Result<void>& result);
   void go_on(const RepairPtr& repair, store::Partition& partition);
   void fetch(const RepairPtr& repair, store::Partition& partition);
   void on_response(const RepairPtr& repair, store::Partition& partition,

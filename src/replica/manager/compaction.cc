@@ -261,7 +261,8 @@ void Compaction::on_swap_durable(Partition& partition, const log::CleanStats& st
   failures_.erase(partition.id());
   cleaned_any_ = true;
   const Running& running = running_.at(partition.topic_partition());
-  if (*running.cancelled) return;  // a truncation has come between
+  // A truncation or a repair has come between, and lowers the checkpoint.
+  if (*running.cancelled || !partition.repair.expired()) return;
   context_.metrics.compactions.add();
   context_.metrics.clean_seconds.set(std::chrono::duration<double>(context_.now().monotonic - running.begun).count());
   context_.metrics.recopy_percent.set(100.0 * static_cast<double>(stats.bytes_written) /

@@ -140,11 +140,15 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
     partitions_.note_damage(partition);
     if (partition.may_have_gap()) return true;
   }
-  TRY(const Bytes bytes, data.load());
-  record::BatchView first{BytesView(bytes)};
-  // The log may start in the middle of a batch.
-  if (bytes.size() >= record::batch_header_size && first.base_offset() < move.log->log_end_offset())
+  TRY(const Bytes bytes, data.load_checked());
+  if (const record::BatchView first(bytes);
+      bytes.size() >= record::batch_header_size && first.base_offset() < move.log->log_end_offset()) {
+    // The log may start in the middle of a batch. Any other overlap is a damaged base offset.
+    if (move.log->log_end_offset() > from.log_start_offset())
+      return fail(ErrorCode::CORRUPT_MESSAGE, "the batch of offset {} has base offset {}", move.log->log_end_offset(),
+                  first.base_offset());
     TRY_VOID(move.log->truncate_fully_and_start_at(first.base_offset()));
+  }
   TRY(const auto appended, move.log->append_as_follower(bytes, context_.now().wall));
   move.log->copy_epochs_from(from);
   partitions_.write_back().after_append(*move.log);

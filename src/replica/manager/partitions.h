@@ -131,6 +131,8 @@ class Partitions {
   void on_read_error(Partition& partition, const Error& error);
   // Tells the controller if the replica should resign, or need not any longer (replica/manager/replica_health.h).
   void update_resignation(Partition& partition);
+  // Has the log compacted again from `offset`. False if it has no checkpoint; otherwise `stored` is called later.
+  bool lower_cleaner_checkpoint(Partition& partition, int64_t offset, Checkpoints::Stored stored);
   // The task has finished. The partition is offline until its log is open again, with the repaired segment.
   void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
   // Hands the files that have left the log to the remover.
@@ -232,7 +234,6 @@ class Partitions {
   void start_leader_epoch(Partition& partition);
   // Of a log that has lost its end: what comes there next is neither synced, committed nor compacted.
   void lower_checkpoints(Partition& partition);
-  void lower_cleaner_checkpoint(Partition& partition, int64_t offset);
   void on_brokers_changed();
   void apply_config(Partition& partition);
   void stop_serving(Partition& partition);

@@ -101,9 +101,12 @@ void Partitions::after_truncation(Partition& partition) {
   partition.waiting.look();
 }
 
-void Partitions::lower_cleaner_checkpoint(Partition& partition, int64_t offset) {
+bool Partitions::lower_cleaner_checkpoint(Partition& partition, int64_t offset, Checkpoints::Stored stored) {
   auto& state = *directories_.by_path(partition.directory())->state;
-  if (lower(state.cleaned, partition, offset)) checkpoints_.store(partition.directory(), Checkpoints::cleaned);
+  if (!state.cleaned.contains(partition.topic_partition())) return false;
+  lower(state.cleaned, partition, offset);  // if it is that low already, the file may not be
+  checkpoints_.store(partition.directory(), Checkpoints::cleaned, std::move(stored));
+  return true;
 }
 
 void Partitions::lower_checkpoints(Partition& partition) {

@@ -76,8 +76,6 @@ Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
 void Partitions::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
   std::vector<log::DamagedRange> elsewhere = partition.log()->damaged_ranges();
   std::erase_if(elsewhere, [&](const log::DamagedRange& range) { return range.file == task->file(); });
-  // The other replica may not have compacted what it sent.
-  lower_cleaner_checkpoint(partition, task->base_offset());
   const auto install = [task, elsewhere](Reopening& reopening) {
     auto& known = reopening.options.known_damage;
     known = elsewhere;

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A move between log directories loses nothing when a base offset, which no checksum covers, is damaged.
+
+#include <gtest/gtest.h>
+
+#include "broker/test_broker.h"
+#include "broker/test_requests.h"
+#include "replica/manager/directory_moves.h"
+#include "replica/manager/partitions.h"
+
+namespace castellan::broker {
+namespace damaged_move_test {
+
+std::shared_ptr<io::MemoryFileSystem> two_directories() {
+  auto disk = std::make_shared<io::MemoryFileSystem>();
+  for (const auto& [path, number] : {std::pair("/one", 1U), std::pair("/two", 2U)}) {
+    TestBroker::must(disk->make_directories(path));
+    TestBroker::must(log::write_meta_properties(
+        *disk, path,
+        {.version = 1, .cluster_id = "cluster", .node_id = 1, .directory_id = Uuid{number, 0x8000000000000007}}, {}));
+  }
+  return disk;
+}
+
+void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit) {
+  const auto disk = two_directories();
+  TestBroker test({{"log.dirs", "/one,/two"}}, disk);
+  test.start();
+  test.create_topic("t", 1);
+  const std::string value(5500, 'x');
+  const Bytes batch = batch_of({value, value, value});
+  ASSERT_EQ((1 << 20) / batch.size(), 63U);  // batches in a slice of the move
+  for (int i = 0; i < 140; ++i) test.call<wire::ProduceResponse>(produce("t", 0, batch), 9);
+  store::Partition& partition = *test.broker->partitions().find("t", 0).partition;
+  const std::string from = partition.directory();
+
+  const auto file = *disk->open(from + "/t-0/00000000000000000000.log", io::OpenMode::read_write);
+  const size_t position = damaged_batch * batch.size() + byte_of_batch;
+  Bytes byte(1);
+  ASSERT_TRUE(file->read_at(position, byte));
+  byte[0] ^= bit;
+  ASSERT_TRUE(file->write_at(position, byte));
+
+  ASSERT_EQ(test.broker->moves().begin(partition, from == "/one" ? "/two" : "/one"), ErrorCode::NONE);
+  for (int i = 0; i < 20; ++i) test.pass(std::chrono::milliseconds(100));
+  EXPECT_EQ(partition.directory(), from);
+  EXPECT_EQ(partition.log()->log_start_offset(), 0);
+  EXPECT_EQ(partition.damage().size(), 1U);
+}
+
+TEST(DamagedMove, a_lowered_offset_at_the_start_of_a_slice) { expect_refused_move(63, 7, 1); }
+TEST(DamagedMove, a_lowered_offset_inside_a_slice) { expect_refused_move(31, 7, 1); }
+TEST(DamagedMove, a_raised_offset_at_the_end_of_a_slice) { expect_refused_move(62, 7, 1); }
+TEST(DamagedMove, an_offset_at_the_end_of_a_slice_that_is_raised_over_later_batches) { expect_refused_move(62, 7, 64); }
+
+}  // namespace damaged_move_test
+}  // namespace castellan::broker
