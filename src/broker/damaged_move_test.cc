@@ -24,15 +24,16 @@ std::shared_ptr<io::MemoryFileSystem> two_directories() {
   return disk;
 }
 
-void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit) {
+// 63 batches of the default size fill a slice of the move.
+void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit, size_t value_bytes = 5500) {
   const auto disk = two_directories();
   TestBroker test({{"log.dirs", "/one,/two"}}, disk);
   test.start();
   test.create_topic("t", 1);
-  const std::string value(5500, 'x');
+  const std::string value(value_bytes, 'x');
   const Bytes batch = batch_of({value, value, value});
-  ASSERT_EQ((1 << 20) / batch.size(), 63U);  // batches in a slice of the move
-  for (int i = 0; i < 140; ++i) test.call<wire::ProduceResponse>(produce("t", 0, batch), 9);
+  for (size_t bytes = 0; bytes < 3 << 20; bytes += batch.size())
+    test.call<wire::ProduceResponse>(produce("t", 0, batch), 9);
   store::Partition& partition = *test.broker->partitions().find("t", 0).partition;
   const std::string from = partition.directory();
 
@@ -51,6 +52,7 @@ void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit
 }
 
 TEST(DamagedMove, a_lowered_offset_at_the_start_of_a_slice) { expect_refused_move(63, 7, 1); }
+TEST(DamagedMove, a_raised_offset_that_is_alone_in_a_slice) { expect_refused_move(2, 7, 1, 200'000); }
 TEST(DamagedMove, a_lowered_offset_inside_a_slice) { expect_refused_move(31, 7, 1); }
 TEST(DamagedMove, a_raised_offset_at_the_end_of_a_slice) { expect_refused_move(62, 7, 1); }
 TEST(DamagedMove, an_offset_at_the_end_of_a_slice_that_is_raised_over_later_batches) { expect_refused_move(62, 7, 64); }

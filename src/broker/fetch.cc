@@ -153,6 +153,10 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       return data;
     }
   }
+  // A follower in the ISR reads what has just been written.
+  if (read && from_follower && !image::contains(partition.metadata().isr(), NodeId{limits.replica_id})) {
+    if (auto checked = log.check_first_batch(*read); !checked) read = unexpected(std::move(checked).error());
+  }
   if (read && copies) {
     auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read);
     if (!may_copy) read = unexpected(std::move(may_copy).error());

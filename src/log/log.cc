@@ -121,6 +121,8 @@ Result<AppendResult> Log::append_as_follower(BytesView bytes, WallTime now, int3
     if (batch.base_offset() < next_offset)
       return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "{}: a batch to append has base offset {}, below the next offset {} (log start offset {})", directory_,
                   batch.base_offset(), next_offset, log_start_offset_);
+    // One append goes to one segment.
+    if (!batches_.empty() && batch.last_offset() - batches_.front().base_offset > INT32_MAX) break;
     next_offset = batch.next_offset();
     batches_.push_back({position, static_cast<uint32_t>(batch.size()), batch.base_offset(), batch.last_offset(), batch.max_timestamp()});
     position += batch.size();

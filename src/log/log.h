@@ -86,6 +86,10 @@ struct FetchData {
   uint32_t length = 0;
   int64_t segment_base_offset = -1;
   int64_t segment_end_offset = -1;
+  // Of the first batch, as the log remembers it.
+  int64_t first_offset = -1;
+  int64_t first_end_offset = -1;
+  uint32_t first_size = 0;
   // The first batch did not fit into max_bytes and min_one_batch was not asked for: length is 0 then.
   bool first_batch_too_large = false;
 
@@ -149,6 +153,9 @@ class Log {
   // At most max_bytes from the batch that holds `offset` on, of offsets below `limit` (high watermark, last stable offset or log end). Nothing when
   // offset >= limit. With min_one_batch the first batch comes whole, however large. One segment at a time.
   Result<FetchData> read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch);
+  // For a reader that copies old records: no checksum covers the base offset and the length of the first batch, and no earlier batch in
+  // `data` confirms them. CORRUPT_MESSAGE, and known damage, if they are no longer what the log remembers.
+  Result<void> check_first_batch(const FetchData& data);
   // Whether `end` lies in a later segment than `offset`: then a read there gives what is left of that segment, and no append adds to it.
   bool is_in_earlier_segment(int64_t offset, int64_t end);
   // Aborted transactions that overlap [offset, what `data` holds), for read_committed. CORRUPT_MESSAGE when damage may hide a commit marker.

@@ -82,9 +82,10 @@ Result<uint64_t> Log::sendable_end(SegmentMap::iterator segment, const BatchPlac
   Segment& bytes = *segment->second;
   if (!bytes.verified().cover(place.position, end)) {
     TRY(const auto file, bytes.file());
-    SegmentScanner scanner = bytes.scan(*file, place.position, ScanDepth::checksums);
+    const int64_t first_offset = place.position == 0 ? segment->first : place.base_offset;
+    SegmentScanner scanner(*file, place.position, bytes.size(), segment->first, first_offset, bytes.limit_offset(), ScanDepth::checksums);
     while (scanner.end_position() < end) {
-      const int64_t expected = std::max(scanner.next_offset(), place.position == 0 ? 0 : place.base_offset);
+      const int64_t expected = scanner.next_offset();
       TRY(const auto batch, scanner.next());
       if (!batch) break;
       // The verification does not read these batches again. It needs the last one to check for a gap behind the segment.
@@ -136,11 +137,33 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
       return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", bytes.path(), place->position);
     }
     TRY(data.file, bytes.file());
+    data.first_offset = place->base_offset;
+    data.first_end_offset = place->last_offset + 1;
+    data.first_size = place->size;
     data.position = place->position;
     data.length = static_cast<uint32_t>(end - place->position);
     return data;
   }
   return data;
+}
+
+Result<void> Log::check_first_batch(const FetchData& data) {
+  if (data.length < record::batch_header_size) return {};
+  std::array<uint8_t, record::batch_header_size> header{};
+  TRY_VOID(data.file->read_at(data.position, header));
+  const record::BatchView batch(header);
+  // The log may remember the damaged header of its last batch.
+  const bool is_beyond_end = data.first_end_offset > data.segment_end_offset;
+  if (!is_beyond_end && batch.base_offset() == data.first_offset && batch.size() == data.first_size) return {};
+  const auto segment = segments_.find(data.segment_base_offset);
+  const uint64_t end = data.position + data.first_size;
+  add_damage(segment, {.position = data.position,
+                       .end = end,
+                       .good_follows = !is_beyond_end && end < segment->second->size(),
+                       .next_offset = is_beyond_end ? segment->first : data.first_offset,
+                       .resumed_offset = data.first_end_offset,
+                       .reason = fmt::format("a batch cannot have offset {} and {} bytes here", batch.base_offset(), batch.size())});
+  return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", segment->second->path(), data.position);
 }
 
 bool Log::is_in_earlier_segment(int64_t offset, int64_t end) { return segment_holding(offset) != segment_holding(end); }

@@ -50,6 +50,29 @@ TEST_F(LostSegment, is_found_after_an_open_that_could_not_write_its_mark) {
   EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
 }
 
+TEST_F(LostSegment, is_found_after_a_kill_whichever_file_the_open_before_could_not_open) {
+  for (const bool keeps_indexes : {true, false}) {
+    for (int good_opens = 0; good_opens < 40; ++good_opens) {
+      ASSERT_TRUE(bench_.files.remove_all(bench_.directory));
+      bench_.options = {.now = WallTime{1000}};
+      fill_and_close();
+      remove(0, {log_suffix});
+      if (keeps_indexes) remove(2, {log_suffix});
+      else remove(0, {index_suffix, time_index_suffix});
+      bench_.files.fail_when([left = good_opens](auto operation, const std::string& /*path*/) mutable {
+        return operation == io::MemoryFileSystem::Operation::open && left-- <= 0 ? std::optional(EMFILE) : std::nullopt;
+      });
+      std::ignore = Log::open(bench_.files, bench_.directory, bench_.config, bench_.options);
+      bench_.files.fail_when(nullptr);
+      bench_.options.clean_shutdown = false;
+      const auto log = bench_.open();
+      int64_t missing = 0;
+      for (const DamagedRange& range : log->damaged_ranges()) missing += range.end_offset - range.first_offset;
+      EXPECT_EQ(missing, keeps_indexes ? 4 : 2) << good_opens;
+    }
+  }
+}
+
 TEST_F(LostSegment, its_mark_is_written_by_a_later_flush) {
   fill_and_close();
   remove(2, {log_suffix, index_suffix, time_index_suffix});

@@ -94,7 +94,7 @@ Result<void> Recovery::check_for_lost_files() {
 // An empty segment is what a repair fills. At the front it also keeps the log start, or this replica's followers would delete those records too.
 Result<void> Recovery::add_lost_segments(int64_t known_start) {
   const int64_t first_base = log_.segments_.begin()->first;
-  std::vector<int64_t> lost;
+  std::set<int64_t> lost;
   for (const int64_t base : evidence_.orphans) {
     const auto after = log_.segments_.upper_bound(base);
     if (after == log_.segments_.end() || (base < first_base && known_start == first_base)) continue;
@@ -102,21 +102,21 @@ Result<void> Recovery::add_lost_segments(int64_t known_start) {
       TRY(const int64_t end_before, std::prev(after)->second->read_next_offset());
       if (end_before > base) continue;  // a compacted segment covers it
     }
-    log_.mark_gap(after->first);
-    lost.push_back(base);
+    lost.insert(base);
   }
-  // The marks take the place of the indexes as evidence.
+  if (known_start < first_base && (lost.empty() || known_start < *lost.begin())) {
+    constexpr int64_t max_batch_offsets = 1 << 20;  // DeleteRecords may have left the log start inside a batch
+    lost.insert(std::max<int64_t>(known_start - max_batch_offsets, 0));
+  }
+  for (const int64_t base : lost) {
+    const auto next_lost = lost.upper_bound(base);
+    log_.mark_gap(std::min(log_.segments_.upper_bound(base)->first, next_lost == lost.end() ? INT64_MAX : *next_lost));
+  }
+  // The next steps destroy the evidence, so the marks must be durable first.
   TRY_VOID(log_.write_marks());
   if (!lost.empty()) TRY_VOID(log_.files_.sync_directory(log_.directory_));
   TRY_VOID(remove_orphan_indexes(log_.files_, log_.directory_, log_.notices_));
   for (const int64_t base : lost) TRY_VOID(add_segment(base));
-  if (known_start < log_.segments_.begin()->first) {
-    constexpr int64_t max_batch_offsets = 1 << 20;  // DeleteRecords may have left the log start inside a batch
-    const int64_t base = std::max<int64_t>(known_start - max_batch_offsets, 0);
-    TRY_VOID(add_segment(base));
-    lost.push_back(base);
-  }
-  for (const int64_t base : lost) log_.mark_gap(log_.segments_.upper_bound(base)->first);
   if (known_start < first_base) options_.log_start_offset = known_start;
   log_.set_segment_limits();
   return {};

@@ -138,7 +138,7 @@ class Segment {
   Result<void> index_appended(std::span<const BatchPlace> batches, int32_t index_interval_bytes);
   Result<void> postpone_aborted(Result<void> written);
   // From `position`, where a batch begins, to the first that is wanted.
-  Result<std::optional<BatchPlace>> walk(uint64_t position, std::vector<BadBytes>& bad, const std::function<bool(const record::BatchView&)>& wanted);
+  Result<std::optional<BatchPlace>> walk(uint64_t position, ScanDepth depth, std::vector<BadBytes>& bad, const std::function<bool(const record::BatchView&)>& wanted);
 
   static constexpr size_t recent_kept = 64;
 

@@ -90,7 +90,16 @@ Result<std::optional<BatchPlace>> Segment::find(int64_t offset, std::vector<BadB
     TRY(const OffsetIndex::Entry start, offset_index_.find(offset));
     position = start.position;
   }
-  TRY(const auto place, walk(position, bad, [offset](const record::BatchView& batch) { return batch.last_offset() >= offset; }));
+  const auto reaches_offset = [offset](const record::BatchView& batch) { return batch.last_offset() >= offset; };
+  const size_t bad_before = bad.size();
+  TRY(auto place, walk(position, ScanDepth::headers, bad, reaches_offset));
+  // No checksum covers a base offset. Of two batches that overlap, only a third one before them shows which is wrong.
+  if (position > 0 && position < size_ && (bad.size() > bad_before || !place || place->base_offset != offset)) {
+    bad.resize(bad_before);
+    TRY(position, position_before(position));
+    TRY(position, position_before(position));
+    TRY(place, walk(position, ScanDepth::headers, bad, reaches_offset));
+  }
   if (place) {
     if (before == nullptr) {
       before = &found_[found_next_];
@@ -105,13 +114,14 @@ Result<std::optional<BatchPlace>> Segment::find_timestamp(int64_t timestamp, int
   TRY_VOID(sane_indexes());
   TRY(const TimeIndex::Entry time_entry, time_index_.find(saturating_subtract(timestamp, 1)));
   TRY(const OffsetIndex::Entry start, offset_index_.find(std::max(time_entry.offset, from_offset)));
-  return walk(start.position, bad,
+  return walk(start.position, ScanDepth::timestamps, bad,
               [&](const record::BatchView& batch) { return batch.max_timestamp() >= timestamp && batch.last_offset() >= from_offset; });
 }
 
-Result<std::optional<BatchPlace>> Segment::walk(uint64_t position, std::vector<BadBytes>& bad, const std::function<bool(const record::BatchView&)>& wanted) {
+Result<std::optional<BatchPlace>> Segment::walk(uint64_t position, ScanDepth depth, std::vector<BadBytes>& bad,
+                                                const std::function<bool(const record::BatchView&)>& wanted) {
   TRY(const auto log, file());
-  SegmentScanner scanner = scan(*log, position, ScanDepth::headers);
+  SegmentScanner scanner = scan(*log, position, depth);
   std::optional<BatchPlace> place;
   while (!place) {
     TRY(const auto batch, scanner.next());

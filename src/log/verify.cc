@@ -41,7 +41,7 @@ VerifyTask Log::verify_task(SegmentMap::const_iterator segment, uint64_t begin, 
   task.end_ = end;
   task.most_ = max_bytes;
   task.base_offset_ = segment->first;
-  task.limit_offset_ = segment->second->limit_offset();
+  task.limit_offset_ = end_of(segment);
   task.size_ = segment->second->size();
   task.end_offset_ = end_of(segment);
   task.truncations_ = truncations_;

@@ -3,6 +3,7 @@
 
 #include "replica/fetcher/early_appends.h"
 
+#include "replica/fetcher/confirmed_batches.h"
 #include "replica/manager/partitions.h"
 
 namespace castellan::replication {
@@ -41,14 +42,15 @@ EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& par
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
       log::Log& log = *partition->log();
       partition->matches_leader_in_epoch = partition->leader_epoch();
-      const auto appended =
-          log.append_as_follower(data.records.view, access.context().clock.wall(), partition->leader_epoch() + 1);
+      const auto appended = log.append_as_follower(confirmed_batches(data.records.view), access.context().clock.wall(),
+                                                   partition->leader_epoch() + 1);
       if (!appended) {
         // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.
         if (appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
           partitions.on_append_error(*partition, appended.error());
         continue;
       }
+      if (appended->bytes == 0) continue;
       partitions.after_fetch(*partition, data.high_watermark);
       done.ends[partition->id()] = {partition->log_id().number, partition->leader_epoch(), log.log_end_offset()};
       done.bytes += appended->bytes;

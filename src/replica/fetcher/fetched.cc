@@ -8,6 +8,7 @@
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
 #include "protocol/record/batch.h"
+#include "replica/fetcher/confirmed_batches.h"
 #include "replica/fetcher/fetcher.h"
 #include "replica/fetcher/metrics.h"
 #include "replica/fetcher/throttle.h"
@@ -89,11 +90,15 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
     if (diverges) force_response_if_unhealthy(partition);
+    // A damaged leader epoch in the leader's log makes the same batches diverge each time.
+    const int64_t end = partition.log()->log_end_offset();
+    const bool diverges_again = diverges && std::exchange(followed.truncated_to, end) == end;
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     partition.fetch_lag.store(followed.lag, std::memory_order_relaxed);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
-    if (throttle_.holds_back(context_, partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
+    if (diverges_again || throttle_.holds_back(context_, partition, followed.lag == 0))
+      pause_for(id, followed, throttle_pause);
     else if (!partition.checkpoints_pending.expired() || partition.flush.failed) fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
     return;
@@ -117,8 +122,10 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     if (log.log_end_offset() < end) partitions_.after_truncation(partition);
     // A leader that was told of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
-    TRY(const auto result,
-        log.append_as_follower(data.records.view, context_.now().wall, partition.leader_epoch() + 1));
+    TRY(const auto result, log.append_as_follower(confirmed_batches(data.records.view), context_.now().wall,
+                                                  partition.leader_epoch() + 1));
+    if (result.bytes == 0)
+      return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));
     return {};
   }();

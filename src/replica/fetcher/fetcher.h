@@ -73,6 +73,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
     int attempts = 0;  // since the last good response
     bool paused = false;
     int64_t lag = 0;
+    int64_t truncated_to = -1;
   };
   using Response = wire::FetchResponse;
   using PartitionData = wire::FetchResponse::PartitionData;

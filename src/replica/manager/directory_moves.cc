@@ -140,6 +140,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
     partitions_.note_damage(partition);
     if (partition.may_have_gap()) return true;
   }
+  TRY_VOID(from.check_first_batch(data));
   TRY(const Bytes bytes, data.load_checked());
   if (const record::BatchView first(bytes);
       bytes.size() >= record::batch_header_size && first.base_offset() < move.log->log_end_offset()) {

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A follower that catches up copies nothing wrong from a leader with a damaged header field that no checksum covers.
+
+#include <gtest/gtest.h>
+
+#include "broker/test_cluster.h"
+#include "log/segment.h"
+
+namespace castellan::broker {
+namespace damaged_leader_test {
+
+using std::chrono::milliseconds;
+
+// Broker 1 leads, with two segments of eight batches. Broker 3 has the first five batches.
+struct LaggingFollower : TestCluster {
+  explicit LaggingFollower(size_t value_bytes) : TestCluster(3) {
+    enable_directory_assignment();
+    create_topic("t", {1, 2, 3}, {{"segment.ms", "1000"}});
+    for (int64_t i = 0; i < 16; ++i) {
+      if (i == 5) {
+        cut_off(3);
+        elect("t", 1, {1, 2});
+        run_for(milliseconds(600));
+      }
+      sent.push_back(fmt::format("{:{}}", i, value_bytes));
+      record::BatchBuilder builder({});
+      builder.append(1'700'000'000'000 + i / 8 * 2000, std::nullopt, as_bytes(sent.back()));
+      const Bytes batch = builder.finish();
+      batch_bytes = batch.size();
+      EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch), 9)), ErrorCode::NONE);
+    }
+  }
+  void run_for(milliseconds time) {
+    for (; time > milliseconds(0); time -= milliseconds(200)) pass(milliseconds(200));
+  }
+  void flip(int64_t offset, size_t byte_of_batch, uint8_t bit) {
+    const std::string path = "/data/t-0/" + log::segment_file_name(offset / 8 * 8, log::log_suffix);
+    const auto file = *disk(1).open(path, io::OpenMode::read_write);
+    const size_t position = offset % 8 * batch_bytes + byte_of_batch;
+    Bytes byte(1);
+    TestBroker::must(file->read_at(position, byte));
+    byte[0] ^= bit;
+    TestBroker::must(file->write_at(position, byte));
+  }
+  void expect_all_whole_after_catching_up() {
+    reconnect(3);
+    run_for(milliseconds(60'000));
+    EXPECT_EQ(isr("t").size(), 3U);
+    for (const int32_t broker : {1, 2, 3}) {
+      ASSERT_TRUE(partition(broker, "t").damage().empty()) << broker;
+      EXPECT_EQ(partition(broker, "t").log()->log_end_offset(), 16) << broker;
+      EXPECT_TRUE(values(broker, "t") == sent) << broker;
+    }
+  }
+
+  std::vector<std::string> sent;
+  size_t batch_bytes = 0;
+};
+
+TEST(DamagedLeader, a_flipped_bit_in_a_base_offset_or_a_length_is_repaired) {
+  for (const int64_t offset : {5, 6, 7, 8, 15}) {
+    for (const auto& [byte, bit] : {std::pair(0, 1), {3, 1}, {7, 1}, {7, 8}, {7, 64}, {8, 1}, {11, 1}}) {
+      SCOPED_TRACE(fmt::format("offset {}, byte {}, bit {}", offset, byte, bit));
+      LaggingFollower cluster(5000);
+      cluster.flip(offset, byte, bit);
+      cluster.expect_all_whole_after_catching_up();
+    }
+  }
+}
+
+TEST(DamagedLeader, a_raised_offset_that_is_alone_in_a_response_is_repaired) {
+  LaggingFollower cluster(600'000);
+  cluster.flip(12, 7, 1);
+  cluster.expect_all_whole_after_catching_up();
+}
+
+// Time stands still while requests follow one another, so without a backoff this never ends.
+TEST(DamagedLeader, a_follower_backs_off_from_a_damaged_leader_epoch_and_stays_out_of_the_isr) {
+  for (const auto& [offset, byte] : {std::pair(5, 12), {15, 15}}) {
+    LaggingFollower cluster(10);
+    cluster.flip(offset, byte, 1);
+    cluster.reconnect(3);
+    cluster.run_for(milliseconds(3000));
+    EXPECT_EQ(cluster.isr("t").size(), 2U);
+  }
+}
+
+}  // namespace damaged_leader_test
+}  // namespace castellan::broker

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Look-ups and appends that meet a damaged batch header.
+
+#include <gtest/gtest.h>
+
+#include "log/log_testing.h"
+#include "log/segment.h"
+
+namespace castellan::log {
+namespace damaged_header_test {
+
+class DamagedHeader : public LogTest {
+ protected:
+  void SetUp() override {
+    bench_.config.index_interval_bytes = 1;
+    log_ = bench_.open();
+    for (int i = 0; i < 10; ++i) bench_.append(*log_, 1, {}, 4096 + i);
+  }
+  void overwrite(size_t batch, size_t byte, uint8_t value) {
+    const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+    ASSERT_TRUE(file->write_at(batch * bench_.batch(1).size() + byte, Bytes{value}));
+  }
+  void restart() {
+    ASSERT_TRUE(log_->close());
+    bench_.options = {.clean_shutdown = true, .recovery_point = 10, .now = WallTime{1000}};
+    log_ = bench_.open();
+  }
+
+  std::unique_ptr<Log> log_;
+};
+
+TEST_F(DamagedHeader, a_read_does_not_pass_over_a_lowered_offset_at_an_index_entry) {
+  restart();
+  overwrite(5, 7, 4);
+  const auto damaged = log_->read(5, 1 << 20, 10, true);
+  ASSERT_FALSE(damaged);
+  EXPECT_EQ(damaged.error().code, ErrorCode::CORRUPT_MESSAGE);
+  for (const int64_t offset : {4, 6})
+    EXPECT_EQ(bench_.offsets(log_->read(offset, 1, 10, true).value()), std::vector{offset});
+}
+
+TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_a_lowered_timestamp) {
+  restart();
+  overwrite(5, record::header::max_timestamp + 6, 0);
+  std::ignore = log_->offset_for_timestamp(4096 + 5, 10);
+  ASSERT_EQ(log_->damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->damaged_ranges()[0].first_offset, 5);
+}
+
+TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
+  overwrite(9, 7, 11);
+  while (auto task = log_->begin_scrub(1 << 20)) {
+    task->run();
+    ASSERT_TRUE(log_->finish_verify(*task));
+  }
+  ASSERT_EQ(log_->damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->damaged_ranges()[0].first_offset, 9);
+}
+
+TEST_F(DamagedHeader, an_append_ends_before_an_offset_that_does_not_fit_its_segment) {
+  Bytes batches;
+  for (const int64_t offset : {int64_t{10}, (int64_t{1} << 32) + 11}) {
+    Bytes batch = bench_.batch(1);
+    record::set_base_offset(batch, offset);
+    batches.insert(batches.end(), batch.begin(), batch.end());
+  }
+  ASSERT_TRUE(log_->append_as_follower(batches, WallTime{1000}));
+  EXPECT_EQ(log_->log_end_offset(), 11);
+}
+
+}  // namespace damaged_header_test
+}  // namespace castellan::log
