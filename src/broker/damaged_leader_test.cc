@@ -15,13 +15,13 @@ using std::chrono::milliseconds;
 
 // Broker 1 leads, with two segments of eight batches. Broker 3 has the first five batches.
 struct LaggingFollower : TestCluster {
-  explicit LaggingFollower(size_t value_bytes) : TestCluster(3) {
+  explicit LaggingFollower(size_t value_bytes, bool leaves_isr = true) : TestCluster(3) {
     enable_directory_assignment();
     create_topic("t", {1, 2, 3}, {{"segment.ms", "1000"}});
     for (int64_t i = 0; i < 16; ++i) {
       if (i == 5) {
         cut_off(3);
-        elect("t", 1, {1, 2});
+        if (leaves_isr) elect("t", 1, {1, 2});
         run_for(milliseconds(600));
       }
       sent.push_back(fmt::format("{:{}}", i, value_bytes));
@@ -29,15 +29,15 @@ struct LaggingFollower : TestCluster {
       builder.append(1'700'000'000'000 + i / 8 * 2000, std::nullopt, as_bytes(sent.back()));
       const Bytes batch = builder.finish();
       batch_bytes = batch.size();
-      EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch), 9)), ErrorCode::NONE);
+      EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, 1), 9)), ErrorCode::NONE);
     }
   }
   void run_for(milliseconds time) {
     for (; time > milliseconds(0); time -= milliseconds(200)) pass(milliseconds(200));
   }
-  void flip(int64_t offset, size_t byte_of_batch, uint8_t bit) {
+  void flip(int64_t offset, size_t byte_of_batch, uint8_t bit, int32_t broker = 1) {
     const std::string path = "/data/t-0/" + log::segment_file_name(offset / 8 * 8, log::log_suffix);
-    const auto file = *disk(1).open(path, io::OpenMode::read_write);
+    const auto file = *disk(broker).open(path, io::OpenMode::read_write);
     const size_t position = offset % 8 * batch_bytes + byte_of_batch;
     Bytes byte(1);
     TestBroker::must(file->read_at(position, byte));
@@ -73,6 +73,26 @@ TEST(DamagedLeader, a_flipped_bit_in_a_base_offset_or_a_length_is_repaired) {
 TEST(DamagedLeader, a_raised_offset_that_is_alone_in_a_response_is_repaired) {
   LaggingFollower cluster(600'000);
   cluster.flip(12, 7, 1);
+  cluster.expect_all_whole_after_catching_up();
+}
+
+TEST(DamagedLeader, a_follower_in_the_isr_does_not_copy_a_raised_offset_either) {
+  LaggingFollower cluster(10, false);
+  cluster.flip(7, 7, 8);
+  cluster.expect_all_whole_after_catching_up();
+}
+
+TEST(DamagedLeader, an_offset_inside_a_response_is_found_before_the_scrub_comes) {
+  LaggingFollower cluster(10);
+  cluster.flip(11, 7, 64);
+  cluster.reconnect(3);
+  cluster.run_for(milliseconds(2000));
+  EXPECT_EQ(cluster.at(1).context().metrics.damage_found.value(), 1U);
+}
+
+TEST(DamagedFollower, fetches_a_last_batch_with_a_raised_offset_again_after_a_restart) {
+  LaggingFollower cluster(10);
+  cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
   cluster.expect_all_whole_after_catching_up();
 }
 

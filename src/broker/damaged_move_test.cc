@@ -25,15 +25,15 @@ std::shared_ptr<io::MemoryFileSystem> two_directories() {
 }
 
 // 63 batches of the default size fill a slice of the move.
-void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit, size_t value_bytes = 5500) {
+void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit, size_t value_bytes = 5500,
+                         int batches = 140) {
   const auto disk = two_directories();
   TestBroker test({{"log.dirs", "/one,/two"}}, disk);
   test.start();
   test.create_topic("t", 1);
   const std::string value(value_bytes, 'x');
   const Bytes batch = batch_of({value, value, value});
-  for (size_t bytes = 0; bytes < 3 << 20; bytes += batch.size())
-    test.call<wire::ProduceResponse>(produce("t", 0, batch), 9);
+  for (int i = 0; i < batches; ++i) test.call<wire::ProduceResponse>(produce("t", 0, batch), 9);
   store::Partition& partition = *test.broker->partitions().find("t", 0).partition;
   const std::string from = partition.directory();
 
@@ -52,7 +52,9 @@ void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit
 }
 
 TEST(DamagedMove, a_lowered_offset_at_the_start_of_a_slice) { expect_refused_move(63, 7, 1); }
-TEST(DamagedMove, a_raised_offset_that_is_alone_in_a_slice) { expect_refused_move(2, 7, 1, 200'000); }
+TEST(DamagedMove, a_raised_offset_that_is_alone_in_a_slice) { expect_refused_move(2, 7, 1, 200'000, 6); }
+// Four batches, of which three fit a slice. The third then ends where the log does.
+TEST(DamagedMove, an_offset_that_is_raised_to_the_end_of_the_segment) { expect_refused_move(2, 7, 15, 100'000, 4); }
 TEST(DamagedMove, a_lowered_offset_inside_a_slice) { expect_refused_move(31, 7, 1); }
 TEST(DamagedMove, a_raised_offset_at_the_end_of_a_slice) { expect_refused_move(62, 7, 1); }
 TEST(DamagedMove, an_offset_at_the_end_of_a_slice_that_is_raised_over_later_batches) { expect_refused_move(62, 7, 64); }

@@ -153,8 +153,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       return data;
     }
   }
-  // A follower in the ISR reads what has just been written.
-  if (read && from_follower && !image::contains(partition.metadata().isr(), NodeId{limits.replica_id})) {
+  if (read && from_follower) {
     if (auto checked = log.check_first_batch(*read); !checked) read = unexpected(std::move(checked).error());
   }
   if (read && copies) {

@@ -174,6 +174,22 @@ TEST(CompactedMarkers, a_repair_does_not_open_a_transaction_that_only_an_old_sna
   EXPECT_FALSE(follower.has_open_transaction());
 }
 
+TEST(CompactedMarkers, a_repair_keeps_the_marker_before_a_batch_with_a_lowered_offset) {
+  Replica follower, leader;
+  for (Replica* replica : {&follower, &leader}) {
+    replica->data("a", "1", 7);
+    replica->data("b", "1");
+    replica->marker(7, 0, true);
+    replica->data("b", "2");
+    replica->roll();
+    replica->data("c", "1");
+    replica->compact(1);
+  }
+  ASSERT_TRUE(follower.segment_file(0)->write_at(follower.log->read(3, 1, 5, true)->position + 7, Bytes{2}));
+  follower.repair_from(leader);
+  EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
+}
+
 TEST(CompactedMarkers, a_replay_does_not_take_former_compaction_for_a_lost_segment_end) {
   Replica replica;
   replica.set_segment_bytes(300);

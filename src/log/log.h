@@ -95,7 +95,7 @@ struct FetchData {
 
   Result<Bytes> load() const;
   // For a reader that acts on the records: bytes can go bad after the log has checked them. Returns the whole batches before the
-  // first damaged one, without a last one whose offset nothing confirms. CORRUPT_MESSAGE if there are none, or if offsets are out of order.
+  // first damaged one. CORRUPT_MESSAGE if there are none, or if offsets are out of order.
   Result<Bytes> load_checked() const;
 };
 
@@ -153,7 +153,7 @@ class Log {
   // At most max_bytes from the batch that holds `offset` on, of offsets below `limit` (high watermark, last stable offset or log end). Nothing when
   // offset >= limit. With min_one_batch the first batch comes whole, however large. One segment at a time.
   Result<FetchData> read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch);
-  // For a reader that copies old records: no checksum covers the base offset and the length of the first batch, and no earlier batch in
+  // For a reader that copies or replays: no checksum covers the base offset and the length of the first batch, and no earlier batch in
   // `data` confirms them. CORRUPT_MESSAGE, and known damage, if they are no longer what the log remembers.
   Result<void> check_first_batch(const FetchData& data);
   // Whether `end` lies in a later segment than `offset`: then a read there gives what is left of that segment, and no append adds to it.

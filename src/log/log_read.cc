@@ -24,11 +24,9 @@ Result<Bytes> FetchData::load_checked() const {
   TRY(Bytes bytes, load());
   record::LogReader reader(bytes);
   size_t previous = 0, end = 0;
-  bool ends_after_gap = false;
   for (int64_t next_offset = segment_base_offset; reader.next_batch().value_or(false);) {
     const record::BatchView batch = reader.batch();
     if (!(record::is_old(batch) ? record::old_checksum_valid(BytesView(bytes).subspan(end, batch.size())) : batch.crc_valid())) break;
-    ends_after_gap = end > 0 && batch.base_offset() > next_offset && batch.next_offset() < segment_end_offset;
     if (batch.base_offset() < std::exchange(next_offset, batch.next_offset()) || next_offset > segment_end_offset) {
       // No checksum covers a base offset, so either batch may have the wrong one.
       return fail(ErrorCode::CORRUPT_MESSAGE, "segment {} has offsets out of order at byte {}", segment_base_offset, position + previous);
@@ -36,8 +34,7 @@ Result<Bytes> FetchData::load_checked() const {
     previous = std::exchange(end, end + batch.size());
   }
   if (end == 0 && length > 0) return fail(ErrorCode::CORRUPT_MESSAGE, "segment {} has a damaged batch at byte {}", segment_base_offset, position);
-  // Only what follows can show that a base offset is too high. The next read starts with such a batch.
-  bytes.resize(ends_after_gap ? previous : end);
+  bytes.resize(end);
   return bytes;
 }
 

@@ -91,7 +91,7 @@ TEST_F(LostFiles, a_lost_segment_of_a_compacted_log_is_damage_at_every_start_unt
 
 TEST_F(LostFiles, the_segments_of_a_copy_of_a_compacted_log_meet) {
   const auto log = bench_.open();
-  for (int64_t offset = 0; offset < 60; offset += 10) {
+  for (const int64_t offset : {0, 10, 20, 30, 40, 41}) {
     record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 0});
     builder.append(1000, as_bytes("key"), as_bytes("value"));
     ASSERT_TRUE(log->append_as_follower(builder.finish(), WallTime{1000}));

@@ -255,6 +255,8 @@ Result<void> Recovery::load_marked_boundaries() {
     if (boundary) log_.unconfirmed_.push_back(*boundary);
     else log_.remove_mark(next_base, unconfirmed_suffix);
   }
+  // It needs no mark: nothing is appended before the comparison, so the next open finds it again.
+  if (gap_before_last_batch_ && bad_.empty() && gap_before_last_batch_->next_base > log_.log_start_offset_) log_.unconfirmed_.push_back(*gap_before_last_batch_);
   return {};
 }
 

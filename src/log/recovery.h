@@ -35,6 +35,7 @@ class Recovery {
   Result<void> add_segment(int64_t base);
   Result<void> load_epochs();
   Result<void> read_epochs_from_batches();
+  void note_last_batch(const record::BatchView& batch, int64_t expected_offset);
   void note_epoch(const record::BatchView& batch);
   void drop_epochs_that_are_not_there(const record::BatchView& batch);
   Result<void> place_positions();
@@ -86,6 +87,7 @@ class Recovery {
   std::vector<int64_t> damage_;  // the segment of each of bad_
   std::vector<BadBytes> bad_;
   std::map<int64_t, int64_t> scanned_ends_;  // of sealed segments that end with a good batch
+  std::optional<SegmentBoundary> gap_before_last_batch_;
 };
 
 }  // namespace castellan::log

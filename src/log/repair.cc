@@ -77,8 +77,9 @@ bool Log::is_current(const RepairTask& task) const {
          found->second == task.segment_.lock();
 }
 
-Result<void> RepairTask::scan() {
+Result<void> RepairTask::scan(bool has_other_replica) {
   SegmentScanner scanner(*source_, 0, source_size_, base_offset_, base_offset_, end_offset_, ScanDepth::checksums);
+  if (may_have_gaps_ && has_other_replica) scanner.distrust_both_of_an_overlap();
   for (bool more = true; more;) {
     TRY(const auto batch, scanner.next());
     more = batch.has_value();

@@ -29,7 +29,8 @@ namespace castellan::log {
 class RepairTask {
  public:
   // Finds all damage of the segment. The log may know only a part of it, or have blamed the wrong batch.
-  Result<void> scan();
+  // Without another replica it keeps every batch that may be intact.
+  Result<void> scan(bool has_other_replica = true);
   // The next offset that it needs; nothing when every damaged range of the segment has been dealt with.
   std::optional<int64_t> wanted() const;
   // False when the range lacks nothing (its bytes held no offset, or deleted ones): add() takes no batches then.

@@ -34,7 +34,7 @@ Result<std::unique_ptr<Log>> open_and_verify(io::FileSystem& files, const std::s
 }
 
 Result<void> give_up(RepairTask& task) {
-  TRY_VOID(task.scan());
+  TRY_VOID(task.scan(false));
   while (task.wanted()) TRY_VOID(task.drop());
   TRY_VOID(task.finish());
   return task.install();

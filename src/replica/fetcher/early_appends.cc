@@ -3,7 +3,7 @@
 
 #include "replica/fetcher/early_appends.h"
 
-#include "replica/fetcher/confirmed_batches.h"
+#include "log/confirmed_batches.h"
 #include "replica/manager/partitions.h"
 
 namespace castellan::replication {
@@ -42,8 +42,8 @@ EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& par
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
       log::Log& log = *partition->log();
       partition->matches_leader_in_epoch = partition->leader_epoch();
-      const auto appended = log.append_as_follower(confirmed_batches(data.records.view), access.context().clock.wall(),
-                                                   partition->leader_epoch() + 1);
+      const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view),
+                                                   access.context().clock.wall(), partition->leader_epoch() + 1);
       if (!appended) {
         // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.
         if (appended.error().code == ErrorCode::KAFKA_STORAGE_ERROR)

@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "log/confirmed_batches.h"
 #include "log/partition_metadata.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
@@ -150,7 +151,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
                   first.base_offset());
     TRY_VOID(move.log->truncate_fully_and_start_at(first.base_offset()));
   }
-  TRY(const auto appended, move.log->append_as_follower(bytes, context_.now().wall));
+  TRY(const auto appended, move.log->append_as_follower(log::confirmed_batches(bytes), context_.now().wall));
   move.log->copy_epochs_from(from);
   partitions_.write_back().after_append(*move.log);
   rate_.add(context_.now().monotonic, appended.bytes);
