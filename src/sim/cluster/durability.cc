@@ -15,7 +15,7 @@ void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachi
   for (const TopicPartition& name : cluster.partitions()) {
     const log::Log* log = cluster.log_of(broker.id(), name);
     if (!log || log->failed() || log->config().cleanup_compact) continue;
-    auto& batches = synced[log->directory()] = find_batches(files, log->directory());
+    auto& batches = synced[log->directory()] = find_batches(files, environment.flipped_headers, log->directory());
     std::erase_if(batches, [&](const BatchPosition& batch) {
       return !batch.intact || batch.base_offset < log->log_start_offset() || batch.base_offset >= log->recovery_point();
     });
@@ -23,7 +23,7 @@ void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachi
   broker.lose_power();
   for (const auto& [folder, batches] : synced) {
     std::set<int64_t> left;
-    for (const BatchPosition& batch : find_batches(files, folder)) {
+    for (const BatchPosition& batch : find_batches(files, environment.flipped_headers, folder)) {
       if (batch.intact) left.insert(batch.base_offset);
     }
     for (const BatchPosition& batch : batches) {

@@ -12,6 +12,7 @@
 
 #include "sim/checkers/report.h"
 #include "sim/cluster/coverage.h"
+#include "sim/cluster/flipped_headers.h"
 #include "sim/cluster/segment_writes.h"
 #include "sim/network.h"
 
@@ -39,6 +40,7 @@ class Environment {
   Network network;
   Coverage coverage;
   SegmentWrites segment_writes;
+  FlippedHeaders flipped_headers;
   int log_start_failures = 0;  // of the brokers' operations on that checkpoint
   bool calm = false;           // the storm has ended
   int running_broker = 0;      // whose code runs now, for its lines in the trace

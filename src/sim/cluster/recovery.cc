@@ -54,7 +54,8 @@ class Recovery {
   }
 
   ReplicaFiles files_of(NodeId broker, const TopicPartition& name) {
-    return read_replica(cluster_.broker(broker.value).disk().memory(), *cluster_.log_of(broker.value, name));
+    return read_replica(cluster_.broker(broker.value).disk().memory(), environment_.flipped_headers,
+                        *cluster_.log_of(broker.value, name));
   }
 
   void restart_brokers() {

@@ -11,7 +11,7 @@ namespace castellan::sim::cluster {
 namespace {
 
 // `visit` gets each batch whose length fits into its file, and what is left at the end of a file.
-void walk_segments(io::FileSystem& files, const std::string& folder,
+void walk_segments(io::FileSystem& files, const FlippedHeaders& flipped, const std::string& folder,
                    const std::function<void(const BatchPosition&, BytesView)>& visit) {
   for (const io::DirectoryEntry& entry : files.list(folder).value_or(std::vector<io::DirectoryEntry>{})) {
     if (!entry.name.ends_with(".log")) continue;
@@ -22,8 +22,13 @@ void walk_segments(io::FileSystem& files, const std::string& folder,
       const bool has_header = rest.size() >= record::batch_header_size;
       at.size = has_header ? std::min(record::BatchView(rest).size(), rest.size()) : rest.size();
       at.base_offset = has_header ? record::BatchView(rest).base_offset() : -1;
+      const auto original = has_header ? flipped.find(rest) : std::nullopt;
+      if (original) {
+        at.size = std::min<uint64_t>(original->size, rest.size());
+        at.base_offset = original->base_offset;
+      }
       const record::BatchView batch(rest.first(at.size));
-      at.intact = has_header && at.size >= record::batch_header_size && at.size == batch.size() &&
+      at.intact = has_header && !original && at.size >= record::batch_header_size && at.size == batch.size() &&
                   batch.magic() == record::current_magic && batch.crc_valid();
       visit(at, batch.bytes());
     }
@@ -32,12 +37,12 @@ void walk_segments(io::FileSystem& files, const std::string& folder,
 
 class ReplicaReader {
  public:
-  ReplicaReader(io::FileSystem& files, log::Log& log) : log_(log) {
+  ReplicaReader(io::FileSystem& files, const FlippedHeaders& flipped, log::Log& log) : log_(log) {
     replica_.start_offset = log.log_start_offset();
     replica_.end_offset = log.log_end_offset();
     replica_.active_segment = log.segments().back().base_offset;
     read_aborted(log);
-    walk_segments(files, log.directory(), std::bind_front(&ReplicaReader::on_batch, this));
+    walk_segments(files, flipped, log.directory(), std::bind_front(&ReplicaReader::on_batch, this));
     end_damage(replica_.end_offset);
     for (const auto& [producer, offsets] : open_) replica_.invisible.insert(offsets.begin(), offsets.end());
   }
@@ -124,13 +129,16 @@ std::map<std::string, int64_t> ReplicaFiles::latest_by_key(int64_t from) const {
   return latest;
 }
 
-std::vector<BatchPosition> find_batches(io::FileSystem& files, const std::string& folder) {
+std::vector<BatchPosition> find_batches(io::FileSystem& files, const FlippedHeaders& flipped,
+                                        const std::string& folder) {
   std::vector<BatchPosition> batches;
-  walk_segments(files, folder, [&](const BatchPosition& at, BytesView) { batches.push_back(at); });
+  walk_segments(files, flipped, folder, [&](const BatchPosition& at, BytesView) { batches.push_back(at); });
   return batches;
 }
 
-ReplicaFiles read_replica(io::FileSystem& files, log::Log& log) { return ReplicaReader(files, log).take(); }
+ReplicaFiles read_replica(io::FileSystem& files, const FlippedHeaders& flipped, log::Log& log) {
+  return ReplicaReader(files, flipped, log).take();
+}
 
 std::string difference_between(const ReplicaFiles& replica, const ReplicaFiles& leader, bool compacted,
                                bool keeps_tombstones) {

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "log/log.h"
+#include "sim/cluster/flipped_headers.h"
 #include "sim/workloads/record_ledger.h"
 #include "system/io/file.h"
 
@@ -36,8 +37,9 @@ struct ReplicaFiles {
 };
 
 // All batches of a partition's folder, in the order of their offsets, whether or not a broker runs.
-std::vector<BatchPosition> find_batches(io::FileSystem& files, const std::string& folder);
-ReplicaFiles read_replica(io::FileSystem& files, log::Log& log);
+std::vector<BatchPosition> find_batches(io::FileSystem& files, const FlippedHeaders& flipped,
+                                        const std::string& folder);
+ReplicaFiles read_replica(io::FileSystem& files, const FlippedHeaders& flipped, log::Log& log);
 // Empty if both have the same records from the later of their start offsets on. Compaction may have removed other
 // records from each of them.
 std::string difference_between(const ReplicaFiles& replica, const ReplicaFiles& leader, bool compacted,

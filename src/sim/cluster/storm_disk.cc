@@ -125,24 +125,28 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
 }
 
 // In a batch that all replicas have and that no other replica has damaged. A committed batch follows it: damage at the
-// end of a log cannot be told from a torn write. The bit is one that the checksum or the magic byte covers.
+// end of a log cannot be told from a torn write. A wrong leader epoch cannot be told from a right one, and neither can
+// a wrong base offset between the gaps of a compacted log.
 void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int64_t committed_end) {
   io::MemoryFileSystem& files = victim.disk().memory();
   std::set<int64_t>& damaged = damaged_[partition];
   for (const std::string& directory : environment_.plan.directories()) {
-    auto batches = find_batches(files, io::join(directory, partition.text()));
+    auto batches = find_batches(files, environment_.flipped_headers, io::join(directory, partition.text()));
     std::erase_if(batches, [&](const BatchPosition& batch) {
       return batch.base_offset < 0 || batch.base_offset >= committed_end || damaged.contains(batch.base_offset);
     });
     if (batches.size() < 2) continue;
     const BatchPosition& batch = batches[random_.below(batches.size() - 1)];
-    const uint64_t position =
-        batch.position + record::header::magic + random_.below(batch.size - record::header::magic);
+    uint64_t in_batch = record::header::magic + random_.below(batch.size - record::header::magic);
+    const bool is_in_prefix = partition.topic == events_topic && in_batch % 4 == 0;
+    if (is_in_prefix) in_batch = in_batch / 4 % record::batch_prefix_size;
+    const uint64_t position = batch.position + in_batch;
     const auto file = files.open(batch.path, io::OpenMode::read_write).value();
-    std::array<uint8_t, 1> byte{};
-    CHECK(file->read_at(position, byte).has_value());
-    byte[0] ^= static_cast<uint8_t>(1U << random_.below(8));
-    CHECK(file->write_at(position, BytesView(byte)) && file->sync());
+    Bytes bytes(batch.size);
+    CHECK(file->read_at(batch.position, bytes).has_value());
+    bytes[in_batch] ^= static_cast<uint8_t>(1U << random_.below(8));
+    CHECK(file->write_at(position, BytesView(bytes).subspan(in_batch, 1)) && file->sync());
+    if (is_in_prefix) environment_.flipped_headers.add(bytes, {batch.base_offset, batch.size});
     damaged.insert(batch.base_offset);
     if (environment_.trace)
       environment_.trace("storm: broker {} has a flipped bit in offset {}, byte {} of {}", victim.id(),

@@ -101,7 +101,7 @@ void Watchdog::check_recovered_logs(BrokerMachine& broker) {
   for (const TopicPartition& name : cluster_.partitions()) {
     log::Log* log = cluster_.log_of(broker.id(), name);
     if (!log || log->failed() || storm_.was_damaged(name)) continue;
-    const ReplicaFiles files = read_replica(broker.disk().memory(), *log);
+    const ReplicaFiles files = read_replica(broker.disk().memory(), environment_.flipped_headers, *log);
     if (!files.inconsistency.empty() && files.damage.empty())
       environment_.report.violate("consistent files", "{} of broker {}: {}", name.text(), broker.id(),
                                   files.inconsistency);

@@ -168,7 +168,7 @@ void Consumer::on_response(int broker, const wire::FetchResponse* response) {
   Report& report = clients_.environment.report;
   record::BatchScanner scanner(data->records.view);
   for (auto next = scanner.next(); !next || *next; next = scanner.next()) {
-    if (!next || !(*next)->crc_valid()) {
+    if (!next || !(*next)->crc_valid() || clients_.environment.flipped_headers.find((*next)->bytes())) {
       // A broker does not check again what it has written or checked since its start.
       if (clients_.environment.plan.has(Disturbance::bit_rot)) break;
       return report.violate("no damage served", "broker {} has sent {} a damaged batch", broker, text());
