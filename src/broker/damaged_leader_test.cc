@@ -96,6 +96,16 @@ TEST(DamagedFollower, fetches_a_last_batch_with_a_raised_offset_again_after_a_re
   cluster.expect_all_whole_after_catching_up();
 }
 
+TEST(DamagedFollower, does_so_too_when_the_leaders_high_watermark_is_below_the_raised_offset) {
+  LaggingFollower cluster(300'000);  // no response reaches that offset
+  cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
+  cluster.cut_off(2);
+  cluster.partition(1, "t").log()->set_high_watermark(5);
+  cluster.reconnect(3);
+  cluster.run_for(milliseconds(2000));
+  EXPECT_TRUE(cluster.values(3, "t") == cluster.sent);
+}
+
 // Time stands still while requests follow one another, so without a backoff this never ends.
 TEST(DamagedLeader, a_follower_backs_off_from_a_damaged_leader_epoch_and_stays_out_of_the_isr) {
   for (const auto& [offset, byte] : {std::pair(5, 12), {15, 15}}) {

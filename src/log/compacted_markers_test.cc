@@ -190,6 +190,23 @@ TEST(CompactedMarkers, a_repair_keeps_the_marker_before_a_batch_with_a_lowered_o
   EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
 }
 
+TEST(CompactedMarkers, a_repair_of_overlapping_batches_does_not_bring_back_a_removed_record) {
+  Replica follower, leader;
+  for (Replica* replica : {&follower, &leader}) {
+    for (const auto* key : {"x", "k", "a", "b"}) replica->data(key, "1");
+    replica->roll();
+    replica->data("k", "2");
+    replica->roll();
+    replica->data("z", "1");
+  }
+  follower.set_segment_bytes(300);
+  follower.compact(1);
+  const auto before = follower.read_all(*follower.log);
+  ASSERT_TRUE(follower.segment_file(0)->write_at(follower.log->read(2, 1, 5, true)->position + 7, Bytes{3}));
+  follower.repair_from(leader);
+  EXPECT_EQ(follower.read_all(*follower.log), before);
+}
+
 TEST(CompactedMarkers, a_replay_does_not_take_former_compaction_for_a_lost_segment_end) {
   Replica replica;
   replica.set_segment_bytes(300);

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "log/log_testing.h"
+#include "log/salvage.h"
 #include "log/segment.h"
 
 namespace castellan::log {
@@ -57,6 +58,20 @@ TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
   }
   ASSERT_EQ(log_->damaged_ranges().size(), 1U);
   EXPECT_EQ(log_->damaged_ranges()[0].first_offset, 9);
+}
+
+TEST_F(DamagedHeader, a_gap_before_the_last_batch_is_unconfirmed_at_every_start_and_no_damage) {
+  bench_.config.is_partition = bench_.config.cleanup_compact = true;
+  bench_.config.index_interval_bytes = 4096;
+  overwrite(9, 7, 11);
+  for (int start = 0; start < 2; ++start) {
+    log_ = bench_.open();
+    ASSERT_EQ(log_->unconfirmed_boundaries().size(), 1U);
+    EXPECT_EQ(log_->unconfirmed_boundaries()[0].end_offset, 9);
+    ASSERT_TRUE(log_->close());
+    bench_.options = {.clean_shutdown = true, .recovery_point = 12, .now = WallTime{1000}};
+  }
+  EXPECT_TRUE(salvage(bench_.files, bench_.directory, {}, false).value().damage.empty());
 }
 
 TEST_F(DamagedHeader, an_append_ends_before_an_offset_that_does_not_fit_its_segment) {

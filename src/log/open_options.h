@@ -6,6 +6,7 @@
 #pragma once
 
 #include <atomic>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct DamagedRange {
 struct SegmentBoundary {
   int64_t end_offset = 0;  // of the first segment's batches
   int64_t next_base = 0;
+  // Set for a gap before the log's last batch, which is then at next_base.
+  std::optional<uint32_t> last_batch_crc;
 };
 
 struct OpenOptions {

@@ -65,7 +65,7 @@ Result<void> Recovery::walk_tail() {
     if (batch->last_offset() <= indexed.offset) segment.count_indexed_batch(place_of(scanner, *batch));
     else TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
     note_epoch(*batch);
-    if (batch->last_offset() > indexed.offset) note_last_batch(*batch, next_offset);
+    if (scanner.position() == 0 || batch->last_offset() > indexed.offset) note_last_batch(*batch, next_offset);
     next_offset = batch->next_offset();
   }
   return settle(last, scanner.bad(), next_offset);
@@ -75,9 +75,9 @@ Result<void> Recovery::walk_tail() {
 // same gap, so the leader has to tell.
 void Recovery::note_last_batch(const record::BatchView& batch, int64_t expected_offset) {
   gap_before_last_batch_.reset();
-  if (batch.base_offset() <= expected_offset || batch.next_offset() <= options_.recovery_point) return;
+  if (batch.base_offset() <= expected_offset) return;
   if (log_.config_.is_partition && !options_.only_replica && !options_.is_reopened && !record::is_old(batch))
-    gap_before_last_batch_ = {expected_offset, batch.base_offset()};
+    gap_before_last_batch_ = {expected_offset, batch.base_offset(), batch.crc()};
 }
 
 // Step 4 after a crash: each segment that reaches beyond the recovery point is read whole.

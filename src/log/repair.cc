@@ -202,32 +202,10 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
   return {};
 }
 
-// Damage in a compacted segment reaches over the gaps around its batch, where the other replica may still have records.
-Result<std::optional<record::BatchView>> RepairTask::find_original(BytesView batches) const {
-  const DamagedRange& range = ranges_[range_];
-  if (!may_have_gaps_ || took_any_ || skipped_ > 0 || may_have_lost_bytes(range)) return std::nullopt;
-  Bytes header(record::batch_header_size);
-  TRY_VOID(source_->read_at(range.position, header));
-  const record::BatchView damaged{BytesView(header)};
-  std::vector<record::BatchView> same_checksum;
-  std::optional<record::BatchView> same_offset;
-  record::BatchScanner scanner(batches);
-  for (auto batch = scanner.next(); batch && *batch; batch = scanner.next()) {
-    const record::BatchView& one = **batch;
-    if (one.size() != range.length || one.next_offset() > range.end_offset || !one.crc_valid()) continue;
-    if (one.crc() == damaged.crc()) same_checksum.push_back(one);
-    if (one.base_offset() == damaged.base_offset()) same_offset = one;
-  }
-  // Either field may be the damaged one, and batches with equal records have equal checksums.
-  return same_checksum.size() == 1 ? same_checksum.front() : same_offset;
-}
-
 Result<void> RepairTask::add(BytesView batches, bool compare_epochs) {
-  TRY(const auto original, find_original(batches));
-  if (original) {
-    TRY_VOID(take(*original, compare_epochs));
-    return end_range();
-  }
+  TRY(const auto originals, find_originals(batches));
+  for (const record::BatchView& original : originals) TRY_VOID(take(original, compare_epochs));
+  if (!originals.empty()) return end_range();
   const int64_t end = ranges_[range_].end_offset;
   record::BatchScanner scanner(batches);
   for (bool first = true; *wanted() < end; first = false) {

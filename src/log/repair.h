@@ -77,10 +77,11 @@ class RepairTask {
   Result<void> write(BytesView bytes);
   bool may_have_lost_bytes(const DamagedRange& range) const;
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
-  // The batch among `batches` that the damaged bytes were, if they were one.
-  Result<std::optional<record::BatchView>> find_original(BytesView batches) const;
   Result<void> end_range();
   Result<void> store_found_epochs();
+
+  // --- repair_originals.cc: the batches among `batches` that the damaged bytes were. Empty if they cannot be told.
+  Result<std::vector<record::BatchView>> find_originals(BytesView batches) const;
 
   // --- repair_markers.cc
   Result<void> pass_missing_offsets(int64_t end, bool is_given_up);

@@ -67,7 +67,9 @@ Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, 
   TRY(auto log, open_and_verify(files, folder, options));
   if (apply) log->report_unconfirmed_gaps();
   std::vector<DamagedRange> damage = log->damaged_ranges();
-  for (const auto& [end, next_base] : log->unconfirmed_boundaries()) {
+  for (const auto& [end, next_base, last_batch_crc] : log->unconfirmed_boundaries()) {
+    // A gap inside the last segment is nothing that a salvage could give up.
+    if (last_batch_crc) continue;
     if (end < next_base && std::ranges::find(damage, next_base, &DamagedRange::end_offset) == damage.end())
       damage.push_back({end, next_base, folder, 0, 0, "the segment before them ends early"});
   }

@@ -123,7 +123,7 @@ Result<std::optional<record::BatchView>> SegmentScanner::next() {
       TRY(const BytesView front, load(at_, record::old_prefix_wanted));
       if (record::is_old_magic(static_cast<int8_t>(front[record::header::magic]))) return take_old(front, size);
       TRY(const bool liar, contradicted(at_, size));
-      if (liar) reason = "its offsets run into those of the batch behind it";
+      if (liar) reason = overlap_reason;
       if (liar && distrusts_both_) skipped_bytes = size;
       // Looking ahead may have moved the window.
       TRY_VOID(load(at_, depth_ == ScanDepth::checksums ? size : record::batch_header_size));

@@ -19,6 +19,8 @@
 
 namespace castellan::log {
 
+inline constexpr std::string_view overlap_reason = "its offsets run into those of the batch behind it";
+
 struct BadBytes {
   uint64_t position = 0;
   uint64_t end = 0;             // where the next good batch begins, or the file ends

@@ -119,11 +119,13 @@ BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Parti
     if (!*next) return Outcome::continues;
     const record::BatchView& batch = **next;
     // Reads pass over missing offsets. Only those that this replica lacks too are no loss.
+    // Nothing before the first boundary is truncated.
+    const int64_t skipped_start = std::max(check.offset, boundaries.front().end_offset);
     const int64_t skipped_end = std::min(batch.base_offset(), log.log_end_offset());
     const auto lacks_them_too = [&](const log::SegmentBoundary& boundary) {
-      return boundary.end_offset <= check.offset && skipped_end <= boundary.next_base;
+      return boundary.end_offset <= skipped_start && skipped_end <= boundary.next_base;
     };
-    check.leader_has_gap |= skipped_end > check.offset && std::ranges::none_of(boundaries, lacks_them_too);
+    check.leader_has_gap |= skipped_end > skipped_start && std::ranges::none_of(boundaries, lacks_them_too);
     if (batch.base_offset() >= log.log_end_offset()) return Outcome::compared;
     const auto gap = std::ranges::find_if(boundaries, [&](const log::SegmentBoundary& boundary) {
       return std::max(boundary.end_offset, batch.base_offset()) < std::min(boundary.next_base, batch.next_offset());
@@ -131,6 +133,9 @@ BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Parti
     const int64_t first = std::max(batch.base_offset(), check.offset);
     if (gap != boundaries.end()) {
       check.differs_from = check.differs_from.value_or(std::max(gap->end_offset, log.log_start_offset()));
+      // The leader has this replica's last batch at a lower offset, so a truncation loses nothing.
+      check.has_stale_batches = gap->last_batch_crc == batch.crc();
+      if (check.has_stale_batches) return Outcome::compared;
     } else if (first <= last_boundary && log.leader_epochs().epoch_for_offset(first) != batch.leader_epoch()) {
       check.differs_from = check.differs_from.value_or(first);
       check.has_stale_batches = true;
