@@ -27,16 +27,38 @@ Result<bool> DamagedBatches::checksum_matches(uint64_t end) {
   return checksum_ == stored_checksum_;
 }
 
+void DamagedBatches::restart_checksum() {
+  checksum_ = 0;
+  checksum_end_ = batch_begin_ + record::header::attributes;
+}
+
+Result<std::optional<uint64_t>> DamagedBatches::end_with_corrected_length(uint32_t length) {
+  for (int bit = 0; bit < 32; ++bit) {
+    const uint64_t end = batch_begin_ + record::batch_prefix_size + (length ^ (1U << bit));
+    if (end < batch_begin_ + record::batch_header_size || end > file_end_) continue;
+    TRY(const uint64_t next_size, batch_size_at(end));
+    if (next_size == 0 && end < file_end_) continue;
+    restart_checksum();
+    TRY(const bool matches, checksum_matches(end));
+    if (matches) return end;
+  }
+  restart_checksum();
+  return std::nullopt;
+}
+
 Result<void> DamagedBatches::read_header() {
   Bytes bytes(record::batch_header_size);
   TRY(const size_t got, file_.read_at(batch_end_, bytes));
-  is_credible_ = got == bytes.size() && has_possible_length(bytes);
+  is_credible_ = got == bytes.size();
   if (!is_credible_) return {};
   const record::BatchView header{BytesView(bytes)};
-  batch_begin_ = std::exchange(batch_end_, batch_end_ + header.size());
+  batch_begin_ = batch_end_;
   stored_checksum_ = header.crc();
-  checksum_ = 0;
-  checksum_end_ = batch_begin_ + record::header::attributes;
+  // A wrong length may end at a nested batch, or beyond the file with nested batches that lead to its end.
+  TRY(const auto corrected, end_with_corrected_length(header.size() - record::batch_prefix_size));
+  batch_end_ = corrected.value_or(batch_begin_ + header.size());
+  is_credible_ = corrected || has_possible_length(bytes);
+  if (corrected || !is_credible_) return {};
   // Random bytes seldom have correct fields on both sides of the length. Otherwise the checksum must confirm it.
   if (header.magic() == record::current_magic && header.base_offset() >= min_offset_ &&
       header.base_offset() <= max_offset_)

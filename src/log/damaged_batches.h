@@ -8,6 +8,8 @@
 
 #pragma once
 
+#include <optional>
+
 #include "system/io/file.h"
 
 namespace castellan::log {
@@ -25,6 +27,9 @@ class DamagedBatches {
  private:
   // Goes on to the batch at batch_end_.
   Result<void> read_header();
+  // Where the current batch ends, if its checksum confirms a length that differs from its header's in one bit.
+  Result<std::optional<uint64_t>> end_with_corrected_length(uint32_t length);
+  void restart_checksum();
   // Of the current batch, as if it ended at that position.
   Result<bool> checksum_matches(uint64_t end);
   // By its header alone. 0 where no batch begins, or where it would reach beyond the file.

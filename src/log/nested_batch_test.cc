@@ -93,6 +93,25 @@ TEST_F(NestedBatch, is_skipped_in_a_header_that_ends_with_the_outer_batch) {
   }
 }
 
+TEST_F(NestedBatch, that_ends_with_the_outer_batch_is_skipped_whichever_bit_of_its_length_flips) {
+  for (size_t bit = 0; bit < 32; ++bit) {
+    SCOPED_TRACE(bit);
+    fill_with_nested_batches();
+    auto log = bench_.open();
+    ASSERT_TRUE(log->truncate_to(4));
+    const uint64_t position = log->size();
+    const Bytes nested = bench_.batch(1, {.base_offset = 5000});
+    const std::vector<record::Header> headers{{.key = "batch", .value = BytesView(nested)}};
+    record::BatchBuilder builder({});
+    builder.append(1000, std::nullopt, as_bytes("plain"), headers);
+    Bytes outer = builder.finish();
+    ASSERT_TRUE(log->append_as_leader(outer, 0, WallTime{1000}));
+    bench_.append(*log, 1);
+    flip(position + record::header::length + bit / 8, 1U << bit % 8);
+    expect_damage(4, 5);
+  }
+}
+
 TEST_F(NestedBatch, is_skipped_in_the_second_of_two_damaged_batches) {
   fill_with_nested_batches();
   flip(positions_[3] - 2);

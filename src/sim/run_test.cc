@@ -106,6 +106,7 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            23012483,  // a crash between the leader epoch checkpoint and the log start checkpoint left records without an epoch
            23022024,  // segments that retention had deleted without file descriptors counted as lost
            23039751,  // a diverged follower was stuck where the leader's log started inside a batch
+           23091197,  // a flipped bit in a length made a batch inside a record pass for the log's next one
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }
