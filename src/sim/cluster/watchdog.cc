@@ -38,6 +38,7 @@ void Watchdog::check() {
     if (!broker->running() || broker->ending()) continue;
     check_responses(*broker);
     check_retention(*broker);
+    check_reported_damage(*broker);
     check_recovered_logs(*broker);
   }
   environment_.at_top_level(std::chrono::milliseconds(250), [this] { check(); });
@@ -89,6 +90,22 @@ void Watchdog::check_retention(BrokerMachine& broker) {
     } else if (now - std::max(*expired.since, broker.process().stalled_until()) > retention_delay_max) {
       environment_.report.violate("retention", "broker {} keeps the expired segment {} of {}{}", broker.id(),
                                   oldest.base_offset, name.text(), broker.disk().is_full() ? " on its full disk" : "");
+    }
+  }
+}
+
+// A repair would hide that a broker has damaged its own log, or takes an intact one for damaged.
+void Watchdog::check_reported_damage(BrokerMachine& broker) {
+  const Plan& plan = environment_.plan;
+  if (plan.has(Disturbance::power) || plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error)) return;
+  if (plan.ending == Ending::power && environment_.calm) return;
+  for (const TopicPartition& name : cluster_.partitions()) {
+    const log::Log* log = cluster_.log_of(broker.id(), name);
+    if (!log || storm_.was_damaged(name)) continue;
+    for (const log::DamagedRange& range : log->damaged_ranges()) {
+      // After a kill, a gap of compaction beyond the checkpoints looks like a loss until the leader is asked.
+      if (range.is_gap() && log->config().cleanup_compact) continue;
+      environment_.report.violate("no damage without cause", "broker {}: {}", broker.id(), range.text());
     }
   }
 }

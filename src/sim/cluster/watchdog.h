@@ -30,6 +30,7 @@ class Watchdog {
   void check_responses(BrokerMachine& broker);
   void check_waiting_fetches(BrokerMachine& broker);
   void check_retention(BrokerMachine& broker);
+  void check_reported_damage(BrokerMachine& broker);
   void check_recovered_logs(BrokerMachine& broker);
 
   Environment& environment_;
