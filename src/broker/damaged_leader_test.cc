@@ -13,15 +13,18 @@ namespace damaged_leader_test {
 
 using std::chrono::milliseconds;
 
+enum class Lag : uint8_t { outside_isr, inside_isr, both_inside_isr };
+
 // Broker 1 leads, with two segments of eight batches. Broker 3 has the first five batches.
 struct LaggingFollower : TestCluster {
-  explicit LaggingFollower(size_t value_bytes, bool leaves_isr = true) : TestCluster(3) {
+  explicit LaggingFollower(size_t value_bytes, Lag lag = Lag::outside_isr) : TestCluster(3) {
     enable_directory_assignment();
     create_topic("t", {1, 2, 3}, {{"segment.ms", "1000"}});
     for (int64_t i = 0; i < 16; ++i) {
       if (i == 5) {
         cut_off(3);
-        if (leaves_isr) elect("t", 1, {1, 2});
+        if (lag == Lag::both_inside_isr) cut_off(2);
+        if (lag == Lag::outside_isr) elect("t", 1, {1, 2});
         run_for(milliseconds(600));
       }
       sent.push_back(fmt::format("{:{}}", i, value_bytes));
@@ -77,7 +80,7 @@ TEST(DamagedLeader, a_raised_offset_that_is_alone_in_a_response_is_repaired) {
 }
 
 TEST(DamagedLeader, a_follower_in_the_isr_does_not_copy_a_raised_offset_either) {
-  LaggingFollower cluster(10, false);
+  LaggingFollower cluster(10, Lag::inside_isr);
   cluster.flip(7, 7, 8);
   cluster.expect_all_whole_after_catching_up();
 }
@@ -91,16 +94,17 @@ TEST(DamagedLeader, an_offset_inside_a_response_is_found_before_the_scrub_comes)
 }
 
 TEST(DamagedFollower, fetches_a_last_batch_with_a_raised_offset_again_after_a_restart) {
-  LaggingFollower cluster(10);
+  LaggingFollower cluster(10, Lag::inside_isr);
+  cluster.elect("t", 1, {1, 2});  // not earlier, or the leader epochs would expose the offset
   cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
   cluster.expect_all_whole_after_catching_up();
 }
 
 TEST(DamagedFollower, does_so_too_when_the_leaders_high_watermark_is_below_the_raised_offset) {
-  LaggingFollower cluster(300'000);  // no response reaches that offset
+  LaggingFollower cluster(300'000, Lag::both_inside_isr);  // no response reaches that offset
+  cluster.elect("t", 1, {1, 2});
   cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
-  cluster.cut_off(2);
-  cluster.partition(1, "t").log()->set_high_watermark(5);
+  ASSERT_EQ(cluster.partition(1, "t").high_watermark(), 5);
   cluster.reconnect(3);
   cluster.run_for(milliseconds(2000));
   EXPECT_TRUE(cluster.values(3, "t") == cluster.sent);
