@@ -6,6 +6,7 @@
 
 #include "common/base/planted_fault.h"
 #include "log/recovery.h"
+#include "protocol/record/old_format.h"
 
 namespace castellan::log {
 
