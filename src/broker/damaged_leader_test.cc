@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_cluster.h"
+#include "log/damage_testing.h"
 #include "log/segment.h"
 
 namespace castellan::broker {
@@ -40,12 +41,7 @@ struct LaggingFollower : TestCluster {
   }
   void flip(int64_t offset, size_t byte_of_batch, uint8_t bit, int32_t broker = 1) {
     const std::string path = "/data/t-0/" + log::segment_file_name(offset / 8 * 8, log::log_suffix);
-    const auto file = *disk(broker).open(path, io::OpenMode::read_write);
-    const size_t position = offset % 8 * batch_bytes + byte_of_batch;
-    Bytes byte(1);
-    TestBroker::must(file->read_at(position, byte));
-    byte[0] ^= bit;
-    TestBroker::must(file->write_at(position, byte));
+    log::flip_bits(disk(broker), path, offset % 8 * batch_bytes + byte_of_batch, bit);
   }
   void expect_all_whole_after_catching_up() {
     reconnect(3);

@@ -7,6 +7,7 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
+#include "log/damage_testing.h"
 #include "replica/manager/directory_moves.h"
 #include "replica/manager/partitions.h"
 
@@ -37,12 +38,7 @@ void expect_refused_move(size_t damaged_batch, size_t byte_of_batch, uint8_t bit
   store::Partition& partition = *test.broker->partitions().find("t", 0).partition;
   const std::string from = partition.directory();
 
-  const auto file = *disk->open(from + "/t-0/00000000000000000000.log", io::OpenMode::read_write);
-  const size_t position = damaged_batch * batch.size() + byte_of_batch;
-  Bytes byte(1);
-  ASSERT_TRUE(file->read_at(position, byte));
-  byte[0] ^= bit;
-  ASSERT_TRUE(file->write_at(position, byte));
+  log::flip_bits(*disk, from + "/t-0/00000000000000000000.log", damaged_batch * batch.size() + byte_of_batch, bit);
 
   ASSERT_EQ(test.broker->moves().begin(partition, from == "/one" ? "/two" : "/one"), ErrorCode::NONE);
   for (int i = 0; i < 20; ++i) test.pass(std::chrono::milliseconds(100));

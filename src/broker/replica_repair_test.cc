@@ -7,6 +7,7 @@
 
 #include "broker/test_cluster.h"
 #include "broker/test_requests.h"
+#include "log/damage_testing.h"
 #include "protocol/wire/messages/delete_records_request.h"
 #include "protocol/wire/messages/delete_records_response.h"
 #include "replica/manager/partitions.h"
@@ -35,12 +36,7 @@ struct Replicas : TestCluster {
   // In the last byte of that batch of the first segment.
   void flip(int32_t broker, size_t batch) { flip_at(broker, batch, batch_of({"00"}).size() - 1); }
   void flip_at(int32_t broker, size_t batch, size_t byte_of_batch) {
-    const auto file = *disk(broker).open(first_segment, io::OpenMode::read_write);
-    const size_t position = batch * batch_of({"00"}).size() + byte_of_batch;
-    Bytes byte(1);
-    TestBroker::must(file->read_at(position, byte));
-    byte[0] ^= 1;
-    TestBroker::must(file->write_at(position, byte));
+    log::flip_bits(disk(broker), first_segment, batch * batch_of({"00"}).size() + byte_of_batch, 1);
   }
   void run_for(milliseconds time) {
     for (; time > milliseconds(0); time -= milliseconds(50)) pass(milliseconds(50));

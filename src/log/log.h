@@ -156,6 +156,8 @@ class Log {
   // For a reader that copies or replays: no checksum covers the base offset and the length of the first batch, and no earlier batch in
   // `data` confirms them. CORRUPT_MESSAGE, and known damage, if they are no longer what the log remembers.
   Result<void> check_first_batch(const FetchData& data);
+  // What such a reader may use of `data`: batches with a correct checksum and a confirmed offset (log/confirmed_batches.h).
+  Result<Bytes> load_confirmed(const FetchData& data);
   // Whether `end` lies in a later segment than `offset`: then a read there gives what is left of that segment, and no append adds to it.
   bool is_in_earlier_segment(int64_t offset, int64_t end);
   // Aborted transactions that overlap [offset, what `data` holds), for read_committed. CORRUPT_MESSAGE when damage may hide a commit marker.

@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "system/io/cached_reads.h"
+#include "log/confirmed_batches.h"
 #include "log/log.h"
 #include "log/segment.h"
 #include "protocol/record/log_reader.h"
@@ -161,6 +162,13 @@ Result<void> Log::check_first_batch(const FetchData& data) {
                        .resumed_offset = data.first_end_offset,
                        .reason = fmt::format("a batch cannot have offset {} and {} bytes here", batch.base_offset(), batch.size())});
   return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", segment->second->path(), data.position);
+}
+
+Result<Bytes> Log::load_confirmed(const FetchData& data) {
+  TRY_VOID(check_first_batch(data));
+  TRY(Bytes bytes, data.load_checked());
+  bytes.resize(confirmed_batches(bytes).size());
+  return bytes;
 }
 
 bool Log::is_in_earlier_segment(int64_t offset, int64_t end) { return segment_holding(offset) != segment_holding(end); }

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "log/damage_testing.h"
 #include "log/log_testing.h"
 #include "log/segment.h"
 
@@ -29,11 +30,8 @@ class LostFiles : public LogTest {
     for (const auto suffix : suffixes) ASSERT_TRUE(bench_.files.remove(bench_.path(segment_file_name(base, suffix))));
   }
   void flip_last_byte_of(int64_t base) {
-    const auto file = *bench_.files.open(bench_.path(segment_file_name(base, log_suffix)), io::OpenMode::read_write);
-    Bytes byte(1);
-    ASSERT_TRUE(file->read_at(*file->size() - 1, byte));
-    byte[0] ^= 1;
-    ASSERT_TRUE(file->write_at(*file->size() - 1, byte));
+    const std::string path = bench_.path(segment_file_name(base, log_suffix));
+    flip_bits(bench_.files, path, bench_.files.read_file(path)->size() - 1, 1);
   }
   static std::string errors_of(Log& log) {
     std::string text;

@@ -33,10 +33,16 @@ class NestedBatch : public LostFiles {
     return *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
   }
   void flip(uint64_t position, uint8_t bits = 0x40) {
-    Bytes byte(1);
-    ASSERT_TRUE(file()->read_at(position, byte));
-    byte[0] ^= bits;
-    ASSERT_TRUE(file()->write_at(position, byte));
+    flip_bits(bench_.files, bench_.path(segment_file_name(0, log_suffix)), position, bits);
+  }
+  // The nested batch is the value of the record's last header, so both batches end at the same byte.
+  void append_batch_in_header(Log& log, int64_t nested_offset) {
+    const Bytes nested = bench_.batch(1, {.base_offset = nested_offset});
+    const std::vector<record::Header> headers{{.key = "batch", .value = BytesView(nested)}};
+    record::BatchBuilder builder({});
+    builder.append(1000, std::nullopt, as_bytes("plain"), headers);
+    Bytes outer = builder.finish();
+    ASSERT_TRUE(log.append_as_leader(outer, 0, WallTime{1000}));
   }
   void expect_damage(int64_t first_offset, int64_t end_offset) {
     const auto log = bench_.open();
@@ -77,12 +83,7 @@ TEST_F(NestedBatch, is_skipped_in_a_header_that_ends_with_the_outer_batch) {
       auto log = bench_.open();
       ASSERT_TRUE(log->truncate_to(is_last ? 5 : 4));
       const uint64_t position = log->size();
-      const Bytes nested = bench_.batch(1, {.base_offset = nested_offset});
-      const std::vector<record::Header> headers{{.key = "batch", .value = BytesView(nested)}};
-      record::BatchBuilder builder({});
-      builder.append(1000, std::nullopt, as_bytes("plain"), headers);
-      Bytes outer = builder.finish();
-      ASSERT_TRUE(log->append_as_leader(outer, 0, WallTime{1000}));
+      append_batch_in_header(*log, nested_offset);
       if (!is_last) bench_.append(*log, 1);
       ASSERT_TRUE(log->close());
       flip(position + record::header::crc);
@@ -100,12 +101,7 @@ TEST_F(NestedBatch, that_ends_with_the_outer_batch_is_skipped_whichever_bit_of_i
     auto log = bench_.open();
     ASSERT_TRUE(log->truncate_to(4));
     const uint64_t position = log->size();
-    const Bytes nested = bench_.batch(1, {.base_offset = 5000});
-    const std::vector<record::Header> headers{{.key = "batch", .value = BytesView(nested)}};
-    record::BatchBuilder builder({});
-    builder.append(1000, std::nullopt, as_bytes("plain"), headers);
-    Bytes outer = builder.finish();
-    ASSERT_TRUE(log->append_as_leader(outer, 0, WallTime{1000}));
+    append_batch_in_header(*log, 5000);
     bench_.append(*log, 1);
     flip(position + record::header::length + bit / 8, 1U << bit % 8);
     expect_damage(4, 5);

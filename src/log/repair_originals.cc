@@ -54,13 +54,14 @@ Result<Batches> RepairTask::find_originals(BytesView batches) const {
   if (!may_have_gaps_ || took_any_ || skipped_ > 0) return Batches{};
   TRY(const Bytes first_header, header_at(*source_, range.position));
   const record::BatchView first(first_header);
-  const Batches candidates = intact_batches_before(batches, range.end_offset);
   if (range.reason == overlap_reason && first.size() < range.length) {
     TRY(const Bytes second_header, header_at(*source_, range.position + first.size()));
     const record::BatchView second(second_header);
-    if (first.size() + second.size() == range.length) return originals_of_two(candidates, first, second);
+    if (first.size() + second.size() == range.length)
+      return originals_of_two(intact_batches_before(batches, range.end_offset), first, second);
   }
-  return may_have_lost_bytes(range) ? Batches{} : original_of_one(candidates, first, range.length);
+  if (may_have_lost_bytes(range)) return Batches{};
+  return original_of_one(intact_batches_before(batches, range.end_offset), first, range.length);
 }
 
 }  // namespace castellan::log

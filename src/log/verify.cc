@@ -14,7 +14,7 @@ void VerifyTask::run() {
     unreadable_ = file.error();
     return;
   }
-  SegmentScanner scanner(**file, begin_, size_, base_offset_, base_offset_, limit_offset_, ScanDepth::checksums);
+  SegmentScanner scanner(**file, begin_, size_, base_offset_, base_offset_, end_offset_, ScanDepth::checksums);
   while (bytes_ < most_ && scanner.end_position() < end_) {
     const int64_t expected = scanner.next_offset();
     const auto batch = scanner.next();
@@ -41,7 +41,6 @@ VerifyTask Log::verify_task(SegmentMap::const_iterator segment, uint64_t begin, 
   task.end_ = end;
   task.most_ = max_bytes;
   task.base_offset_ = segment->first;
-  task.limit_offset_ = end_of(segment);
   task.size_ = segment->second->size();
   task.end_offset_ = end_of(segment);
   task.truncations_ = truncations_;

@@ -43,7 +43,6 @@ class VerifyTask {
   uint64_t end_ = 0;
   uint64_t most_ = 0;
   int64_t base_offset_ = 0;
-  int64_t limit_offset_ = 0;
   uint64_t bytes_ = 0;
   std::vector<std::pair<uint64_t, uint64_t>> good_;
   uint64_t size_ = 0;        // of the segment when the task was made

@@ -6,7 +6,6 @@
 #include <spdlog/spdlog.h>
 
 #include "coordinator/service/runtime.h"
-#include "log/confirmed_batches.h"
 #include "protocol/record/control.h"
 #include "protocol/record/log_reader.h"
 #include "replica/manager/cold_reads.h"
@@ -24,10 +23,7 @@ constexpr std::chrono::milliseconds load_retry_backoff{200};
 Result<Bytes> read_slice(log::Log& log, int64_t offset) {
   log.read_end();  // what the shard writes next goes there
   TRY(auto data, log.read(offset, load_slice_bytes, log.log_end_offset(), true));
-  TRY_VOID(log.check_first_batch(data));
-  TRY(Bytes bytes, data.load_checked());
-  bytes.resize(log::confirmed_batches(bytes).size());
-  return bytes;
+  return log.load_confirmed(data);
 }
 
 Result<void> take_in(const Result<Bytes>& slice, int64_t end, WallTime now, int64_t& next_offset,

@@ -5,7 +5,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "log/confirmed_batches.h"
 #include "log/partition_metadata.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
@@ -141,8 +140,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
     partitions_.note_damage(partition);
     if (partition.may_have_gap()) return true;
   }
-  TRY_VOID(from.check_first_batch(data));
-  TRY(const Bytes bytes, data.load_checked());
+  TRY(const Bytes bytes, from.load_confirmed(data));
   if (const record::BatchView first(bytes);
       bytes.size() >= record::batch_header_size && first.base_offset() < move.log->log_end_offset()) {
     // The log may start in the middle of a batch. Any other overlap is a damaged base offset.
@@ -151,7 +149,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
                   first.base_offset());
     TRY_VOID(move.log->truncate_fully_and_start_at(first.base_offset()));
   }
-  TRY(const auto appended, move.log->append_as_follower(log::confirmed_batches(bytes), context_.now().wall));
+  TRY(const auto appended, move.log->append_as_follower(bytes, context_.now().wall));
   move.log->copy_epochs_from(from);
   partitions_.write_back().after_append(*move.log);
   rate_.add(context_.now().monotonic, appended.bytes);
