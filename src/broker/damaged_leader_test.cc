@@ -14,7 +14,7 @@ namespace damaged_leader_test {
 
 using std::chrono::milliseconds;
 
-enum class Lag : uint8_t { outside_isr, inside_isr, both_inside_isr };
+enum class Lag : uint8_t { outside_isr, inside_isr, both_inside_isr, with_uncommitted_batch };
 
 // Broker 1 leads, with two segments of eight batches. Broker 3 has the first five batches.
 struct LaggingFollower : TestCluster {
@@ -22,7 +22,13 @@ struct LaggingFollower : TestCluster {
     enable_directory_assignment();
     create_topic("t", {1, 2, 3}, {{"segment.ms", "1000"}});
     for (int64_t i = 0; i < 16; ++i) {
+      if (i == 4 && lag == Lag::with_uncommitted_batch) {
+        run_for(milliseconds(200));
+        cut_off(2);
+        run_for(milliseconds(600));
+      }
       if (i == 5) {
+        run_for(milliseconds(200));
         cut_off(3);
         if (lag == Lag::both_inside_isr) cut_off(2);
         if (lag == Lag::outside_isr) elect("t", 1, {1, 2});
@@ -104,6 +110,44 @@ TEST(DamagedFollower, does_so_too_when_the_leaders_high_watermark_is_below_the_r
   cluster.reconnect(3);
   cluster.run_for(milliseconds(2000));
   EXPECT_TRUE(cluster.values(3, "t") == cluster.sent);
+}
+
+TEST(DamagedFollower, does_so_too_when_that_batch_is_not_committed) {
+  LaggingFollower cluster(600'000, Lag::with_uncommitted_batch);  // one batch per response
+  cluster.elect("t", 1, {1, 2});
+  ASSERT_EQ(cluster.partition(3, "t").log()->log_end_offset(), 5);
+  cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
+  ASSERT_EQ(cluster.partition(1, "t").high_watermark(), 4);
+  cluster.reconnect(3);
+  cluster.run_for(milliseconds(2000));
+  EXPECT_TRUE(cluster.values(3, "t") == cluster.sent);
+}
+
+TEST(DamagedFollower, resigns_before_it_fetches_that_batch_again_if_it_is_in_the_isr_or_elr) {
+  for (const bool in_isr : {true, false}) {
+    LaggingFollower cluster(10, Lag::inside_isr);
+    if (!in_isr) cluster.elect("t", 1, {1, 2}, {3});
+    cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
+    cluster.expect_all_whole_after_catching_up();
+    EXPECT_EQ(cluster.at(3).context().metrics.resignations.value(), 1U);
+  }
+}
+
+TEST(DamagedFollower, keeps_a_last_batch_after_a_gap_in_the_isr_if_the_leader_has_it_at_that_offset) {
+  LaggingFollower cluster(10, Lag::inside_isr);
+  // Broker 3 has offsets 0 to 2 and 4, as if it had copied them from a leader that had compacted more.
+  cluster.restart(3, [&] {
+    const std::string path = "/data/t-0/" + log::segment_file_name(0, log::log_suffix);
+    Bytes bytes = cluster.disk(3).read_file(path).value();
+    const auto size = static_cast<ptrdiff_t>(cluster.batch_bytes);
+    bytes.erase(bytes.begin() + 3 * size, bytes.begin() + 4 * size);
+    ASSERT_TRUE(cluster.disk(3).open(path, io::OpenMode::read_write).value()->truncate(0));
+    ASSERT_TRUE(cluster.disk(3).open(path, io::OpenMode::read_write).value()->write_at(0, bytes));
+  });
+  cluster.reconnect(3);
+  cluster.run_for(milliseconds(1000));
+  EXPECT_EQ(cluster.values(3, "t").size(), 15U);
+  EXPECT_EQ(cluster.at(3).context().metrics.resignations.value(), 0U);
 }
 
 // Time stands still while requests follow one another, so without a backoff this never ends.

@@ -34,8 +34,9 @@ bool BoundaryChecks::start(store::Partition& partition) {
   if (boundaries.empty()) return false;
   // A leader may be adding a replica to the ISR that has fetched before.
   const auto& metadata = partition.metadata();
-  if (partition.has_served || image::contains(metadata.isr(), context_.node_id) ||
-      image::contains(metadata.elr(), context_.node_id)) {
+  const bool is_electable = partition.has_served || image::contains(metadata.isr(), context_.node_id) ||
+                            image::contains(metadata.elr(), context_.node_id);
+  if (is_electable && !boundaries.front().last_batch_crc) {
     keep_log(partition);
     return false;
   }
@@ -45,6 +46,7 @@ bool BoundaryChecks::start(store::Partition& partition) {
       .log = partition.log_id(),
       .offset = offset,
       .last_epoch = log.leader_epochs().epoch_for_offset(offset - 1).value_or(-1),
+      .is_electable = is_electable,
   });
   checks_[partition.id()] = check;
   fetch(check, partition);
@@ -79,10 +81,14 @@ void BoundaryChecks::on_response(const CheckPtr& check, store::Partition& partit
   const Outcome outcome = compare(*check, partition, *data);
   if (outcome != Outcome::continues) return finish(check, partition, outcome);
   check->empty_responses = check->offset == asked ? check->empty_responses + 1 : 0;
+  // The last batch may be the first uncommitted one. The offset before it is true whatever the comparison finds.
+  const auto& boundaries = partition.log()->unconfirmed_boundaries();
+  if (check->offset != asked && boundaries.front().last_batch_crc && check->offset == boundaries.front().end_offset)
+    return fetch(check, partition);
   const bool nothing_comes = check->empty_responses >= max_empty_responses && partition.log()->config().cleanup_compact;
   // A leader that has restarted may report its checkpoint's high watermark, so later records may be acknowledged too.
   const auto is_gap = [](const log::SegmentBoundary& boundary) { return boundary.end_offset < boundary.next_base; };
-  const bool may_differ = check->differs_from || std::ranges::any_of(partition.log()->unconfirmed_boundaries(), is_gap);
+  const bool may_differ = check->differs_from || std::ranges::any_of(boundaries, is_gap);
   if (nothing_comes || (check->offset >= data->high_watermark && may_differ))
     return finish(check, partition, Outcome::leader_incomplete);
   if (check->offset >= data->high_watermark) {
@@ -127,6 +133,10 @@ BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Parti
     };
     check.leader_has_gap |= skipped_end > skipped_start && std::ranges::none_of(boundaries, lacks_them_too);
     if (batch.base_offset() >= log.log_end_offset()) return Outcome::compared;
+    if (check.is_electable && batch.base_offset() == last_boundary && boundaries.back().last_batch_crc == batch.crc()) {
+      check.differs_from.reset();  // the gap is one that this leader's cleaner has not made yet
+      return Outcome::compared;
+    }
     const auto gap = std::ranges::find_if(boundaries, [&](const log::SegmentBoundary& boundary) {
       return std::max(boundary.end_offset, batch.base_offset()) < std::min(boundary.next_base, batch.next_offset());
     });
@@ -164,6 +174,7 @@ void BoundaryChecks::finish(const CheckPtr& check, store::Partition& partition, 
   } else if (!check->differs_from) {
     partition.log()->confirm_boundaries();
   } else {
+    partition.health.incomplete |= check->is_electable;
     truncate(partition, *check->differs_from);
   }
   on_ended(partition);

@@ -9,8 +9,11 @@
 //   it lacks some, and the leader may lack later ones           it keeps what follows; a repair fills the gap
 //   it has batches of another epoch                             it truncates
 //
-// No request names an offset at or above the high watermark that the last response told, so the leader does not take
-// this replica into the ISR for records that it is about to truncate. Apache Kafka has no such check.
+// A replica in the ISR or ELR keeps its log. The exception is a last batch after a gap, whose offset may be damaged: if
+// the leader does not have it at that offset, the replica truncates and resigns until it has caught up.
+//
+// No request names an offset that may be truncated and lies at or above the high watermark of the last response, so the
+// leader does not take this replica into the ISR for those records. Apache Kafka has no such check.
 //
 // Owner: Replication. One loop.
 
@@ -48,6 +51,7 @@ class BoundaryChecks {
     store::LogId log;
     int64_t offset = 0;  // of the next request
     int32_t last_epoch = -1;
+    bool is_electable = false;  // in the ISR or ELR
     std::optional<int64_t> differs_from;
     bool has_stale_batches = false;
     bool leader_has_gap = false;
