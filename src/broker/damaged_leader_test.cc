@@ -123,33 +123,6 @@ TEST(DamagedFollower, does_so_too_when_that_batch_is_not_committed) {
   EXPECT_TRUE(cluster.values(3, "t") == cluster.sent);
 }
 
-TEST(DamagedFollower, resigns_before_it_fetches_that_batch_again_if_it_is_in_the_isr_or_elr) {
-  for (const bool in_isr : {true, false}) {
-    LaggingFollower cluster(10, Lag::inside_isr);
-    if (!in_isr) cluster.elect("t", 1, {1, 2}, {3});
-    cluster.restart(3, [&] { cluster.flip(4, 7, 8, 3); });
-    cluster.expect_all_whole_after_catching_up();
-    EXPECT_EQ(cluster.at(3).context().metrics.resignations.value(), 1U);
-  }
-}
-
-TEST(DamagedFollower, keeps_a_last_batch_after_a_gap_in_the_isr_if_the_leader_has_it_at_that_offset) {
-  LaggingFollower cluster(10, Lag::inside_isr);
-  // Broker 3 has offsets 0 to 2 and 4, as if it had copied them from a leader that had compacted more.
-  cluster.restart(3, [&] {
-    const std::string path = "/data/t-0/" + log::segment_file_name(0, log::log_suffix);
-    Bytes bytes = cluster.disk(3).read_file(path).value();
-    const auto size = static_cast<ptrdiff_t>(cluster.batch_bytes);
-    bytes.erase(bytes.begin() + 3 * size, bytes.begin() + 4 * size);
-    ASSERT_TRUE(cluster.disk(3).open(path, io::OpenMode::read_write).value()->truncate(0));
-    ASSERT_TRUE(cluster.disk(3).open(path, io::OpenMode::read_write).value()->write_at(0, bytes));
-  });
-  cluster.reconnect(3);
-  cluster.run_for(milliseconds(1000));
-  EXPECT_EQ(cluster.values(3, "t").size(), 15U);
-  EXPECT_EQ(cluster.at(3).context().metrics.resignations.value(), 0U);
-}
-
 // Time stands still while requests follow one another, so without a backoff this never ends.
 TEST(DamagedLeader, a_follower_backs_off_from_a_damaged_leader_epoch_and_stays_out_of_the_isr) {
   for (const auto& [offset, byte] : {std::pair(5, 12), {15, 15}}) {

@@ -74,6 +74,19 @@ TEST_F(DamagedHeader, a_gap_before_the_last_batch_is_unconfirmed_at_every_start_
   EXPECT_TRUE(salvage(bench_.files, bench_.directory, {}, false).value().damage.empty());
 }
 
+TEST_F(DamagedHeader, an_old_recovery_point_alone_does_not_make_a_gap_in_a_compacted_log_damage) {
+  bench_.config.is_partition = bench_.config.cleanup_compact = true;
+  Bytes batch = bench_.batch(1);
+  record::set_base_offset(batch, 20);
+  log_ = bench_.open();
+  ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
+  ASSERT_TRUE(log_->close());
+  bench_.options = {.clean_shutdown = true, .recovery_point = 15, .now = WallTime{1000}};
+  log_ = bench_.open();
+  EXPECT_TRUE(log_->damaged_ranges().empty());
+  EXPECT_EQ(log_->log_end_offset(), 21);
+}
+
 TEST_F(DamagedHeader, an_append_ends_before_an_offset_that_does_not_fit_its_segment) {
   Bytes batches;
   for (const int64_t offset : {int64_t{10}, (int64_t{1} << 32) + 11}) {

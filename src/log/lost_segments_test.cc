@@ -175,7 +175,9 @@ TEST_F(LostSegment, a_truncation_that_removes_a_batch_with_a_wrong_offset_ends_b
   fill_and_close();
   const auto file = *bench_.files.open(bench_.path(segment_file_name(4, log_suffix)), io::OpenMode::read_write);
   ASSERT_TRUE(file->write_at(bench_.batch(1).size() + 6, Bytes{1}));
+  bench_.options.recovery_point = 0;  // it would expose the offset
   const auto log = bench_.open();
+  ASSERT_EQ(log->log_end_offset(), 262);
   ASSERT_TRUE(log->truncate_to(6));
   EXPECT_EQ(log->log_end_offset(), 5);
 }

@@ -38,8 +38,9 @@ Result<SegmentScanner> Recovery::tail_scanner(const Segment& segment, const io::
   }
   if (options_.recovery_point == 0 || headers.next_offset() <= options_.recovery_point)
     return segment.scan(file, position, ScanDepth::timestamps);
-  // No checksum covers a base offset.
-  const int64_t limit = after_gap && !log_.config_.cleanup_compact ? options_.recovery_point : INT64_MAX;
+  // No checksum covers a base offset. Gaps are normal in a compacted log, so its producer snapshot has to agree.
+  const bool end_is_known = !log_.config_.cleanup_compact || evidence_.end_offset == options_.recovery_point;
+  const int64_t limit = after_gap && end_is_known ? options_.recovery_point : INT64_MAX;
   return SegmentScanner(file, position, segment.size(), segment.base_offset(), segment.base_offset(), limit,
                         ScanDepth::checksums);
 }

@@ -34,9 +34,8 @@ bool BoundaryChecks::start(store::Partition& partition) {
   if (boundaries.empty()) return false;
   // A leader may be adding a replica to the ISR that has fetched before.
   const auto& metadata = partition.metadata();
-  const bool is_electable = partition.has_served || image::contains(metadata.isr(), context_.node_id) ||
-                            image::contains(metadata.elr(), context_.node_id);
-  if (is_electable && !boundaries.front().last_batch_crc) {
+  if (partition.has_served || image::contains(metadata.isr(), context_.node_id) ||
+      image::contains(metadata.elr(), context_.node_id)) {
     keep_log(partition);
     return false;
   }
@@ -46,7 +45,6 @@ bool BoundaryChecks::start(store::Partition& partition) {
       .log = partition.log_id(),
       .offset = offset,
       .last_epoch = log.leader_epochs().epoch_for_offset(offset - 1).value_or(-1),
-      .is_electable = is_electable,
   });
   checks_[partition.id()] = check;
   fetch(check, partition);
@@ -133,10 +131,6 @@ BoundaryChecks::Outcome BoundaryChecks::compare(Check& check, const store::Parti
     };
     check.leader_has_gap |= skipped_end > skipped_start && std::ranges::none_of(boundaries, lacks_them_too);
     if (batch.base_offset() >= log.log_end_offset()) return Outcome::compared;
-    if (check.is_electable && batch.base_offset() == last_boundary && boundaries.back().last_batch_crc == batch.crc()) {
-      check.differs_from.reset();  // the gap is one that this leader's cleaner has not made yet
-      return Outcome::compared;
-    }
     const auto gap = std::ranges::find_if(boundaries, [&](const log::SegmentBoundary& boundary) {
       return std::max(boundary.end_offset, batch.base_offset()) < std::min(boundary.next_base, batch.next_offset());
     });
@@ -174,7 +168,6 @@ void BoundaryChecks::finish(const CheckPtr& check, store::Partition& partition, 
   } else if (!check->differs_from) {
     partition.log()->confirm_boundaries();
   } else {
-    partition.health.incomplete |= check->is_electable;
     truncate(partition, *check->differs_from);
   }
   on_ended(partition);

@@ -9,8 +9,7 @@
 //   it lacks some, and the leader may lack later ones           it keeps what follows; a repair fills the gap
 //   it has batches of another epoch                             it truncates
 //
-// A replica in the ISR or ELR keeps its log. The exception is a last batch after a gap, whose offset may be damaged: if
-// the leader does not have it at that offset, the replica truncates and resigns until it has caught up.
+// A replica in the ISR or ELR never truncates here. It could be elected before it has fetched the records again.
 //
 // No request names an offset that may be truncated and lies at or above the high watermark of the last response, so the
 // leader does not take this replica into the ISR for those records. Apache Kafka has no such check.
@@ -51,7 +50,6 @@ class BoundaryChecks {
     store::LogId log;
     int64_t offset = 0;  // of the next request
     int32_t last_epoch = -1;
-    bool is_electable = false;  // in the ISR or ELR
     std::optional<int64_t> differs_from;
     bool has_stale_batches = false;
     bool leader_has_gap = false;
