@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A replica in the ELR restarts with a compacted log whose last batch follows a gap. It keeps what it has, because it
+// A replica in the ELR restarts with a last batch whose header looks wrong. It keeps its committed records, because it
 // may be elected at any time.
 
 #include <gtest/gtest.h>
@@ -67,6 +67,27 @@ TEST(ElectableReplica, repairs_a_last_batch_whose_offset_was_raised_while_it_was
   EXPECT_TRUE(cluster.partition(3, "t").damage().empty());
   EXPECT_EQ(cluster.values(3, "t").size(), 26U);
   EXPECT_EQ(cluster.values(3, "t"), cluster.values(1, "t"));
+}
+
+TEST(ElectableReplica, no_replica_truncates_for_a_damaged_leader_epoch_in_the_last_batch) {
+  const std::vector<std::string> sent{"k", "a", "b", "c"};
+  for (const uint8_t bit : {1, 2, 64}) {
+    CompactedTopic cluster;
+    cluster.put("k", 0);
+    cluster.elect("t", 1, {1, 2, 3});
+    cluster.run_for(milliseconds(600));
+    for (const char* key : {"a", "b", "c"}) cluster.put(key, 0);
+    cluster.stop_broker_3_into_the_elr();
+    cluster.restart(3, [&] {
+      log::flip_bits(cluster.disk(3), "/data/t-0/" + log::segment_file_name(0, log::log_suffix),
+                     3 * cluster.batch_bytes + 15, bit);
+    });
+    cluster.elect("t", 3, {3}, {1});
+    cluster.reconnect(3);
+    cluster.run_for(milliseconds(3000));
+    EXPECT_EQ(cluster.values(1, "t"), sent) << int{bit};
+    EXPECT_EQ(cluster.isr("t").size(), 2U) << int{bit};
+  }
 }
 
 // Broker 3 cannot see where the second epoch began, so a comparison would get a diverging epoch from the leader.

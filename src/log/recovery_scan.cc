@@ -61,6 +61,8 @@ Result<void> Recovery::walk_tail() {
   const OffsetIndex::Entry indexed = trusted.value_or(OffsetIndex::Entry{last->first - 1, 0});
   TRY(SegmentScanner scanner, tail_scanner(segment, *file, indexed.position));
   int64_t next_offset = last->first;
+  std::optional<LeaderEpochCache> stored_epochs;
+  if (log_.config_.is_partition && !epochs_changed_ && !evidence_.has_stale_epochs) stored_epochs = log_.leader_epochs_;
   for (;;) {
     TRY(const auto batch, scanner.next());
     if (!batch) break;
@@ -70,7 +72,32 @@ Result<void> Recovery::walk_tail() {
     if (scanner.position() == 0 || batch->last_offset() > indexed.offset) note_last_batch(*batch, next_offset);
     next_offset = batch->next_offset();
   }
+  if (stored_epochs && epochs_changed_) TRY_VOID(restore_epochs_if_one_batch_differs(segment, *stored_epochs));
   return settle(last, scanner.bad(), next_offset);
+}
+
+// No checksum covers a batch's epoch or the checkpoint, and a wrong epoch makes replicas truncate committed records.
+// A clean shutdown has synced the checkpoint, so it takes two batches to overrule it.
+Result<void> Recovery::restore_epochs_if_one_batch_differs(Segment& segment, const LeaderEpochCache& stored) {
+  TRY(const auto file, segment.file());
+  SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::headers);
+  std::optional<EpochEntry> differing;
+  for (;;) {
+    TRY(const auto batch, scanner.next());
+    if (!batch) break;
+    const int32_t epoch = batch->leader_epoch();
+    if (epoch < 0 || stored.epoch_for_offset(batch->base_offset()).value_or(epoch) == epoch) continue;
+    if (differing) return {};
+    differing = {epoch, batch->base_offset()};
+  }
+  if (!differing) return {};
+  log_.notice(
+      Notice::Level::warning,
+      fmt::format("{}: the batch at offset {} has leader epoch {}, which {} contradicts. The checkpoint is kept",
+                  segment.path(), differing->start_offset, differing->epoch, leader_epochs_name));
+  log_.leader_epochs_ = stored;
+  epochs_changed_ = false;
+  return {};
 }
 
 // No checksum covers a base offset, and no later batch exposes a raised one in the last batch. Compaction leaves the

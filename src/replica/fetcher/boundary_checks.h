@@ -9,7 +9,7 @@
 //   it lacks some, and the leader may lack later ones           it keeps what follows; a repair fills the gap
 //   it has batches of another epoch                             it truncates
 //
-// A replica in the ISR or ELR never truncates here. It could be elected before it has fetched the records again.
+// A replica in the ISR or ELR is not compared. It could be elected before it has fetched the records again.
 //
 // No request names an offset that may be truncated and lies at or above the high watermark of the last response, so the
 // leader does not take this replica into the ISR for those records. Apache Kafka has no such check.
