@@ -87,26 +87,6 @@ TEST_F(DamagedHeader, an_old_recovery_point_alone_does_not_make_a_gap_in_a_compa
   EXPECT_EQ(log_->log_end_offset(), 21);
 }
 
-TEST_F(DamagedHeader, after_a_clean_shutdown_it_takes_two_batches_to_overrule_the_epoch_checkpoint) {
-  bench_.config.is_partition = true;
-  restart();
-  for (const int64_t offset : {10, 11}) {
-    Bytes batch = bench_.batch(1);
-    record::set_base_offset(batch, offset);
-    record::set_leader_epoch(batch, 6);
-    ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
-  }
-  const auto stored = log_->leader_epochs().entries();
-  ASSERT_TRUE(log_->close());
-  bench_.options.recovery_point = 12;
-  for (const uint8_t epoch : {2, 7}) {
-    overwrite(11, 15, epoch);
-    EXPECT_EQ(bench_.open()->leader_epochs().entries(), stored) << int{epoch};
-  }
-  overwrite(10, 15, 7);
-  EXPECT_EQ(bench_.open()->leader_epochs().epoch_for_offset(11), 7);
-}
-
 TEST_F(DamagedHeader, an_append_ends_before_an_offset_that_does_not_fit_its_segment) {
   Bytes batches;
   for (const int64_t offset : {int64_t{10}, (int64_t{1} << 32) + 11}) {

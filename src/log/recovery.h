@@ -47,7 +47,7 @@ class Recovery {
   Result<std::optional<OffsetIndex::Entry>> trusted_index_end(Segment& segment);
   Result<SegmentScanner> tail_scanner(const Segment& segment, const io::File& file, uint64_t position) const;
   Result<void> walk_tail();
-  Result<void> restore_epochs_if_one_batch_differs(Segment& segment, const LeaderEpochCache& stored);
+  Result<void> restore_epochs_if_one_batch_differs(const LeaderEpochCache& stored);
   Result<void> scan_unsynced();
   Result<void> check_cancelled() const;
   // Returns the offset behind the segment's last intact batch.

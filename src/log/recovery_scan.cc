@@ -4,6 +4,8 @@
 // Where a log ends: by the tail of its last segment after a clean shutdown, by a scan of what was not synced after a
 // crash.
 
+#include <ranges>
+
 #include "common/base/planted_fault.h"
 #include "log/recovery.h"
 #include "protocol/record/old_format.h"
@@ -72,29 +74,33 @@ Result<void> Recovery::walk_tail() {
     if (scanner.position() == 0 || batch->last_offset() > indexed.offset) note_last_batch(*batch, next_offset);
     next_offset = batch->next_offset();
   }
-  if (stored_epochs && epochs_changed_) TRY_VOID(restore_epochs_if_one_batch_differs(segment, *stored_epochs));
+  if (stored_epochs && epochs_changed_) TRY_VOID(restore_epochs_if_one_batch_differs(*stored_epochs));
   return settle(last, scanner.bad(), next_offset);
 }
 
 // No checksum covers a batch's epoch or the checkpoint, and a wrong epoch makes replicas truncate committed records.
 // A clean shutdown has synced the checkpoint, so it takes two batches to overrule it.
-Result<void> Recovery::restore_epochs_if_one_batch_differs(Segment& segment, const LeaderEpochCache& stored) {
-  TRY(const auto file, segment.file());
-  SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::headers);
+Result<void> Recovery::restore_epochs_if_one_batch_differs(const LeaderEpochCache& stored) {
   std::optional<EpochEntry> differing;
-  for (;;) {
-    TRY(const auto batch, scanner.next());
-    if (!batch) break;
-    const int32_t epoch = batch->leader_epoch();
-    if (epoch < 0 || stored.epoch_for_offset(batch->base_offset()).value_or(epoch) == epoch) continue;
-    if (differing) return {};
-    differing = {epoch, batch->base_offset()};
+  // The last segment may have only one batch.
+  for (const auto& [base, segment] : log_.segments_ | std::views::reverse | std::views::take(2)) {
+    TRY(const auto file, segment->file());
+    SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
+    for (;;) {
+      TRY(const auto batch, scanner.next());
+      if (!batch) break;
+      const int32_t epoch = batch->leader_epoch();
+      // The checkpoint begins at the log start offset, which may lie inside a batch.
+      if (epoch < 0 || stored.epoch_for_offset(batch->last_offset()).value_or(epoch) == epoch) continue;
+      if (differing) return {};
+      differing = {epoch, batch->base_offset()};
+    }
   }
   if (!differing) return {};
   log_.notice(
       Notice::Level::warning,
       fmt::format("{}: the batch at offset {} has leader epoch {}, which {} contradicts. The checkpoint is kept",
-                  segment.path(), differing->start_offset, differing->epoch, leader_epochs_name));
+                  log_.directory_, differing->start_offset, differing->epoch, leader_epochs_name));
   log_.leader_epochs_ = stored;
   epochs_changed_ = false;
   return {};

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// No checksum covers a batch's leader epoch or the leader epoch checkpoint. One damaged value must not change the
+// epochs of committed records.
+
+#include <gtest/gtest.h>
+
+#include "log/damage_testing.h"
+#include "log/log_testing.h"
+#include "log/segment.h"
+
+namespace castellan::log {
+namespace damaged_epoch_test {
+
+using Entries = std::vector<EpochEntry>;
+
+class DamagedEpoch : public LogTest {
+ protected:
+  void SetUp() override {
+    bench_.config.is_partition = true;
+    bench_.config.index_interval_bytes = 1;
+    log_ = bench_.open();
+  }
+  void copy(int32_t epoch, int records = 1) {
+    Bytes batch = bench_.batch(records);
+    record::set_base_offset(batch, log_->log_end_offset());
+    record::set_leader_epoch(batch, epoch);
+    ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
+  }
+  void stop() {
+    ASSERT_TRUE(log_->close());
+    bench_.options = {.clean_shutdown = true,
+                      .recovery_point = log_->log_end_offset(),
+                      .log_start_offset = log_->log_start_offset(),
+                      .now = WallTime{1000}};
+    log_.reset();
+  }
+  void flip_epoch_of(size_t batch, uint8_t bits) {
+    flip_bits(bench_.files, bench_.path(segment_file_name(0, log_suffix)), batch * bench_.batch(1).size() + 15, bits);
+  }
+
+  std::unique_ptr<Log> log_;
+};
+
+TEST_F(DamagedEpoch, the_checkpoint_overrules_one_batch_after_a_clean_shutdown) {
+  for (const int32_t epoch : {0, 6, 6}) copy(epoch);
+  stop();
+  for (const uint8_t bit : {1, 2, 4, 64}) {
+    flip_epoch_of(2, bit);
+    EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {6, 1}})) << int{bit};
+    flip_epoch_of(2, bit);
+  }
+}
+
+TEST_F(DamagedEpoch, it_does_so_too_when_the_log_starts_inside_that_batch) {
+  copy(6, 4);
+  log_->set_high_watermark(4);
+  ASSERT_TRUE(log_->advance_log_start(2));
+  stop();
+  flip_epoch_of(0, 64);
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{6, 2}}));
+}
+
+TEST_F(DamagedEpoch, two_batches_overrule_the_checkpoint_also_from_two_segments) {
+  copy(6);
+  ASSERT_TRUE(log_->roll(WallTime{1000}));
+  copy(6);
+  stop();
+  LeaderEpochCache damaged;
+  damaged.assign(7, 0);
+  ASSERT_TRUE(damaged.write(bench_.files, bench_.path(std::string(leader_epochs_name)), true));
+  EXPECT_EQ(bench_.open()->leader_epochs().epoch_for_offset(1), 6);
+}
+
+TEST_F(DamagedEpoch, a_copied_batch_does_not_remove_the_epochs_of_committed_records) {
+  for (const int32_t epoch : {1, 2, 2}) copy(epoch);
+  log_->set_high_watermark(3);
+  copy(0);
+  EXPECT_EQ(log_->leader_epochs().entries(), (Entries{{1, 0}, {2, 1}}));
+  // A raised epoch is exposed by the next batch.
+  for (const int32_t epoch : {6, 2}) copy(epoch);
+  EXPECT_EQ(log_->leader_epochs().entries(), (Entries{{1, 0}, {2, 1}}));
+}
+
+TEST_F(DamagedEpoch, a_leaders_append_removes_an_epoch_above_its_own) {
+  for (const int32_t epoch : {1, 66}) copy(epoch);
+  log_->set_high_watermark(2);
+  Bytes batch = bench_.batch(1);
+  ASSERT_TRUE(log_->append_as_leader(batch, 3, WallTime{1000}));
+  EXPECT_EQ(log_->leader_epochs().entries(), (Entries{{1, 0}, {3, 2}}));
+}
+
+}  // namespace damaged_epoch_test
+}  // namespace castellan::log
