@@ -125,19 +125,13 @@ TEST(DamagedFollower, does_so_too_when_that_batch_is_not_committed) {
 
 // Time stands still while requests follow one another, so without a backoff this never ends.
 TEST(DamagedLeader, a_follower_backs_off_from_a_damaged_leader_epoch_and_stays_out_of_the_isr) {
-  LaggingFollower cluster(10);
-  cluster.flip(5, 12, 1);
-  cluster.reconnect(3);
-  cluster.run_for(milliseconds(3000));
-  EXPECT_EQ(cluster.isr("t").size(), 2U);
-}
-
-TEST(DamagedLeader, a_follower_copies_a_lowered_leader_epoch_and_keeps_the_true_one) {
-  LaggingFollower cluster(10);
-  cluster.flip(15, 15, 1);
-  cluster.expect_all_whole_after_catching_up();
-  EXPECT_EQ(cluster.partition(3, "t").log()->leader_epochs().entries(),
-            cluster.partition(1, "t").log()->leader_epochs().entries());
+  for (const auto& [offset, byte] : {std::pair(5, 12), {15, 15}}) {
+    LaggingFollower cluster(10);
+    cluster.flip(offset, byte, 1);
+    cluster.reconnect(3);
+    cluster.run_for(milliseconds(3000));
+    EXPECT_EQ(cluster.isr("t").size(), 2U);
+  }
 }
 
 }  // namespace damaged_leader_test

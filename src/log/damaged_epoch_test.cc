@@ -73,23 +73,5 @@ TEST_F(DamagedEpoch, two_batches_overrule_the_checkpoint_also_from_two_segments)
   EXPECT_EQ(bench_.open()->leader_epochs().epoch_for_offset(1), 6);
 }
 
-TEST_F(DamagedEpoch, a_copied_batch_does_not_remove_the_epochs_of_committed_records) {
-  for (const int32_t epoch : {1, 2, 2}) copy(epoch);
-  log_->set_high_watermark(3);
-  copy(0);
-  EXPECT_EQ(log_->leader_epochs().entries(), (Entries{{1, 0}, {2, 1}}));
-  // A raised epoch is exposed by the next batch.
-  for (const int32_t epoch : {6, 2}) copy(epoch);
-  EXPECT_EQ(log_->leader_epochs().entries(), (Entries{{1, 0}, {2, 1}}));
-}
-
-TEST_F(DamagedEpoch, a_leaders_append_removes_an_epoch_above_its_own) {
-  for (const int32_t epoch : {1, 66}) copy(epoch);
-  log_->set_high_watermark(2);
-  Bytes batch = bench_.batch(1);
-  ASSERT_TRUE(log_->append_as_leader(batch, 3, WallTime{1000}));
-  EXPECT_EQ(log_->leader_epochs().entries(), (Entries{{1, 0}, {3, 2}}));
-}
-
 }  // namespace damaged_epoch_test
 }  // namespace castellan::log

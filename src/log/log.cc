@@ -16,19 +16,6 @@
 
 namespace castellan::log {
 
-namespace {
-
-// No checksum covers a batch's epoch. A lowered one must not remove the epochs of committed records, or the follower would truncate those records.
-EpochEntry epoch_entry_for(const record::BatchView& batch, const LeaderEpochCache& epochs, int64_t high_watermark) {
-  const EpochEntry stated{batch.leader_epoch(), batch.base_offset()};
-  const auto& entries = epochs.entries();
-  if (entries.empty() || entries.back().epoch <= stated.epoch) return stated;
-  const auto uncommitted = std::ranges::lower_bound(entries, high_watermark, {}, &EpochEntry::start_offset);
-  return uncommitted == entries.begin() || std::prev(uncommitted)->epoch < stated.epoch ? stated : *std::prev(uncommitted);
-}
-
-}  // namespace
-
 Log::Log(io::FileSystem& files, std::string directory, const LogConfig& config) : files_(files), directory_(std::move(directory)), config_(config) {
   was_compacted_ = config.cleanup_compact;
 }
@@ -113,8 +100,6 @@ Result<AppendResult> Log::append_as_leader(std::span<uint8_t> bytes, int32_t lea
   }
   if (batches_.empty() || !scanner.remaining().empty())
     return fail(ErrorCode::INVALID_RECORD, "{} bytes to append hold {} batches and {} bytes that are none", bytes.size(), batches_.size(), scanner.remaining().size());
-  // A later epoch than the leader's own is a damaged one.
-  if (const auto latest = leader_epochs_.latest(); latest && latest->epoch > leader_epoch && leader_epoch >= 0) TRY_VOID(assign_epoch(leader_epoch, log_end_offset_));
   return append_batches(bytes, now);
 }
 
@@ -165,8 +150,7 @@ Result<AppendResult> Log::append_batches(BytesView bytes, WallTime now) {
       if (batch.leader_epoch() < 0) continue;
       const auto latest = leader_epochs_.latest();
       if (!epochs_before && (!latest || latest->epoch != batch.leader_epoch())) epochs_before = leader_epochs_;
-      const EpochEntry entry = epoch_entry_for(batch, leader_epochs_, config_.is_partition ? high_watermark_ : 0);
-      TRY_VOID(assign_epoch(entry.epoch, entry.start_offset));
+      TRY_VOID(assign_epoch(batch.leader_epoch(), place.base_offset));
     }
     return active().append(bytes, batches_, config_.index_interval_bytes);
   }();
