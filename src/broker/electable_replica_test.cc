@@ -90,24 +90,6 @@ TEST(ElectableReplica, no_replica_truncates_for_a_damaged_leader_epoch_in_the_la
   }
 }
 
-TEST(ElectableReplica, does_not_copy_a_lowered_leader_epoch) {
-  CompactedTopic cluster;
-  cluster.put("k", 0);
-  cluster.elect("t", 1, {1, 2, 3});
-  cluster.run_for(milliseconds(600));
-  cluster.put("a", 0);
-  cluster.stop_broker_3_into_the_elr();
-  cluster.put("b", 0, 1);
-  log::flip_bits(cluster.disk(1), "/data/t-0/" + log::segment_file_name(0, log::log_suffix),
-                 2 * cluster.batch_bytes + 15, 1);
-  cluster.restart(3, [] {});
-  cluster.reconnect(3);
-  for (int step = 0; step < 100; ++step) {
-    cluster.pass(milliseconds(20));
-    ASSERT_EQ(cluster.values(3, "t"), (std::vector<std::string>{"k", "a"}));
-  }
-}
-
 // Broker 3 cannot see where the second epoch began, so a comparison would get a diverging epoch from the leader.
 TEST(ElectableReplica, does_not_truncate_an_intact_copy_of_a_compacted_log) {
   CompactedTopic cluster;

@@ -4,7 +4,6 @@
 #include "replica/fetcher/early_appends.h"
 
 #include "log/confirmed_batches.h"
-#include "replica/fetcher/truncation.h"
 #include "replica/manager/partitions.h"
 
 namespace castellan::replication {
@@ -42,7 +41,6 @@ EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& par
       const auto partition = access.lock(found);
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
       log::Log& log = *partition->log();
-      if (has_falling_epoch(log.leader_epochs(), log.log_end_offset(), data.records.view)) continue;
       partition->matches_leader_in_epoch = partition->leader_epoch();
       const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view),
                                                    access.context().clock.wall(), partition->leader_epoch() + 1);

@@ -32,10 +32,6 @@ bool is_stale_metadata(ErrorCode error) {
          error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION || error == ErrorCode::INCONSISTENT_TOPIC_ID;
 }
 
-bool is_electable(const Partition& partition, NodeId self) {
-  return image::contains(partition.metadata().isr(), self) || image::contains(partition.metadata().elr(), self);
-}
-
 // Where the leader's log starts in the middle of a batch (DeleteRecords), the whole batch comes. A log that has no
 // records from that start on has to start with the batch.
 Result<void> make_room_for_first_batch(log::Log& log, BytesView records, int64_t leader_log_start) {
@@ -124,10 +120,6 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     const int64_t end = log.log_end_offset();
     TRY_VOID(make_room_for_first_batch(log, data.records.view, data.log_start_offset));
     if (log.log_end_offset() < end) partitions_.after_truncation(partition);
-    if (has_falling_epoch(log.leader_epochs(), log.log_end_offset(), data.records.view) &&
-        is_electable(partition, context_.node_id))
-      return fail(ErrorCode::CORRUPT_MESSAGE, "a batch from offset {} on has a lower leader epoch than the one before",
-                  end);
     // A leader that was told of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
     TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view), context_.now().wall,
@@ -232,7 +224,9 @@ void Fetcher::begin_at_leaders_start(const TopicIdPartition& id) {
         log::Log& log = *there.log();
         // No leader has had that epoch yet: a batch's epoch lies outside its checksum, and was damaged.
         const auto last = log.leader_epochs().latest();
-        if (last && last->epoch > there.leader_epoch() && !is_electable(there, context_.node_id)) {
+        const bool counted_on = image::contains(there.metadata().isr(), context_.node_id) ||
+                                image::contains(there.metadata().elr(), context_.node_id);
+        if (last && last->epoch > there.leader_epoch() && !counted_on) {
           spdlog::warn("{}: offset {} has the impossible leader epoch {}; it is fetched again from there", there.name(),
                        last->start_offset, last->epoch);
           if (auto done = partitions_.truncate(there, last->start_offset); !done)

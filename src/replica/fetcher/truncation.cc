@@ -7,8 +7,6 @@
 
 #include "common/base/planted_fault.h"
 
-#include "protocol/record/batch.h"
-
 namespace castellan::replication {
 
 int64_t truncation_offset(const log::LeaderEpochCache& own, int64_t log_end, log::EpochEndOffset leader) {
@@ -20,20 +18,6 @@ int64_t truncation_offset(const log::LeaderEpochCache& own, int64_t log_end, log
   if (mine.epoch != leader.epoch) return std::min(mine.end_offset, log_end);
   if (planted(Fault::replica_own_epoch_ignored)) return std::min(leader.end_offset, log_end);
   return std::min({mine.end_offset, leader.end_offset, log_end});
-}
-
-bool has_falling_epoch(const log::LeaderEpochCache& own, int64_t log_end, BytesView fetched) {
-  int32_t epoch = own.epoch_for_offset(log_end - 1).value_or(record::no_leader_epoch);
-  while (fetched.size() >= record::batch_header_size) {
-    const record::BatchView batch(fetched);
-    // The append deals with malformed bytes. Old messages have no epoch.
-    if (batch.magic() != record::current_magic) break;
-    if (batch.size() < record::batch_header_size || batch.size() > fetched.size()) break;
-    if (batch.leader_epoch() >= 0 && batch.leader_epoch() < epoch) return true;
-    epoch = std::max(epoch, batch.leader_epoch());
-    fetched = fetched.subspan(batch.size());
-  }
-  return false;
 }
 
 }  // namespace castellan::replication

@@ -14,8 +14,4 @@ namespace castellan::replication {
 // the response to the next fetch says whether the logs agree now.
 int64_t truncation_offset(const log::LeaderEpochCache& own, int64_t log_end, log::EpochEndOffset leader);
 
-// Whether a fetched batch has a lower epoch than the record before it. No checksum covers an epoch, so one of the two
-// is damaged. The append would drop the later epochs, and the next fetch could then truncate committed records.
-bool has_falling_epoch(const log::LeaderEpochCache& own, int64_t log_end, BytesView fetched);
-
 }  // namespace castellan::replication

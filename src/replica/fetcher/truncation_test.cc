@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "common/base/byte_rate.h"
-#include "protocol/record/builder.h"
 
 namespace castellan::replication {
 namespace truncation_test {
@@ -26,22 +25,6 @@ TEST(Truncation, cuts_where_the_common_epoch_ends_first) {
 
 TEST(Truncation, goes_back_below_an_epoch_that_is_not_known_here_and_lets_the_next_fetch_look_again) {
   EXPECT_EQ(truncation_offset(epochs({{1, 0}, {3, 10}}), 20, {2, 25}), 10);
-}
-
-TEST(Truncation, fetched_epochs_may_not_fall_below_that_of_the_last_record) {
-  const auto falls = [](std::initializer_list<int32_t> fetched) {
-    Bytes bytes;
-    for (const int32_t epoch : fetched) {
-      record::BatchBuilder builder({.leader_epoch = epoch});
-      builder.append(0, std::nullopt, as_bytes("v"));
-      const Bytes batch = builder.finish();
-      bytes.insert(bytes.end(), batch.begin(), batch.end());
-    }
-    return has_falling_epoch(epochs({{3, 0}, {9, 10}}), 10, bytes);  // epoch 9 has no records
-  };
-  EXPECT_FALSE(falls({3, 3, -1, 4}));
-  EXPECT_TRUE(falls({2}));
-  EXPECT_TRUE(falls({3, 7, -1, 3}));
 }
 
 TEST(Truncation, takes_the_leaders_word_where_this_log_has_no_epochs) {
