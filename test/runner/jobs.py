@@ -119,8 +119,12 @@ def run_all(jobs: Iterable[Job], at_once: int) -> Tally:
     """Up to at_once of them together; the idle ones beside them. A job begins while the iterable waits for the next."""
     total = Tally()
     with ThreadPoolExecutor(max(at_once, 1)) as pool, ThreadPoolExecutor(1) as idle:
-        for ended in [(idle if job.idle else pool).submit(run, job) for job in jobs]:
-            total.add(ended.result())
+        try:
+            for ended in [(idle if job.idle else pool).submit(run, job) for job in jobs]:
+                total.add(ended.result())
+        finally:  # after SIGTERM, the jobs that wait must not begin
+            for executor in (pool, idle):
+                executor.shutdown(wait=False, cancel_futures=True)
     return total
 
 

@@ -44,6 +44,8 @@ class Result(unittest.TestResult):
         self.tally.skip(test.id(), reason)
 
     def wrong(self, test, err) -> None:
+        if err[0] is SystemExit:  # SIGTERM; unittest would go on with the next test
+            self.stop()
         why = self._exc_info_to_string(err, test)  # type: ignore[attr-defined]
         self.tally.fail(test.id(), "\n" + why, node.last_errors())
 
