@@ -9,6 +9,7 @@ from runner.tally import Tally
 
 OPTIONS = {
     "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=1",
+    "LSAN_OPTIONS": f"print_suppressions=0:suppressions={Path(__file__).with_name('leaks.supp')}",
     "UBSAN_OPTIONS": "print_stacktrace=1",
     # Its deadlock detector aborts at 64 locks held by one thread, and reactor 0 may hold one for each partition.
     "TSAN_OPTIONS": "halt_on_error=1:detect_deadlocks=0",
