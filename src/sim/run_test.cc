@@ -107,6 +107,7 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            23022024,  // segments that retention had deleted without file descriptors counted as lost
            23039751,  // a diverged follower was stuck where the leader's log started inside a batch
            23091197,  // a flipped bit in a length made a batch inside a record pass for the log's next one
+           23128432,  // each write that a full disk refused ended the backoff of a failed removal
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

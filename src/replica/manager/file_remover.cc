@@ -41,7 +41,11 @@ void FileRemover::remove(const std::string& directory, std::vector<std::string> 
       else spdlog::warn("{}; it is removed at the next start", removed.error().message);
     }
     if (left.empty()) return;
-    loop.post([this, directory, left] { remove_later(directory, left, removal_backoff); });
+    // Not through remove_later: each write that a full disk refuses would end the backoff.
+    loop.post([this, directory, left] {
+      context_.deadlines.add(context_.now().monotonic + removal_backoff,
+                             [this, directory, left] { remove(directory, left); });
+    });
   });
 }
 

@@ -298,9 +298,12 @@ void BrokerProcess::before_file_operation(FileOperation operation, FileKind kind
   if (!running_thread_) return loop_->hold_until(now + time);
   // The files of a log directory are written under a mutex, which this thread would wait for in vain.
   const bool may_hold_lock = kind == FileKind::log_directory || kind == FileKind::log_directory_file;
+  // A task runs at one instant, so hundreds of its syncs could be slow although the disk would have recovered
+  // meanwhile.
+  constexpr std::chrono::seconds slow_task_max{20};
   Thread* thread = std::exchange(running_thread_, nullptr);
   if (!may_hold_lock && environment_.interleave(time)) environment_.coverage.count(Feature::interleaved_steps);
-  else if (slow) thread->delay += time;
+  else if (slow) thread->delay = std::min<Duration>(thread->delay + time, slow_task_max);
   stalled_until_ = std::max(stalled_until_, now + thread->delay);
   running_thread_ = thread;
 }
