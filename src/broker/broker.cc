@@ -342,7 +342,9 @@ void Broker::begin_shutdown(std::function<void()> done) {
         const auto close = [this, done] {
           context_.workers.run([this, done] {
             context_.loop.post([this, done] {
-              partitions_->close(context_.broker_epoch);
+              // A broker that stops before it has registered is as eligible as it was at its start.
+              const int64_t epoch = context_.broker_epoch;
+              partitions_->close(epoch >= 0 ? epoch : partitions_->directories().previous_broker_epoch());
               done();
             });
           });

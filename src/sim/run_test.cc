@@ -108,6 +108,8 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            23039751,  // a diverged follower was stuck where the leader's log started inside a batch
            23091197,  // a flipped bit in a length made a batch inside a record pass for the log's next one
            23128432,  // each write that a full disk refused ended the backoff of a failed removal
+           23135230,  // a broker that stopped before it had registered lost its place in the ELR
+           23137510,  // a coordinator never loaded again after a compaction had replaced the damaged segment
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }

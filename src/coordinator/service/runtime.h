@@ -72,6 +72,7 @@ class Runtime {
     int32_t leader_epoch = -1;
     int64_t next_offset = 0;
     bool all_read = false;
+    int64_t suspected_offset = -1;  // where a read has failed, and the log is being checked
   };
 
   void tell(runtime::Event event);

@@ -101,6 +101,16 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
       context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
       return;
     }
+    if (!slice && damage.empty()) {
+      // The check either confirms the damage, or finds that a compaction has just replaced that segment.
+      // Each suspicion starts it again, so there is one per offset.
+      if (std::exchange(load.suspected_offset, load.next_offset) != load.next_offset) {
+        spdlog::warn("{} is checked before its load continues: {}", partition->name(), slice.error().message);
+        partitions_.suspect_damage(*partition);
+      }
+      context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
+      return;
+    }
     spdlog::error(
         "what {} holds is not served: {}. Another replica takes over if one is in sync and intact; without "
         "one, see `castellan salvage`",
