@@ -342,7 +342,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
         const auto close = [this, done] {
           context_.workers.run([this, done] {
             context_.loop.post([this, done] {
-              // A broker that stops before it has registered is as eligible as it was at its start.
+              // If the controller still has the previous registration, this stop must not cost the place in the ELR.
               const int64_t epoch = context_.broker_epoch;
               partitions_->close(epoch >= 0 ? epoch : partitions_->directories().previous_broker_epoch());
               done();

@@ -101,7 +101,7 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
       context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
       return;
     }
-    if (!slice && damage.empty()) {
+    if (!slice && slice.error().code == ErrorCode::CORRUPT_MESSAGE && damage.empty()) {
       // The check either confirms the damage, or finds that a compaction has just replaced that segment.
       // Each suspicion starts it again, so there is one per offset.
       if (std::exchange(load.suspected_offset, load.next_offset) != load.next_offset) {
