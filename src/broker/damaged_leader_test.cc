@@ -42,9 +42,6 @@ struct LaggingFollower : TestCluster {
       EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, 1), 9)), ErrorCode::NONE);
     }
   }
-  void run_for(milliseconds time) {
-    for (; time > milliseconds(0); time -= milliseconds(200)) pass(milliseconds(200));
-  }
   void flip(int64_t offset, size_t byte_of_batch, uint8_t bit, int32_t broker = 1) {
     const std::string path = "/data/t-0/" + log::segment_file_name(offset / 8 * 8, log::log_suffix);
     log::flip_bits(disk(broker), path, offset % 8 * batch_bytes + byte_of_batch, bit);

@@ -25,9 +25,6 @@ struct CompactedTopic : TestCluster {
                   {"segment.ms", "1000"},
                   {"min.insync.replicas", "2"}});
   }
-  void run_for(milliseconds time) {
-    for (; time > milliseconds(0); time -= milliseconds(200)) pass(milliseconds(200));
-  }
   void put(std::string_view key, int64_t time, int16_t acks = -1) {
     record::BatchBuilder builder({});
     builder.append(1'700'000'000'000 + time, as_bytes(key), as_bytes(key));

@@ -178,6 +178,11 @@ void TestCluster::release_metadata(int32_t broker) {
 // Fetches that wait for records never end, so the loop is run until nothing is posted.
 void TestCluster::settle() { loop_.run(); }
 
+void TestCluster::run_for(std::chrono::milliseconds time) {
+  constexpr std::chrono::milliseconds step{200};
+  for (; time.count() > 0; time -= step) pass(step);
+}
+
 void TestCluster::pass(std::chrono::milliseconds time) {
   clock_.advance(time);
   for (auto& [id, node] : nodes_) node->broker->tick();

@@ -39,6 +39,8 @@ class TestCluster {
   void cut_off(int32_t broker) { away_.insert(broker); }
   void reconnect(int32_t broker) { away_.erase(broker); }
   void pass(std::chrono::milliseconds time);
+  // In steps of 200 ms.
+  void run_for(std::chrono::milliseconds time);
   // No timer runs, as in a process that is paused.
   void advance_clock(std::chrono::milliseconds time) { clock_.advance(time); }
   // New images do not reach that broker until they are released.

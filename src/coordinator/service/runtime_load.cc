@@ -95,11 +95,13 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
   if (taken && load.next_offset >= end && lost != damage.end())
     taken = fail(ErrorCode::CORRUPT_MESSAGE, "{}", lost->text());
   if (!taken) {
+    const auto retry = [&] {
+      context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
+    };
     if (!slice && slice.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
       // The disk's error either ends this leadership, or is a lack of descriptors that passes.
       partitions_.on_storage_error(*partition, slice.error());
-      context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
-      return;
+      return retry();
     }
     if (!slice && slice.error().code == ErrorCode::CORRUPT_MESSAGE && damage.empty()) {
       // The check either confirms the damage, or finds that a compaction has just replaced that segment.
@@ -108,8 +110,7 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
         spdlog::warn("{} is checked before its load continues: {}", partition->name(), slice.error().message);
         partitions_.suspect_damage(*partition);
       }
-      context_.deadlines.add(context_.now().monotonic + load_retry_backoff, [this, index] { load_slice(index); });
-      return;
+      return retry();
     }
     spdlog::error(
         "what {} holds is not served: {}. Another replica takes over if one is in sync and intact; without "
