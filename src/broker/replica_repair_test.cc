@@ -38,9 +38,6 @@ struct Replicas : TestCluster {
   void flip_at(int32_t broker, size_t batch, size_t byte_of_batch) {
     log::flip_bits(disk(broker), first_segment, batch * batch_of({"00"}).size() + byte_of_batch, 1);
   }
-  void run_for(milliseconds time) {
-    for (; time > milliseconds(0); time -= milliseconds(50)) pass(milliseconds(50));
-  }
   std::set<int32_t> in_sync() const {
     const Brokers members = isr("t");
     return {members.begin(), members.end()};
