@@ -10,6 +10,7 @@ Everything lies in one temporary folder, which goes with the node unless KEEP is
 REACTORS=4 gives each Castellan node four reactors, between which connections and fetchers move at random.
 """
 import atexit
+import ctypes
 import os
 import shutil
 import signal
@@ -277,6 +278,8 @@ class Node:
         return found
 
     def cpu_seconds(self):
-        """User and system time of the process so far."""
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """User and system time of the process so far, from its CPU clock: the 10 ms ticks of /proc are too coarse for a short benchmark."""
+        clock = ctypes.c_int()
+        if error := ctypes.CDLL(None).clock_getcpuclockid(self.process.pid, ctypes.byref(clock)):
+            raise OSError(error, os.strerror(error))
+        return time.clock_gettime(clock.value)
