@@ -120,14 +120,46 @@ TEST(DamagedFollower, does_so_too_when_that_batch_is_not_committed) {
   EXPECT_TRUE(cluster.values(3, "t") == cluster.sent);
 }
 
-// Time stands still while requests follow one another, so without a backoff this never ends.
-TEST(DamagedLeader, a_follower_backs_off_from_a_damaged_leader_epoch_and_stays_out_of_the_isr) {
-  for (const auto& [offset, byte] : {std::pair(5, 12), {15, 15}}) {
-    LaggingFollower cluster(10);
-    cluster.flip(offset, byte, 1);
-    cluster.reconnect(3);
-    cluster.run_for(milliseconds(3000));
-    EXPECT_EQ(cluster.isr("t").size(), 2U);
+// Broker 1 has led in three epochs, with three batches each. Broker 3 has the first four batches.
+struct ThreeEpochs : TestCluster {
+  ThreeEpochs() : TestCluster(3) {
+    create_topic("t", {1, 2, 3});
+    for (int i = 0; i < 9; ++i) {
+      if (i == 3) change_epoch({1, 2, 3});
+      if (i == 4) cut_off(3);
+      if (i == 6) change_epoch({1, 2});
+      sent.push_back(std::to_string(i));
+      const Bytes batch = batch_of({sent.back()});
+      EXPECT_EQ(error_of(call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, 1), 9)), ErrorCode::NONE);
+      run_for(milliseconds(600));
+    }
+  }
+  void change_epoch(const std::vector<int32_t>& in_sync) {
+    for (const int32_t leader : {2, 1}) {
+      elect("t", leader, in_sync);
+      run_for(milliseconds(600));
+    }
+  }
+  Bytes segment(int32_t broker) { return disk(broker).read_file(path).value(); }
+
+  const std::string path = "/data/t-0/" + log::segment_file_name(0, log::log_suffix);
+  std::vector<std::string> sent;
+};
+
+TEST(DamagedLeader, a_follower_gets_the_right_leader_epoch_of_a_damaged_batch) {
+  for (size_t offset = 4; offset < 9; ++offset) {
+    for (const auto& [byte, bits] : {std::pair(12, 128), {12, 1}, {15, 1}, {15, 2}, {15, 4}, {15, 6}}) {
+      SCOPED_TRACE(fmt::format("offset {}, byte {}, bits {}", offset, byte, bits));
+      ThreeEpochs cluster;
+      const Bytes intact = cluster.segment(1);
+      log::flip_bits(cluster.disk(1), cluster.path, offset * intact.size() / 9 + byte, bits);
+      cluster.reconnect(3);
+      cluster.run_for(milliseconds(3000));
+      EXPECT_EQ(cluster.isr("t").size(), 3U);
+      EXPECT_TRUE(cluster.segment(3) == intact);
+      const auto& epochs = cluster.partition(3, "t").log()->leader_epochs();
+      EXPECT_EQ(epochs.entries(), cluster.partition(1, "t").log()->leader_epochs().entries());
+    }
   }
 }
 

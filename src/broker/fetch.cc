@@ -155,6 +155,10 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   }
   if (read && from_follower) {
     if (auto checked = log.check_first_batch(*read); !checked) read = unexpected(std::move(checked).error());
+    else if (read->corrected_epoch) {
+      processor.context().lines.warn(fmt::format("{}: the batch at offset {} has a damaged leader epoch. It is copied with epoch {}", partition.name(),
+                                                 read->first_offset, *read->corrected_epoch));
+    }
   }
   if (read && copies) {
     auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read);

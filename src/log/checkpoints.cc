@@ -46,7 +46,7 @@ Result<std::vector<std::vector<std::string_view>>> parse_lines(std::string_view 
 }  // namespace checkpoint_internal
 
 Result<OffsetsByPartition> read_checkpoint(const io::FileSystem& files, const std::string& path) {
-  const auto bytes = files.read_file(path);
+  const auto bytes = files.read_checked_file(path);
   if (!bytes) {
     if (io::is_not_found(bytes.error())) return OffsetsByPartition{};
     return unexpected(bytes.error());
@@ -66,7 +66,7 @@ Result<OffsetsByPartition> read_checkpoint(const io::FileSystem& files, const st
 Result<void> write_checkpoint(io::FileSystem& files, const std::string& path, const OffsetsByPartition& offsets) {
   std::string text = fmt::format("0\n{}\n", offsets.size());
   for (const auto& [partition, offset] : offsets) text += fmt::format("{} {} {}\n", partition.topic, partition.partition, offset);
-  return files.replace_file(path, as_bytes(text));
+  return files.replace_checked_file(path, as_bytes(text));
 }
 
 Result<void> CheckpointOrder::write(uint64_t number, io::FileSystem& files, const std::string& path, const OffsetsByPartition& offsets) {

@@ -30,4 +30,18 @@ inline BytesView confirmed_batches(BytesView records) {
   return last_follows_gap ? records.first(last_position) : records;
 }
 
+// What a follower appends. No checksum covers a leader epoch either, and the leader checks only that of the first
+// batch. So a batch with another epoch is left to come first in the next fetch.
+inline BytesView confirmed_batches_of_one_epoch(BytesView records) {
+  const BytesView confirmed = confirmed_batches(records);
+  for (size_t position = 0; confirmed.size() - position >= record::batch_header_size;) {
+    const record::BatchView batch(confirmed.subspan(position));
+    if (batch.size() < record::batch_header_size || batch.size() > confirmed.size() - position) break;
+    if (batch.magic() != record::current_magic) break;
+    if (batch.leader_epoch() != record::BatchView(confirmed).leader_epoch()) return confirmed.first(position);
+    position += batch.size();
+  }
+  return confirmed;
+}
+
 }  // namespace castellan::log

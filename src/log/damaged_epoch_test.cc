@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// No checksum covers a batch's leader epoch or the leader epoch checkpoint. One damaged value must not change the
-// epochs of committed records.
+// A batch's checksum does not cover its leader epoch. One damaged value, in a batch or in the leader epoch checkpoint,
+// must not change the epochs of committed records.
 
 #include <gtest/gtest.h>
 
@@ -71,6 +71,54 @@ TEST_F(DamagedEpoch, two_batches_overrule_the_checkpoint_also_from_two_segments)
   damaged.assign(7, 0);
   ASSERT_TRUE(damaged.write(bench_.files, bench_.path(std::string(leader_epochs_name)), true));
   EXPECT_EQ(bench_.open()->leader_epochs().epoch_for_offset(1), 6);
+}
+
+TEST_F(DamagedEpoch, any_flipped_bit_in_the_checkpoint_is_noticed) {
+  for (const int32_t epoch : {0, 0, 0, 2, 2, 6}) copy(epoch);
+  stop();
+  const std::string path = bench_.path(std::string(leader_epochs_name));
+  for (size_t bit = 0; bit < 8 * bench_.files.read_file(path)->size(); ++bit) {
+    flip_bits(bench_.files, path, bit / 8, 1 << bit % 8);
+    log_ = bench_.open();
+    ASSERT_EQ(log_->leader_epochs().entries(), (Entries{{0, 0}, {2, 3}, {6, 5}})) << bit;
+    stop();
+  }
+}
+
+TEST_F(DamagedEpoch, the_next_batch_overrules_a_damaged_one_after_a_crash) {
+  for (const int32_t epoch : {0, 2, 6, 6, 6}) copy(epoch);
+  stop();
+  bench_.options.clean_shutdown = false;
+  bench_.options.recovery_point = 0;
+  for (size_t batch = 0; batch < 4; ++batch) {
+    for (const uint8_t bit : {1, 2, 4, 64}) {
+      flip_epoch_of(batch, bit);
+      EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {2, 1}, {6, 2}})) << batch << int{bit};
+      flip_epoch_of(batch, bit);
+    }
+  }
+}
+
+TEST_F(DamagedEpoch, the_last_batch_does_not_overrule_a_synced_checkpoint_after_a_crash) {
+  for (const int32_t epoch : {0, 6}) copy(epoch);
+  stop();
+  bench_.options.clean_shutdown = false;
+  for (const uint8_t bit : {1, 2}) {
+    flip_epoch_of(1, bit);
+    EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {6, 1}})) << int{bit};
+    flip_epoch_of(1, bit);
+  }
+}
+
+TEST_F(DamagedEpoch, a_lowered_epoch_removes_no_earlier_ones_when_the_checkpoint_is_outdated) {
+  for (const int32_t epoch : {0, 4, 4, 5, 5}) copy(epoch);
+  stop();
+  bench_.options = {.now = WallTime{1000}};
+  LeaderEpochCache outdated;
+  outdated.assign(0, 0);
+  ASSERT_TRUE(outdated.write(bench_.files, bench_.path(std::string(leader_epochs_name)), true));
+  flip_epoch_of(3, 4);
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {4, 1}, {5, 4}}));
 }
 
 }  // namespace damaged_epoch_test

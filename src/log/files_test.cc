@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "system/io/memory/memory_file_system.h"
+#include "log/damage_testing.h"
 #include "log/directory.h"
 #include "log/metadata_snapshot.h"
 #include "log/partition_metadata.h"
@@ -223,6 +224,14 @@ TEST_F(FilesTest, a_new_partition_finds_nothing_in_the_checkpoints_of_an_earlier
   EXPECT_EQ(options.log_start_offset, 0);
   EXPECT_EQ(options.recovery_point, 0);
   EXPECT_EQ((*LogDirectory::open(files_, "/d"))->open_options({"u", 0}, now).log_start_offset, 7);
+}
+
+TEST_F(FilesTest, a_flipped_bit_does_not_raise_the_log_start_offset) {
+  ASSERT_TRUE(files_.make_directories("/d"));
+  const std::string path = io::join("/d", log_start_name);
+  ASSERT_TRUE(write_checkpoint(files_, path, {{{"t", 0}, 1200}}));
+  flip_bits(files_, path, std::string_view("0\n1\nt 0 ").size(), 8);
+  EXPECT_EQ((*LogDirectory::open(files_, "/d"))->open_options({"t", 0}, now).log_start_offset, 0);
 }
 
 TEST_F(FilesTest, a_purge_on_another_thread_does_not_count_for_what_was_forgotten_since) {

@@ -63,12 +63,12 @@ bool LeaderEpochCache::truncate_from_start(int64_t start_offset) {
 Result<void> LeaderEpochCache::write(io::FileSystem& files, const std::string& path, bool sync) const {
   std::string text = fmt::format("0\n{}\n", entries_.size());
   for (const EpochEntry& entry : entries_) text += fmt::format("{} {}\n", entry.epoch, entry.start_offset);
-  return files.replace_file(path, as_bytes(text), ".tmp", sync);
+  return files.replace_checked_file(path, as_bytes(text), sync);
 }
 
 Result<LeaderEpochCache> LeaderEpochCache::read(const io::FileSystem& files, const std::string& path) {
   LeaderEpochCache cache;
-  const auto bytes = files.read_file(path);
+  const auto bytes = files.read_checked_file(path);
   if (!bytes) {
     if (io::is_not_found(bytes.error())) return cache;
     return unexpected(bytes.error());

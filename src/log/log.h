@@ -93,6 +93,10 @@ struct FetchData {
   // The first batch did not fit into max_bytes and min_one_batch was not asked for: length is 0 then.
   bool first_batch_too_large = false;
 
+  // Set by Log::check_first_batch if the first batch has another leader epoch than the log's cache. The data then is that batch
+  // alone, and load() returns it with this epoch.
+  std::optional<int32_t> corrected_epoch;
+
   Result<Bytes> load() const;
   // For a reader that acts on the records: bytes can go bad after the log has checked them. Returns the whole batches before the
   // first damaged one. CORRUPT_MESSAGE if there are none, or if offsets are out of order.
@@ -154,10 +158,10 @@ class Log {
   // offset >= limit. With min_one_batch the first batch comes whole, however large. One segment at a time.
   Result<FetchData> read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch);
   // For a reader that copies or replays: no checksum covers the base offset and the length of the first batch, and no earlier batch in
-  // `data` confirms them. CORRUPT_MESSAGE, and known damage, if they are no longer what the log remembers.
-  Result<void> check_first_batch(const FetchData& data);
+  // `data` confirms them. CORRUPT_MESSAGE, and known damage, if they are no longer what the log remembers. A wrong leader epoch is corrected.
+  Result<void> check_first_batch(FetchData& data);
   // What such a reader may use of `data`: batches with a correct checksum and a confirmed offset (log/confirmed_batches.h).
-  Result<Bytes> load_confirmed(const FetchData& data);
+  Result<Bytes> load_confirmed(FetchData data);
   // Whether `end` lies in a later segment than `offset`: then a read there gives what is left of that segment, and no append adds to it.
   bool is_in_earlier_segment(int64_t offset, int64_t end);
   // Aborted transactions that overlap [offset, what `data` holds), for read_committed. CORRUPT_MESSAGE when damage may hide a commit marker.

@@ -18,6 +18,7 @@ Result<Bytes> FetchData::load() const {
   if (length == 0) return bytes;
   TRY(const size_t got, file->read_at(position, bytes));
   bytes.resize(got);
+  if (corrected_epoch && got >= record::batch_header_size) record::set_leader_epoch(bytes, *corrected_epoch);
   return bytes;
 }
 
@@ -145,14 +146,23 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
   return data;
 }
 
-Result<void> Log::check_first_batch(const FetchData& data) {
+Result<void> Log::check_first_batch(FetchData& data) {
   if (data.length < record::batch_header_size) return {};
   std::array<uint8_t, record::batch_header_size> header{};
   TRY_VOID(data.file->read_at(data.position, header));
   const record::BatchView batch(header);
   // The log may remember the damaged header of its last batch.
   const bool is_beyond_end = data.first_end_offset > data.segment_end_offset;
-  if (!is_beyond_end && batch.base_offset() == data.first_offset && batch.size() == data.first_size) return {};
+  if (!is_beyond_end && batch.base_offset() == data.first_offset && batch.size() == data.first_size) {
+    // Followers are told to truncate by the cache, so their copies must agree with it.
+    const auto epoch = leader_epochs_.epoch_for_offset(data.first_end_offset - 1);
+    const bool has_epoch = batch.magic() == record::current_magic && batch.leader_epoch() != record::no_leader_epoch;
+    if (has_epoch && epoch && *epoch != batch.leader_epoch()) {
+      data.corrected_epoch = epoch;
+      data.length = std::min(data.length, data.first_size);
+    }
+    return {};
+  }
   const auto segment = segments_.find(data.segment_base_offset);
   const uint64_t end = data.position + data.first_size;
   add_damage(segment, {.position = data.position,
@@ -164,7 +174,7 @@ Result<void> Log::check_first_batch(const FetchData& data) {
   return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", segment->second->path(), data.position);
 }
 
-Result<Bytes> Log::load_confirmed(const FetchData& data) {
+Result<Bytes> Log::load_confirmed(FetchData data) {
   TRY_VOID(check_first_batch(data));
   TRY(Bytes bytes, data.load_checked());
   bytes.resize(confirmed_batches(bytes).size());

@@ -4,7 +4,6 @@
 #include "log/recovery.h"
 
 #include "common/base/check.h"
-#include "common/base/planted_fault.h"
 #include "log/leftovers.h"
 #include "protocol/record/builder.h"
 
@@ -142,59 +141,6 @@ Result<void> Recovery::add_segment(int64_t base) {
   TRY(log_.segments_[base], Segment::open(log_.files_, log_.directory_, base, true, options_.now.milliseconds));
   log_.directory_dirty_ = true;
   return {};
-}
-
-// Step 3. Epochs that cannot be read are in the batches too.
-Result<void> Recovery::load_epochs() {
-  const std::string path = log_.path(leader_epochs_name);
-  auto cache = LeaderEpochCache::read(log_.files_, path);
-  if (!cache && cache.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(std::move(cache).error());
-  const bool has_records = log_.segments_.size() > 1 || log_.segments_.begin()->second->size() > 0;
-  if (cache && !(cache->entries().empty() && has_records)) {
-    log_.leader_epochs_ = std::move(*cache);
-    return {};
-  }
-  epochs_changed_ = true;
-  if (!cache) log_.notice(Notice::Level::warning, cache.error().message + "; the epochs are read from the log");
-  return read_epochs_from_batches();
-}
-
-Result<void> Recovery::read_epochs_from_batches() {
-  for (const auto& [base, segment] : log_.segments_) {
-    TRY(const auto file, segment->file());
-    SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
-    for (;;) {
-      TRY(const auto batch, scanner.next());
-      if (!batch) break;
-      note_epoch(*batch);
-    }
-    segment->let_go();
-  }
-  return {};
-}
-
-void Recovery::note_epoch(const record::BatchView& batch) {
-  drop_epochs_that_are_not_there(batch);
-  if (batch.leader_epoch() <= log_.leader_epochs_.epoch_for_offset(batch.base_offset()).value_or(-1)) return;
-  // The file begins at the log start, which may lie inside the first segment.
-  if (const auto& entries = log_.leader_epochs_.entries();
-      !entries.empty() && batch.base_offset() < entries.front().start_offset && batch.leader_epoch() <= entries.front().epoch)
-    return;
-  const auto latest = log_.leader_epochs_.latest();
-  if (planted(Fault::empty_epoch_kept) && latest && latest->start_offset == batch.base_offset()) return;
-  // The file is older than the batch. What it says from here on goes, and the batches that follow say it again.
-  epochs_changed_ |= log_.leader_epochs_.assign(batch.leader_epoch(), batch.base_offset());
-}
-
-// The file may know epochs that the log never got to disk: after a truncation and a power cut the old records can be back, where the file has the
-// epochs of those that were written over them.
-void Recovery::drop_epochs_that_are_not_there(const record::BatchView& batch) {
-  for (;;) {
-    const auto& entries = log_.leader_epochs_.entries();
-    const auto after = std::ranges::upper_bound(entries, batch.base_offset(), {}, &EpochEntry::start_offset);
-    if (batch.leader_epoch() < 0 || after == entries.begin() || std::prev(after)->epoch <= batch.leader_epoch()) return;
-    epochs_changed_ |= log_.leader_epochs_.truncate_from_end(std::prev(after)->start_offset);
-  }
 }
 
 // Step 5: start, high watermark, recovery point, and the epochs between start and end.

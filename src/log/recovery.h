@@ -33,21 +33,31 @@ class Recovery {
   Result<void> add_lost_segments(int64_t known_start);
   Result<void> check_transaction_index(int64_t base);
   Result<void> add_segment(int64_t base);
-  Result<void> load_epochs();
-  Result<void> read_epochs_from_batches();
-  void note_last_batch(const record::BatchView& batch, int64_t expected_offset);
-  void note_epoch(const record::BatchView& batch);
-  void drop_epochs_that_are_not_there(const record::BatchView& batch);
   Result<void> place_positions();
   Result<void> load_marked_boundaries();
   Result<void> go_on_at_known_end();
+
+  // --- recovery_epochs.cc. An EpochEntry stands for a batch's epoch and base offset.
+  // Of the scan of one segment.
+  struct ScannedEpochs {
+    std::optional<EpochEntry> pending;  // the last batch, which waits for the next one
+    std::optional<int32_t> confirmed;   // the last epoch that a batch had as expected
+  };
+  Result<void> load_epochs();
+  Result<void> read_epochs_from_batches();
+  void note_epoch(EpochEntry batch);
+  void drop_epochs_that_are_not_there(EpochEntry batch);
+  Result<void> restore_epochs_if_one_batch_differs(const LeaderEpochCache& stored);
+  // `next` is empty at the segment's end.
+  void note_scanned_epoch(ScannedEpochs& scanned, const std::optional<record::BatchView>& next);
+  void report_damaged_epoch(EpochEntry batch);
 
   // --- recovery_scan.cc
   static BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batch);
   Result<std::optional<OffsetIndex::Entry>> trusted_index_end(Segment& segment);
   Result<SegmentScanner> tail_scanner(const Segment& segment, const io::File& file, uint64_t position) const;
   Result<void> walk_tail();
-  Result<void> restore_epochs_if_one_batch_differs(const LeaderEpochCache& stored);
+  void note_last_batch(const record::BatchView& batch, int64_t expected_offset);
   Result<void> scan_unsynced();
   Result<void> check_cancelled() const;
   // Returns the offset behind the segment's last intact batch.

@@ -4,8 +4,6 @@
 // Where a log ends: by the tail of its last segment after a clean shutdown, by a scan of what was not synced after a
 // crash.
 
-#include <ranges>
-
 #include "common/base/planted_fault.h"
 #include "log/recovery.h"
 #include "protocol/record/old_format.h"
@@ -70,40 +68,12 @@ Result<void> Recovery::walk_tail() {
     if (!batch) break;
     if (batch->last_offset() <= indexed.offset) segment.count_indexed_batch(place_of(scanner, *batch));
     else TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
-    note_epoch(*batch);
+    note_epoch({batch->leader_epoch(), batch->base_offset()});
     if (scanner.position() == 0 || batch->last_offset() > indexed.offset) note_last_batch(*batch, next_offset);
     next_offset = batch->next_offset();
   }
   if (stored_epochs && epochs_changed_) TRY_VOID(restore_epochs_if_one_batch_differs(*stored_epochs));
   return settle(last, scanner.bad(), next_offset);
-}
-
-// No checksum covers a batch's epoch or the checkpoint, and a wrong epoch makes replicas truncate committed records.
-// A clean shutdown has synced the checkpoint, so it takes two batches to overrule it.
-Result<void> Recovery::restore_epochs_if_one_batch_differs(const LeaderEpochCache& stored) {
-  std::optional<EpochEntry> differing;
-  // The last segment may have only one batch.
-  for (const auto& [base, segment] : log_.segments_ | std::views::reverse | std::views::take(2)) {
-    TRY(const auto file, segment->file());
-    SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
-    for (;;) {
-      TRY(const auto batch, scanner.next());
-      if (!batch) break;
-      const int32_t epoch = batch->leader_epoch();
-      // The checkpoint begins at the log start offset, which may lie inside a batch.
-      if (epoch < 0 || stored.epoch_for_offset(batch->last_offset()).value_or(epoch) == epoch) continue;
-      if (differing) return {};
-      differing = {epoch, batch->base_offset()};
-    }
-  }
-  if (!differing) return {};
-  log_.notice(
-      Notice::Level::warning,
-      fmt::format("{}: the batch at offset {} has leader epoch {}, which {} contradicts. The checkpoint is kept",
-                  log_.directory_, differing->start_offset, differing->epoch, leader_epochs_name));
-  log_.leader_epochs_ = stored;
-  epochs_changed_ = false;
-  return {};
 }
 
 // No checksum covers a base offset, and no later batch exposes a raised one in the last batch. Compaction leaves the
@@ -188,10 +158,12 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
   std::vector<AbortedTransaction> aborted;
   int64_t next_offset = at->first;
   replayed_end_ = at->first;
+  ScannedEpochs epochs;
   while (true) {
     TRY_VOID(check_cancelled());
     TRY(const auto batch, scanner.next());
     TRY_VOID(replay_missing(segment, scanner, batch, &aborted));
+    note_scanned_epoch(epochs, batch);
     if (!batch) break;
     TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
     const int32_t epoch_before = std::exchange(scanned_epoch_, batch->leader_epoch());
@@ -199,7 +171,6 @@ Result<void> Recovery::scan(Log::SegmentMap::iterator at) {
         !file_confirms_epoch_start(*batch))
       note_unconfirmed({at->first, at->first});
     segment.verified().add(scanner.position(), scanner.end_position());
-    note_epoch(*batch);
     replay(*batch, &aborted);
     log_.was_compacted_ |= batch->base_offset() > next_offset && scanner.bad().empty();
     if (is_last) note_last_batch(*batch, next_offset);

@@ -42,7 +42,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& par
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
       log::Log& log = *partition->log();
       partition->matches_leader_in_epoch = partition->leader_epoch();
-      const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view),
+      const auto appended = log.append_as_follower(log::confirmed_batches_of_one_epoch(data.records.view),
                                                    access.context().clock.wall(), partition->leader_epoch() + 1);
       if (!appended) {
         // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.

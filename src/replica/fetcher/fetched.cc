@@ -90,7 +90,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
     if (diverges) force_response_if_unhealthy(partition);
-    // A damaged leader epoch in the leader's log makes the same batches diverge each time.
+    // A damaged leader epoch in the log of an Apache Kafka leader makes the same batches diverge each time.
     const int64_t end = partition.log()->log_end_offset();
     const bool diverges_again = diverges && std::exchange(followed.truncated_to, end) == end;
     followed.attempts = 0;
@@ -122,8 +122,8 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     if (log.log_end_offset() < end) partitions_.after_truncation(partition);
     // A leader that was told of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
-    TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view), context_.now().wall,
-                                                  partition.leader_epoch() + 1));
+    TRY(const auto result, log.append_as_follower(log::confirmed_batches_of_one_epoch(data.records.view),
+                                                  context_.now().wall, partition.leader_epoch() + 1));
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));

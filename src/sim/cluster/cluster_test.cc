@@ -121,10 +121,10 @@ TEST(SegmentWrites, a_follower_may_copy_a_batch_but_not_write_a_new_one) {
   };
   SegmentWrites writes;
   Report report;
-  writes.on_write(1, "/data1/t-0/0.log", batch_at(0), report);
-  writes.on_write(2, "/data2/t-0.id-future/0.log", batch_at(0), report);
+  writes.on_write(1, "/data1/t-0/0.log", batch_at(0), {}, report);
+  writes.on_write(2, "/data2/t-0.id-future/0.log", batch_at(0), {}, report);
   EXPECT_TRUE(report.clean());
-  writes.on_write(2, "/data2/t-0/0.log", batch_at(1), report);
+  writes.on_write(2, "/data2/t-0/0.log", batch_at(1), {}, report);
   EXPECT_FALSE(report.clean());
 }
 

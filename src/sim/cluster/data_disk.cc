@@ -27,7 +27,7 @@ class DataDisk::OpenFile final : public io::File {
   Result<void> write_at(uint64_t position, BytesView bytes) override {
     TRY_VOID(disk_.begin(FileOperation::write, target_));
     if (Environment& world = disk_.environment_; target_.kind == FileKind::segment)
-      world.segment_writes.on_write(disk_.broker_, path(), bytes, world.report);
+      world.segment_writes.on_write(disk_.broker_, path(), bytes, world.flipped_headers, world.report);
     auto& free_pages = target_.faults.free_pages;
     if (!free_pages) return file_->write_at(position, bytes);
     const uint64_t had = disk_.pages(*file_->size());
@@ -61,6 +61,10 @@ class DataDisk::OpenFile final : public io::File {
     if (!disk_.detached) file_->forget_cached(position);
   }
   Result<uint64_t> size() const override { return file_->size(); }
+  void store_checksum(uint32_t checksum) override {
+    if (!disk_.detached) file_->store_checksum(checksum);
+  }
+  std::optional<uint32_t> stored_checksum() const override { return file_->stored_checksum(); }
   const std::string& path() const override { return file_->path(); }
 
  private:

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The batches in whose base offset or length the storm has flipped a bit. No checksum tells the checkers of that
-// damage. A batch is known by its first bytes, so a copy on another replica counts as damaged too. One thread.
+// The batches in whose base offset, length or leader epoch the storm has flipped a bit. No checksum tells the checkers
+// of that damage. A batch is known by its first bytes, so a copy on another replica counts as damaged too. One thread.
 
 #pragma once
 
@@ -27,10 +27,18 @@ class FlippedHeaders {
     return found == originals_.end() ? std::nullopt : std::optional(found->second);
   }
 
+  // A batch with a flipped leader epoch stays readable, and is not repaired.
+  void add_epoch(BytesView header, int32_t original) { epochs_[key(header)] = original; }
+  int32_t original_epoch(const record::BatchView& batch) const {
+    const auto found = epochs_.empty() ? epochs_.end() : epochs_.find(key(batch.bytes()));
+    return found == epochs_.end() ? batch.leader_epoch() : found->second;
+  }
+
  private:
   static std::string key(BytesView header) { return std::string(as_text(header.first(record::batch_header_size))); }
 
   std::map<std::string, Original> originals_;
+  std::map<std::string, int32_t> epochs_;
 };
 
 }  // namespace castellan::sim::cluster

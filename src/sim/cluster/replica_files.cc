@@ -30,6 +30,7 @@ void walk_segments(io::FileSystem& files, const FlippedHeaders& flipped, const s
       const record::BatchView batch(rest.first(at.size));
       at.intact = has_header && !original && at.size >= record::batch_header_size && at.size == batch.size() &&
                   batch.magic() == record::current_magic && batch.crc_valid();
+      at.epoch = at.intact ? flipped.original_epoch(batch) : -1;
       visit(at, batch.bytes());
     }
   }
@@ -86,9 +87,9 @@ class ReplicaReader {
     next_offset_ = batch.next_offset();
     // Retention drops epochs before it deletes their segments, and a crash may come in between.
     const auto epoch = log_.leader_epochs().epoch_for_offset(batch.last_offset());
-    if (epoch != batch.leader_epoch() && (epoch || log_.leader_epochs().entries().empty()))
-      inconsistent("offset {} has leader epoch {}, and the leader epoch cache says {}", batch.last_offset(),
-                   batch.leader_epoch(), epoch.value_or(-1));
+    if (epoch != at.epoch && (epoch || log_.leader_epochs().entries().empty()))
+      inconsistent("offset {} has leader epoch {}, and the leader epoch cache says {}", batch.last_offset(), at.epoch,
+                   epoch.value_or(-1));
     record::RecordReader reader(batch);
     for (record::Record record; reader.next(record).value();) {
       if (record.offset < replica_.start_offset) continue;

@@ -34,14 +34,16 @@ bool SegmentWrites::follows_its_marker(Writer& writer, const record::BatchView& 
   return last.has_ended && !batch.is_control();
 }
 
-void SegmentWrites::on_write(int broker, const std::string& segment_path, BytesView bytes, Report& report) {
+void SegmentWrites::on_write(int broker, const std::string& segment_path, BytesView bytes,
+                             const FlippedHeaders& flipped, Report& report) {
   std::string partition(io::base_name(io::parent(segment_path)));
   partition.resize(std::min(partition.size(), partition.find('.')));  // the suffix of a future replica
   if (partition.starts_with("scratch")) return;                       // these names are used for several topics
   record::BatchScanner scanner(bytes);
   for (auto next = scanner.next(); next && *next; next = scanner.next()) {
     const record::BatchView& batch = **next;
-    if (batch.records_count() == 0) continue;  // any replica may fill a gap
+    if (batch.records_count() == 0) continue;                             // any replica may fill a gap
+    if (flipped.original_epoch(batch) != batch.leader_epoch()) continue;  // a move copies it as it is
     Writer& writer = writers_.try_emplace({partition, batch.leader_epoch()}, Writer{broker}).first->second;
     if (broker == writer.broker && partition.starts_with(store::transactions_topic)) count_transactions(batch);
     // The leader's last write may have failed.

@@ -11,12 +11,14 @@
 
 #include "protocol/record/batch.h"
 #include "sim/checkers/report.h"
+#include "sim/cluster/flipped_headers.h"
 
 namespace castellan::sim::cluster {
 
 class SegmentWrites {
  public:
-  void on_write(int broker, const std::string& segment_path, BytesView bytes, Report& report);
+  void on_write(int broker, const std::string& segment_path, BytesView bytes, const FlippedHeaders& flipped,
+                Report& report);
 
  private:
   struct Transaction {

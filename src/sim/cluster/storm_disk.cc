@@ -9,6 +9,17 @@
 
 namespace castellan::sim::cluster {
 
+namespace {
+
+// The two batches before it and the one after it are intact, in the same segment, and of the same epoch.
+bool is_inside_epoch(std::span<const BatchPosition> batches, size_t index) {
+  return index >= 2 && std::ranges::all_of(batches.subspan(index - 2, 4), [&](const BatchPosition& other) {
+           return other.intact && other.path == batches[index].path && other.epoch == batches[index].epoch;
+         });
+}
+
+}  // namespace
+
 bool Storm::has_risk() {
   if (!risk_) return false;
   BrokerMachine& victim = cluster_.broker(risk_->broker);
@@ -125,8 +136,8 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
 }
 
 // In a batch that all replicas have and that no other replica has damaged. A committed batch follows it: damage at the
-// end of a log cannot be told from a torn write. A wrong leader epoch cannot be told from a right one, and neither can
-// a wrong base offset between the gaps of a compacted log.
+// end of a log cannot be told from a torn write. A wrong base offset between the gaps of a compacted log cannot be told
+// from a right one, and after a crash neither can a wrong leader epoch next to the start of an epoch.
 void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int64_t committed_end) {
   io::MemoryFileSystem& files = victim.disk().memory();
   std::set<int64_t>& damaged = damaged_[partition];
@@ -136,10 +147,14 @@ void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int
       return batch.base_offset < 0 || batch.base_offset >= committed_end || damaged.contains(batch.base_offset);
     });
     if (batches.size() < 2) continue;
-    const BatchPosition& batch = batches[random_.below(batches.size() - 1)];
+    const size_t index = random_.below(batches.size() - 1);
+    const BatchPosition& batch = batches[index];
     uint64_t in_batch = record::header::magic + random_.below(batch.size - record::header::magic);
     const bool is_in_prefix = partition.topic == events_topic && in_batch % 4 == 0;
     if (is_in_prefix) in_batch = in_batch / 4 % record::batch_prefix_size;
+    const bool is_in_epoch =
+        partition.topic == events_topic && !is_in_prefix && in_batch % 2 == 1 && is_inside_epoch(batches, index);
+    if (is_in_epoch) in_batch = record::header::magic - 1 - (in_batch % 8 == 1 ? 3 : 0);  // mostly the lowest byte
     const uint64_t position = batch.position + in_batch;
     const auto file = files.open(batch.path, io::OpenMode::read_write).value();
     Bytes bytes(batch.size);
@@ -147,6 +162,10 @@ void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int
     bytes[in_batch] ^= static_cast<uint8_t>(1U << random_.below(8));
     CHECK(file->write_at(position, BytesView(bytes).subspan(in_batch, 1)) && file->sync());
     if (is_in_prefix) environment_.flipped_headers.add(bytes, {batch.base_offset, batch.size});
+    if (is_in_epoch) {
+      environment_.flipped_headers.add_epoch(bytes, batch.epoch);
+      for (const size_t witness : {index - 2, index - 1, index + 1}) damaged.insert(batches[witness].base_offset);
+    }
     damaged.insert(batch.base_offset);
     if (environment_.trace)
       environment_.trace("storm: broker {} has a flipped bit in offset {}, byte {} of {}", victim.id(),

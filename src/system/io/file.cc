@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "common/base/crc32c.h"
+
 namespace castellan::io {
 
 Error storage_error(std::string_view action, std::string_view path, int error_number) {
@@ -17,6 +19,21 @@ namespace {
 // The reason is the message's end; both implementations make their errors above.
 bool has_reason(const Error& error, int error_number) {
   return error.code == ErrorCode::KAFKA_STORAGE_ERROR && error.message.ends_with(": " + std::generic_category().message(error_number));
+}
+
+Result<std::shared_ptr<File>> open_to_read(const FileSystem& files, const std::string& path) {
+  // Opening to read changes nothing, whatever the signature says.
+  TRY(std::shared_ptr<File> file, const_cast<FileSystem&>(files).open(path, OpenMode::read_only));
+  return file;
+}
+
+Result<Bytes> read_whole(const File& file, uint64_t limit) {
+  TRY(const uint64_t size, file.size());
+  if (size > limit) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} has {} bytes, more than the {} that such a file may have", file.path(), size, limit);
+  Bytes content(size);
+  TRY(const size_t count, file.read_at(0, content));
+  content.resize(count);
+  return content;
 }
 
 }  // namespace
@@ -35,22 +52,32 @@ Result<void> File::write_at(uint64_t position, std::span<const BytesView> pieces
 }
 
 Result<Bytes> FileSystem::read_file(const std::string& path, uint64_t limit) const {
-  // Opening to read changes nothing, whatever the signature says.
-  TRY(const std::shared_ptr<File> file, const_cast<FileSystem*>(this)->open(path, OpenMode::read_only));
-  TRY(const uint64_t size, file->size());
-  if (size > limit) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} has {} bytes, more than the {} that such a file may have", path, size, limit);
-  Bytes content(size);
-  TRY(const size_t count, file->read_at(0, content));
-  content.resize(count);
+  TRY(const auto file, open_to_read(*this, path));
+  return read_whole(*file, limit);
+}
+
+Result<Bytes> FileSystem::read_checked_file(const std::string& path) const {
+  TRY(const auto file, open_to_read(*this, path));
+  TRY(Bytes content, read_whole(*file, small_file_limit));
+  if (const auto stored = file->stored_checksum(); stored && *stored != crc32c(content))
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{} is damaged: its checksum is {:08x}, but was {:08x} when it was written", path, crc32c(content), *stored);
   return content;
 }
 
 Result<void> FileSystem::replace_file(const std::string& path, BytesView content, std::string_view temporary_suffix, bool sync) {
-  const std::string temporary = path + std::string(temporary_suffix);
+  return replace(path, content, path + std::string(temporary_suffix), sync, std::nullopt);
+}
+
+Result<void> FileSystem::replace_checked_file(const std::string& path, BytesView content, bool sync) {
+  return replace(path, content, path + ".tmp", sync, crc32c(content));
+}
+
+Result<void> FileSystem::replace(const std::string& path, BytesView content, const std::string& temporary, bool sync, std::optional<uint32_t> checksum) {
   auto replaced = [&]() -> Result<void> {
     TRY(const auto file, open(temporary, OpenMode::create));
     TRY_VOID(file->truncate(0));
     TRY_VOID(file->write_at(0, content));
+    if (checksum) file->store_checksum(*checksum);
     if (sync) TRY_VOID(file->sync());
     return rename(temporary, path);
   }();

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,10 @@ class File : public std::enable_shared_from_this<File> {
   // sync that failed, the two may differ, and a later sync that succeeds says nothing about it. What is not written yet stays.
   virtual void forget_cached(uint64_t position) const = 0;
   virtual Result<uint64_t> size() const = 0;
+  // Keeps a checksum of the content outside of it, in an extended attribute. Does nothing where the file system cannot.
+  virtual void store_checksum(uint32_t /*checksum*/) {}
+  // None if the modification time has changed since: somebody has edited the file.
+  virtual std::optional<uint32_t> stored_checksum() const { return std::nullopt; }
   // The descriptor for sendfile(2), or -1 where there is none.
   virtual int native_handle() const { return -1; }
   virtual const std::string& path() const = 0;
@@ -72,6 +77,8 @@ struct DiskSpace {
   uint64_t usable_bytes = 0;
 };
 
+inline constexpr uint64_t small_file_limit = 64 << 20;
+
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
@@ -96,10 +103,17 @@ class FileSystem {
   virtual Result<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;
 
   // The whole file; for the small ones. At most `limit` bytes, more is an error.
-  Result<Bytes> read_file(const std::string& path, uint64_t limit = 64 << 20) const;
+  Result<Bytes> read_file(const std::string& path, uint64_t limit = small_file_limit) const;
   // Writes `path`.tmp, syncs it, renames it over `path`, syncs the directory: a reader sees the old or the new content.
   // With `sync` false the syncs are left out: a crash of the machine may leave the old content, the new, or none.
   Result<void> replace_file(const std::string& path, BytesView content, std::string_view temporary_suffix = ".tmp", bool sync = true);
+
+  // The same two for a file whose format has no checksum. CORRUPT_MESSAGE if the content differs from File::stored_checksum.
+  Result<Bytes> read_checked_file(const std::string& path) const;
+  Result<void> replace_checked_file(const std::string& path, BytesView content, bool sync = true);
+
+ private:
+  Result<void> replace(const std::string& path, BytesView content, const std::string& temporary, bool sync, std::optional<uint32_t> checksum);
 };
 
 std::string join(std::string_view directory, std::string_view name);

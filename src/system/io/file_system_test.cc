@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "common/base/crc32c.h"
 #include "system/io/memory/memory_file_system.h"
 #include "system/io/posix/posix_file_system.h"
 
@@ -55,6 +56,24 @@ TEST_P(FileSystems, what_is_written_is_read) {
   EXPECT_EQ(*(*file)->read_at(40, buffer), 0u);
   ASSERT_TRUE((*file)->truncate(2).has_value());
   EXPECT_EQ(text("a"), "ab");
+}
+
+TEST_P(FileSystems, a_checked_file_tells_damage_from_an_edit) {
+  ASSERT_TRUE(files_->replace_checked_file(at("a"), as_bytes("17")).has_value());
+  const auto file = files_->open(at("a"), OpenMode::read_write).value();
+  if (GetParam() && !file->stored_checksum()) GTEST_SKIP() << root_ << " has no extended attributes";
+  EXPECT_EQ(as_text(files_->read_checked_file(at("a")).value()), "17");
+
+  ASSERT_TRUE(files_->set_modified_ms(at("a"), 1000).has_value());
+  file->store_checksum(crc32c(as_bytes("17")));
+  ASSERT_TRUE(file->write_at(0, as_bytes("9")).has_value());
+  EXPECT_EQ(as_text(files_->read_checked_file(at("a")).value()), "97");
+
+  ASSERT_TRUE(files_->set_modified_ms(at("a"), 1000).has_value());
+  EXPECT_EQ(files_->read_checked_file(at("a")).error().code, ErrorCode::CORRUPT_MESSAGE);
+
+  ASSERT_TRUE(files_->replace_file(at("a"), as_bytes("18")).has_value());
+  EXPECT_EQ(as_text(files_->read_checked_file(at("a")).value()), "18");
 }
 
 TEST_P(FileSystems, modes_are_kept) {

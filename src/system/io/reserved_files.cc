@@ -44,6 +44,8 @@ class ReservedFiles::ReservedFile final : public File {
   }
   void forget_cached(uint64_t position) const override { below_->forget_cached(position); }
   Result<uint64_t> size() const override { return below_->size(); }
+  void store_checksum(uint32_t checksum) override { below_->store_checksum(checksum); }
+  std::optional<uint32_t> stored_checksum() const override { return below_->stored_checksum(); }
   int native_handle() const override { return below_->native_handle(); }
   const std::string& path() const override { return below_->path(); }
 

@@ -25,6 +25,8 @@ struct MemoryFileSystem::Node {
   bool directory = false;
   bool only_on_disk = false;
   int64_t modified_ms = 0;
+  std::optional<uint32_t> checksum;
+  int64_t checksum_modified_ms = 0;
   Bytes content, durable_content;
   std::map<std::string, std::shared_ptr<Node>> names, durable_names;
   std::vector<Change> changes;
@@ -149,6 +151,18 @@ class MemoryFileSystem::OpenFile final : public File {
     const std::lock_guard guard(system_.mutex_);
     return node_->content.size();
   }
+
+  void store_checksum(uint32_t checksum) override {
+    const std::lock_guard guard(system_.mutex_);
+    node_->checksum = checksum;
+    node_->checksum_modified_ms = node_->modified_ms;
+  }
+
+  std::optional<uint32_t> stored_checksum() const override {
+    const std::lock_guard guard(system_.mutex_);
+    return node_->checksum_modified_ms == node_->modified_ms ? node_->checksum : std::nullopt;
+  }
+
   const std::string& path() const override { return path_; }
 
  private:

@@ -9,9 +9,12 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <charconv>
 #include <ctime>
 #include <filesystem>
 
@@ -146,10 +149,34 @@ class PosixFile final : public File {
     return static_cast<uint64_t>(status.st_size);
   }
 
+  void store_checksum(uint32_t checksum) override {
+    const std::string value = checksum_attribute_value(checksum);
+    ::fsetxattr(fd_.get(), checksum_attribute, value.data(), value.size(), 0);
+  }
+
+  std::optional<uint32_t> stored_checksum() const override {
+    std::array<char, 64> buffer{};
+    const ssize_t size = ::fgetxattr(fd_.get(), checksum_attribute, buffer.data(), buffer.size());
+    if (size <= 0) return std::nullopt;
+    const std::string_view value(buffer.data(), static_cast<size_t>(size));
+    uint32_t checksum = 0;
+    std::from_chars(value.data(), value.data() + value.size(), checksum, 16);
+    return value == checksum_attribute_value(checksum) ? std::optional(checksum) : std::nullopt;
+  }
+
   int native_handle() const override { return fd_.get(); }
   const std::string& path() const override { return path_; }
 
  private:
+  static constexpr const char* checksum_attribute = "user.castellan.crc32c";
+
+  // Short enough to fit into an inode of ext4, so that it needs no block.
+  std::string checksum_attribute_value(uint32_t checksum) const {
+    struct stat status;
+    if (::fstat(fd_.get(), &status) != 0) return {};
+    return fmt::format("{:08x} {}.{:09}", checksum, status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
+  }
+
   Descriptor fd_;
   std::string path_;
   metrics::Histogram* sync_seconds_;
