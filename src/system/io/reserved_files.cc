@@ -95,11 +95,16 @@ Result<void> ReservedFiles::fill() {
   TRY(const auto file, below_.open(options_.path, OpenMode::create));
   TRY(const uint64_t size, file->size());
   if (size >= options_.bytes) return {};
-  // Zeros would take no room where the file system compresses.
-  Bytes content(options_.bytes - size);
+  // Freeing a large buffer would raise glibc's thresholds for mapping and trimming, and the heap would stay larger.
+  constexpr uint64_t write_bytes = 32 << 10;
   Prng prng(size);
-  for (uint8_t& byte : content) byte = static_cast<uint8_t>(prng.next());
-  return file->write_at(size, content);
+  for (uint64_t position = size; position < options_.bytes; position += write_bytes) {
+    // Zeros would take no room where the file system compresses.
+    Bytes content(std::min(write_bytes, options_.bytes - position));
+    for (uint8_t& byte : content) byte = static_cast<uint8_t>(prng.next());
+    TRY_VOID(file->write_at(position, content));
+  }
+  return {};
 }
 
 }  // namespace castellan::io
