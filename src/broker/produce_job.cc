@@ -47,7 +47,7 @@ void read_log_ends(Broker& broker, const std::shared_ptr<std::vector<TopicIdPart
 
 class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
  public:
-  ProduceJob(Processor& processor, ProduceState state) : processor_(&processor), state_(std::move(state)) {}
+  ProduceJob(Processor& processor, ProduceState&& state) : processor_(&processor), state_(std::move(state)) {}
 
   // With `verdicts` it does not yield: no marker may come between a verification and the append.
   void run(const coordinator::Verdicts* verdicts = nullptr) {
@@ -254,7 +254,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
 
 }  // namespace
 
-void run_produce(Processor& processor, ProduceState state) {
+void run_produce(Processor& processor, ProduceState&& state) {
   std::make_shared<ProduceJob>(processor, std::move(state))->run();
 }
 

@@ -14,6 +14,6 @@
 
 namespace castellan::broker {
 
-void run_produce(Processor& processor, ProduceState state);
+void run_produce(Processor& processor, ProduceState&& state);
 
 }  // namespace castellan::broker

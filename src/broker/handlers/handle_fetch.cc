@@ -24,7 +24,8 @@ namespace {
 std::vector<NodeId> leaders_in(const wire::FetchResponse& response) {
   std::vector<NodeId> leaders;
   for (const auto& topic : response.responses)
-    for (const auto& partition : topic.partitions) leaders.push_back(NodeId{partition.current_leader.leader_id});
+    for (const auto& partition : topic.partitions)
+      if (const int32_t leader = partition.current_leader.leader_id; leader >= 0) leaders.push_back(NodeId{leader});
   return leaders;
 }
 
@@ -41,7 +42,7 @@ void check_rights(const Rights& rights, bool as_follower, std::vector<FetchTarge
 
 class WaitingFetch : public store::Waiting {
  public:
-  WaitingFetch(Processor& processor, RequestPtr request, partition::FetchContext context, std::vector<FetchTarget> targets, FetchLimits limits, int64_t min_bytes)
+  WaitingFetch(Processor& processor, RequestPtr request, partition::FetchContext&& context, std::vector<FetchTarget>&& targets, const FetchLimits& limits, int64_t min_bytes)
       : Waiting(processor.context().loop, limits.replica_id >= 0 ? Sees::log_end : Sees::committed),
         processor_(processor), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
 
@@ -158,7 +159,7 @@ class WaitingFetch : public store::Waiting {
     return true;
   }
 
-  void finish(FetchResult result) {
+  void finish(FetchResult&& result) {
     if (request_->charge && held_back(result)) return;
     Broker& broker = processor_.broker();
     broker.metrics().count_fetched(targets_, result, limits_.replica_id >= 0);
