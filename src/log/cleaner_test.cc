@@ -6,6 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "log/cleaner_testing.h"
+#include "log/damage_testing.h"
+#include "log/verify.h"
 
 namespace castellan::log {
 namespace cleaner_test {
@@ -252,6 +254,25 @@ TEST(Cleaner, damage_makes_a_log_uncleanable_and_leaves_it_as_it_is) {
   EXPECT_EQ(log->segments().size(), before);
   const auto entries = bench.files.list(bench.directory);
   for (const auto& entry : *entries) EXPECT_FALSE(entry.name.ends_with(".cleaned")) << entry.name;
+}
+
+TEST(Cleaner, damage_that_is_found_during_a_swap_leaves_with_its_segment) {
+  CleanerBench bench;
+  auto log = bench.open();
+  for (int i = 0; i < 60; ++i) bench.put(*log, fmt::format("{}", i % 5), "some value to fill segments with");
+  auto task = *log->begin_clean(*log->clean_candidate(std::nullopt, bench.now), bench.now);
+  OffsetMap map(1 << 20);
+  ASSERT_TRUE(task->run(map));
+  ASSERT_TRUE(log->begin_swap(*task));
+  flip_bits(bench.files, bench.path(segment_file_name(0, log_suffix)), 80, 1);
+  while (auto scrub = log->begin_scrub(1 << 20)) {
+    scrub->run();
+    ASSERT_TRUE(log->finish_verify(*scrub));
+  }
+  ASSERT_EQ(log->damaged_ranges().size(), 1U);
+  ASSERT_TRUE(log->finish_swap({}, bench.now));
+  EXPECT_TRUE(log->damaged_ranges().empty());
+  EXPECT_TRUE(log->read(0, 1 << 20, log->log_end_offset(), true));
 }
 
 TEST(Cleaner, tells_between_batches_how_much_it_has_read_and_written) {

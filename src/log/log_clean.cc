@@ -124,7 +124,8 @@ Result<void> Log::finish_swap(const Result<void>& synced, WallTime now) {
     PendingRemoval removal{now + std::chrono::milliseconds(config_.file_delete_delay_ms), {}};
     for (const int64_t base_offset : swap->replaced) {
       const auto replaced = segments_.extract(base_offset);
-      dismiss_gap(replaced.mapped()->path());
+      // Damage that was found since begin_swap leaves with its file: the task had read those bytes intact.
+      std::erase_if(damaged_, [&](const DamagedRange& range) { return range.file == replaced.mapped()->path(); });
       // The snapshot may hold an open transaction whose marker the cleaner has removed. A scan from it would never end that transaction.
       TRY_VOID(retire(path(segment_file_name(base_offset, snapshot_suffix)), &removal));
       for (const std::string& file : replaced.mapped()->existing_paths()) TRY_VOID(retire(file, &removal));
@@ -133,6 +134,7 @@ Result<void> Log::finish_swap(const Result<void>& synced, WallTime now) {
       TRY_VOID(cleaned->change_suffix(""));
       segments_[cleaned->base_offset()] = cleaned;
     }
+    remove_stale_gap_marks();
     removals_.push_back(std::move(removal));
     set_segment_limits();
     return {};

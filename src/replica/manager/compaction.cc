@@ -248,6 +248,7 @@ void Compaction::finish_swap(Partition& partition, const log::CleanStats& stats,
     return end(partition.topic_partition());
   }
   partitions_.collect_removals(partition);
+  partitions_.note_damage(partition);
   // A power loss can bring back a replaced segment. Below the checkpoint it would never be compacted again, and its
   // records would outlive their tombstones.
   sync_folder(partition, [this, stats](Partition& same, const Result<void>& durable) {
