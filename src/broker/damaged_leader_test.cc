@@ -146,6 +146,17 @@ struct ThreeEpochs : TestCluster {
   std::vector<std::string> sent;
 };
 
+TEST(DamagedFollower, keeps_the_start_of_an_epoch_over_a_crash_once_the_offsets_were_checkpointed) {
+  ThreeEpochs cluster;
+  const auto epochs = cluster.partition(2, "t").log()->leader_epochs().entries();
+  cluster.run_for(std::chrono::minutes(1));
+  const auto to_previous_epoch = static_cast<uint8_t>(epochs.at(2).epoch ^ epochs.at(1).epoch);
+  const size_t position = 6 * cluster.segment(2).size() / 9 + 15;
+  cluster.restart(2, [&] { log::flip_bits(cluster.disk(2), cluster.path, position, to_previous_epoch); });
+  cluster.run_for(milliseconds(2000));
+  EXPECT_EQ(cluster.partition(2, "t").log()->leader_epochs().entries(), epochs);
+}
+
 TEST(DamagedLeader, a_follower_gets_the_right_leader_epoch_of_a_damaged_batch) {
   for (size_t offset = 4; offset < 9; ++offset) {
     for (const auto& [byte, bits] : {std::pair(12, 128), {12, 1}, {15, 1}, {15, 2}, {15, 4}, {15, 6}}) {

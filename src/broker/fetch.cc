@@ -161,6 +161,10 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     }
   }
   if (read && copies) {
+    if (auto shortened = log.end_at_next_epoch(*read)) result.at_once |= *shortened;
+    else read = unexpected(std::move(shortened).error());
+  }
+  if (read && copies) {
     auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read);
     if (!may_copy) read = unexpected(std::move(may_copy).error());
   }

@@ -121,5 +121,34 @@ TEST_F(DamagedEpoch, a_lowered_epoch_removes_no_earlier_ones_when_the_checkpoint
   EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {4, 1}, {5, 4}}));
 }
 
+TEST_F(DamagedEpoch, the_last_synced_batch_does_not_overrule_the_checkpoint_when_a_new_epoch_follows) {
+  for (const int32_t epoch : {0, 2, 4}) copy(epoch);
+  ASSERT_TRUE(log_->flush());
+  for (const int32_t epoch : {5, 5}) copy(epoch);
+  log_.reset();
+  bench_.options = {.recovery_point = 3, .now = WallTime{1000}};
+  flip_epoch_of(2, 4);
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {2, 1}, {4, 2}, {5, 3}}));
+}
+
+TEST_F(DamagedEpoch, the_batches_around_it_overrule_a_damaged_one_when_the_checkpoint_is_lost) {
+  for (const int32_t epoch : {0, 2, 4, 4}) copy(epoch);
+  ASSERT_TRUE(log_->roll(WallTime{1000}));
+  for (const int32_t epoch : {4, 5}) copy(epoch);
+  stop();
+  flip_epoch_of(3, 4);
+  ASSERT_TRUE(bench_.files.remove(bench_.path(std::string(leader_epochs_name))));
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {2, 1}, {4, 2}, {5, 5}}));
+}
+
+TEST_F(DamagedEpoch, a_read_for_a_follower_ends_with_its_first_epoch) {
+  for (const int32_t epoch : {0, 0, 2, 4, 4}) copy(epoch);
+  for (const auto& [offset, batches] : {std::pair(0, 2U), {1, 1}, {2, 1}, {3, 2}, {4, 1}}) {
+    FetchData data = log_->read(offset, 1 << 20, 5, true).value();
+    EXPECT_EQ(log_->end_at_next_epoch(data).value(), offset < 3) << offset;
+    EXPECT_EQ(data.length, batches * bench_.batch(1).size()) << offset;
+  }
+}
+
 }  // namespace damaged_epoch_test
 }  // namespace castellan::log

@@ -160,7 +160,9 @@ class Log {
   // For a reader that copies or replays: no checksum covers the base offset and the length of the first batch, and no earlier batch in
   // `data` confirms them. CORRUPT_MESSAGE, and known damage, if they are no longer what the log remembers. A wrong leader epoch is corrected.
   Result<void> check_first_batch(FetchData& data);
-  // What such a reader may use of `data`: batches with a correct checksum and a confirmed offset (log/confirmed_batches.h).
+  // A follower appends one leader epoch per fetch (log/confirmed_batches.h). Shortens `data` to its first epoch; true if it had more.
+  Result<bool> end_at_next_epoch(FetchData& data);
+  // What a reader that copies or replays may use of `data`: batches with a correct checksum and a confirmed offset (log/confirmed_batches.h).
   Result<Bytes> load_confirmed(FetchData data);
   // Whether `end` lies in a later segment than `offset`: then a read there gives what is left of that segment, and no append adds to it.
   bool is_in_earlier_segment(int64_t offset, int64_t end);

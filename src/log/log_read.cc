@@ -174,6 +174,18 @@ Result<void> Log::check_first_batch(FetchData& data) {
   return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", segment->second->path(), data.position);
 }
 
+Result<bool> Log::end_at_next_epoch(FetchData& data) {
+  if (data.length <= data.first_size) return false;
+  const auto& epochs = leader_epochs_.entries();
+  const auto next = std::ranges::lower_bound(epochs, data.first_end_offset, {}, &EpochEntry::start_offset);
+  if (next == epochs.end() || next->start_offset >= data.segment_end_offset) return false;
+  std::vector<BadBytes> ignored;
+  TRY(const auto place, segments_.at(data.segment_base_offset)->find(next->start_offset, ignored));
+  if (!place || place->position <= data.position || place->position >= data.position + data.length) return false;
+  data.length = static_cast<uint32_t>(place->position - data.position);
+  return true;
+}
+
 Result<Bytes> Log::load_confirmed(FetchData data) {
   TRY_VOID(check_first_batch(data));
   TRY(Bytes bytes, data.load_checked());

@@ -27,17 +27,20 @@ Result<void> Recovery::load_epochs() {
   return read_epochs_from_batches();
 }
 
+// Segments that were not synced are scanned again, so here the evidence may come from the next segment.
 Result<void> Recovery::read_epochs_from_batches() {
+  ScannedEpochs epochs;
   for (const auto& [base, segment] : log_.segments_) {
     TRY(const auto file, segment->file());
     SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
     for (;;) {
       TRY(const auto batch, scanner.next());
       if (!batch) break;
-      note_epoch({batch->leader_epoch(), batch->base_offset()});
+      note_scanned_epoch(epochs, batch);
     }
     segment->let_go();
   }
+  note_scanned_epoch(epochs, std::nullopt);
   return {};
 }
 
@@ -89,7 +92,7 @@ Result<void> Recovery::restore_epochs_if_one_batch_differs(const LeaderEpochCach
   return {};
 }
 
-// The evidence comes from the same segment, because a crash can bring back the truncated end of another one.
+// In a scan the evidence comes from the same segment, because a crash can bring back the truncated end of another one.
 void Recovery::note_scanned_epoch(ScannedEpochs& scanned, const std::optional<record::BatchView>& next) {
   const auto upcoming = next ? std::optional(EpochEntry{next->leader_epoch(), next->base_offset()}) : std::nullopt;
   const auto batch = std::exchange(scanned.pending, upcoming);
@@ -101,9 +104,10 @@ void Recovery::note_scanned_epoch(ScannedEpochs& scanned, const std::optional<re
   const bool next_agrees = next && log_.leader_epochs_.epoch_for_offset(next->base_offset()) == next->leader_epoch();
   const bool falls_alone =
       scanned.confirmed == known && batch->epoch < known && (!next || next->leader_epoch() >= known);
-  const bool checkpoint_is_synced =
-      log_.config_.is_partition && batch->start_offset < options_.recovery_point && !evidence_.has_stale_epochs;
-  if (next_agrees || falls_alone || (!next && checkpoint_is_synced && !epochs_changed_)) report_damaged_epoch(*batch);
+  const bool is_last_synced =
+      batch->start_offset < options_.recovery_point && (!next || next->base_offset() >= options_.recovery_point);
+  const bool checkpoint_is_current = log_.config_.is_partition && !evidence_.has_stale_epochs && !epochs_changed_;
+  if (next_agrees || falls_alone || (is_last_synced && checkpoint_is_current)) report_damaged_epoch(*batch);
   else note_epoch(*batch);
 }
 

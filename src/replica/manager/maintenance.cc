@@ -103,10 +103,15 @@ void Maintenance::flush_old() {
 
 void Maintenance::write_offset_checkpoints() {
   // A segment that was rolled is synced in the background; the active one is left to the system, as Kafka does.
-  const auto flush_rolled = [this](Partition& partition) {
-    if (!partition.offline() && partition.log()->has_unsynced_sealed_segment()) partitions_.flusher().flush(partition);
+  // New leader epochs are synced too: after a crash, only their checkpoint exposes a damaged epoch in a batch.
+  const auto flush_if_needed = [this](Partition& partition) {
+    if (partition.offline()) return;
+    const log::Log& log = *partition.log();
+    const bool has_new_epochs = log.has_unwritten_epochs() && log.recovery_point() < log.log_end_offset() &&
+                                partition.metadata().replicas().size() > 1;
+    if (has_new_epochs || log.has_unsynced_sealed_segment()) partitions_.flusher().flush(partition);
   };
-  partitions_.for_each_in_slices(flush_rolled, [] {});
+  partitions_.for_each_in_slices(flush_if_needed, [] {});
   for (auto& directory : partitions_.directories().all()) {
     if (!directory->online()) continue;
     const auto recovery_points = directory->state->recovery_points;
