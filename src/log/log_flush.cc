@@ -24,7 +24,11 @@ FlushTask Log::begin_flush() {
   task.sync_directory_ = std::exchange(directory_dirty_, false);
   task.files_ = std::exchange(unsynced_snapshots_, {});
   if (epochs_unwritten_) {
-    if (auto written = write_epochs_until_flush(leader_epochs_); !written) task.failed_ = written.error();
+    if (auto written = write_epochs_until_flush(leader_epochs_); !written) {
+      task.failed_ = written.error();
+      // Retention may have found neither a file descriptor nor space for the mark, and has freed space since.
+      if (io::is_too_many_open_files(written.error())) mark_epochs_stale();
+    }
   }
   if (std::exchange(epochs_dirty_, false)) {
     auto file = files_.open(path(leader_epochs_name), io::OpenMode::read_write);

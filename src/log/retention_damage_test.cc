@@ -40,6 +40,27 @@ TEST_F(RetentionAfterFailure, segments_deleted_without_file_descriptors_are_not_
   EXPECT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
 }
 
+TEST_F(RetentionAfterFailure, nor_are_they_if_the_disk_was_also_full_until_they_were_removed) {
+  using Operation = io::MemoryFileSystem::Operation;
+  fill();
+  {
+    const auto log = bench_.open();
+    bool is_full = true;
+    bench_.files.fail_when([&is_full](Operation operation, const std::string& path) -> std::optional<int> {
+      if (operation == Operation::open) return EMFILE;
+      return is_full && path.ends_with("stale-epochs") ? std::optional(ENOSPC) : std::nullopt;
+    });
+    delete_before(*log, 2);
+    ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
+    ASSERT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
+    log->remove_deleted_files(WallTime{1'000'000});
+    is_full = false;
+    ASSERT_FALSE(log->flush());
+    bench_.files.fail_when(nullptr);
+  }
+  EXPECT_EQ(errors_of(*bench_.open()), "");
+}
+
 TEST_F(RetentionAfterFailure, records_keep_their_epoch_if_the_new_log_start_offset_was_not_stored) {
   fill();
   {

@@ -110,6 +110,7 @@ TEST(Run, seeds_of_the_cluster_that_failed_stay_clean) {
            23128432,  // each write that a full disk refused ended the backoff of a failed removal
            23135230,  // a broker that stopped before it had registered lost its place in the ELR
            23137510,  // a coordinator never loaded again after a compaction had replaced the damaged segment
+           23148167,  // segments that retention deleted without descriptors and space counted as lost
        }) {
     EXPECT_EQ(text(run_seed({.seed = seed, .profile = Profile::cluster})), "") << seed;
   }
