@@ -157,6 +157,18 @@ TEST(DamagedFollower, keeps_the_start_of_an_epoch_over_a_crash_once_the_offsets_
   EXPECT_EQ(cluster.partition(2, "t").log()->leader_epochs().entries(), epochs);
 }
 
+TEST(DamagedLeader, syncs_the_first_record_of_an_epoch_that_was_idle) {
+  ThreeEpochs cluster;
+  cluster.change_epoch({1, 2});
+  cluster.run_for(std::chrono::minutes(1));
+  ASSERT_EQ(cluster.partition(1, "t").log()->recovery_point(), 9);
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_EQ(cluster.produce(1, "t", "more"), ErrorCode::NONE);
+    cluster.run_for(std::chrono::minutes(1));
+    EXPECT_EQ(cluster.partition(1, "t").log()->recovery_point(), 10);
+  }
+}
+
 TEST(DamagedLeader, a_follower_gets_the_right_leader_epoch_of_a_damaged_batch) {
   for (size_t offset = 4; offset < 9; ++offset) {
     for (const auto& [byte, bits] : {std::pair(12, 128), {12, 1}, {15, 1}, {15, 2}, {15, 4}, {15, 6}}) {

@@ -141,6 +141,25 @@ TEST_F(DamagedEpoch, the_batches_around_it_overrule_a_damaged_one_when_the_check
   EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {2, 1}, {4, 2}, {5, 5}}));
 }
 
+TEST_F(DamagedEpoch, so_do_they_at_the_end_of_the_log) {
+  for (const int32_t epoch : {0, 2, 4, 4, 4}) copy(epoch);
+  stop();
+  flip_epoch_of(4, 4);
+  ASSERT_TRUE(bench_.files.remove(bench_.path(std::string(leader_epochs_name))));
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {2, 1}, {4, 2}}));
+}
+
+// A power loss has brought back the truncated batches of epoch 2.
+TEST_F(DamagedEpoch, a_lower_epoch_at_the_start_of_an_unsynced_segment_is_no_damage) {
+  for (const int32_t epoch : {0, 0, 0, 0}) copy(epoch);
+  ASSERT_TRUE(log_->roll(WallTime{1000}));
+  for (const int32_t epoch : {1, 3, 3}) copy(epoch);
+  log_.reset();
+  for (const size_t batch : {2, 3}) flip_epoch_of(batch, 2);
+  ASSERT_FALSE(bench_.files.exists(bench_.path(std::string(leader_epochs_name))));
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {1, 4}, {3, 5}}));
+}
+
 TEST_F(DamagedEpoch, a_read_for_a_follower_ends_with_its_first_epoch) {
   for (const int32_t epoch : {0, 0, 2, 4, 4}) copy(epoch);
   for (const auto& [offset, batches] : {std::pair(0, 2U), {1, 1}, {2, 1}, {3, 2}, {4, 1}}) {

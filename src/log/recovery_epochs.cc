@@ -27,10 +27,13 @@ Result<void> Recovery::load_epochs() {
   return read_epochs_from_batches();
 }
 
-// Segments that were not synced are scanned again, so here the evidence may come from the next segment.
 Result<void> Recovery::read_epochs_from_batches() {
   ScannedEpochs epochs;
   for (const auto& [base, segment] : log_.segments_) {
+    if (!options_.clean_shutdown && base >= options_.recovery_point) {
+      note_scanned_epoch(epochs, std::nullopt);
+      epochs = {};
+    }
     TRY(const auto file, segment->file());
     SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
     for (;;) {
@@ -92,7 +95,7 @@ Result<void> Recovery::restore_epochs_if_one_batch_differs(const LeaderEpochCach
   return {};
 }
 
-// In a scan the evidence comes from the same segment, because a crash can bring back the truncated end of another one.
+// `scanned` must not span an unsynced boundary between segments: a crash can bring back the truncated end of the first.
 void Recovery::note_scanned_epoch(ScannedEpochs& scanned, const std::optional<record::BatchView>& next) {
   const auto upcoming = next ? std::optional(EpochEntry{next->leader_epoch(), next->base_offset()}) : std::nullopt;
   const auto batch = std::exchange(scanned.pending, upcoming);

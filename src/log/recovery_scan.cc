@@ -61,14 +61,16 @@ Result<void> Recovery::walk_tail() {
   const OffsetIndex::Entry indexed = trusted.value_or(OffsetIndex::Entry{last->first - 1, 0});
   TRY(SegmentScanner scanner, tail_scanner(segment, *file, indexed.position));
   int64_t next_offset = last->first;
+  const bool epochs_are_rebuilt = epochs_changed_;  // from all batches, these included
   std::optional<LeaderEpochCache> stored_epochs;
-  if (log_.config_.is_partition && !epochs_changed_ && !evidence_.has_stale_epochs) stored_epochs = log_.leader_epochs_;
+  if (log_.config_.is_partition && !epochs_are_rebuilt && !evidence_.has_stale_epochs)
+    stored_epochs = log_.leader_epochs_;
   for (;;) {
     TRY(const auto batch, scanner.next());
     if (!batch) break;
     if (batch->last_offset() <= indexed.offset) segment.count_indexed_batch(place_of(scanner, *batch));
     else TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config_.index_interval_bytes));
-    note_epoch({batch->leader_epoch(), batch->base_offset()});
+    if (!epochs_are_rebuilt) note_epoch({batch->leader_epoch(), batch->base_offset()});
     if (scanner.position() == 0 || batch->last_offset() > indexed.offset) note_last_batch(*batch, next_offset);
     next_offset = batch->next_offset();
   }

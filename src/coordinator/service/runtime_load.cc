@@ -103,7 +103,7 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
       partitions_.on_storage_error(*partition, slice.error());
       return retry();
     }
-    if (!slice && partition->log()->is_swapping()) return retry();  // the swap may replace the damaged segment
+    if (partition->log()->is_swapping()) return retry();  // the swap may replace the damaged segment
     if (!slice && slice.error().code == ErrorCode::CORRUPT_MESSAGE && damage.empty()) {
       // The check either confirms the damage, or finds that a compaction has just replaced that segment.
       // Each suspicion starts it again, so there is one per offset.

@@ -12,6 +12,18 @@
 
 namespace castellan::store {
 
+namespace {
+
+// The first record of an epoch, or the checkpoint that names it, is not on disk yet.
+bool has_unsynced_epoch_start(const log::Log& log) {
+  if (log.recovery_point() >= log.log_end_offset()) return false;
+  const auto& epochs = log.leader_epochs().entries();
+  const auto first = std::ranges::lower_bound(epochs, log.recovery_point(), {}, &log::EpochEntry::start_offset);
+  return log.has_unwritten_epochs() || (first != epochs.end() && first->start_offset < log.log_end_offset());
+}
+
+}  // namespace
+
 void Maintenance::start() {
   started_ = true;
   if (std::exchange(making_room_, false)) make_room();
@@ -107,9 +119,9 @@ void Maintenance::write_offset_checkpoints() {
   const auto flush_if_needed = [this](Partition& partition) {
     if (partition.offline()) return;
     const log::Log& log = *partition.log();
-    const bool has_new_epochs = log.has_unwritten_epochs() && log.recovery_point() < log.log_end_offset() &&
-                                partition.metadata().replicas().size() > 1;
-    if (has_new_epochs || log.has_unsynced_sealed_segment()) partitions_.flusher().flush(partition);
+    const bool is_replicated = partition.metadata().replicas().size() > 1;
+    if (log.has_unsynced_sealed_segment() || (is_replicated && has_unsynced_epoch_start(log)))
+      partitions_.flusher().flush(partition);
   };
   partitions_.for_each_in_slices(flush_if_needed, [] {});
   for (auto& directory : partitions_.directories().all()) {
