@@ -169,5 +169,56 @@ TEST_F(DamagedEpoch, a_read_for_a_follower_ends_with_its_first_epoch) {
   }
 }
 
+struct Layout {
+  std::vector<int32_t> epochs;  // of one batch each
+  unsigned rolls = 0;           // bit N: a segment ends with batch N
+  int64_t synced = 0;           // batches; a clean shutdown if there are more than the log has
+};
+
+// The epochs of the synced offsets after a restart, for which one batch has flipped bits.
+std::vector<int32_t> synced_epochs_after_flip(const Layout& layout, int64_t damaged, uint8_t bits) {
+  LogBench bench;
+  bench.config.is_partition = true;
+  auto log = bench.open();
+  int64_t damaged_segment = 0;
+  for (const int32_t epoch : layout.epochs) {
+    const int64_t offset = log->log_end_offset();
+    Bytes batch = bench.batch(1);
+    record::set_base_offset(batch, offset);
+    record::set_leader_epoch(batch, epoch);
+    EXPECT_TRUE(log->append_as_follower(batch, WallTime{1000}));
+    if (offset == damaged) damaged_segment = log->active_segment_offset();
+    EXPECT_TRUE((layout.rolls >> offset & 1) == 0 || log->roll(WallTime{1000}));
+    EXPECT_TRUE(offset + 1 != layout.synced || log->flush());
+  }
+  const bool is_clean = layout.synced > log->log_end_offset();
+  EXPECT_TRUE(!is_clean || log->close());
+  const int64_t synced = std::min(layout.synced, log->log_end_offset());
+  log.reset();
+  flip_bits(bench.files, bench.path(segment_file_name(damaged_segment, log_suffix)),
+            (damaged - damaged_segment) * bench.batch(1).size() + 15, bits);
+  bench.options = {.clean_shutdown = is_clean, .recovery_point = synced, .now = WallTime{1000}};
+  log = bench.open();
+  std::vector<int32_t> epochs;
+  for (int64_t offset = 0; offset < synced; ++offset)
+    epochs.push_back(log->leader_epochs().epoch_for_offset(offset).value_or(-1));
+  return epochs;
+}
+
+TEST(DamagedEpochSweep, no_flipped_bit_changes_the_epoch_of_a_synced_offset) {
+  constexpr int64_t batches = 5;
+  for (const auto& epochs : {std::vector{0, 2, 2, 2, 2}, {1, 1, 3, 3, 6}, {1, 2, 3, 4, 5}, {0, 4, 4, 5, 5}}) {
+    for (unsigned rolls = 0; rolls < 1U << batches; ++rolls) {
+      for (int64_t synced = 1; synced <= batches + 1; ++synced) {
+        const std::vector expected(epochs.begin(), epochs.begin() + std::min(synced, batches));
+        for (int64_t flip = 0; flip < 3 * batches; ++flip) {
+          ASSERT_EQ(synced_epochs_after_flip({epochs, rolls, synced}, flip / 3, 1 << flip % 3), expected)
+              << "rolls " << rolls << ", synced " << synced << ", batch " << flip / 3 << ", bit " << flip % 3;
+        }
+      }
+    }
+  }
+}
+
 }  // namespace damaged_epoch_test
 }  // namespace castellan::log

@@ -27,7 +27,7 @@ FlushTask Log::begin_flush() {
     if (auto written = write_epochs_until_flush(leader_epochs_); !written) {
       task.failed_ = written.error();
       // Retention may have found neither a file descriptor nor space for the mark, and has freed space since.
-      if (io::is_too_many_open_files(written.error())) mark_epochs_stale();
+      if (io::is_shortage(written.error())) mark_epochs_stale();
     }
   }
   if (std::exchange(epochs_dirty_, false)) {
