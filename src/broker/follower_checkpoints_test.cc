@@ -47,6 +47,25 @@ TEST(FollowerCheckpoints, a_log_start_offset_that_could_not_be_stored_is_stored_
   EXPECT_TRUE(cluster.has_stored(2, "log-start-offset-checkpoint", 1));
 }
 
+TEST(FollowerCheckpoints, a_truncation_that_fails_at_first_lowers_the_stored_recovery_point) {
+  TwoReplicas cluster;
+  cluster.cut_off(2);
+  cluster.produce(1, "t", "diverged", 1);
+  cluster.run_for_seconds(61);
+  ASSERT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 3));
+  const auto has_failed = std::make_shared<bool>(false);
+  cluster.disk(1).fail_when([has_failed](auto operation, const std::string& path) {
+    const bool is_truncation = operation == io::MemoryFileSystem::Operation::truncate && path.ends_with(".log");
+    return is_truncation && !std::exchange(*has_failed, true) ? std::optional(ENOSPC) : std::nullopt;
+  });
+  cluster.elect("t", 2, {2});
+  cluster.reconnect(2);
+  cluster.run_for_seconds(5);
+  ASSERT_TRUE(*has_failed);
+  ASSERT_EQ(cluster.partition(1, "t").log()->log_end_offset(), 2);
+  EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
+}
+
 TEST(FollowerCheckpoints, a_truncation_lowers_the_stored_recovery_point_at_once) {
   TwoReplicas cluster;
   cluster.cut_off(2);

@@ -99,15 +99,14 @@ TEST_F(DamagedEpoch, the_next_batch_overrules_a_damaged_one_after_a_crash) {
   }
 }
 
-TEST_F(DamagedEpoch, the_last_batch_does_not_overrule_a_synced_checkpoint_after_a_crash) {
-  for (const int32_t epoch : {0, 6}) copy(epoch);
-  stop();
-  bench_.options.clean_shutdown = false;
-  for (const uint8_t bit : {1, 2}) {
-    flip_epoch_of(1, bit);
-    EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {6, 1}})) << int{bit};
-    flip_epoch_of(1, bit);
-  }
+TEST_F(DamagedEpoch, a_batch_overrules_a_checkpoint_and_a_recovery_point_from_before_a_truncation) {
+  for (const int32_t epoch : {0, 0, 2}) copy(epoch);
+  ASSERT_TRUE(log_->flush());
+  ASSERT_TRUE(log_->truncate_to(2));
+  copy(1);
+  log_.reset();
+  bench_.options = {.recovery_point = 3, .now = WallTime{1000}};
+  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {1, 2}}));
 }
 
 TEST_F(DamagedEpoch, a_lowered_epoch_removes_no_earlier_ones_when_the_checkpoint_is_outdated) {
@@ -119,16 +118,6 @@ TEST_F(DamagedEpoch, a_lowered_epoch_removes_no_earlier_ones_when_the_checkpoint
   ASSERT_TRUE(outdated.write(bench_.files, bench_.path(std::string(leader_epochs_name)), true));
   flip_epoch_of(3, 4);
   EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {4, 1}, {5, 4}}));
-}
-
-TEST_F(DamagedEpoch, the_last_synced_batch_does_not_overrule_the_checkpoint_when_a_new_epoch_follows) {
-  for (const int32_t epoch : {0, 2, 4}) copy(epoch);
-  ASSERT_TRUE(log_->flush());
-  for (const int32_t epoch : {5, 5}) copy(epoch);
-  log_.reset();
-  bench_.options = {.recovery_point = 3, .now = WallTime{1000}};
-  flip_epoch_of(2, 4);
-  EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{0, 0}, {2, 1}, {4, 2}, {5, 3}}));
 }
 
 TEST_F(DamagedEpoch, the_batches_around_it_overrule_a_damaged_one_when_the_checkpoint_is_lost) {
@@ -205,13 +194,16 @@ std::vector<int32_t> synced_epochs_after_flip(const Layout& layout, int64_t dama
   return epochs;
 }
 
-TEST(DamagedEpochSweep, no_flipped_bit_changes_the_epoch_of_a_synced_offset) {
+TEST(DamagedEpochSweep, a_flipped_bit_does_not_change_the_epochs_of_synced_offsets) {
   constexpr int64_t batches = 5;
   for (const auto& epochs : {std::vector{0, 2, 2, 2, 2}, {1, 1, 3, 3, 6}, {1, 2, 3, 4, 5}, {0, 4, 4, 5, 5}}) {
     for (unsigned rolls = 0; rolls < 1U << batches; ++rolls) {
       for (int64_t synced = 1; synced <= batches + 1; ++synced) {
         const std::vector expected(epochs.begin(), epochs.begin() + std::min(synced, batches));
+        const bool last_has_witness = synced > batches || (synced < batches && epochs[synced] == expected.back() &&
+                                                           (rolls >> (synced - 1) & 1) == 0);
         for (int64_t flip = 0; flip < 3 * batches; ++flip) {
+          if (flip / 3 == synced - 1 && !last_has_witness) continue;  // it looks like the test of a truncation above
           ASSERT_EQ(synced_epochs_after_flip({epochs, rolls, synced}, flip / 3, 1 << flip % 3), expected)
               << "rolls " << rolls << ", synced " << synced << ", batch " << flip / 3 << ", bit " << flip % 3;
         }

@@ -50,7 +50,7 @@ class Recovery {
   Result<void> restore_epochs_if_one_batch_differs(const LeaderEpochCache& stored);
   // `next` is empty at the segment's end.
   void note_scanned_epoch(ScannedEpochs& scanned, const std::optional<record::BatchView>& next);
-  bool contradicts_synced_epochs(EpochEntry batch, std::optional<EpochEntry> next) const;
+  bool falls_below_synced_epoch(EpochEntry batch, std::optional<EpochEntry> next) const;
   void report_damaged_epoch(EpochEntry batch);
 
   // --- recovery_scan.cc

@@ -107,16 +107,15 @@ void Recovery::note_scanned_epoch(ScannedEpochs& scanned, const std::optional<re
   const bool next_agrees = next && log_.leader_epochs_.epoch_for_offset(next->base_offset()) == next->leader_epoch();
   const bool falls_alone =
       scanned.confirmed == known && batch->epoch < known && (!next || next->leader_epoch() >= known);
-  if (next_agrees || falls_alone || contradicts_synced_epochs(*batch, upcoming)) report_damaged_epoch(*batch);
+  if (next_agrees || falls_alone || falls_below_synced_epoch(*batch, upcoming)) report_damaged_epoch(*batch);
   else note_epoch(*batch);
 }
 
-// A truncation lowers the recovery point before anything is appended, so what lies below it is one history.
-bool Recovery::contradicts_synced_epochs(EpochEntry batch, std::optional<EpochEntry> next) const {
+// Epochs never fall after a synced batch. The checkpoint is no evidence for the batch's own offset, even below the
+// recovery point: both files may be older than a truncation.
+bool Recovery::falls_below_synced_epoch(EpochEntry batch, std::optional<EpochEntry> next) const {
   if (!log_.config_.is_partition) return false;
   const int64_t synced_end = options_.recovery_point;
-  const bool is_last_synced = batch.start_offset < synced_end && (!next || next->start_offset >= synced_end);
-  if (is_last_synced && !evidence_.has_stale_epochs && !epochs_changed_) return true;
   // An earlier crash may have brought back truncated batches before it, and a flush has passed over them since.
   if (batch.start_offset < synced_end && unconfirmed_.contains(batch.start_offset)) return false;
   const auto before = log_.leader_epochs_.epoch_for_offset(std::min(batch.start_offset, synced_end) - 1);

@@ -118,7 +118,10 @@ void Partitions::lower_checkpoints(Partition& partition) {
   if (lower(state.log_starts, partition, log.log_start_offset())) files |= Checkpoints::log_starts;
   if (lower(state.high_watermarks, partition, log.log_end_offset())) files |= Checkpoints::high_watermarks;
   if (lower(state.cleaned, partition, log.active_segment_offset())) files |= Checkpoints::cleaned;
-  if (files == 0) return;
+  if (files != 0) store_before_fetching(partition, files);
+}
+
+void Partitions::store_before_fetching(Partition& partition, unsigned files) {
   const auto pending = std::make_shared<char>();
   partition.checkpoints_pending = pending;
   checkpoints_.store(

@@ -34,7 +34,10 @@ void Partitions::take_offline_to_reopen(Partition& partition, std::string reason
   reopening->log = partition.take_log();
   // Should the broker stop now, its checkpoint claims no more than the log does.
   auto& state = *directories_.by_path(partition.directory())->state;
-  state.recovery_points[partition.topic_partition()] = reopening->log->recovery_point();
+  const int64_t recovery_point = reopening->log->recovery_point();
+  // A truncation may have lowered it before it failed. Nothing else would notice that the file is higher.
+  if (std::exchange(state.recovery_points[partition.topic_partition()], recovery_point) > recovery_point)
+    store_before_fetching(partition, Checkpoints::recovery_points);
   partition.reopening = std::move(reopening);
   partition.set_offline(std::move(reason));
   update_resignation(partition);
