@@ -66,6 +66,27 @@ TEST(FollowerCheckpoints, a_truncation_that_fails_at_first_lowers_the_stored_rec
   EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
 }
 
+TEST(FollowerCheckpoints, a_new_leader_appends_only_when_its_lowered_recovery_point_is_stored) {
+  TwoReplicas cluster;
+  cluster.cut_off(2);
+  cluster.produce(1, "t", "diverged", 1);
+  cluster.run_for_seconds(61);
+  cluster.disk(1).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains("recovery-point-offset-checkpoint") ? std::optional(ENOSPC) : std::nullopt;
+  });
+  cluster.elect("t", 2, {1, 2});
+  cluster.reconnect(2);
+  cluster.run_for_seconds(2);
+  ASSERT_EQ(cluster.partition(1, "t").log()->log_end_offset(), 2);
+  cluster.elect("t", 1, {1, 2});
+  cluster.run_for_seconds(1);
+  EXPECT_EQ(cluster.produce(1, "t", "c"), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  cluster.disk(1).fail_when(nullptr);
+  cluster.run_for_seconds(2);
+  EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
+  EXPECT_EQ(cluster.produce(1, "t", "c"), ErrorCode::NONE);
+}
+
 TEST(FollowerCheckpoints, a_truncation_lowers_the_stored_recovery_point_at_once) {
   TwoReplicas cluster;
   cluster.cut_off(2);

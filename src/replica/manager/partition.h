@@ -172,6 +172,8 @@ class Partition {
   // Lives while checkpoints on disk claim more than the log has after a truncation. A follower does not fetch
   // meanwhile.
   std::weak_ptr<const void> checkpoints_pending;
+  // The same for the recovery point alone. A leader does not append meanwhile.
+  std::weak_ptr<const void> recovery_point_pending;
   // Each task that uses the folder on another thread holds a copy. The log is not opened again before they have ended.
   std::shared_ptr<const void> folder_lease = std::make_shared<char>();
   // The log is not compacted while this lives.

@@ -37,6 +37,11 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
 
 Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
                                              log::AppendOrigin origin) {
+  // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
+  if (!partition.recovery_point_pending.expired()) {
+    return fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the checkpoints of {} still describe {} before its truncation",
+                partition.directory(), partition.name());
+  }
   for (bool first = true;; first = false) {
     const auto sealed = seal(partition);
     auto appended = sealed ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
@@ -124,6 +129,7 @@ void Partitions::lower_checkpoints(Partition& partition) {
 void Partitions::store_before_fetching(Partition& partition, unsigned files) {
   const auto pending = std::make_shared<char>();
   partition.checkpoints_pending = pending;
+  if ((files & Checkpoints::recovery_points) != 0) partition.recovery_point_pending = pending;
   checkpoints_.store(
       partition.directory(), files, [pending](const Result<void>& /*stored*/) {}, Checkpoints::Wait::until_stored);
 }
