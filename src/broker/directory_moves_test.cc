@@ -314,5 +314,28 @@ TEST_F(DirectoryMoves, are_refused_by_what_is_wrong) {
   EXPECT_EQ(move("unknown", to_), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
 }
 
+TEST_F(DirectoryMoves, a_recovery_point_that_the_old_directory_cannot_store_no_longer_holds_up_appends) {
+  begin({{"flush.messages", "1"}});
+  test_->pass(std::chrono::seconds(61));
+  disk_->fail_when([file = from_ + "/recovery-point"](auto /*operation*/, const std::string& path) {
+    return path.starts_with(file) ? std::optional(ENOSPC) : std::nullopt;
+  });
+  auto& partitions = test_->broker->partitions();
+  ASSERT_TRUE(partition().log()->truncate_to(1));
+  partitions.after_truncation(partition());
+  Bytes batch = batch_of({"c"});
+  const auto append = [&] {
+    const auto appended = partitions.append(partition(), batch, {}, log::AppendOrigin::client);
+    return appended ? ErrorCode::NONE : appended.error().code;
+  };
+  EXPECT_EQ(append(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  test_->pass(std::chrono::seconds(1));
+  EXPECT_EQ(append(), ErrorCode::KAFKA_STORAGE_ERROR);
+  ASSERT_EQ(move("t", to_), ErrorCode::NONE);
+  wait_until_moved();
+  test_->pass(std::chrono::seconds(1));
+  EXPECT_EQ(append(), ErrorCode::NONE);
+}
+
 }  // namespace directory_moves_test
 }  // namespace castellan::broker

@@ -66,7 +66,7 @@ TEST(FollowerCheckpoints, a_truncation_that_fails_at_first_lowers_the_stored_rec
   EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
 }
 
-TEST(FollowerCheckpoints, a_new_leader_appends_only_when_its_lowered_recovery_point_is_stored) {
+TEST(FollowerCheckpoints, a_new_leader_that_cannot_store_its_lowered_recovery_point_resigns) {
   TwoReplicas cluster;
   cluster.cut_off(2);
   cluster.produce(1, "t", "diverged", 1);
@@ -80,11 +80,14 @@ TEST(FollowerCheckpoints, a_new_leader_appends_only_when_its_lowered_recovery_po
   ASSERT_EQ(cluster.partition(1, "t").log()->log_end_offset(), 2);
   cluster.elect("t", 1, {1, 2});
   cluster.run_for_seconds(1);
-  EXPECT_EQ(cluster.produce(1, "t", "c"), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(cluster.produce(1, "t", "c"), ErrorCode::KAFKA_STORAGE_ERROR);
+  cluster.run_for_seconds(1);
+  EXPECT_EQ(cluster.leader("t"), 2);
+  EXPECT_EQ(cluster.produce(2, "t", "c"), ErrorCode::NONE);
   cluster.disk(1).fail_when(nullptr);
-  cluster.run_for_seconds(2);
+  cluster.run_for_seconds(10);
   EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
-  EXPECT_EQ(cluster.produce(1, "t", "c"), ErrorCode::NONE);
+  EXPECT_EQ(cluster.isr("t").size(), 2U);
 }
 
 TEST(FollowerCheckpoints, a_truncation_lowers_the_stored_recovery_point_at_once) {

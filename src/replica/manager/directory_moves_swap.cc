@@ -114,13 +114,21 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
     to.state->note_made({{move.id.topic, move.id.index}});
     partitions_.checkpoints().store(to.path, Checkpoints::folders);
   }
-  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder] {
+  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,
+                        pending = partition.checkpoints_pending] {
     // If that disk has failed, the next start does without it.
     if (const auto synced = files.sync_directory(from); !synced) spdlog::warn("{}", synced.error().message);
     auto unmarked = files.remove(io::join(folder, log::incomplete_copy_mark));
     if (unmarked) unmarked = files.sync_directory(folder);
     if (!unmarked && files.is_directory(folder)) spdlog::warn("{}", unmarked.error().message);
-    loop.post([this, id] { partitions_.flusher().release(id); });
+    loop.post([this, id, pending] {
+      // The checkpoints of the old directory, which may be full, no longer matter.
+      if (auto* moved = partitions_.hosted(id); moved && moved->checkpoints_pending.lock() == pending.lock()) {
+        moved->checkpoints_pending.reset();
+        moved->recovery_point_pending.reset();
+      }
+      partitions_.flusher().release(id);
+    });
   });
   return {};
 }

@@ -116,7 +116,9 @@ class Partition {
   // The same for acks=1: none while they wait for the flush that flush.messages or flush.ms ask for.
   std::optional<ErrorCode> check_flushed(int32_t leader_epoch, int64_t end_offset) const;
   // The next append involves more than this partition: the first one, or one after a failure.
-  bool appends_on_reactor_0() const { return !sealed || health.cannot_write || flush.failed; }
+  bool appends_on_reactor_0() const {
+    return !sealed || health.cannot_write || flush.failed || !recovery_point_pending.expired();
+  }
   int64_t high_watermark() const { return log_->high_watermark(); }
   int64_t last_stable_offset() const { return log_->last_stable_offset(); }
   // Too few in-sync replicas for acks=all.

@@ -234,6 +234,7 @@ class Partitions {
   void start_leader_epoch(Partition& partition);
   // Of a log that has lost its end: what comes there next is neither synced, committed nor compacted.
   void lower_checkpoints(Partition& partition);
+  Result<void> prepare_append(Partition& partition);
   void store_before_fetching(Partition& partition, unsigned files);
   void on_brokers_changed();
   void apply_config(Partition& partition);

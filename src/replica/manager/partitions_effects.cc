@@ -35,17 +35,20 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
   });
 }
 
+Result<void> Partitions::prepare_append(Partition& partition) {
+  if (partition.recovery_point_pending.expired()) return seal(partition);
+  // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
+  if (const auto& failure = checkpoints_.failure(partition.directory())) return unexpected(*failure);
+  return fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the checkpoints of {} still describe {} before its truncation",
+              partition.directory(), partition.name());
+}
+
 Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
                                              log::AppendOrigin origin) {
-  // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
-  if (!partition.recovery_point_pending.expired()) {
-    return fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the checkpoints of {} still describe {} before its truncation",
-                partition.directory(), partition.name());
-  }
   for (bool first = true;; first = false) {
-    const auto sealed = seal(partition);
-    auto appended = sealed ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
-                           : unexpected(sealed.error());
+    const auto ready = prepare_append(partition);
+    auto appended = ready ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
+                          : unexpected(ready.error());
     if (appended || appended.error().code != ErrorCode::KAFKA_STORAGE_ERROR) return appended;
     on_append_error(partition, appended.error());
     if (partition.mutex.held_elsewhere()) return appended;
