@@ -65,12 +65,15 @@ void Server::start() {
     quorum_reactor_.run();
   });
   quorum_reactor_.post([this] {
-    for (auto& listener : controller_listeners_) listener->start();
     observability_->start({.config = config_, .clock = *clock_, .reactor = quorum_reactor_, .registry = metrics_, .metadata = metadata_.get(), .broker = broker_.get(), .broker_reactor = &reactor_, .page = page_.get()});
   });
   if (const auto address = observability_->address(); !address.empty()) spdlog::info("metrics, /ready and /live are served on {}", address);
   if (page_) spdlog::info("the cluster's page is at {}", observability_->url());
   metadata_->start();
+  // Behind the start of the quorum's replica, which would close the connection of an earlier request.
+  quorum_reactor_.post([this] {
+    for (auto& listener : controller_listeners_) listener->start();
+  });
   if (!broker_) {
     spdlog::info("node {} is ready: controller on {}:{}", config_->node_id, config_->controller_listeners.front().host,
                  controller_listeners_.front()->port());
