@@ -189,6 +189,7 @@ std::vector<int32_t> synced_epochs_after_flip(const Layout& layout, int64_t dama
   bench.options = {.clean_shutdown = is_clean, .recovery_point = synced, .now = WallTime{1000}};
   log = bench.open();
   std::vector<int32_t> epochs;
+  epochs.reserve(synced);
   for (int64_t offset = 0; offset < synced; ++offset)
     epochs.push_back(log->leader_epochs().epoch_for_offset(offset).value_or(-1));
   return epochs;
