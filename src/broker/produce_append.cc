@@ -49,6 +49,10 @@ class LockedAppend {
       return AppendStep::needs_reactor_0;
     if (!partition_.log()->end_known())
       return processor_.is_reactor_0() ? AppendStep::needs_log_end : AppendStep::needs_reactor_0;
+    // After a refusal, a new idempotent producer's next batch could be appended before this one.
+    if (processor_.is_reactor_0() && partition_.appends_on_reactor_0() &&
+        broker_.partitions().checkpoints_before_append(partition_) != 0)
+      return AppendStep::needs_checkpoints;
     if (lacks_lease && broker_.lease().is_isolated(partition_, now))
       return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(no_lease_message)});
     if (state_.transactional_id && !verdicts && needs_verification(partition_, batch_.records))

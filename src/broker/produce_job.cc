@@ -78,6 +78,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       }
       if (step == AppendStep::needs_verification) validate_ahead_and_verify();
       else if (step == AppendStep::needs_log_end) read_ends();
+      else if (step == AppendStep::needs_checkpoints) wait_for_checkpoints();
       else move_to_reactor_0();
       return false;
     }
@@ -195,6 +196,18 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       if (partition && !partition->offline() && !partition->log()->end_known()) ids->push_back(batch.id);
     }
     read_log_ends(broker, ids, [self = shared_from_this()] { self->resume(); });
+  }
+
+  void wait_for_checkpoints() {
+    count_time();
+    store::Partitions& partitions = processor_->broker().partitions();
+    const Partition& partition = *partitions.hosted(state_.batches[next_].id);
+    // The job continues in a later turn, when the other waiters of that write have ended too.
+    const auto ended = [self = shared_from_this()](const Result<void>& /*stored*/) {
+      self->processor_->context().loop.post([self] { self->resume(); });
+    };
+    partitions.checkpoints().store(partition.directory(), partitions.checkpoints_before_append(partition), ended,
+                                   store::Checkpoints::Wait::one_attempt);
   }
 
   void move_to_reactor_0() {

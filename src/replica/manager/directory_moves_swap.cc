@@ -115,17 +115,17 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
     partitions_.checkpoints().store(to.path, Checkpoints::folders);
   }
   context_.workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,
-                        pending = partition.checkpoints_pending] {
+                        pending = partition.checkpoints_pending, recovery_point = partition.recovery_point_pending] {
     // If that disk has failed, the next start does without it.
     if (const auto synced = files.sync_directory(from); !synced) spdlog::warn("{}", synced.error().message);
     auto unmarked = files.remove(io::join(folder, log::incomplete_copy_mark));
     if (unmarked) unmarked = files.sync_directory(folder);
     if (!unmarked && files.is_directory(folder)) spdlog::warn("{}", unmarked.error().message);
-    loop.post([this, id, pending] {
+    loop.post([this, id, pending, recovery_point] {
       // The checkpoints of the old directory, which may be full, no longer matter.
-      if (auto* moved = partitions_.hosted(id); moved && moved->checkpoints_pending.lock() == pending.lock()) {
-        moved->checkpoints_pending.reset();
-        moved->recovery_point_pending.reset();
+      if (auto* moved = partitions_.hosted(id)) {
+        if (moved->checkpoints_pending.lock() == pending.lock()) moved->checkpoints_pending.reset();
+        if (moved->recovery_point_pending.lock() == recovery_point.lock()) moved->recovery_point_pending.reset();
       }
       partitions_.flusher().release(id);
     });

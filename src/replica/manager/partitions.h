@@ -90,6 +90,9 @@ class Partitions {
                           TopicIdPartition from = {});
   log::LogConfig log_config_of(const Partition& partition) const;
 
+  // The checkpoint files that must be written before the next append (Checkpoints::File). None while that write fails:
+  // the append then returns its error. Reactor 0.
+  unsigned checkpoints_before_append(const Partition& partition);
   // To a partition that this broker leads. An error of the disk goes to on_append_error. Any reactor, unless
   // Partition::appends_on_reactor_0.
   Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,

@@ -35,6 +35,14 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
   });
 }
 
+unsigned Partitions::checkpoints_before_append(const Partition& partition) {
+  const auto* directory = directories_.by_path(partition.directory());
+  if (!directory || !directory->online() || checkpoints_.failure(directory->path)) return 0;
+  if (!partition.recovery_point_pending.expired()) return Checkpoints::recovery_points;
+  const bool is_new = !partition.sealed && !directory->state->made(partition.id().topic, partition.index());
+  return is_new && directory->state->needs_purge(partition.topic_partition()) ? unsigned{Checkpoints::purge} : 0;
+}
+
 Result<void> Partitions::prepare_append(Partition& partition) {
   if (partition.recovery_point_pending.expired()) return seal(partition);
   // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
