@@ -163,6 +163,7 @@ std::string format_property(std::string_view key, std::string_view value) {
         case '\n': out += "\\n"; break;
         case '\r': out += "\\r"; break;
         case '\f': out += "\\f"; break;
+        case '\0': out += "\\u0000"; break;  // at its start, the file would be taken for UTF-16
         case ' ':
           if (is_key || i == 0) out += '\\';
           out += ' ';
@@ -174,6 +175,7 @@ std::string format_property(std::string_view key, std::string_view value) {
       }
     }
   };
+  if (words::skip(key, "\xef\xbb\xbf")) out += "\\ufeff";  // not a byte order mark
   append(key, true);
   out += '=';
   append(value, false);

@@ -80,6 +80,12 @@ TEST(Properties, utf16_is_refused) {
   for (const auto text : {"\xff\xfek\0"sv, "\xfe\xff\0k"sv, "k\0=\0"sv}) EXPECT_TRUE(parse_properties(text, "f").error().message.contains("UTF-16"));
 }
 
+TEST(Properties, a_formatted_key_may_begin_with_nul_or_the_character_of_a_byte_order_mark) {
+  for (const std::string& key : {std::string(1, '\0'), std::string("\xef\xbb\xbfkey")}) {
+    EXPECT_EQ(parse(format_property(key, "1")), (ConfigMap{{key, "1"}}));
+  }
+}
+
 TEST(Properties, what_is_formatted_reads_back) {
   ConfigMap map{{"a b", " x = y:#!\\ \t"}, {"plain", "w\u00e4rme"}, {"empty", ""}};
   std::string text;
