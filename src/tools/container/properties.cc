@@ -87,6 +87,11 @@ Result<std::string> lines_of_secrets(const config::ConfigMap& variables, const c
   return lines;
 }
 
+// The text with a line end. After a final backslash an empty line follows, or the next setting would continue it.
+std::string terminated(std::string_view text) {
+  return fmt::format("{}{}", text, trimmed(text, "\r").ends_with('\\') ? "\n\n" : "\n");
+}
+
 Result<std::string> mounted_text(const ContainerFolders& folders, const io::FileSystem& files) {
   std::vector<std::string> candidates = bitnami::config_folders(folders.root);
   candidates.insert(candidates.begin(), folders.mounted);
@@ -119,10 +124,10 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
     // Their log.dirs would go before it, and the data would miss its volume.
     if (const auto one = text_at(settings, "log.dir"); !one.empty()) settings.emplace("log.dirs", one);
   }
-  plan.properties = beneath + '\n';
+  plan.properties = terminated(beneath);
   // Not escaped: compose files continue lines and write \n in their values, as in a properties file.
   for (const auto& [key, value] : settings) {
-    const std::string line = fmt::format("{}={}\n", key, value);
+    const std::string line = terminated(fmt::format("{}={}", key, value));
     TRY_VOID(config::parse_properties(line, "a KAFKA_* variable"));
     plan.properties += line;
   }

@@ -74,6 +74,29 @@ class Setup(unittest.TestCase):
         self.assertEqual(self.settings(KAFKA_LOG_DIR="/one")["log.dirs"], "/one")
         self.assertEqual(self.settings(KAFKA_LOG_DIR="/one", KAFKA_LOG_DIRS="/a,/b")["log.dirs"], "/a,/b")
 
+    def assert_stores_data_in(self, path, **variables):
+        """As the product reads the file, with continued lines joined."""
+        self.settings(**variables)
+        words = [castellan_binary(), "storage", "info", "-c", self.folder / "server.properties"]
+        done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60)
+        self.assertIn(str(self.folder / path), done.stdout)
+
+    def test_a_final_backslash_does_not_join_the_next_setting(self):
+        mine = {"KAFKA_LOG_DIRS": str(self.folder / "mine")}
+        example = (self.folder / "defaults/server.properties").read_text()
+        for end in ("\\", "\\\r", "\\\n", "\\\\", "\\\\\\"):
+            with self.subTest("a variable before a variable", end=end):
+                self.assert_stores_data_in("mine", **mine, KAFKA_BROKER_RACK="a" + end)
+            with self.subTest("a variable before a derived setting", end=end):
+                self.assert_stores_data_in("bitnami/kafka/data", **BITNAMI, KAFKA_SSL_TRUSTSTORE_PASSWORD="a" + end)
+            with self.subTest("the mounted file before a variable", end=end):
+                self.put("mounted/server.properties", f"{example}broker.rack=a{end}")
+                self.assert_stores_data_in("mine", **mine)
+            (self.folder / "mounted/server.properties").unlink()
+
+    def test_a_variable_may_continue_on_its_next_line(self):
+        self.assert_stores_data_in("two-lines", KAFKA_LOG_DIRS=f"{self.folder}/two-\\\n  lines")
+
     def test_secrets_are_read_from_files(self):
         (self.folder / "secrets/one").write_text("back\\slash\n")
         settings = self.settings(**TLS, KAFKA_SSL_KEYSTORE_FILENAME="one", KAFKA_SSL_KEY_CREDENTIALS="one")
