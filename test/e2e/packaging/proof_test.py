@@ -10,16 +10,17 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib.paths import ROOT
+from lib.paths import ROOT, need_program
 
 
 class Proof(unittest.TestCase):
-    def verdict(self, summary, exit_code):
-        """The exit code of scripts/proof and its verdict, when scripts/test ends with this summary and exit code."""
+    def verdict(self, summary, exit_code, skip_reason="FULL=1 runs it"):
+        """The exit code of scripts/proof and its verdict, when scripts/test prints one skip and this summary."""
         tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (tree / "scripts").mkdir()
         shutil.copy(ROOT / "scripts/proof", tree / "scripts")
-        (tree / "scripts/test").write_text(f"#!/bin/sh\necho '{summary}'\nexit {exit_code}\n")
+        output = f"skipped some_test: {skip_reason}\n{summary}"
+        (tree / "scripts/test").write_text(f"#!/bin/sh\necho '{output}'\nexit {exit_code}\n")
         (tree / "scripts/test").chmod(0o755)
         git = ["git", "-C", tree, "-c", "user.name=test", "-c", "user.email=test@localhost"]
         subprocess.run([*git, "init", "--quiet"], check=True)
@@ -33,10 +34,15 @@ class Proof(unittest.TestCase):
         self.assertEqual(self.verdict("10 passed, 0 failed, 1 skipped", 0), (0, "holds"))
 
     def test_a_check_with_a_failed_test_fails(self):
-        self.assertEqual(self.verdict("0 passed, 1 failed, 0 skipped", 1), (1, "FAILED"))
+        self.assertEqual(self.verdict("0 passed, 1 failed, 1 skipped", 1), (1, "FAILED"))
 
-    def test_a_check_whose_tests_all_skip_does_not_hold(self):
-        self.assertEqual(self.verdict("0 passed, 0 failed, 1 skipped", 0), (1, "NOT RUN"))
+    def test_a_check_whose_tests_all_skip_is_incomplete(self):
+        self.assertEqual(self.verdict("0 passed, 0 failed, 1 skipped", 0), (1, "INCOMPLETE"))
+
+    def test_a_check_that_lacks_a_program_is_incomplete(self):
+        with self.assertRaises(unittest.SkipTest) as skipped:
+            need_program("no-such-program")
+        self.assertEqual(self.verdict("10 passed, 0 failed, 1 skipped", 0, skipped.exception), (1, "INCOMPLETE"))
 
 
 if __name__ == "__main__":
