@@ -50,7 +50,8 @@ def _hash(*paths):
 
 def _python():
     def install(folder):
-        _run_or_skip("python3-venv", [sys.executable, "-m", "venv", folder / "venv"])
+        # Without --clear, the environment keeps its link to the Python that made it first.
+        _run_or_skip("python3-venv", [sys.executable, "-m", "venv", "--clear", folder / "venv"])
         _run_or_skip("Python packages from PyPI", [folder / "venv/bin/pip", "install", "-q", "--no-compile", *PYTHON_PACKAGES])
     return _once("python", " ".join([sys.version, *PYTHON_PACKAGES]), install) / "venv/bin/python"
 
