@@ -87,9 +87,26 @@ Result<std::string> lines_of_secrets(const config::ConfigMap& variables, const c
   return lines;
 }
 
-// The text with a line end. After a final backslash an empty line follows, or the next setting would continue it.
-std::string terminated(std::string_view text) {
-  return fmt::format("{}{}", text, trimmed(text, "\r").ends_with('\\') ? "\n\n" : "\n");
+// Appends the text and a line end. An empty line follows a final backslash, or the next setting would continue it.
+void append_lines(ContainerPlan& plan, std::string_view text, std::string_view name) {
+  plan.properties += fmt::format("{}\n", text);
+  if (text.ends_with('\r')) text.remove_suffix(1);
+  const auto backslashes = std::find_if(text.rbegin(), text.rend(), [](char c) { return c != '\\'; }) - text.rbegin();
+  if (backslashes % 2 == 0) return;
+  plan.properties += '\n';
+  plan.warnings.push_back(fmt::format(R"(the backslash at the end of {} is dropped. Remove it, or write \\)", name));
+}
+
+// Not escaped: compose files continue lines and write \n in their values, as in a properties file.
+Result<void> append_variable(ContainerPlan& plan, std::string_view key, std::string_view value) {
+  const std::string line = fmt::format("{}={}", key, value);
+  TRY(const config::ConfigMap parsed, config::parse_properties(line, "a KAFKA_* variable"));
+  if (parsed.size() > 1) {
+    plan.warnings.push_back(
+        fmt::format("a line break ends the value of {} early. Put a backslash before it to continue the value", key));
+  }
+  append_lines(plan, line, fmt::format("the value of {}", key));
+  return {};
 }
 
 Result<std::string> mounted_text(const ContainerFolders& folders, const io::FileSystem& files) {
@@ -124,13 +141,8 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
     // Their log.dirs would go before it, and the data would miss its volume.
     if (const auto one = text_at(settings, "log.dir"); !one.empty()) settings.emplace("log.dirs", one);
   }
-  plan.properties = terminated(beneath);
-  // Not escaped: compose files continue lines and write \n in their values, as in a properties file.
-  for (const auto& [key, value] : settings) {
-    const std::string line = terminated(fmt::format("{}={}", key, value));
-    TRY_VOID(config::parse_properties(line, "a KAFKA_* variable"));
-    plan.properties += line;
-  }
+  append_lines(plan, beneath, "server.properties");
+  for (const auto& [key, value] : settings) TRY_VOID(append_variable(plan, key, value));
   TRY(const std::string secrets, lines_of_secrets(variables, settings, folders.secrets, files));
   plan.properties += secrets;
 

@@ -94,6 +94,18 @@ class Setup(unittest.TestCase):
                 self.assert_stores_data_in("mine", **mine)
             (self.folder / "mounted/server.properties").unlink()
 
+    def test_a_value_that_loses_its_end_is_named_but_not_shown(self):
+        def warnings(value):
+            return self.run_tool("configure", KAFKA_SSL_KEY_PASSWORD=value).stderr
+
+        self.assertRegex(warnings("s3cret\\"), "^WARN the backslash at the end of the value of ssl.key.password ")
+        self.assertRegex(warnings("\ns3cret"), "^WARN a line break ends the value of ssl.key.password ")
+        self.assertNotIn("s3cret", warnings("s3cret\ns3cret\\"))
+        for whole in ("s3cret\\\\", "s3cret\n", "s3\\\ncret"):
+            self.assertEqual(warnings(whole), "")
+        self.put("mounted/server.properties", "broker.rack=a\\")
+        self.assertRegex(warnings(""), "^WARN the backslash at the end of server.properties ")
+
     def test_a_variable_may_continue_on_its_next_line(self):
         self.assert_stores_data_in("two-lines", KAFKA_LOG_DIRS=f"{self.folder}/two-\\\n  lines")
 
