@@ -14,7 +14,7 @@ from lib.paths import ROOT, need_program
 
 
 class Proof(unittest.TestCase):
-    def verdict(self, summary, exit_code, skip_reason="FULL=1 runs it"):
+    def verdict(self, summary, exit_code, skip_reason="needs ALL_COMMANDS=1"):
         """The exit code of scripts/proof and its verdict, when scripts/test prints one skip and this summary."""
         tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (tree / "scripts").mkdir()
@@ -39,10 +39,11 @@ class Proof(unittest.TestCase):
     def test_a_check_whose_tests_all_skip_is_incomplete(self):
         self.assertEqual(self.verdict("0 passed, 0 failed, 1 skipped", 0), (1, "INCOMPLETE"))
 
-    def test_a_check_that_lacks_a_program_is_incomplete(self):
+    def test_a_check_that_lacks_a_prerequisite_is_incomplete(self):
         with self.assertRaises(unittest.SkipTest) as skipped:
             need_program("no-such-program")
-        self.assertEqual(self.verdict("10 passed, 0 failed, 1 skipped", 0, skipped.exception), (1, "INCOMPLETE"))
+        for reason in (skipped.exception, "needs Python packages from PyPI: timeout", "needs the right to mount"):
+            self.assertEqual(self.verdict("10 passed, 0 failed, 1 skipped", 0, reason), (1, "INCOMPLETE"))
 
 
 if __name__ == "__main__":
