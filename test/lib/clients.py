@@ -32,6 +32,7 @@ def _once(name, key, work):
         fcntl.flock(lock, fcntl.LOCK_EX)
         done = folder / ".done"
         if not done.exists() or done.read_text() != key:
+            done.unlink(missing_ok=True)  # failed work may have removed what the earlier key stood for
             work(folder)
             done.write_text(key)
     return folder
