@@ -169,10 +169,11 @@ class Retention(unittest.TestCase):
             for _ in range(generator.randint(1, 100)):
                 write_on()
             wait_until(lambda: write_on() or list((self.node.data / f"{topic}-0").glob(f"*{suffix}")), 120,
-                       lambda: f"{suffix} in {topic}, seed {SEED}\n{self.node.log_tail()}", interval=0)
+                       lambda: f"{suffix} in {topic}, seed {SEED}\n{self.node.log_tail()}")
             self.node.kill()
             self.node.start()
-            self.assert_newest_values(compacted, last)
+            # The throttled cleaner reads its whole backlog before it writes a file, and a kill discards that work.
+            wait_until(lambda: len(self.assert_newest_values(compacted, last)) < 2000, 120, f"compaction resumes, seed {SEED}", interval=0.5)
             with self.node.connect() as connection:
                 wait_until(lambda: connection.list_offset(sized, 0) == (0, written[sized]), 30, lambda: f"seed {SEED} {self.node.log_tail()}")
 
