@@ -334,8 +334,11 @@ class Scripts(unittest.TestCase):
     def test_a_reader_may_leave_early_but_a_full_disk_is_a_failure(self):
         log = next((stage.brokers[0].data / "heavy-0").glob("*.log"))
         asking = [f"{line} --bootstrap-server $B" for line in ["topics --describe", *OF_THE_QUORUM]]
+        # Not a process substitution: bash's wait for one sometimes returns 255.
+        without_reader = "mkfifo pipe; exec 4<>pipe 3>pipe 4<&-; rm pipe"
+        self.assertEqual(script(f"{without_reader}; /bin/echo >&3 || echo $?"), "141\n", "SIGPIPE")
         for line in [*asking, "storage random-uuid", f"dump-log --print-data-log --files {log}"]:
-            script(f"exec 3> >(true); wait $!; castellan {line} >&3; castellan {line} >&-")
+            script(f"{without_reader}; castellan {line} >&3; castellan {line} >&-")
             self.assertIn("could not be written", script(f"! castellan {line} 2>&1 >/dev/full"))
 
     def test_offsets_are_saved_reset_and_restored(self):
