@@ -14,6 +14,7 @@
 #include "broker/processor.h"
 #include "broker/producer_ids.h"
 #include "broker/quotas.h"
+#include "broker/refused_batches.h"
 #include "broker/shared_fetch_sessions.h"
 #include "broker/topic_creation.h"
 #include "common/base/planted_fault.h"
@@ -84,6 +85,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       transaction_verifier_(std::make_unique<coordinator::TransactionVerifier>(context_, *partitions_, *peers_, *transactions_,
                                                                                options_.metrics ? *options_.metrics : *own_registry_)),
       groups_(std::make_unique<coordinator::Groups>(context_, *partitions_, *peers_, *share_persister_, options_.metrics ? *options_.metrics : *own_registry_)),
+      refused_batches_(std::make_unique<RefusedBatches>()),
       fetch_sessions_(std::make_unique<SharedFetchSessions>(
           static_cast<size_t>(options_.server->values.integer("max.incremental.fetch.session.cache.slots")), context_.prng.next())),
       queues_(std::make_unique<delivery::SharePartitionManager>(delivery::Surroundings{

@@ -65,6 +65,7 @@ struct MetricsSample;
 class Processor;
 class ProducerIds;
 class Quotas;
+class RefusedBatches;
 class SharedFetchSessions;
 class TopicCreation;
 
@@ -203,6 +204,7 @@ class Broker {
   delivery::SharePartitionManager& queues() { return *queues_; }
   replication::Replication& replication() { return *replication_; }
   SharedFetchSessions& fetch_sessions() { return *fetch_sessions_; }
+  RefusedBatches& refused_batches() { return *refused_batches_; }  // any reactor
   Lifecycle& lifecycle() { return *lifecycle_; }
   Lease& lease() { return *lease_; }
   ProducerIds& producer_ids() { return *producer_ids_; }
@@ -245,6 +247,7 @@ class Broker {
   std::unique_ptr<coordinator::Groups> groups_;
   std::vector<coordinator::Runtime*> coordinators_;  // all of them
   std::unique_ptr<replication::Replication> replication_;
+  std::unique_ptr<RefusedBatches> refused_batches_;
   std::unique_ptr<SharedFetchSessions> fetch_sessions_;
   std::unique_ptr<delivery::SharePartitionManager> queues_;
   std::unique_ptr<Lifecycle> lifecycle_;

@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::string_view no_lease_message =
     "The leader has no lease from the controller, and a replica that may have been elected does not fetch from it.";
+constexpr std::string_view earlier_batch_message =
+    "An earlier batch of this producer got this error, and must be sent again first.";
 
 // Apache Kafka tells the log start with errors that the log's checks found, but not with these.
 bool hides_log_start(ErrorCode error) {
@@ -42,6 +44,10 @@ class LockedAppend {
     }
     const bool checked_before = planted(Fault::leader_checked_early) && batch_.validated && !partition_.offline();
     if (!checked_before && !check_leader()) return AppendStep::done;
+    // This precedes the validation, so that waiting batches hold no recompressed copies.
+    if (processor_.is_reactor_0() && partition_.appends_on_reactor_0() &&
+        broker_.partitions().checkpoints_before_append(partition_) != 0)
+      return AppendStep::needs_checkpoints;
     if (!batch_.validated) return AppendStep::needs_validation;
     const Now now = processor_.now();
     const bool lacks_lease = !is_only_replica() && !processor_.has_lease(now);
@@ -49,10 +55,8 @@ class LockedAppend {
       return AppendStep::needs_reactor_0;
     if (!partition_.log()->end_known())
       return processor_.is_reactor_0() ? AppendStep::needs_log_end : AppendStep::needs_reactor_0;
-    // After a refusal, a new idempotent producer's next batch could be appended before this one.
-    if (processor_.is_reactor_0() && partition_.appends_on_reactor_0() &&
-        broker_.partitions().checkpoints_before_append(partition_) != 0)
-      return AppendStep::needs_checkpoints;
+    if (const ErrorCode error = error_of_earlier_batch(now); error != ErrorCode::NONE)
+      return refuse_with_log_start({error, std::string(earlier_batch_message)});
     if (lacks_lease && broker_.lease().is_isolated(partition_, now))
       return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(no_lease_message)});
     if (state_.transactional_id && !verdicts && needs_verification(partition_, batch_.records))
@@ -69,6 +73,15 @@ class LockedAppend {
 
  private:
   bool is_only_replica() const { return partition_.metadata().replicas().size() == 1; }
+
+  ErrorCode error_of_earlier_batch(Now now) const {
+    const RefusedBatches& refused = broker_.refused_batches();
+    if (!batch_.sequenced || refused.empty() || planted(Fault::refused_batch_overtaken)) return ErrorCode::NONE;
+    std::optional<LoggedSequence> logged;
+    if (const auto* producer = partition_.log()->producers().find(batch_.sequenced->key.producer_id))
+      logged = {producer->epoch, producer->last_sequence()};
+    return refused.check(*batch_.sequenced, logged, now.monotonic);
+  }
 
   bool check_leader() {
     auto error = partition_.check_leader(-1);

@@ -100,5 +100,51 @@ TEST_F(ProduceCheckpoints, is_refused_if_the_topic_is_deleted_meanwhile) {
   EXPECT_EQ(error_in(*request), ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }
 
+TEST_F(ProduceCheckpoints, waits_no_longer_than_its_timeout_and_holds_up_no_other_partition) {
+  test_.create_topic("u", 1);
+  hold_workers();
+  truncate();
+  const Bytes records = batch_of({"c"});
+  auto both = produce("t", 0, records);
+  both.topic_data.push_back(produce("u", 0, records).topic_data.front());
+  const auto request = test_.send(both, 9);
+  EXPECT_EQ(test_.broker->partitions().find("u", 0).partition->log()->log_end_offset(), 1);
+  test_.pass(std::chrono::milliseconds(both.timeout_ms - 1));
+  EXPECT_FALSE(request->answered());
+  test_.pass(std::chrono::milliseconds(1));
+  ASSERT_EQ(error_in(*request), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(TestBroker::read<wire::ProduceResponse>(*request).responses.at(1).partition_responses.at(0).error_code, 0);
+  release_workers();
+  EXPECT_EQ(partition().log()->log_end_offset(), 1);
+}
+
+TEST_F(ProduceCheckpoints, with_acks_1_waits_although_its_timeout_is_zero) {
+  hold_workers();
+  truncate();
+  const Bytes records = batch_of({"c"});
+  auto body = produce("t", 0, records, 1);
+  body.timeout_ms = 0;
+  const auto request = test_.send(body, 9);
+  test_.pass(std::chrono::seconds(1));
+  release_workers();
+  EXPECT_EQ(error_in(*request), ErrorCode::NONE);
+}
+
+TEST_F(ProduceCheckpoints, a_batch_that_timed_out_is_not_overtaken) {
+  const auto send_sequence = [&](int32_t sequence) {
+    const Bytes records = batch_of({"c"}, {.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence});
+    return test_.send(produce("t", 0, records), 9);
+  };
+  hold_workers();
+  truncate();
+  const auto first = send_sequence(0);
+  test_.pass(std::chrono::seconds(1));
+  ASSERT_EQ(error_in(*first), ErrorCode::REQUEST_TIMED_OUT);
+  release_workers();
+  EXPECT_EQ(error_in(*send_sequence(1)), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(error_in(*send_sequence(0)), ErrorCode::NONE);
+  EXPECT_EQ(error_in(*send_sequence(1)), ErrorCode::NONE);
+}
+
 }  // namespace produce_checkpoints_test
 }  // namespace castellan::broker

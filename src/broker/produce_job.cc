@@ -4,6 +4,7 @@
 #include "broker/produce_job.h"
 
 #include "broker/charge.h"
+#include "broker/lease.h"
 #include "broker/metrics.h"
 #include "broker/processor.h"
 #include "broker/produce_append.h"
@@ -24,6 +25,8 @@ constexpr size_t validation_step_cost = 64 << 10;
 constexpr size_t small_batch_bytes = 16 << 10;
 // Of recompressed batches that wait for a verification.
 constexpr size_t max_rebuilt_bytes = 64 << 20;
+constexpr std::string_view checkpoints_message =
+    "The checkpoint files of the log directory were not written within the request's timeout.";
 
 // Takes the partitions from the back of `ids`, a few in each turn of the loop.
 void read_log_ends(Broker& broker, const std::shared_ptr<std::vector<TopicIdPartition>>& ids,
@@ -60,7 +63,8 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       if (next_ > first && should_yield()) return continue_later();
       if (!append_next(verdicts)) return;
     }
-    finish();
+    if (awaited_checkpoints_.empty()) finish();
+    else wait_for_checkpoints();
   }
 
  private:
@@ -76,9 +80,14 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
         if (!begin_validation(next_)) return false;
         continue;
       }
+      if (step == AppendStep::needs_checkpoints) {
+        store::Partitions& partitions = processor_->broker().partitions();
+        const Partition& partition = *partitions.hosted(state_.batches[next_].id);
+        awaited_checkpoints_[partition.directory()] |= partitions.checkpoints_before_append(partition);
+        return true;
+      }
       if (step == AppendStep::needs_verification) validate_ahead_and_verify();
       else if (step == AppendStep::needs_log_end) read_ends();
-      else if (step == AppendStep::needs_checkpoints) wait_for_checkpoints();
       else move_to_reactor_0();
       return false;
     }
@@ -198,16 +207,37 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
     read_log_ends(broker, ids, [self = shared_from_this()] { self->resume(); });
   }
 
+  // The other batches are appended by now. Those that remain are tried again when one of the writes has ended.
   void wait_for_checkpoints() {
     count_time();
-    store::Partitions& partitions = processor_->broker().partitions();
-    const Partition& partition = *partitions.hosted(state_.batches[next_].id);
-    // The job continues in a later turn, when the other waiters of that write have ended too.
-    const auto ended = [self = shared_from_this()](const Result<void>& /*stored*/) {
-      self->processor_->context().loop.post([self] { self->resume(); });
+    const MonotonicTime now = clock().monotonic();
+    if (!checkpoints_due_) {
+      // Apache Kafka ignores the timeout unless acks=all, so a client may send any.
+      const Duration least = state_.acks == -1 ? Duration{} : Duration(Lease::min_wait);
+      checkpoints_due_ = now + std::max<Duration>(std::chrono::milliseconds(state_.timeout_ms), least);
+    }
+    // Only the deadline owns the job, so a write that hangs does not keep the request's memory.
+    checkpoints_wait_ = processor_->context().deadlines.add(*checkpoints_due_, [self = shared_from_this()] {
+      for (ProducedBatch& batch : self->state_.batches) {
+        if (!batch.records.empty()) batch.refuse(ErrorCode::REQUEST_TIMED_OUT, std::string(checkpoints_message));
+      }
+      self->end_checkpoints_wait();
+    });
+    const auto ended = [weak = weak_from_this(), wait = checkpoints_wait_](const Result<void>& /*stored*/) {
+      if (const auto self = weak.lock(); self && self->checkpoints_wait_ == wait) self->end_checkpoints_wait();
     };
-    partitions.checkpoints().store(partition.directory(), partitions.checkpoints_before_append(partition), ended,
-                                   store::Checkpoints::Wait::one_attempt);
+    for (const auto& [directory, files] : std::exchange(awaited_checkpoints_, {}))
+      processor_->broker().partitions().checkpoints().store(directory, files, ended,
+                                                            store::Checkpoints::Wait::one_attempt);
+  }
+
+  // The job continues in a later turn, when the other waiters of that write have ended too.
+  void end_checkpoints_wait() {
+    processor_->context().deadlines.cancel(*std::exchange(checkpoints_wait_, std::nullopt));
+    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*checkpoints_due_ - clock().monotonic());
+    state_.timeout_ms = static_cast<int32_t>(std::max<int64_t>(left.count(), 0));
+    next_ = 0;
+    processor_->context().loop.post([self = shared_from_this()] { self->resume(); });
   }
 
   void move_to_reactor_0() {
@@ -257,6 +287,9 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   size_t rebuilt_bytes_ = 0;
   std::shared_ptr<const record::ProduceRules> rules_;
   std::optional<ProduceValidator> validator_;
+  std::map<std::string, unsigned> awaited_checkpoints_;  // the files that skipped batches need, by log directory
+  std::optional<MonotonicTime> checkpoints_due_;
+  std::optional<Deadlines::Id> checkpoints_wait_;
   MonotonicTime begun_;  // this slice
   bool may_yield_ = true;
   bool resumed_ = false;

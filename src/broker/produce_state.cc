@@ -18,6 +18,12 @@ void ProducedBatch::refuse(ErrorCode error, std::optional<std::string> message) 
 }
 
 void ProduceState::respond(Processor& processor) {
+  RefusedBatches& refused = processor.broker().refused_batches();
+  for (const ProducedBatch& batch : batches) {
+    const auto error = static_cast<ErrorCode>(batch.response.error_code);
+    if (batch.sequenced && (error != ErrorCode::NONE || !refused.empty()))
+      refused.on_response(*batch.sequenced, error, processor.context().clock.monotonic());
+  }
   // Without acknowledgement the client learns of a failure by the end of its connection.
   if (acks == 0) {
     for (const ProducedBatch& batch : batches) {

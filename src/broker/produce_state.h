@@ -7,6 +7,7 @@
 // One reactor at a time.
 #pragma once
 
+#include "broker/refused_batches.h"
 #include "broker/request.h"
 #include "common/base/topic_partition.h"
 #include "protocol/record/validate.h"
@@ -22,6 +23,7 @@ struct ProducedBatch {
   wire::ProduceResponse::PartitionProduceResponse response;
   TopicIdPartition id;  // zero if this broker has no such partition
   size_t bytes = 0;
+  std::optional<SequencedBatch> sequenced;  // of an idempotent producer
   // In the request's frame, where they are patched. Empty once they are appended or refused.
   std::span<uint8_t> records;
   std::optional<std::expected<record::ValidatedBatch, record::ProduceFailure>> validated;
@@ -36,7 +38,7 @@ struct ProducedBatch {
 struct ProduceState {
   RequestPtr request;
   int16_t acks = 0;
-  int32_t timeout_ms = 0;
+  int32_t timeout_ms = 0;  // what is left of the request's timeout
   std::optional<std::string> transactional_id;
   wire::ProduceResponse response;  // with the topics, but without their partitions
   std::vector<ProducedBatch> batches;

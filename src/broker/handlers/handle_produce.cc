@@ -34,6 +34,15 @@ bool may_write(Processor& processor, const Rights& rights, int16_t version, cons
   return !known || rights.allow(AclOperation::WRITE, Resource::topic(known->name));
 }
 
+// The records may have any shape.
+std::optional<SequencedBatch> sequence_of(const Request& request, const wire::ProduceRequest::TopicProduceData& topic, int32_t index, BytesView records) {
+  if (records.size() < record::batch_header_size) return std::nullopt;
+  const record::BatchView batch(records);
+  if (batch.magic() != 2 || !batch.has_producer_id() || batch.base_sequence() < 0) return std::nullopt;
+  const uint64_t topic_hash = std::hash<std::string_view>()(topic.name) ^ std::hash<Uuid>()(topic.topic_id);
+  return SequencedBatch{{batch.producer_id(), topic_hash, index}, batch.producer_epoch(), batch.base_sequence(), batch.last_sequence(), request.connection()};
+}
+
 void resolve(Processor& processor, const Rights& rights, int16_t version, const wire::ProduceRequest& body, const wire::ProduceRequest::TopicProduceData& topic,
              const wire::Records& records, bool lacks_id, ProducedBatch& batch) {
   const auto found = version >= 13 ? processor.partitions().find(TopicId{topic.topic_id}, batch.response.index)
@@ -69,10 +78,12 @@ void resolve(Processor& processor, const wire::ProduceRequest& body, ProduceStat
       batch.response.index = data.index;
       batch.response.log_append_time_ms = -1;
       resolve(processor, rights, state.request->version(), body, topic, data.records, lacks_id, batch);
+      batch.sequenced = sequence_of(*state.request, topic, data.index, data.records.view);
       if (batch.records.empty() || !has_several) continue;
       const auto [position, fresh] = positions.emplace(batch.id, state.batches.size() - 1);
       if (fresh) continue;
       state.batches[position->second].records = batch.records;
+      state.batches[position->second].sequenced = batch.sequenced;
       state.batches.pop_back();
     }
   }

@@ -181,6 +181,7 @@ enum class Fault : uint8_t {
   markers_dropped_at_once,
   silence_taken_for_pause,
   join_protocol_unchecked,
+  refused_batch_overtaken,
   // Several reactors
   waiter_registered_late,
   leader_checked_early,

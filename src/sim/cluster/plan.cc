@@ -139,6 +139,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan.preemption = plan.preempted_api ? one_of(random, {0.2, 0.4}) : one_of(random, {0.0, 0.02, 0.1});
   plan.max_preemption_ms = plan.preempted_api ? one_of(random, {40, 150}) : one_of(random, {1, 10, 40});
   plan.nested_batches = random.chance(0.15);
+  plan.pipelining = random.chance(0.5);
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (without.test(kind)) plan.weights[kind] = 0;
   }

@@ -90,6 +90,7 @@ struct Plan {
   bool acks_one = false;        // one more producer, whose records may be lost
   bool nested_batches = false;  // records hold a record batch, which no recovery may take for one of the log
   bool high_rate = false;       // of that producer: hundreds of batches in a segment, and indexes of several blocks
+  bool pipelining = false;      // one more idempotent producer, with the rules of librdkafka
   bool transactions = false;
   int classic_members = 0;
   int consumer_members = 0;

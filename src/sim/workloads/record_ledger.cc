@@ -18,6 +18,26 @@ void RecordLedger::committed(int64_t offset, const StoredRecord& record) {
                               index, known->second.value.value_or("null"), record.value.value_or("null"));
 }
 
+void RecordLedger::delivered(int64_t min_offset, int64_t end_offset, const StoredRecord& record) {
+  delivered_.push_back({min_offset, end_offset, record});
+  uncertain_keys_.insert(record.key);
+}
+
+void RecordLedger::check_delivered(const std::map<int64_t, StoredRecord>& records) {
+  for (const Delivered& each : delivered_) {
+    // An offset that was removed before anybody read it may have held the record.
+    const auto may_hold = [&](int64_t offset) {
+      const auto& source = committed_.contains(offset) ? committed_ : records;
+      return !source.contains(offset) || source.at(offset) == each.record;
+    };
+    int64_t offset = each.min_offset;
+    while (offset < each.end_offset && !may_hold(offset)) ++offset;
+    if (offset < each.end_offset) continue;
+    environment_.report.violate("acknowledged records", "{:.20} was reported as delivered, and {}-{} never had it",
+                                each.record.value.value_or("null"), topic, index);
+  }
+}
+
 void RecordLedger::check_log_start(int broker, int64_t start_offset) {
   const Plan& plan = environment_.plan;
   if (!compacted() && plan.retention_bytes >= 0) return;
@@ -32,6 +52,7 @@ void RecordLedger::check_log_start(int broker, int64_t start_offset) {
 
 void RecordLedger::compare(int broker, int64_t start_offset, const std::map<int64_t, StoredRecord>& records) {
   check_log_start(broker, start_offset);
+  check_delivered(records);
   std::map<std::string, int64_t> last_of_key;
   for (const auto& [offset, record] : committed_) last_of_key[record.key] = offset;
   for (const auto& [offset, record] : committed_) {

@@ -30,6 +30,8 @@ class RecordLedger {
 
   // It was acknowledged with acks=all, or a consumer has read it.
   void committed(int64_t offset, const StoredRecord& record);
+  // A producer has reported it as delivered without an offset. It must lie in that range.
+  void delivered(int64_t min_offset, int64_t end_offset, const StoredRecord& record);
   // A producer has given up a record, which may or may not be in the log.
   void abandoned(const StoredRecord& record) { uncertain_keys_.insert(record.key); }
   void deletion_requested(int64_t offset) { deletable_ = std::max(deletable_, offset); }
@@ -47,8 +49,17 @@ class RecordLedger {
   const int32_t index;
 
  private:
+  struct Delivered {
+    int64_t min_offset = 0;
+    int64_t end_offset = 0;
+    StoredRecord record;
+  };
+
+  void check_delivered(const std::map<int64_t, StoredRecord>& records);
+
   Environment& environment_;
   std::map<int64_t, StoredRecord> committed_;
+  std::vector<Delivered> delivered_;
   std::set<std::string> uncertain_keys_;
   int64_t deletable_ = 0;
   int64_t deleted_ = 0;

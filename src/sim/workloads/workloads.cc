@@ -39,6 +39,7 @@ void Workloads::start() {
   if (plan.acks_one)
     producers_.emplace_back(clients, connections_.emplace_back(ClientConnection{"acks1"}), ledgers_.front(),
                             std::nullopt);
+  if (plan.pipelining) pipelining_.emplace(clients, ledgers_, first_producer_id + plan.producers);
   for (RecordLedger& ledger : ledgers_) consumers_.emplace_back(clients, ledger);
   if (plan.transactions) {
     transactions =
@@ -69,6 +70,7 @@ void Workloads::start_groups() {
 void Workloads::expect_progress() {
   clients.recovered = true;
   for (const Producer& producer : producers_) acknowledged_.push_back(producer.acknowledged());
+  if (pipelining_) pipelined_ = pipelining_->acknowledged();
   for (const auto& member : members_) member->reset_heartbeats();
   if (transactions) commits_ = transactions->acknowledged_by_the_slowest();
   if (share_consumer_) share_acknowledgements_ = share_consumer_->acknowledgements();
@@ -79,6 +81,7 @@ std::string Workloads::lacks_progress() const {
   for (size_t i = 0; i < producers_.size(); ++i) {
     if (producers_[i].acknowledged() <= acknowledged_[i] + 1) return producers_[i].text() + " is not acknowledged";
   }
+  if (pipelining_ && pipelining_->acknowledged() <= pipelined_) return pipelining_->text() + " is not acknowledged";
   if (transactions && transactions->acknowledged_by_the_slowest() <= commits_)
     return "a transactional producer cannot commit";
   for (const auto& member : members_) {
@@ -113,6 +116,7 @@ std::string Workloads::unfinished() const {
   for (const Producer& producer : producers_) {
     if (!producer.idle()) return producer.text() + " is not acknowledged";
   }
+  if (pipelining_ && !pipelining_->idle()) return pipelining_->text() + " is not acknowledged";
   for (const Consumer& consumer : consumers_) {
     if (!consumer.at_end()) return consumer.text() + " does not reach the end";
   }

@@ -8,6 +8,7 @@
 #include "sim/transactions/workload.h"
 #include "sim/workloads/admin.h"
 #include "sim/workloads/group_member.h"
+#include "sim/workloads/pipelining_producer.h"
 #include "sim/workloads/record_clients.h"
 #include "sim/workloads/share_consumer.h"
 
@@ -40,11 +41,13 @@ class Workloads {
 
   std::deque<ClientConnection> connections_;
   std::deque<Producer> producers_;
+  std::optional<PipeliningProducer> pipelining_;
   std::deque<Consumer> consumers_;
   std::vector<std::unique_ptr<GroupMember>> members_;
   std::unique_ptr<ShareConsumer> share_consumer_;
   // At the time of expect_progress.
   std::vector<int> acknowledged_;
+  int pipelined_ = 0;
   int commits_ = 0;
   int share_acknowledgements_ = 0;
 };
