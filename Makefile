@@ -6,6 +6,7 @@
 #   make test                 unit tests, simulator seeds and test/e2e; needs only Debian packages
 #   make interop              the tests against Apache Kafka and other projects' clients
 #   make test-all             both, in one pool of jobs and with one total
+#   make soak                 real nodes and clients under power failures and other faults; as root (test/soak/README.md)
 #   make install PREFIX=DIR   DIR/bin/castellan, and Kafka's script names beside it
 #   make sim                  the optimised simulator, build/release/castellan-sim
 #   make package              a .deb and a .tar.gz for each of ARCHITECTURES, in build/packages
@@ -24,10 +25,10 @@ CROSS = $(filter-out $(NATIVE),$(ARCHITECTURES))
 PRESETS = $(if $(filter $(NATIVE),$(ARCHITECTURES)),release) $(CROSS)
 PROGRAMS = $(PRESETS:%=--program build/%/castellan)
 
-.PHONY: run cluster build test interop test-all test-programs test-server test-peers sim install package-programs package image check asan tsan fuzz bench proof lint clean
+.PHONY: run cluster build test interop test-all test-programs test-server test-peers soak sim install package-programs package image check asan tsan fuzz bench proof lint clean
 
 # The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
-test interop test-all asan tsan proof: export PATH := /usr/bin:$(PATH)
+test interop test-all soak asan tsan proof: export PATH := /usr/bin:$(PATH)
 
 run:
 	@scripts/run
@@ -64,6 +65,11 @@ test-peers:
 	@scripts/setup interop || echo "setup: continuing without the missing packages; the tests that need them will skip"
 	@[ -z "$$LINT" ] || scripts/setup lint || true
 	@cd test && python3 -m lib.prepare && python3 -m lib.class_archive || true
+
+soak:
+	@scripts/setup build test
+	@$(MAKE) --no-print-directory -j2 build test-peers
+	@cd test && python3 -m soak $(SOAK)
 
 sim:
 	@scripts/setup build

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""python3 -m soak: runs one cluster after another under random failures. `make soak` calls it."""
+
+import argparse
+import random
+import sys
+import time
+import traceback
+import unittest
+
+from soak import faults
+from soak.run import Run
+
+
+def arguments():
+    parser = argparse.ArgumentParser(prog="python3 -m soak", description=__doc__)
+    parser.add_argument("--seed", type=int, default=random.randrange(10**8), help="of the first cluster; then +1")
+    parser.add_argument("--minutes", type=float, default=20, help="no round begins later (default: 20)")
+    parser.add_argument("--rounds", type=int, default=15, help="for each cluster (default: 15)")
+    parser.add_argument("--kafka", type=int, choices=range(4), help="Apache Kafka nodes (default: 1 in each 4th seed)")
+    parser.add_argument("--faults", nargs="+", choices=faults.KINDS, default=list(faults.KINDS), metavar="FAULT")
+    parser.add_argument("--file-system", choices=["ext4", "xfs"], default="ext4")
+    parser.add_argument("--keep-going", action="store_true", help="continue with the next seed after a failure")
+    return parser.parse_args()
+
+
+def main():
+    options = arguments()
+    begun = time.monotonic()
+    deadline = begun + options.minutes * 60
+    clusters = failures = rounds = power_failures = records = mixed_seconds = 0
+    while time.monotonic() < deadline and (options.keep_going or not failures):
+        seed, started = options.seed + clusters, time.monotonic()
+        kafka_nodes = int(seed % 4 == 0) if options.kafka is None else options.kafka
+        kinds = random.Random(seed).sample(["kafka"] * kafka_nodes + ["castellan"] * (4 - kafka_nodes), 4)
+        run = Run(seed, kinds, file_system=options.file_system, verbose=True)
+        try:
+            with run:
+                while run.rounds < options.rounds and time.monotonic() < deadline:
+                    run.round(faults.choose(run.random, run.cluster, options.faults))
+                records += run.check()
+        except Exception:
+            traceback.print_exc()
+            failures += 1
+        clusters += 1
+        rounds += run.rounds
+        power_failures += run.cluster.power_failures
+        mixed_seconds += time.monotonic() - started if kafka_nodes else 0
+    print(
+        f"soak: {(time.monotonic() - begun) / 60:.1f} minutes ({mixed_seconds / 60:.1f} with Apache Kafka), "
+        f"{clusters} clusters from seed {options.seed}, {rounds} rounds, {power_failures} power failures, "
+        f"{records} delivered records, {failures} failed"
+    )
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except unittest.SkipTest as reason:
+        sys.exit(f"soak: {reason}")

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The soak's librdkafka clients. ../README.md describes the command line and the journal."""
+
+import itertools
+import json
+import os
+import random
+import sys
+import threading
+import time
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
+
+MAX_OUTSTANDING = 100
+COMMON = {"reconnect.backoff.max.ms": 500, "topic.metadata.refresh.interval.ms": 2000, "log_level": 4}
+stopping = threading.Event()
+
+
+class Writer:
+    def __init__(self, bootstrap, journal, seed, description):
+        self.name, self.mode, partitions = description.split(":")
+        self.partitions = partitions.split(",")
+        self.journal = journal
+        self.random = random.Random(f"{seed}:{self.name}")
+        self.numbers, self.transactions = itertools.count(), itertools.count()
+        self.config = {**COMMON, "bootstrap.servers": bootstrap, "client.id": self.name, "linger.ms": 0}
+        self.config |= {"batch.num.messages": 3, "socket.timeout.ms": 6000, "request.timeout.ms": 4000}
+        if self.mode == "transactional":
+            self.config |= {"transactional.id": self.name, "transaction.timeout.ms": 15000}
+        else:
+            self.config |= {"enable.idempotence": True, "message.timeout.ms": 0}
+
+    def note(self, event, **fields):
+        line = json.dumps({"event": event, "producer": self.name, "time": time.monotonic(), **fields})
+        os.write(self.journal, line.encode() + b"\n")
+
+    def send_some(self, producer, transaction=-1):
+        partition = self.random.choice(self.partitions)
+        topic, index = partition.rsplit("-", 1)
+        for _ in range(self.random.randint(1, 8)):
+            number = next(self.numbers)
+            key = f"{self.name}:{number // 200}:{number % 7}"
+            fields = dict(number=number, partition=partition, key=key, transaction=transaction, sent=time.monotonic())
+
+            def report(error, message, fields=fields):
+                if error:
+                    self.note("failed", error=str(error), **fields)
+                else:
+                    self.note("delivered", offset=-1 if message.offset() is None else message.offset(), **fields)
+
+            padding = "x" * (20_000 if self.random.random() < 0.01 else 80)
+            producer.produce(topic, f"{self.name}:{number}:{padding}", key, int(index), on_delivery=report)
+
+    def pause(self, producer):
+        producer.poll(0)
+        stopping.wait(self.random.uniform(0, 0.2))
+
+    def write_idempotently(self, producer):
+        # A new producer follows, which no partition knows.
+        for _ in range(self.random.randint(5, 60)):
+            if len(producer) < MAX_OUTSTANDING:
+                self.send_some(producer)
+            self.pause(producer)
+        while producer.flush(1):
+            pass
+
+    def write_transactions(self, producer):
+        producer.init_transactions(30)
+        while not stopping.is_set():
+            transaction = next(self.transactions)
+            producer.begin_transaction()
+            for _ in range(self.random.randint(1, 3)):
+                self.send_some(producer, transaction)
+                self.pause(producer)
+            if producer.flush(30):
+                raise KafkaException(KafkaError(KafkaError._TIMED_OUT))
+            if self.random.random() < 0.25:
+                producer.abort_transaction(30)
+                continue
+            self.note("committing", transaction=transaction)
+            producer.commit_transaction(30)
+            self.note("committed", transaction=transaction)
+
+    def run(self):
+        write = self.write_transactions if self.mode == "transactional" else self.write_idempotently
+        while not stopping.is_set():
+            producer = Producer(self.config)
+            try:
+                write(producer)
+            except (KafkaException, SystemError) as error:  # a fatal error in a callback arrives as SystemError
+                self.note("restarted", error=str(error.__cause__ or error))
+                stopping.wait(0.2)
+
+
+def produce(bootstrap, journal_path, seed, *descriptions):
+    journal = os.open(journal_path, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+    threading.excepthook = lambda failure: (sys.excepthook(*failure[:3]), os._exit(1))
+    for description in descriptions:
+        threading.Thread(target=Writer(bootstrap, journal, seed, description).run).start()
+    sys.stdin.read()
+    stopping.set()
+
+
+def consume(bootstrap, *partitions):
+    """Prints [partition, offset, key, value] for all that a read_committed consumer gets."""
+    config = {"group.id": "soak", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
+    consumer = Consumer({**COMMON, **config, "bootstrap.servers": bootstrap, "auto.offset.reset": "earliest"})
+    names = (partition.rsplit("-", 1) for partition in partitions)
+    consumer.assign([TopicPartition(topic, int(index), OFFSET_BEGINNING) for topic, index in names])
+    unfinished = set(partitions)
+    while unfinished:
+        message = consumer.poll(30)
+        if message is None:
+            sys.exit(f"no record of {sorted(unfinished)} within 30 s")
+        partition = f"{message.topic()}-{message.partition()}"
+        if not message.error():
+            print(json.dumps([partition, message.offset(), message.key().decode(), message.value()[:60].decode()]))
+        elif message.error().code() == KafkaError._PARTITION_EOF:
+            unfinished.discard(partition)
+        else:
+            sys.exit(f"{partition}: {message.error()}")
+    consumer.close()
+
+
+if __name__ == "__main__":
+    {"produce": produce, "consume": consume}[sys.argv[1]](*sys.argv[2:])

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The soak's nodes, each on a disk of its own: three voters that are brokers too, and any further brokers."""
+
+import base64
+import shutil
+import signal
+import subprocess
+from collections import Counter
+
+from lib import messages, watching
+from lib.cluster import Cluster, Member
+from lib.loop_disk import LoopDisk, cut_power
+from lib.node import Node
+
+VOTERS = 3
+DISK_MEGABYTES = 320
+PROPERTIES = {
+    "broker.heartbeat.interval.ms": "500",
+    "broker.session.timeout.ms": "4000",
+    "replica.lag.time.max.ms": "4000",
+    "replica.socket.timeout.ms": "5000",
+    "replica.fetch.backoff.ms": "200",
+    "auto.create.topics.enable": "false",
+    "auto.leader.rebalance.enable": "false",
+    "log.flush.interval.messages": "1",  # for the internal topics; the others have their own setting
+    "log.retention.check.interval.ms": "1000",
+    "log.cleaner.backoff.ms": "1000",
+    "log.flush.offset.checkpoint.interval.ms": "5000",
+    "offsets.topic.num.partitions": "1",
+    "transaction.state.log.num.partitions": "2",
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms": "1000",
+    "metadata.log.max.record.bytes.between.snapshots": "20000",
+}
+# Counters that stay at 0 without a cause.
+ALARMS = {
+    "castellan_damage_found_total": "damage",
+    "castellan_segments_repaired_total": "repair",
+    "castellan_log_directory_failures_total": "offline log directory",
+    "castellan_replica_resignations_total": "resignation",
+    "kafka_controller_controllerstats_uncleanleaderelections_total": "unclean election",
+}
+
+
+class Machine(Member):
+    """A node with its disk. It runs unless a fault holds it down."""
+
+    def __init__(self, kind, node_id, folder, file_system):
+        folder.mkdir()
+        super().__init__(kind, node_id, folder)
+        self.disk = LoopDisk.under(self, megabytes=DISK_MEGABYTES, file_system=file_system)
+        self.properties.update(PROPERTIES)
+        if node_id <= VOTERS:
+            self.properties["controller.quorum.auto.join.enable"] = "true"
+        else:
+            listener = f"PLAINTEXT://{self.bootstrap}"
+            self.properties.update({"process.roles": "broker", "listeners": listener, "advertised.listeners": listener})
+        if kind == "castellan":
+            self.properties.update({"castellan.reactors": "4", "castellan.reactors.random.moves": "true"})
+            watching.watched(self)
+        self.holds = 0
+        self.alarms = Counter()  # not yet judged
+        self._counted = Counter()  # of the running process
+
+    def check_alive(self):
+        ended = not self.holds and not self.running()
+        assert not ended, f"node {self.node_id} has ended with {self.process.returncode}:\n{self.log_tail(5)}"
+
+    def resume(self):
+        if self.running():
+            self.process.send_signal(signal.SIGCONT)
+
+    def collect_alarms(self):
+        if self.kind != "castellan" or not self.running():
+            return
+        self.resume()
+        totals = Counter()
+        for line in watching.get(self, "/metrics")[1].splitlines():
+            if alarm := ALARMS.get(line.replace("{", " ").partition(" ")[0]):
+                totals[alarm] += int(float(line.rpartition(" ")[2]))
+        self.alarms += totals - self._counted
+        self._counted |= totals
+
+    def hold(self):
+        """The caller ends the process. It starts again with the last release()."""
+        self.check_alive()
+        self.collect_alarms()
+        self.holds += 1
+
+    def release(self):
+        self.holds -= 1
+        if not self.holds:
+            self._counted.clear()
+            self.start(wait=False)
+
+    def shut_down(self):
+        """A controlled shutdown waits for a quorum, which another fault may have taken away."""
+        try:
+            self.stop(timeout=15)
+        except subprocess.TimeoutExpired:
+            self.kill()
+
+    def replace_disk(self):
+        """As doc/operations/runbooks/failed-disk.md says."""
+        self.disk.replace()
+        self.initial = ["--no-initial-controllers"] if self.node_id <= VOTERS else []
+        self.format()
+
+    ready = Node.ready
+
+
+class SoakCluster(Cluster):
+    def __init__(self, folder, kinds, file_system="ext4"):
+        self.nodes = [Machine(kind, i + 1, folder / f"node-{i + 1}", file_system) for i, kind in enumerate(kinds)]
+        self.is_mixed = any(kind != "castellan" for kind in kinds)
+        self.power_failures = 0
+
+    def start(self):
+        voters = self.nodes[:VOTERS]
+        initial = ",".join(f"{n.node_id}@127.0.0.1:{n.controller_port}:{n.directory_id}" for n in voters)
+        servers = ",".join(f"127.0.0.1:{n.controller_port}" for n in voters)
+        for node in self.nodes:
+            node.properties["controller.quorum.bootstrap.servers"] = servers
+            node.initial = ["--initial-controllers", initial] if node in voters else []
+            node.format()
+        for node in self.nodes:
+            node.start(wait=False)
+        for node in self.nodes:
+            node.wait_ready(120)
+
+    def create_topic(self, topic, random):
+        ids = [node.node_id for node in self.nodes]
+        replicas = [random.sample(ids, 3) for _ in topic.partitions]
+        configs = {key: str(value) for key, value in topic.configs().items()}
+        created = (0, 36)  # or TOPIC_ALREADY_EXISTS
+        self.ask(lambda c: c.create_topic(topic.name, configs=configs, replicas=replicas) in created, what=topic.name)
+
+    def request(self, api, version, **fields):
+        """The first response without an error."""
+
+        def attempt(connection):
+            response = messages.ask(connection, api, version, **fields)
+            return None if response.get("ErrorCode") else response
+
+        return self.ask(attempt, timeout=60, what=f"a response to {api}")
+
+    def leader_epochs(self):
+        """The newest that any broker knows."""
+        epochs = Counter()
+        for node in self.nodes:
+            with node.connect() as connection:
+                for topic in messages.ask(connection, "Metadata", 7, Topics=None)["Topics"]:
+                    epochs |= {f"{topic['Name']}-{p['PartitionIndex']}": p["LeaderEpoch"] for p in topic["Partitions"]}
+        return epochs
+
+    def cut_power(self, nodes):
+        cut_power([(node, node.disk) for node in nodes])
+        self.power_failures += 1
+
+    def unhealthy(self):
+        """Names what is not yet as in a cluster without a failure."""
+        for node in self.nodes:
+            node.check_alive()
+        try:
+            return [problem for node in self.nodes for problem in self._problems_seen_by(node)] or self._lost_voters()
+        except (OSError, ValueError) as error:
+            return [f"a node does not respond: {error}"]
+
+    def _problems_seen_by(self, node):
+        with node.connect(timeout=5) as connection:
+            if len(brokers := connection.metadata()[0]) < len(self.nodes):
+                yield f"node {node.node_id} knows only the brokers {sorted(brokers)}"
+            for topic, partitions in connection.replicas().items():
+                for index, (leader, replicas, in_sync) in partitions.items():
+                    if leader < 0 or len(replicas) != 3 or set(in_sync) != set(replicas):
+                        yield f"node {node.node_id}: {topic}-{index} has leader {leader}, ISR {in_sync} of {replicas}"
+
+    def _lost_voters(self):
+        asked = [{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}]
+        quorum = self.request("DescribeQuorum", 2, Topics=asked)["Topics"][0]["Partitions"][0]
+        voters = {base64.urlsafe_b64encode(v["ReplicaDirectoryId"]).decode()[:22] for v in quorum["CurrentVoters"]}
+        return [f"node {n.node_id} is no voter" for n in self.nodes[:VOTERS] if n.written_directory_id() not in voters]
+
+    def close(self, keep_files):
+        for node in filter(Node.running, self.nodes):
+            node.pause()
+        for node in self.nodes:
+            node.close()
+            if keep_files:
+                subprocess.run(["cp", "-a", "--sparse=always", node.data, node.folder / "data"])
+            node.disk.close()
+            shutil.rmtree(node.disk.path, ignore_errors=True)

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The topics, the producers that write to them, and the journal of what the producers have reported."""
+
+import json
+import subprocess
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from lib import clients
+
+SOURCES = Path(__file__).parent / "clients"
+RETENTION_BYTES = 200_000
+
+
+@dataclass(frozen=True)
+class Topic:
+    name: str
+    count: int = 1  # of partitions
+    synced: bool = True  # flush.messages=1
+    compacted: bool = False
+    expires: bool = False
+
+    @property
+    def partitions(self):
+        return [f"{self.name}-{index}" for index in range(self.count)]
+
+    def configs(self):
+        return {
+            "internal.segment.bytes": 32768,
+            "flush.messages": 1 if self.synced else 2**63 - 1,
+            "cleanup.policy": "compact" if self.compacted else "delete",
+            "min.cleanable.dirty.ratio": 0.01,
+            "retention.bytes": RETENTION_BYTES if self.expires else -1,
+            "file.delete.delay.ms": 0 if self.synced else 1000,
+        }
+
+
+@dataclass(frozen=True)
+class Producer:
+    client: str  # librdkafka or java
+    label: str
+    mode: str  # idempotent, transactional or acks1
+    topics: tuple[Topic, ...]
+
+    @property
+    def name(self):
+        return f"{self.client}-{self.label}"
+
+    @property
+    def partitions(self):
+        return [partition for topic in self.topics for partition in topic.partitions]
+
+
+# No producer writes to both synced and unsynced topics: after a loss, librdkafka may duplicate records in all of them.
+SYNCED = (Topic("synced", 3), Topic("expiring", expires=True))
+UNSYNCED = (Topic("unsynced", 2, synced=False), Topic("table", synced=False, compacted=True))
+TRANSACTIONAL = (Topic("transactions", 2), Topic("transactional-table", compacted=True))
+ALL_PRODUCERS = (
+    *(
+        Producer(client, *rest)
+        for client in ("librdkafka", "java")
+        for rest in (
+            ("synced", "idempotent", SYNCED),
+            ("unsynced", "idempotent", UNSYNCED),
+            ("transactional", "transactional", TRANSACTIONAL),
+        )
+    ),
+    Producer("java", "acks1", "acks1", UNSYNCED[:1]),
+)
+
+
+@dataclass
+class Journal:
+    """Each entry is a line of the clients' journals, as README.md describes it."""
+
+    delivered: list = field(default_factory=list)
+    failed: list = field(default_factory=list)
+    restarted: list = field(default_factory=list)
+    committing: list = field(default_factory=list)
+    committed: list = field(default_factory=list)
+
+
+def librdkafka_command(*arguments):
+    return [clients.client("confluent").command[0], SOURCES / "librdkafka.py", *arguments]
+
+
+class Workload:
+    def __init__(self, folder, producers):
+        self.folder, self.producers = folder, producers
+        self.topics = list(dict.fromkeys(topic for producer in producers for topic in producer.topics))
+        self.partitions = [partition for topic in self.topics for partition in topic.partitions]
+        self.journal = Journal()
+        self._commands = {
+            client: clients.java_program(SOURCES / "SoakProducers.java") if client == "java" else librdkafka_command()
+            for client in {producer.client for producer in producers}
+        }
+        self._processes = {}
+        self._read_bytes = dict.fromkeys(self._commands, 0)
+        self._last_sent = {}  # (producer, partition): when its newest delivered record was sent
+
+    def start(self, bootstrap, seed):
+        for client, command in self._commands.items():
+            journal = self.folder / f"{client}.journal"
+            journal.touch()
+            own = [f"{p.name}:{p.mode}:{','.join(p.partitions)}" for p in self.producers if p.client == client]
+            with open(self.folder / f"{client}.log", "wb") as log:
+                arguments = [*command, "produce", bootstrap, journal, str(seed), *own]
+                self._processes[client] = subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=log, stderr=log)
+
+    def _read_journals(self):
+        for client, process in self._processes.items():
+            assert not process.poll(), f"the {client} producers ended with {process.returncode}: see {client}.log"
+            with open(self.folder / f"{client}.journal", "rb") as journal:
+                journal.seek(self._read_bytes[client])
+                text = journal.read()
+            whole_lines = text[: text.rfind(b"\n") + 1]
+            self._read_bytes[client] += len(whole_lines)
+            for entry in map(json.loads, whole_lines.splitlines()):
+                getattr(self.journal, entry["event"]).append(entry)
+                if entry["event"] == "delivered":
+                    self._last_sent[entry["producer"], entry["partition"]] = entry["sent"]
+
+    def without_progress(self, since):
+        """Names each producer that has not delivered a record sent after that time to each of its partitions."""
+        self._read_journals()
+        committers = {entry["producer"] for entry in self.journal.committed if entry["time"] > since}
+        return [
+            f"{producer.name} delivers nothing to {partition}"
+            for producer in self.producers
+            for partition in producer.partitions
+            if self._last_sent.get((producer.name, partition), 0) <= since
+        ] + [
+            f"{p.name} commits nothing"
+            for p in self.producers
+            if p.mode == "transactional" and p.name not in committers
+        ]
+
+    def finish(self):
+        """Waits until the producers have their results and have ended their transactions."""
+        for process in self._processes.values():
+            process.stdin.close()
+        for process in self._processes.values():
+            process.wait(120)
+        self._read_journals()
+
+    def consume(self, bootstrap):
+        """[partition, offset, key, value] of each record that a read_committed consumer gets."""
+        command = librdkafka_command("consume", bootstrap, *self.partitions)
+        run = subprocess.run(command, capture_output=True, text=True, timeout=300)
+        assert run.returncode == 0, f"the consumer failed: {run.stderr[-1000:]}"
+        (self.folder / "consumed.json").write_text(run.stdout)
+        return [json.loads(line) for line in run.stdout.splitlines()]
+
+    def close(self):
+        for process in self._processes.values():
+            process.kill()
+            process.wait()
+            process.stdin.close()
