@@ -179,8 +179,14 @@ Endpoints Core::leader_endpoints() const {
 
 ResponseHead Core::response_head(const std::string& listener, ErrorCode error) const {
   ResponseHead head{.error = error, .epoch = epoch_, .leader = leader().value_or(no_node)};
+  const std::string& name = planted(Fault::leader_on_first_listener) ? config_.default_listener : listener;
   const Endpoints endpoints = leader_endpoints();
-  if (const auto found = endpoints.find(planted(Fault::leader_on_first_listener) ? config_.default_listener : listener); found != endpoints.end()) head.leader_endpoint = {head.leader, found->second};
+  const auto found = endpoints.find(name);
+  // The role has no address of a leader that this replica has lost, and may have it for another listener only.
+  const std::optional<Endpoint> address = found != endpoints.end() ? found->second : voters().endpoint(head.leader, name);
+  // A node of Apache Kafka exits when it is told a leader that neither the response nor its own voter set has an address for.
+  if (address) head.leader_endpoint = {head.leader, *address};
+  else if (head.leader != config_.id) head.leader = no_node;
   return head;
 }
 

@@ -36,7 +36,7 @@ inline ReplicaKey key_of(const Command& command, const std::string& name) {
 
 // What another node or a client asks. `now` is the epoch that it is in unless it says otherwise.
 inline Request request_of(const Command& command, uint64_t token, Epoch now) {
-  Request request{.token = token, .listener = "CONTROLLER", .body = DescribeQuorumRequest{}};
+  Request request{.token = token, .listener = command.says("on-second-listener") ? "SECOND" : "CONTROLLER", .body = DescribeQuorumRequest{}};
   RequestHead head;
   if (command.has("cluster")) head.cluster_id = command.text("cluster");
   if (command.says("malformed")) head.target = Target::malformed;
