@@ -22,7 +22,16 @@ Result<void> write_downgrade_marker(io::FileSystem& files, const std::string& fo
   return files.sync_directory(folder);
 }
 
+Result<void> remove_bootstrap_checkpoint(io::FileSystem& files, const std::string& folder) {
+  const std::string directory = io::parent(folder);
+  const std::string path = io::join(directory, "bootstrap.checkpoint");
+  if (!files.exists(path)) return {};
+  TRY_VOID(files.remove(path));
+  return files.sync_directory(directory);
+}
+
 Result<void> finish_downgrade_files(io::FileSystem& files, const std::string& folder, Offset log_start) {
+  TRY_VOID(remove_bootstrap_checkpoint(files, folder));
   TRY(const auto ids, log::list_snapshots(files, folder));
   for (const log::SnapshotId id : ids) {
     // Not by a rename, which may need space. Retention may delete the same file meanwhile: absent is success.

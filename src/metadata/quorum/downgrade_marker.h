@@ -17,7 +17,10 @@ namespace castellan::quorum {
 
 bool has_downgrade_marker(const io::FileSystem& files, const std::string& folder);
 Result<void> write_downgrade_marker(io::FileSystem& files, const std::string& folder);
-// Deletes the snapshots that end before `log_start`, syncs the folder, and removes the marker.
+// Apache Kafka up to 4.2 writes `bootstrap.checkpoint` beside the folder when it formats. It reads that file at each
+// start, and fails on a level that it does not know. Nothing needs the file once a snapshot exists.
+Result<void> remove_bootstrap_checkpoint(io::FileSystem& files, const std::string& folder);
+// Deletes that file and the snapshots that end before `log_start`, syncs the folder, and removes the marker.
 Result<void> finish_downgrade_files(io::FileSystem& files, const std::string& folder, Offset log_start);
 
 }  // namespace castellan::quorum

@@ -34,6 +34,18 @@ void MetadataLoop::resume_downgrade() {
   if (has_downgrade_marker(surroundings_.files, raft_.folder())) note_level_change(LevelChange::lowered);
 }
 
+// A node that missed a downgrade learns of it only from a snapshot.
+void MetadataLoop::remove_outdated_bootstrap(const image::Image& snapshot) {
+  const auto is_higher = [&](const image::MetadataRecord& record) {
+    const auto* level = std::get_if<wire::FeatureLevelRecord>(&record.message);
+    return level && level->name == image::metadata_version_feature && snapshot.features.metadata_version &&
+           level->feature_level > snapshot.features.metadata_version->level();
+  };
+  if (std::ranges::none_of(bootstrap_records_, is_higher)) return;
+  if (const auto removed = remove_bootstrap_checkpoint(surroundings_.files, raft_.folder()); !removed)
+    print_(2, fmt::format("{}; remove this file before older software starts", removed.error().message));
+}
+
 void MetadataLoop::on_old_segments_deleted(Offset downgraded_at, Offset log_start) {
   if (downgraded_at_ != downgraded_at) return;  // a later downgrade needs the marker, and deletes the same files
   // On the executor that writes the marker, so that a later downgrade writes it after this removal.

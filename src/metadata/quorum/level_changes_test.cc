@@ -123,6 +123,24 @@ TEST(LevelChange, after_a_downgrade_the_log_starts_at_a_snapshot) {
   EXPECT_EQ(response->responses.at(0).partitions.at(0).snapshot_id.end_offset, cluster.snapshots()[0].end_offset);
 }
 
+TEST(LevelChange, a_bootstrap_checkpoint_of_a_higher_level_is_removed) {
+  Cluster cluster(29);
+  const std::string path = cluster.node.directory + "/bootstrap.checkpoint";
+  const Bytes bootstrap = *cluster.files.read_file(log::snapshot_path(cluster.node.folder, log::bootstrap_snapshot));
+  const auto is_kept_by_a_start = [&] {
+    EXPECT_TRUE(cluster.node.stop());
+    EXPECT_TRUE(cluster.files.replace_file(path, bootstrap));
+    cluster.start();
+    return cluster.files.exists(path);
+  };
+  ASSERT_TRUE(cluster.set_level(30));
+  EXPECT_TRUE(is_kept_by_a_start());
+  ASSERT_TRUE(cluster.set_level(25));
+  ASSERT_TRUE(cluster.world.run_until([&] { return cluster.has_only_new_files(); }, seconds(1)));
+  EXPECT_FALSE(cluster.files.exists(path));
+  EXPECT_FALSE(is_kept_by_a_start()) << "the node has only a snapshot of the lower level";
+}
+
 TEST(LevelChange, a_clean_stop_waits_for_the_files_of_a_downgrade) {
   Cluster cluster(29);
   cluster.node.snapshot_writer().occupy_for(seconds(2));

@@ -173,6 +173,7 @@ Result<void> MetadataLoop::load_snapshot(raft::SnapshotId id) {
     }
   }
   new_members.put_into(loaded.topics);
+  remove_outdated_bootstrap(loaded);
   committed_replay_ = std::make_shared<image::Replay>(std::move(loaded));
   committed_replay_->set_provenance(id.epoch, timestamp);
   next_ = id.offset;

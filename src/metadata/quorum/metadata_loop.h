@@ -146,6 +146,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   // The batch that ends at next_ has the change.
   void note_level_change(LevelChange change);
   void resume_downgrade();
+  void remove_outdated_bootstrap(const image::Image& snapshot);
   // When false, the node has begun to stop.
   bool supports(std::string_view feature, int16_t level);
   bool supports(const image::MetadataRecord& record);

@@ -2,6 +2,7 @@
 # Castellan authors
 """Apache Kafka 4.0.0 starts on the directories of a node that was downgraded from 4.4, and serves what remained."""
 
+import shutil
 import sys
 import unittest
 from pathlib import Path
@@ -53,6 +54,17 @@ class Downgrade(unittest.TestCase):
             node.restart("castellan")
             features(node, "upgrade", "--release-version", "4.4")
             self.assert_serves(node, [b"4.4", b"4.0", b"back"])
+
+    def test_apache_kafka_4_0_starts_although_the_bootstrap_checkpoint_had_a_higher_level(self):
+        with Node("castellan", start=False) as node:
+            node.format()
+            # Apache Kafka up to 4.2 writes the bootstrap records to this file.
+            bootstrap = next((node.data / "__cluster_metadata-0").glob("*.checkpoint"))
+            shutil.copy(bootstrap, node.data / "bootstrap.checkpoint")
+            node.start()
+            features(node, "downgrade", "--release-version", "4.0", "--unsafe")
+            node.restart("kafka-4.0.0")
+            self.assertEqual(finalized(node)["metadata.version"], 25)
 
 
 if __name__ == "__main__":
