@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What older software cannot read after a downgrade of metadata.version, and no metadata record removes.
+// The effects of a downgrade that the controller cannot see: the running groups that it stops, and what older software
+// cannot read afterwards.
 //
 // Pure, but for `list_groups`, which is called only when groups matter.
 
@@ -17,7 +18,7 @@ namespace castellan::cli {
 
 using GroupLister = std::function<Result<std::vector<client::admin::GroupListing>>()>;
 
-// `cluster` has the levels before the change. Nothing unless `levels` lowers metadata.version.
+// `cluster` has the levels before the change. Call it before the change, which empties the groups.
 std::vector<std::string> downgrade_warnings(const wire::ApiVersionsResponse& cluster,
                                             const image::FeatureLevels& levels, const GroupLister& list_groups);
 

@@ -125,5 +125,34 @@ TEST(DowngradeWarnings, name_only_what_applies) {
   EXPECT_FALSE(warnings(20, {{"metadata.version", 30}}).contains("kraft.version"));
 }
 
+TEST(DowngradeWarnings, name_the_running_groups_that_a_disabled_feature_stops) {
+  using Groups = Result<std::vector<client::admin::GroupListing>>;
+  Groups groups{{{"new", "consumer", "Reconciling", "Consumer"},
+                 {"idle", "consumer", "Empty", "Consumer"},
+                 {"old", "consumer", "Stable", "Classic"},
+                 {"queue", "share", "Stable", "Share"},
+                 {"app", "streams", "NotReady", "Streams"}}};
+  int listings = 0;
+  const auto text_for = [&](const FeatureLevels& levels, int16_t group_version = 1) {
+    const auto cluster = cluster_at({{"group.version", group_version}, {"share.version", 2}, {"streams.version", 1}});
+    const auto list = [&] {
+      ++listings;
+      return groups;
+    };
+    return fmt::format("{}", fmt::join(downgrade_warnings(cluster, levels, list), "\n"));
+  };
+  EXPECT_EQ(text_for({{"share.version", 1}}), "");
+  EXPECT_EQ(text_for({{"group.version", 0}}, 0), "");
+  EXPECT_EQ(listings, 0);
+  const std::string all = text_for({{"group.version", 0}, {"share.version", 0}, {"streams.version", 0}});
+  for (const char* names : {"members: new. ", "members: queue. ", "members: app. "})
+    EXPECT_TRUE(all.contains(names)) << all;
+  EXPECT_EQ(listings, 1);
+  groups->erase(groups->begin());
+  EXPECT_EQ(text_for({{"group.version", 0}}), "");
+  groups = fail(ErrorCode::REQUEST_TIMED_OUT, "silence");
+  EXPECT_TRUE(text_for({{"group.version", 0}}).contains("could not be listed (silence)"));
+}
+
 }  // namespace feature_arguments_test
 }  // namespace castellan::cli

@@ -97,6 +97,7 @@ Result<void> update(const AdminConnection& connection, const Parsed& parsed, Env
     return {};
   }
   const bool dry_run = parsed.has("--dry-run");
+  const auto warnings = downgrade_warnings(before, levels, [&] { return list_cluster_groups(connection); });
   wire::UpdateFeaturesRequest request;
   request.validate_only = dry_run;
   for (const auto& [name, level] : levels) {
@@ -127,7 +128,6 @@ Result<void> update(const AdminConnection& connection, const Parsed& parsed, Env
   // What is lost, and the controllers that have left.
   if (response.error_message && !response.error_message->empty()) out << *response.error_message << "\n";
   if (!dry_run) until_levels_known(connection, levels);
-  const auto warnings = downgrade_warnings(before, levels, [&] { return list_cluster_groups(connection); });
   clear_progress();
   for (const std::string& warning : warnings) environment.err << "WARN " << warning << "\n";
   return {};

@@ -12,7 +12,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.cluster import Cluster, Writer
 from lib.levels import AUTHORIZED, acl_hosts_and_users, add_acls_and_user, features, finalized, wait_for_level
-from lib.node import wait_until
+from lib.messages import ask
+from lib.node import Node, wait_until
 from lib.paths import ROOT, castellan_binary, skip, system_under_test
 from lib.quorum import Quorum
 
@@ -84,6 +85,23 @@ class FeatureLevels(unittest.TestCase):
             wait_until(lambda: "the downgrade is complete" in controller.log_text(), 30, "the old segments are gone")
             quorum.broker.start()
             self.assertRegex(quorum.broker.log_text(), r"has skipped to metadata snapshot .*metadata.version 4.4-IV1")
+
+    def test_a_downgrade_names_the_running_groups_that_it_stops(self):
+        def join():
+            ask(connection, "FindCoordinator", 4, KeyType=0, CoordinatorKeys=["live"])
+            member = {
+                "MemberId": "m",
+                "RebalanceTimeoutMs": 60000,
+                "SubscribedTopicNames": ["t"],
+                "TopicPartitions": [],
+            }
+            return ask(connection, "ConsumerGroupHeartbeat", 1, GroupId="live", **member)["ErrorCode"] == 0
+
+        with Node() as node, node.connect() as connection:
+            wait_until(join, 30, "the consumer has joined")
+            release = ["downgrade", "--release-version", "3.9", "--unsafe"]
+            for arguments in ([*release, "--dry-run"], ["disable", "--feature", "group.version"]):
+                self.assertIn("These groups have members: live.", features(node, *arguments))
 
     def test_the_commands_of_the_upgrade_guide(self):
         commands = re.findall(
