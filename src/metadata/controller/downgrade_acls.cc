@@ -2,10 +2,11 @@
 // Castellan authors
 
 // ACLs whose host is a network, which need metadata.version 4.4-IV1. A downgrade may take rights away. It never grants
-// one, and it never takes away the right that nodes need.
+// one, and it never takes away the rights that nodes and the requesting administrator need.
 
 #include "common/base/trimmed.h"
 #include "common/base/upper_case.h"
+#include "metadata/authorizer/address_range.h"
 #include "metadata/authorizer/authorizer.h"
 #include "metadata/controller/downgrade.h"
 
@@ -53,33 +54,62 @@ void add_acl_name(NameList& names, const image::AclEntry& acl) {
             acl.resource_name);
 }
 
-bool allows_cluster_action(const image::AclEntry& acl) {
+bool allows_on_cluster(const image::AclEntry& acl, AclOperation wanted) {
+  constexpr std::string_view cluster = "kafka-cluster";
   const auto operation = static_cast<AclOperation>(acl.operation);
-  return acl.resource_type == static_cast<int8_t>(AclResourceType::CLUSTER) &&
+  const bool matches = is_prefixed(acl) ? cluster.starts_with(acl.resource_name)
+                                        : acl.resource_name == cluster || acl.resource_name == "*";
+  return acl.resource_type == static_cast<int8_t>(AclResourceType::CLUSTER) && matches &&
          acl.permission_type == static_cast<int8_t>(security::AclPermission::ALLOW) &&
-         (operation == AclOperation::CLUSTER_ACTION || operation == AclOperation::ALL);
+         (operation == wanted || operation == AclOperation::ALL);
 }
 
-// A broker without CLUSTER_ACTION stops at once. Any principal that has the right may be a node's.
-Result<void> check_nodes_keep_cluster_action(const Context& context) {
+// The network ACLs whose removal takes that right on the cluster from some address. The controller does not know the
+// addresses that nodes connect from, so an ACL for one address replaces only a network of that one address.
+std::vector<const image::AclEntry*> irreplaceable_acls(const Image& image, AclOperation operation) {
+  using security::AddressRange;
+  std::multimap<std::string_view, std::string_view> remaining_hosts;  // by principal
+  for (const auto& [id, acl] : image.acls) {
+    if (!is_for_network(acl) && allows_on_cluster(acl, operation)) remaining_hosts.emplace(acl.principal, acl.host);
+  }
+  const auto keeps = [&](std::string_view principal, const std::optional<AddressRange>& network) {
+    const auto [first, last] = remaining_hosts.equal_range(principal);
+    return std::any_of(first, last, [&](const auto& entry) {
+      return entry.second == "*" || (network && AddressRange::parse(entry.second) == network);
+    });
+  };
+  std::vector<const image::AclEntry*> found;
+  for (const auto& [id, acl] : image.acls) {
+    if (!is_for_network(acl) || !allows_on_cluster(acl, operation)) continue;
+    const auto network = AddressRange::parse(acl.host);
+    if (!keeps(acl.principal, network) && !keeps("User:*", network)) found.push_back(&acl);
+  }
+  return found;
+}
+
+// A broker without CLUSTER_ACTION stops at once. Any principal that has the right may be a node's. An administrator
+// without ALTER can neither restore an ACL nor raise the level again.
+Result<void> check_cluster_rights_stay(const Context& context) {
   const auto authorizer = security::Authorizer::configured(*context.settings.server);
   if (!authorizer) return {};
-  std::set<std::string_view> keeping;
-  for (const auto& [id, acl] : context.image.acls) {
-    if (!is_for_network(acl) && allows_cluster_action(acl)) keeping.insert(acl.principal);
+  const auto refuse = [](std::string_view effect, const NameList& acls) {
+    return fail(ErrorCode::INVALID_UPDATE_VERSION,
+                "These ACLs have a network as their host, and removing them would {} from them: {}. Add ACLs without a "
+                "network for these principals: either for the host *, or for each address in use. In the second case, "
+                "also remove the listed ACLs with kafka-acls.sh first.",
+                effect, acls.text());
+  };
+  NameList of_nodes, of_administrator;
+  for (const image::AclEntry* acl : irreplaceable_acls(context.image, AclOperation::CLUSTER_ACTION)) {
+    if (!authorizer->is_super_user(acl->principal)) add_acl_name(of_nodes, *acl);
   }
-  if (keeping.contains("User:*")) return {};
-  NameList needed;
-  for (const auto& [id, acl] : context.image.acls) {
-    if (allows_cluster_action(acl) && !keeping.contains(acl.principal) && !authorizer->is_super_user(acl.principal))
-      add_acl_name(needed, acl);
+  if (!of_nodes.empty()) return refuse("stop the nodes that have ClusterAction", of_nodes);
+  if (authorizer->is_super_user(context.principal)) return {};
+  for (const image::AclEntry* acl : irreplaceable_acls(context.image, AclOperation::ALTER)) {
+    if (acl->principal == context.principal || acl->principal == "User:*") add_acl_name(of_administrator, *acl);
   }
-  if (needed.empty()) return {};
-  return fail(ErrorCode::INVALID_UPDATE_VERSION,
-              "These ACLs have a network as their host, and removing them would stop the nodes that have ClusterAction "
-              "from them: {}. Add ACLs without a network for these principals, or remove them with kafka-acls.sh "
-              "first.",
-              needed.text());
+  if (!of_administrator.empty()) return refuse("lock out this request's principal, which has Alter", of_administrator);
+  return {};
 }
 
 }  // namespace
@@ -111,7 +141,7 @@ Result<void> remove_network_acls(Downgrade& downgrade) {
                 "a network to each resource, or remove them with kafka-acls.sh first.",
                 last.text());
   }
-  TRY_VOID(check_nodes_keep_cluster_action(downgrade.context));
+  TRY_VOID(check_cluster_rights_stay(downgrade.context));
   std::string consequence = "These principals lose these rights.";
   if (is_about_cluster) consequence += " A node that has its rights on the cluster from one of them loses contact.";
   // The controller does not know the brokers' files.

@@ -169,18 +169,34 @@ TEST(Downgrade, never_opens_a_resource_to_everyone) {
   }
 }
 
+void allow(Cluster& cluster, const std::string& principal, const std::string& host, AclOperation operation) {
+  cluster.put(wire::AccessControlEntryRecord{.id = Uuid{7, static_cast<uint64_t>(cluster.image.last_offset.value)},
+                                             .resource_type = static_cast<int8_t>(AclResourceType::CLUSTER),
+                                             .resource_name = "kafka-cluster",
+                                             .pattern_type = static_cast<int8_t>(LITERAL),
+                                             .principal = principal,
+                                             .host = host,
+                                             .operation = static_cast<int8_t>(operation),
+                                             .permission_type = static_cast<int8_t>(security::AclPermission::ALLOW)});
+}
+
+TEST(Downgrade, never_locks_out_the_administrator_who_requests_it) {
+  for (const std::string super_user : {"User:root", "User:ANONYMOUS"}) {
+    Cluster cluster({{"metadata.version", 33}},
+                    {{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+                     {"super.users", super_user}});
+    allow(cluster, "User:other", "10.0.0.0/8", AclOperation::ALTER);
+    allow(cluster, "User:ANONYMOUS", "10.0.0.1/32", AclOperation::ALTER);
+    if (super_user == "User:root") {
+      EXPECT_FALSE(cluster.lower_to(31));
+      EXPECT_TRUE(cluster.says("has Alter from them: User:ANONYMOUS from 10.0.0.1/32"));
+      allow(cluster, "User:ANONYMOUS", "10.0.0.1", AclOperation::ALTER);
+    }
+    EXPECT_TRUE(cluster.lower_to(31)) << cluster.message;
+  }
+}
+
 TEST(Downgrade, never_takes_cluster_action_from_a_principal) {
-  const auto allow = [](Cluster& cluster, const std::string& principal, const std::string& host,
-                        AclOperation operation) {
-    cluster.put(wire::AccessControlEntryRecord{.id = Uuid{7, static_cast<uint64_t>(cluster.image.last_offset.value)},
-                                               .resource_type = static_cast<int8_t>(AclResourceType::CLUSTER),
-                                               .resource_name = "kafka-cluster",
-                                               .pattern_type = static_cast<int8_t>(LITERAL),
-                                               .principal = principal,
-                                               .host = host,
-                                               .operation = static_cast<int8_t>(operation),
-                                               .permission_type = static_cast<int8_t>(security::AclPermission::ALLOW)});
-  };
   for (const auto& [operation, keeping] :
        {std::pair{AclOperation::CLUSTER_ACTION, "User:node"}, std::pair{AclOperation::ALL, "User:*"}}) {
     Cluster cluster({{"metadata.version", 33}},
@@ -193,7 +209,11 @@ TEST(Downgrade, never_takes_cluster_action_from_a_principal) {
     EXPECT_FALSE(cluster.lower_to(31));
     EXPECT_TRUE(cluster.says("from them: User:node from 10.0.0.0/8"));
     EXPECT_TRUE(cluster.says("kafka-cluster). Add ACLs without a network"));
-    allow(cluster, keeping, "10.0.0.1", AclOperation::CLUSTER_ACTION);
+    for (const char* one_address : {"192.168.0.1", "10.0.0.1"}) {
+      allow(cluster, keeping, one_address, AclOperation::CLUSTER_ACTION);
+      EXPECT_FALSE(cluster.lower_to(31)) << "nodes may connect from the rest of the network";
+    }
+    allow(cluster, keeping, "*", AclOperation::CLUSTER_ACTION);
     EXPECT_TRUE(cluster.lower_to(31)) << cluster.message;
   }
 }
