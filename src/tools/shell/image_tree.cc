@@ -102,14 +102,16 @@ std::string resource_text(const image::ConfigResource& resource) {
   return resource.name.empty() ? std::string(name) : fmt::format("{}:{}", name, resource.name);
 }
 
-// Names of these are made of more than a key's text, so the entry is looked for; there are few.
+// A directory whose names cannot be turned back into keys. The first lookup builds an index of the names.
 template <class Map, class Name, class Node>
-ShellNode searched(const Map& map, Name name_of, Node node) {
-  return map_directory(map, name_of, [&map, name_of, node](const std::string& name) -> std::optional<ShellNode> {
-    for (const auto& [key, value] : map) {
-      if (name_of(key) == name) return node(key, value);
+ShellNode indexed(const Map& map, Name name_of, Node node) {
+  const auto index = std::make_shared<std::map<std::string, std::function<ShellNode()>>>();
+  return map_directory(map, name_of, [&map, name_of, node, index](const std::string& name) -> std::optional<ShellNode> {
+    if (index->empty()) {
+      for (const auto& [key, value] : map) index->emplace(name_of(key), [node, key = &key, value = &value] { return node(*key, *value); });
     }
-    return std::nullopt;
+    const auto found = index->find(name);
+    return found == index->end() ? std::nullopt : std::optional(found->second());
   });
 }
 
@@ -147,8 +149,8 @@ ShellNode metadata_tree(const Image& image) {
        {"features", features(image)},
        {"cluster", ShellNode::directory({{"brokers", registrations(image.cluster.brokers)}, {"controllers", registrations(image.cluster.controllers)}})},
        {"topics", topics(image)},
-       {"configs", searched(image.configs.resources, resource_text, settings_node)},
-       {"clientQuotas", searched(image.client_quotas, entity_text, [texts](const auto&, const auto& quotas) { return texts(quotas, [](double value) { return json_text(value); }); })},
+       {"configs", indexed(image.configs.resources, resource_text, settings_node)},
+       {"clientQuotas", indexed(image.client_quotas, entity_text, [texts](const auto&, const auto& quotas) { return texts(quotas, [](double value) { return json_text(value); }); })},
        {"producerIds", ShellNode::directory({{"nextProducerId", ShellNode::text(std::to_string(image.next_producer_id))}})},
        {"acls", ShellNode::directory({{"byId", map_directory(
                                                    image.acls, [](const Uuid& id) { return id.text(); },

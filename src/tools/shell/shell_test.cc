@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <sstream>
 
 #include "tools/shell/columns.h"
@@ -40,6 +41,25 @@ TEST(Columns, are_as_many_as_fit_and_go_down_first) {
   EXPECT_EQ(in_columns(names, 12), "a     dd\nbbbb  e\nc\n");
   EXPECT_EQ(in_columns(names, 80), "a  bbbb  c  dd  e\n");
   EXPECT_EQ(in_columns({}, 80), "");
+}
+
+TEST(ImageTree, is_walked_in_linear_time) {
+  constexpr int count = 20'000;
+  image::Image image;
+  for (int number = 0; number < count; ++number) {
+    const std::string name = std::to_string(number);
+    const wire::ConfigRecord setting{.resource_type = 2, .resource_name = name, .name = "retention.ms", .value = name};
+    const wire::ClientQuotaRecord quota{.entity = {{"user", name}}, .key = "producer_byte_rate", .value = 1};
+    ASSERT_TRUE(image::apply(image, {.message = setting}, Offset{2 * number}));
+    ASSERT_TRUE(image::apply(image, {.message = quota}, Offset{2 * number + 1}));
+  }
+  for (const char* path : {"/image/configs", "/image/clientQuotas"}) {
+    std::ostringstream out;
+    const std::clock_t begun = std::clock();
+    Shell(metadata_tree(image), out, true).run({"tree", path});
+    EXPECT_LT(std::clock() - begun, 10 * CLOCKS_PER_SEC) << "a search for each name takes a minute";
+    EXPECT_EQ(std::ranges::count(out.str(), '\n'), 3 * count);
+  }
 }
 
 class ShellTest : public testing::Test {
