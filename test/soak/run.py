@@ -132,7 +132,7 @@ class Run:
             node.collect_alarms()
             if any(fault.name == "fill" and node in fault.nodes for fault in chosen):
                 del node.alarms["resignation"]
-            # The controller counts an election from outside the ISR and the ELR as unclean, also one that loses nothing.
+            # An election from outside the ISR and the ELR counts as unclean, also one that loses nothing.
             if crashed and (len(crashed) > 1 or len(chosen) > 1):
                 del node.alarms["unclean election"]
             assert not node.alarms, f"node {node.node_id} has alarms without a cause: {dict(node.alarms)}"
