@@ -100,6 +100,7 @@ struct Surroundings {
   std::function<void()> before_lock;        // of reactor 0
   // When reactor 0's present turn began, or never. Any reactor asks. May be empty.
   std::function<MonotonicTime()> reactor_0_busy_since;
+  bool keeps_reserve = false;  // `files` is an io::SpaceLimitedFiles
 };
 
 struct Options {

@@ -261,6 +261,22 @@ TEST(FullReplica, a_leader_makes_way_and_its_broker_goes_on) {
   cluster.expect_whole({1, 2});
 }
 
+TEST(FullReplica, a_leader_that_was_alone_resigns_for_a_new_follower_only_if_its_disk_is_still_full) {
+  for (const bool has_space_again : {true, false}) {
+    Replicas cluster;
+    cluster.cut_off(2);
+    cluster.elect("t", 1, {1});
+    cluster.disk(1).set_capacity(1);
+    EXPECT_EQ(cluster.produce(1, "t", "refused"), ErrorCode::KAFKA_STORAGE_ERROR);
+    if (has_space_again) cluster.disk(1).set_capacity(1 << 30);
+    cluster.reconnect(2);
+    cluster.elect("t", 1, {1, 2});
+    cluster.run_for(milliseconds(3000));
+    EXPECT_EQ(cluster.leader("t"), has_space_again ? 1 : 2);
+    EXPECT_EQ(cluster.resignations(1), has_space_again ? 0U : 1U);
+  }
+}
+
 TEST(FullReplica, a_follower_is_freed_by_delete_records_at_the_leader) {
   Replicas cluster;
   cluster.disk(2).set_capacity(1);

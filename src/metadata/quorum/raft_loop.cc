@@ -46,7 +46,7 @@ void RaftLoop::post_start(QuorumListener* listener) {
     next_acknowledged_ = now().monotonic + acknowledged_period;
     core_ = std::make_unique<raft::Core>(core_config_, std::move(recovered_), now());
     perform_actions();
-    repair_damage();
+    replace_by_snapshot();
     if (stopped_) step(raft::ShutDown{});
   });
 }

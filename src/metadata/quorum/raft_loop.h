@@ -161,7 +161,11 @@ class RaftLoop final : public Loop {
   void scrub();
   void scrub_snapshot();
   void replace_segment_of(int64_t offset);
-  void repair_damage();
+  void replace_by_snapshot();
+  // --- raft_space.cc
+  void watch_space(size_t appended_bytes);
+  void roll_for_space();
+  void remove_deleted_files_now();
   std::optional<raft::LogPosition> unremembered() const;
   void remember_acknowledged();
   void note_election();
@@ -225,7 +229,9 @@ class RaftLoop final : public Loop {
   };
   Scrub scrub_;
   std::optional<int64_t> damaged_offset_;  // in a segment that has to be rolled before it can be deleted
-  std::optional<Offset> damaged_end_;      // the files before it are deleted when a snapshot covers them
+  std::optional<Offset> replaced_end_;     // the files before it are deleted when a snapshot covers them
+  uint64_t bytes_until_space_check_ = 0;
+  bool is_short_of_space_ = false;  // the next append begins a segment, and a snapshot replaces the earlier ones
   struct PendingDowngrade {
     Offset end;
     bool waits_for_cleaning = false;  // for lack of space or descriptors

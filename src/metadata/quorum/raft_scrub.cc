@@ -39,7 +39,7 @@ Result<Scrubbed> scrub_piece(io::FileSystem& files, const std::string& path, con
 // One piece a minute, from the first segment to the last and then from the first again.
 void RaftLoop::scrub() {
   next_scrub_ = now().monotonic + clean_period;
-  if (scrub_.running || stopped_ || damaged_end_) return;
+  if (scrub_.running || stopped_ || replaced_end_) return;
   scrub_snapshot();
   const auto segments = log_->segments();
   auto segment = std::ranges::find_if(segments, [&](const log::SegmentInfo& each) {
@@ -69,7 +69,7 @@ void RaftLoop::scrub() {
                                         : scrubbed.error().message;
       print(3, fmt::format("{}. A new snapshot replaces this segment", what));
       damaged_offset_ = segment.base_offset;
-      repair_damage();
+      replace_by_snapshot();
     });
   });
 }
@@ -84,8 +84,8 @@ void RaftLoop::scrub_snapshot() {
     if (checked || io::is_not_found(checked.error()) || io::is_shortage(checked.error())) return;
     surroundings_.raft.post([this, id, reason = checked.error().message] {
       print(3, fmt::format("{} is damaged: {}. A new snapshot replaces it", log::snapshot_path(folder_, id), reason));
-      damaged_end_ = std::max(damaged_end_.value_or(Offset{0}), Offset{id.end_offset + 1});
-      repair_damage();
+      replaced_end_ = std::max(replaced_end_.value_or(Offset{0}), Offset{id.end_offset + 1});
+      replace_by_snapshot();
     });
   });
 }
@@ -98,30 +98,31 @@ void RaftLoop::replace_segment_of(int64_t offset) {
       if (!io::is_shortage(rolled.error())) return fail_node(rolled.error().message);
       return print(2, fmt::format("metadata log: {}; tried again in a minute", rolled.error().message));
     }
-    damaged_end_ = std::max(damaged_end_.value_or(Offset{0}), Offset{segment.end_offset});
+    replaced_end_ = std::max(replaced_end_.value_or(Offset{0}), Offset{segment.end_offset});
   }
   damaged_offset_.reset();
 }
 
-// One step of the repair. Each cleaning takes the next one.
-void RaftLoop::repair_damage() {
+// One step towards deleting files that are damaged, or whose space is needed. Each cleaning takes the next one.
+void RaftLoop::replace_by_snapshot() {
   if (!core_ || failed_ || shut_down_) return;
   // What the start or a read has found.
   for (const log::DamagedRange& range : log_->damaged_ranges())
     damaged_offset_ = std::max(damaged_offset_.value_or(0), range.first_offset);
   if (damaged_offset_) replace_segment_of(*damaged_offset_);
-  if (!damaged_end_ || failed_) return;
+  if (!replaced_end_ || failed_) return;
   const auto newest = core_->log().latest_snapshot();
-  if (!newest || newest->offset < *damaged_end_)
-    return tell([end = *damaged_end_](QuorumListener& listener) { listener.on_snapshot_requested(end); });
+  if (!newest || newest->offset < *replaced_end_)
+    return tell([end = *replaced_end_](QuorumListener& listener) { listener.on_snapshot_requested(end); });
   if (!core_->may_clean_to(newest->offset)) {
     next_clean_ = std::min(next_clean_, now().monotonic + std::chrono::seconds(1));
     return;
   }
   if (!delete_log_before(newest->offset)) return;
-  damaged_end_.reset();
+  replaced_end_.reset();
   step(raft::LogCleaned{newest->offset});
-  print(1, fmt::format("metadata log: snapshot {} has replaced the damaged files", *newest));
+  print(1, fmt::format("metadata log: snapshot {} has replaced the earlier files", *newest));
+  remove_deleted_files_now();
   delete_snapshots_before(newest->offset);
 }
 

@@ -83,7 +83,9 @@ void RaftLoop::save_election(const raft::SaveElection& action) {
 
 void RaftLoop::append(raft::Append& action) {
   roll_after_downgrade();
+  roll_for_space();
   if (failed_) return;
+  watch_space(action.batches.size());
   const auto appended = log_->append_as_follower(action.batches, now().wall);
   if (!appended) return fail_node(fmt::format("metadata log: {}", appended.error().message));
   CHECK(appended->first_offset == action.base.value && appended->last_offset + 1 == action.end.value, "appended [{}, {}] instead of [{}, {})",
@@ -274,7 +276,7 @@ void RaftLoop::feed_reader() {
 void RaftLoop::clean() {
   next_clean_ = now().monotonic + clean_period;
   log_->remove_deleted_files(now().wall);
-  repair_damage();
+  replace_by_snapshot();
   if (!core_ || cleaning_ || core_->log().snapshots.size() < 2) return;
   std::vector<raft::SnapshotId> ids(core_->log().snapshots.begin(), core_->log().snapshots.end());
   cleaning_ = true;

@@ -88,6 +88,23 @@ TEST_F(ShortageTest, a_log_is_cleaned_though_there_is_no_room_for_the_list_of_it
   EXPECT_TRUE(node.run_until_active());
 }
 
+TEST(Shortage, snapshots_replace_the_log_before_idle_records_fill_the_volume) {
+  io::MemoryFileSystem files;
+  World world{11};
+  TestNode node{world, files, {.extra_properties = "metadata.max.idle.interval.ms=10\n"}};
+  files.set_capacity(10'000'000);
+  ASSERT_TRUE(files.replace_file("/filler", Bytes(9'700'000)));
+  node.format();
+  ASSERT_TRUE(node.start());
+  ASSERT_TRUE(node.run_until_active());
+  world.run_for(std::chrono::minutes(2));
+  ASSERT_TRUE(node.fatal.empty()) << node.fatal.front();
+  EXPECT_GT(node.node().view().high_watermark.value * 70, 300'000) << "more bytes of records than were free";
+  node.kill();
+  ASSERT_TRUE(node.start());
+  EXPECT_TRUE(node.run_until_active());
+}
+
 TEST_F(ShortageTest, a_new_controller_without_room_for_what_it_acknowledges_serves_all_the_same) {
   node.format();
   no_room_for(std::string(acknowledged_name));

@@ -141,8 +141,12 @@ bool Compaction::backs_off(const Partition& partition) const {
   constexpr std::chrono::minutes max_wait_for_space{5};
   const auto& too_few = failure->second.usable_bytes;
   if (!too_few || now >= failure->second.retry_at + max_wait_for_space) return false;
-  const auto space = context_.files.disk_space(partition.directory());
-  return space && space->usable_bytes <= *too_few && space->usable_bytes < partition.log()->size();
+  const auto room = room_for(partition);
+  return room && *room <= *too_few && *room < partition.log()->size();
+}
+
+std::optional<uint64_t> Compaction::room_for(const Partition& partition) const {
+  return partitions_.directories().room(*partitions_.directories().by_path(partition.directory()));
 }
 
 void Compaction::on_failed(Partition& partition, const Error& error) {
@@ -156,8 +160,7 @@ void Compaction::on_failed(Partition& partition, const Error& error) {
   Failure& failure = failures_[partition.id()];
   failure.backoff = std::clamp<Duration>(failure.backoff * 2, std::chrono::seconds(1), std::chrono::seconds(10));
   failure.retry_at = context_.now().monotonic + failure.backoff;
-  const auto space = context_.files.disk_space(partition.directory());
-  failure.usable_bytes = io::is_no_space(error) && space ? std::optional(space->usable_bytes) : std::nullopt;
+  failure.usable_bytes = io::is_no_space(error) ? room_for(partition) : std::nullopt;
   cleaned_any_ |= planted(Fault::compaction_without_backoff);
   context_.lines.complain(
       fmt::format("compaction of {} failed and is tried again later: {}", partition.name(), error.message));

@@ -64,6 +64,7 @@ class Compaction {
   void on_swap_durable(Partition& partition, const log::CleanStats& stats);
   void on_failed(Partition& partition, const Error& error);
   bool backs_off(const Partition& partition) const;
+  std::optional<uint64_t> room_for(const Partition& partition) const;
 
   struct Failure {
     Duration backoff{};

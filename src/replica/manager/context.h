@@ -49,6 +49,7 @@ struct Context {
   io::Workers* recovery = nullptr;  // none: workers
   // The simulator lets other reactors run here.
   std::function<void()> before_lock;
+  bool keeps_reserve = false;  // `files` is an io::SpaceLimitedFiles
 
   // For repairs and the scrub, which read whole segments.
   io::Workers& recovery_workers() { return recovery ? *recovery : workers; }

@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include "replica/manager/context.h"
+#include "system/io/space_limited_files.h"
 
 namespace castellan::store {
 
@@ -102,8 +103,13 @@ bool LogDirectories::is_full(const Directory& directory) const { return context_
 
 bool LogDirectories::has_space(const Directory& directory) const {
   constexpr uint64_t almost_none = 1 << 20;
+  return room(directory).value_or(almost_none) >= almost_none;
+}
+
+std::optional<uint64_t> LogDirectories::room(const Directory& directory) const {
   const auto space = context_.files.disk_space(directory.path);
-  return !space || space->usable_bytes >= almost_none;
+  if (!space || space->total_bytes == 0) return std::nullopt;
+  return context_.keeps_reserve ? io::bytes_above_reserve(*space) : space->usable_bytes;
 }
 
 std::vector<DirectoryId> LogDirectories::online_ids() const {

@@ -56,6 +56,8 @@ class LogDirectories {
   // A write has found no space lately, or almost none is left.
   bool is_full(const Directory& directory) const;
   bool has_space(const Directory& directory) const;  // by the file system alone
+  // What partitions may still write. None if the file system does not tell.
+  std::optional<uint64_t> room(const Directory& directory) const;
 
   void set_offline(Directory& directory, const std::string& reason);
 

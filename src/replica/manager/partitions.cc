@@ -129,6 +129,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
                if (auto* partition = hosted({topic->id, index})) apply_config(*partition);
              }
            });
+      make_room_if_full();  // an operator may have shortened a retention, and no producer need be trying
     });
   }
   work_on();
@@ -203,6 +204,7 @@ log::LogConfig Partitions::log_config_of(const Partition& partition) const {
 
 void Partitions::on_settings_changed() {
   for (const auto& [id, partition] : all()) apply_config(*partition);
+  make_room_if_full();
 }
 
 void Partitions::apply_config(Partition& partition) {

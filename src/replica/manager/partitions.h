@@ -264,6 +264,9 @@ class Partitions {
   // --- partitions_offline.cc
   bool can_resign() const;
   void wait_for_space(Partition& partition);
+  // update_resignation, by the health as it is.
+  void decide_resignation(Partition& partition);
+  void make_room_if_full();
   void offer_if_all_are_lost(Partition& partition);
   void refuse(Partition& partition, std::string reason);
   // It is offline: the controller is to let another replica lead.

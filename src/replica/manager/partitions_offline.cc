@@ -48,7 +48,7 @@ void Partitions::on_append_error(Partition& partition, const Error& error) {
     partition.health.cannot_write = true;
   }
   on_storage_error(partition, error);
-  update_resignation(partition);
+  decide_resignation(partition);
 }
 
 void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
@@ -66,6 +66,16 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
   directory.full_until = context_.now().monotonic + full_disk_memory;
   remover_.remove_now(directory.path);
   if (on_disk_full) on_disk_full();
+}
+
+void Partitions::make_room_if_full() {
+  bool any_is_full = false;
+  for (const auto& directory : directories_.all()) {
+    if (!directory->online() || !directories_.is_full(*directory)) continue;
+    remover_.remove_now(directory->path);
+    any_is_full = true;
+  }
+  if (any_is_full && on_disk_full) on_disk_full();
 }
 
 void Partitions::release_files() {

@@ -30,6 +30,14 @@ bool Partitions::can_resign() const {
 }
 
 void Partitions::update_resignation(Partition& partition) {
+  // A leader may get no further append that would show that its disk has space again.
+  ReplicaHealth& health = partition.health;
+  if (health.cannot_write && !health.resigned && !partition.offline() && partition.leads() && !partition.flush.failed)
+    health.cannot_write = !directories_.has_space(*directories_.by_path(partition.directory()));
+  decide_resignation(partition);
+}
+
+void Partitions::decide_resignation(Partition& partition) {
   ReplicaHealth& health = partition.health;
   const auto* reopening = partition.reopening.get();
   if (partition.offline() && (!reopening || reopening->cause != Reopening::Cause::failure)) return;

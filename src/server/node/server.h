@@ -97,6 +97,7 @@ class Server : public io::Loop {
   std::unique_ptr<io::FileSystem> files_;
   std::unique_ptr<io::ReservedFiles> metadata_files_;  // has room left when the disk is full
   std::unique_ptr<io::FileSystem> partition_files_;  // leaves descriptors to the metadata log
+  std::unique_ptr<io::FileSystem> limited_files_;    // the same, and leaves space to it
   std::unique_ptr<io::Clock> clock_;
   std::unique_ptr<io::Entropy> entropy_;
   EventLoopMetrics loop_metrics_{*clock_};

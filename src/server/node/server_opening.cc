@@ -16,6 +16,7 @@
 #include "server/node/server.h"
 #include "server/node/server_log.h"
 #include "replica/manager/partitions.h"
+#include "system/io/space_limited_files.h"
 
 namespace castellan::node {
 
@@ -112,7 +113,7 @@ Result<void> Server::open() {
   // Snapshots can wait for room, and are large.
   metadata_files_ = std::make_unique<io::ReservedFiles>(
       *files_, io::ReservedFiles::Options{.path = io::join(config_->metadata_log_dir, "castellan.reserve"),
-                                          .may_use = [](const std::string& path) { return !path.ends_with(".part"); }});
+                                          .can_wait = [](const std::string& path) { return path.ends_with(".part"); }});
   quorum::Surroundings surroundings{.files = *metadata_files_,
                                     .clock = *clock_,
                                     .channel = counted_quorum_channel_.get(),
@@ -208,8 +209,10 @@ Result<void> Server::open_broker() {
     broker_sink_.wants_network_time = broker::limits_request_time(image);
     limit_addresses(broker_address_rates_, image, config);
   };
-  broker::Surroundings surroundings{.files = *partition_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
+  limited_files_ = std::make_unique<io::SpaceLimitedFiles>(*partition_files_, *clock_, config_->log_dirs);
+  broker::Surroundings surroundings{.files = *limited_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
                                     .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
+  surroundings.keeps_reserve = true;
   broker_threads_.add_to(surroundings, to_brokers);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
   broker_threads_.on_started = [this](size_t index, net::Reactor& reactor) {

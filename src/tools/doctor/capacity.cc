@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 
 #include "common/base/parse_number.h"
+#include "system/io/space_limited_files.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/open_files.h"
 
@@ -23,7 +24,7 @@ void check_disk(const std::string& directory, const io::FileSystem& files, Repor
   if (!space) return;  // check_directories() has reported why
   constexpr std::string_view remedy =
       "Enlarge the disk or lower the retention. See doc/operations/runbooks/full-disk.md";
-  const bool is_full = space->usable_bytes < full_disk_bytes;
+  const bool is_full = space->usable_bytes < std::max(full_disk_bytes, io::reserve_bytes(*space) + mebibyte);
   if (is_full || space->usable_bytes < std::min(space->total_bytes / 10, ample_disk_bytes)) {
     report.add(is_full ? Severity::error : Severity::warning, "disk-space",
                fmt::format("The disk of {} has only {} MiB of {} MiB free", directory, space->usable_bytes / mebibyte,
