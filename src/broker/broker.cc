@@ -49,6 +49,17 @@ io::ParallelWorkers::Threads threads_of(const Surroundings& surroundings, std::s
   };
 }
 
+std::unique_ptr<store::DirectoryThreads> directory_threads_of(const Surroundings& surroundings, const config::ServerConfig& server) {
+  if (!surroundings.threads) return nullptr;
+  return std::make_unique<store::DirectoryThreads>(server.log_dirs, [&](std::string name, store::DiskWork work) {
+    io::Workers* shared = work == store::DiskWork::cold_read && surroundings.readers ? surroundings.readers : &surroundings.workers;
+    return [more = surroundings.threads, name = std::move(name), shared](size_t number) {
+      io::Workers* thread = more(name, number);
+      return !thread && number == 0 ? shared : thread;
+    };
+  });
+}
+
 }  // namespace
 
 Broker::Broker(Surroundings surroundings, Options options)
@@ -56,6 +67,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       own_registry_(options_.metrics ? nullptr : std::make_unique<metrics::Registry>()),
       cleaners_(threads_of(surroundings, "cleaner", surroundings.cleaners)),
       log_loaders_(threads_of(surroundings, "recovery", surroundings.recovery)),
+      directory_threads_(directory_threads_of(surroundings, *options_.server)),
       context_{.files = surroundings.files,
                .clock = surroundings.clock,
                .loop = surroundings.loop,
@@ -72,7 +84,9 @@ Broker::Broker(Surroundings surroundings, Options options)
                .metrics = store::Metrics(options_.metrics ? *options_.metrics : *own_registry_),
                .recovery = surroundings.recovery,
                .before_lock = surroundings.before_lock,
-               .keeps_reserve = surroundings.keeps_reserve},
+               .keeps_reserve = surroundings.keeps_reserve,
+               .write_behind = surroundings.write_behind,
+               .directory_threads = directory_threads_.get()},
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       client_metrics_(std::make_unique<telemetry::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
@@ -153,7 +167,8 @@ void Broker::make_processors(const Surroundings& surroundings) {
                                                            .metadata = context_.metadata,
                                                            .prng = Prng(options_.seed + processors_.size()),
                                                            .metrics = context_.metrics,
-                                                           .before_lock = reactor.before_lock});
+                                                           .before_lock = reactor.before_lock,
+                                                           .directory_threads = directory_threads_.get()});
     processors_.push_back(std::make_unique<Processor>(*this, std::move(own), surroundings.reactor_0_busy_since));
     fetch_reactors.all.push_back({&processors_.back()->partitions(), reactor.brokers});
     fetch_reactors.balancer = surroundings.balancer;
@@ -352,7 +367,10 @@ void Broker::begin_shutdown(std::function<void()> done) {
             });
           });
         };
-        log_loaders_.when_idle([this, close] { context_.recovery_workers().run([this, close] { cleaners_.when_idle(close); }); });
+        const auto close_after_syncs = [this, close] { directory_threads_ ? directory_threads_->when_idle(close) : close(); };
+        log_loaders_.when_idle([this, close_after_syncs] {
+          context_.recovery_workers().run([this, close_after_syncs] { cleaners_.when_idle(close_after_syncs); });
+        });
       },
       server().milliseconds("controller.quorum.request.timeout.ms") * 2);
 }

@@ -86,8 +86,8 @@ struct Surroundings {
   io::Workers* readers = nullptr;   // for cold reads; none: workers
   io::Workers* cleaners = nullptr;  // for compaction, behind which nothing else should wait; none: workers
   io::Workers* recovery = nullptr;  // for recoveries, repairs and the scrub; none: workers
-  // Further threads, asked for by any thread when they are first needed: "cleaner" and "recovery" from number 1 on, those of validation_tiers from 0 on.
-  // None, or null: there is no such thread.
+  // Further threads, asked for by any thread when they are first needed: "cleaner" and "recovery" from number 1 on, those of validation_tiers
+  // and of store::DirectoryThreads from 0 on. None, or null: there is no such thread.
   std::function<io::Workers*(std::string_view kind, size_t number)> threads;
 
   struct Reactor {
@@ -101,6 +101,7 @@ struct Surroundings {
   // When reactor 0's present turn began, or never. Any reactor asks. May be empty.
   std::function<MonotonicTime()> reactor_0_busy_since;
   bool keeps_reserve = false;  // `files` is an io::SpaceLimitedFiles
+  io::WriteBehindFiles* write_behind = nullptr;  // a layer of `files`, or none
 };
 
 struct Options {
@@ -225,6 +226,7 @@ class Broker {
   Options options_;
   std::unique_ptr<metrics::Registry> own_registry_;
   io::ParallelWorkers cleaners_, log_loaders_;
+  std::unique_ptr<store::DirectoryThreads> directory_threads_;  // none without Surroundings::threads
   std::deque<io::ParallelWorkers> validators_;  // by tier
   std::atomic<bool> validations_cancelled_ = false;
   store::Context context_;

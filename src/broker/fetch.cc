@@ -132,7 +132,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   const int64_t limit = limits.replica_id >= 0 || planted(Fault::consumers_see_everything) ? log.log_end_offset()
                         : limits.read_committed ? data.last_stable_offset
                                                 : data.high_watermark;
-  if (target.offset >= limit) return data;
+  if (target.offset >= limit || limits.without_records) return data;
   const bool from_follower = limits.replica_id >= 0;
   const bool copies = from_follower && !limits.compares;
   if (copies) store::note_follower_end(partition, NodeId{limits.replica_id}, target.offset);
@@ -232,11 +232,19 @@ FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets
   int64_t room = limits.max_bytes;
   for (auto& target : targets) {
     const int64_t before = result.bytes;
+    const bool was_at_once = result.at_once;
     std::optional<io::CachedReads> reads;
     if (!limits.may_block) reads.emplace();
     // The first records come whole however large they are, or a reader with small limits would stand still (KIP-74).
     result.partitions.push_back(read_one(processor, target, limits, room, result.bytes == 0, result));
-    if (reads && !reads->missing().empty()) {
+    if (limits.skips_cold && reads && (!reads->missing().empty() || !result.cold.empty())) {
+      result.cold.clear();
+      result.bytes = before;
+      result.at_once = was_at_once;
+      FetchLimits positions_only = limits;
+      positions_only.without_records = true;
+      result.partitions.back() = read_one(processor, target, positions_only, room, false, result);
+    } else if (reads && !reads->missing().empty()) {
       // Most likely it is where the records begin, or an index on the way there.
       io::FileRange missing = reads->missing().front();
       const int64_t wanted = std::clamp<int64_t>(target.max_bytes, 0, std::min(room, read_on_bytes));

@@ -49,6 +49,8 @@ struct FetchLimits {
   bool compares = false;  // a replica reads for a repair or a check: without a session, and without waiting
   int64_t max_bytes = 0;
   bool may_block = false;  // what is not in memory is waited for
+  bool skips_cold = false;  // a partition whose records are not in memory has none
+  bool without_records = false;
   bool files_released = false;  // reactor 0 has closed files for this read already
   bool has_waited = false;  // every partition was there when the fetch came
 };

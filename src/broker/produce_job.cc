@@ -25,8 +25,7 @@ constexpr size_t validation_step_cost = 64 << 10;
 constexpr size_t small_batch_bytes = 16 << 10;
 // Of recompressed batches that wait for a verification.
 constexpr size_t max_rebuilt_bytes = 64 << 20;
-constexpr std::string_view checkpoints_message =
-    "The checkpoint files of the log directory were not written within the request's timeout.";
+constexpr std::string_view slow_disk_message = "The log directory has not responded within the request's timeout.";
 
 // Takes the partitions from the back of `ids`, a few in each turn of the loop.
 void read_log_ends(Broker& broker, const std::shared_ptr<std::vector<TopicIdPartition>>& ids,
@@ -63,8 +62,8 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       if (next_ > first && should_yield()) return continue_later();
       if (!append_next(verdicts)) return;
     }
-    if (awaited_checkpoints_.empty()) finish();
-    else wait_for_checkpoints();
+    if (awaited_checkpoints_.empty() && awaited_ends_.empty()) finish();
+    else wait_for_disks();
   }
 
  private:
@@ -86,8 +85,15 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
         awaited_checkpoints_[partition.directory()] |= partitions.checkpoints_before_append(partition);
         return true;
       }
+      if (step == AppendStep::needs_log_end) {  // the first records after a start
+        Partition& partition = *processor_->broker().partitions().hosted(state_.batches[next_].id);
+        const io::CachedReads reads;
+        partition.log()->read_end();
+        if (partition.log()->end_known()) continue;
+        awaited_ends_[partition.directory()].push_back(partition.id());
+        return true;
+      }
       if (step == AppendStep::needs_verification) validate_ahead_and_verify();
-      else if (step == AppendStep::needs_log_end) read_ends();
       else move_to_reactor_0();
       return false;
     }
@@ -195,46 +201,38 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
 
   // --- where it continues
 
-  // The first records after a start: what their logs' ends look like is still on disk.
-  void read_ends() {
-    count_time();
-    Broker& broker = processor_->broker();
-    auto ids = std::make_shared<std::vector<TopicIdPartition>>();
-    for (const ProducedBatch& batch : std::span(state_.batches).subspan(next_)) {
-      const auto* partition = batch.records.empty() ? nullptr : broker.partitions().hosted(batch.id);
-      if (partition && !partition->offline() && !partition->log()->end_known()) ids->push_back(batch.id);
-    }
-    read_log_ends(broker, ids, [self = shared_from_this()] { self->resume(); });
-  }
-
-  // The other batches are appended by now. Those that remain are tried again when one of the writes has ended.
-  void wait_for_checkpoints() {
+  // The other batches are appended by now. Those that remain are tried again when one of the disks has responded.
+  void wait_for_disks() {
     count_time();
     const MonotonicTime now = clock().monotonic();
-    if (!checkpoints_due_) {
+    if (!disks_due_) {
       // Apache Kafka ignores the timeout unless acks=all, so a client may send any.
       const Duration least = state_.acks == -1 ? Duration{} : Duration(Lease::min_wait);
-      checkpoints_due_ = now + std::max<Duration>(std::chrono::milliseconds(state_.timeout_ms), least);
+      disks_due_ = now + std::max<Duration>(std::chrono::milliseconds(state_.timeout_ms), least);
     }
-    // Only the deadline owns the job, so a write that hangs does not keep the request's memory.
-    checkpoints_wait_ = processor_->context().deadlines.add(*checkpoints_due_, [self = shared_from_this()] {
+    // Only the deadline owns the job, so a disk that hangs does not keep the request's memory.
+    disk_wait_ = processor_->context().deadlines.add(*disks_due_, [self = shared_from_this()] {
       for (ProducedBatch& batch : self->state_.batches) {
-        if (!batch.records.empty()) batch.refuse(ErrorCode::REQUEST_TIMED_OUT, std::string(checkpoints_message));
+        if (!batch.records.empty()) batch.refuse(ErrorCode::REQUEST_TIMED_OUT, std::string(slow_disk_message));
       }
-      self->end_checkpoints_wait();
+      self->end_disk_wait();
     });
-    const auto ended = [weak = weak_from_this(), wait = checkpoints_wait_](const Result<void>& /*stored*/) {
-      if (const auto self = weak.lock(); self && self->checkpoints_wait_ == wait) self->end_checkpoints_wait();
+    const auto ended = [weak = weak_from_this(), wait = disk_wait_](const Result<void>& /*stored*/) {
+      if (const auto self = weak.lock(); self && self->disk_wait_ == wait) self->end_disk_wait();
     };
     for (const auto& [directory, files] : std::exchange(awaited_checkpoints_, {}))
       processor_->broker().partitions().checkpoints().store(directory, files, ended,
                                                             store::Checkpoints::Wait::one_attempt);
+    for (auto& [directory, ids] : std::exchange(awaited_ends_, {})) {
+      read_log_ends(processor_->broker(), std::make_shared<std::vector<TopicIdPartition>>(std::move(ids)),
+                    [ended] { ended({}); });
+    }
   }
 
   // The job continues in a later turn, when the other waiters of that write have ended too.
-  void end_checkpoints_wait() {
-    processor_->context().deadlines.cancel(*std::exchange(checkpoints_wait_, std::nullopt));
-    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*checkpoints_due_ - clock().monotonic());
+  void end_disk_wait() {
+    processor_->context().deadlines.cancel(*std::exchange(disk_wait_, std::nullopt));
+    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*disks_due_ - clock().monotonic());
     state_.timeout_ms = static_cast<int32_t>(std::max<int64_t>(left.count(), 0));
     next_ = 0;
     processor_->context().loop.post([self = shared_from_this()] { self->resume(); });
@@ -288,8 +286,9 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
   std::shared_ptr<const record::ProduceRules> rules_;
   std::optional<ProduceValidator> validator_;
   std::map<std::string, unsigned> awaited_checkpoints_;  // the files that skipped batches need, by log directory
-  std::optional<MonotonicTime> checkpoints_due_;
-  std::optional<Deadlines::Id> checkpoints_wait_;
+  std::map<std::string, std::vector<TopicIdPartition>> awaited_ends_;  // likewise
+  std::optional<MonotonicTime> disks_due_;
+  std::optional<Deadlines::Id> disk_wait_;
   MonotonicTime begun_;  // this slice
   bool may_yield_ = true;
   bool resumed_ = false;

@@ -45,7 +45,7 @@ struct TwoReactors : Others, TestBroker {
           surroundings.balancer = &balancer;
           surroundings.reactor_0_busy_since = [this] { return reactor_0_busy_since; };
           surroundings.threads = [this](std::string_view kind, size_t number) {
-            return &threads[fmt::format("{}-{}", kind, number)];
+            return kind.starts_with("validator") ? &threads[fmt::format("{}-{}", kind, number)] : nullptr;
           };
         }) {
     TestBroker::start();

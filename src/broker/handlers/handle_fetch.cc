@@ -21,6 +21,11 @@ namespace castellan::broker {
 
 namespace {
 
+// After the first, a fetch responds with the records that are in memory. After the second, even a fetch that has no other
+// partition or no wait may respond with none.
+constexpr std::chrono::milliseconds cold_patience{50};
+constexpr std::chrono::seconds cold_timeout{2};
+
 std::vector<NodeId> leaders_in(const wire::FetchResponse& response) {
   std::vector<NodeId> leaders;
   for (const auto& topic : response.responses)
@@ -47,10 +52,12 @@ class WaitingFetch : public store::Waiting {
         processor_(processor), request_(std::move(request)), context_(std::move(context)), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
 
   bool try_complete() override {
+    if (answered_) return true;
     if (!just_located_) processor_.refresh();
     if (warming_ || still_too_little()) return false;
     auto result = read();
     if (!result) return false;
+    if (disk_timer_ && result->bytes == 0 && !result->at_once && (limits_.compares || targets_.size() == 1)) return false;
     if (!expired_ && result->bytes < min_bytes_ && !result->at_once && !targets_.empty()) {
       remember_sizes(*result);
       if (result->bytes == 0 && !result->throttled) nothing_new_ = std::move(result);
@@ -126,9 +133,30 @@ class WaitingFetch : public store::Waiting {
     limits_.files_released &= !result.cold.empty();  // a later wake-up may meet the limit again
     if (result.cold.empty()) return result;
     warming_ = true;
-    store::warm_then(processor_.context(), std::move(result.cold),
-                     [self = std::static_pointer_cast<WaitingFetch>(shared_from_this())] { self->on_warm(); });
+    wait_for_disk(cold_patience);
+    store::warm_then(processor_.context(), std::move(result.cold), [weak = weak_from_this()] {
+      if (const auto self = std::static_pointer_cast<WaitingFetch>(weak.lock())) self->on_disk_read();
+    });
     return std::nullopt;
+  }
+
+  // A slow disk must not hold up the other partitions of the fetch, nor the response for ever. This timer keeps the request alive.
+  void wait_for_disk(Duration time) {
+    disk_timer_ = processor_.context().deadlines.add(processor_.now().monotonic + time, [self = std::static_pointer_cast<WaitingFetch>(shared_from_this())] {
+      self->disk_timer_.reset();
+      if (self->answered_) return;
+      // A replica that compares logs would take an empty response for a gap. It has a timeout of its own.
+      if (self->limits_.compares && self->limits_.replica_id >= 0) return self->wait_for_disk(cold_timeout);
+      if (!std::exchange(self->limits_.skips_cold, true)) self->wait_for_disk(cold_timeout);
+      self->on_warm();
+    });
+  }
+
+  void on_disk_read() {
+    if (const auto timer = std::exchange(disk_timer_, std::nullopt)) processor_.context().deadlines.cancel(*timer);
+    limits_.skips_cold = false;
+    sizes_.clear();
+    if (!answered_) on_warm();
   }
 
   void wait_for_files() {
@@ -160,6 +188,7 @@ class WaitingFetch : public store::Waiting {
   }
 
   void finish(FetchResult&& result) {
+    answered_ = true;
     if (request_->charge && held_back(result)) return;
     Broker& broker = processor_.broker();
     broker.metrics().count_fetched(targets_, result, limits_.replica_id >= 0);
@@ -215,6 +244,8 @@ class WaitingFetch : public store::Waiting {
   std::vector<int64_t> sizes_;  // bytes that each target had when it was last read; empty: all must be read
   int64_t total_size_ = 0;
   bool warming_ = false;
+  std::optional<Deadlines::Id> disk_timer_;
+  bool answered_ = false;
   store::LastMissed last_missed_;
   bool expired_ = false;
 };

@@ -142,12 +142,33 @@ void handle_list_offsets(Broker& broker, RequestPtr request, wire::ListOffsetsRe
     RequestPtr request;
     wire::ListOffsetsRequest body;
     wire::ListOffsetsResponse response;
+    std::optional<Deadlines::Id> timeout;
+
+    void respond() {
+      for (auto& topic : response.topics) {
+        for (auto& partition : topic.partitions) {
+          if (partition.error_code == static_cast<int16_t>(ErrorCode::OPERATION_NOT_ATTEMPTED)) refuse(partition, ErrorCode::REQUEST_TIMED_OUT);
+        }
+      }
+      reply(*std::exchange(request, nullptr), response);
+    }
   };
   auto asked = std::make_shared<Asked>(std::move(request), std::move(body));
   // A time is looked for in old segments.
   store::look_up_without_waiting(
-      broker.context(), [&broker, asked] { asked->response = list_offsets(broker, broker.rights(*asked->request), asked->request->version(), asked->body); },
-      [asked] { reply(*asked->request, asked->response); });
+      broker.context(),
+      [&broker, asked] {
+        if (asked->request) asked->response = list_offsets(broker, broker.rights(*asked->request), asked->request->version(), asked->body);
+      },
+      [&broker, asked] {
+        if (!asked->request) return;
+        if (asked->timeout) broker.deadlines().cancel(*asked->timeout);
+        asked->respond();
+      });
+  if (!asked->request) return;
+  // The partitions that needed no disk have their offsets from the last look.
+  const auto timeout = asked->body.timeout_ms > 0 ? std::chrono::milliseconds(asked->body.timeout_ms) : broker.server().milliseconds("request.timeout.ms");
+  asked->timeout = broker.deadlines().add(broker.now().monotonic + timeout, [asked] { asked->respond(); });
 }
 
 void handle_offset_for_leader_epoch(Broker& broker, RequestPtr request, wire::OffsetForLeaderEpochRequest& body) {

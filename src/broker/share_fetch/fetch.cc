@@ -64,7 +64,7 @@ class WaitingShareFetch : public store::Waiting {
       store::look_up_without_waiting(
           surroundings_.context, [this] { read(); },
           [this, self = shared_from_this()] {
-            decide();
+            if (done_) decide();
             reading_ = false;
             if (!done_) look();  // to leave the lists, when a reader's thread was needed
           });
@@ -74,7 +74,8 @@ class WaitingShareFetch : public store::Waiting {
 
   void expire() override {
     is_due_ = true;
-    try_complete();
+    if (done_ && reading_) finish();  // the disk has not responded in time
+    else try_complete();
   }
 
  private:
@@ -105,7 +106,7 @@ class WaitingShareFetch : public store::Waiting {
   }
 
   void read() {
-    if (is_outdated()) return;
+    if (!done_ || is_outdated()) return;
     int64_t records = limits_.demand.records_max;
     int64_t bytes = limits_.bytes_max;
     for (Target& target : targets_) {

@@ -20,6 +20,9 @@ namespace castellan::replication {
 namespace {
 
 constexpr int max_apart = 4;
+constexpr int32_t last_apart_wait_ms = 10;  // so that a partition whose flush has ended can soon say so
+// Leaving the session and joining it again costs more than a fast flush.
+constexpr std::chrono::milliseconds max_wait_for_flushes{20};
 constexpr std::chrono::milliseconds retry_first{10};
 constexpr std::chrono::milliseconds disk_poll_interval{20};
 constexpr int64_t fenced_wait_ms = 25;
@@ -59,6 +62,8 @@ void Fetcher::fetch_again(Partition& partition) {
 void Fetcher::on_flushed(Partition& partition) {
   if (partition.awaits_flush() && !partition.flush.failed) return;  // another flush has begun
   if (!partition.flush.failed) force_response_if_unhealthy(partition);
+  if (Followed* entry = followed(partition.id()); entry && std::exchange(entry->is_left_out, false))
+    return resume(partition.id());
   if (flushing_.erase(partition.id()) == 0) return;
   if (waits_for_disk(partition)) fetch_again(partition);
   send_soon();
@@ -122,9 +127,26 @@ void Fetcher::send_soon() {
 }
 
 void Fetcher::send() {
-  if (stopped_ || waits_ || !flushing_.empty()) return;
+  if (stopped_ || waits_) return;
+  if (!flushing_.empty()) return limit_wait_for_flushes();
+  if (const auto timer = std::exchange(flush_timer_, std::nullopt)) context_.deadlines.cancel(*timer);
   if (!in_flight_) send_whole();
   else if (!fresh_.empty() && apart_in_flight_ < max_apart) send_apart();
+}
+
+void Fetcher::limit_wait_for_flushes() {
+  if (flush_timer_ || followed_.size() == flushing_.size()) return;
+  flush_timer_ = context_.deadlines.add(context_.now().monotonic + max_wait_for_flushes, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->flush_timer_.reset();
+    for (const TopicIdPartition& id : std::exchange(self->flushing_, {})) {
+      Followed& entry = *self->followed(id);
+      entry.is_left_out = true;
+      self->pause_for(id, entry, disk_poll_interval);
+    }
+    self->send();
+  });
 }
 
 void Fetcher::send_whole() {
@@ -188,6 +210,8 @@ int32_t Fetcher::next_wait_ms() {
 
 void Fetcher::ask(wire::FetchRequest request, size_t reactor, OnResponse done) {
   request.max_wait_ms = next_wait_ms();
+  if (request.session_epoch == -1 && apart_in_flight_ == max_apart)
+    request.max_wait_ms = std::min(request.max_wait_ms, last_apart_wait_ms);
   request.min_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.min.bytes"));
   struct Arrival {
     EarlyAppends early;

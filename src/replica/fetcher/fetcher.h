@@ -72,6 +72,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   struct Followed {
     int attempts = 0;  // since the last good response
     bool paused = false;
+    bool is_left_out = false;  // it is paused until its flush ends
     int64_t lag = 0;
     int64_t truncated_to = -1;
   };
@@ -81,6 +82,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
 
   void send_soon();
   void send();
+  void limit_wait_for_flushes();
   void send_whole();
   void send_apart();
   int32_t next_wait_ms();
@@ -125,6 +127,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   std::set<TopicIdPartition> fresh_;     // to be asked for in the next request, whichever that is
   std::set<TopicIdPartition> apart_;     // asked for apart now
   std::set<TopicIdPartition> flushing_;  // the next request says that they have their records, so it waits for them
+  std::optional<Deadlines::Id> flush_timer_;
   partition::LeaderSession session_;
   bool in_flight_ = false;
   bool send_posted_ = false;

@@ -57,7 +57,8 @@ void Checkpoints::write(const std::string& path) {
   auto all = writes_of(*directory->state, context_.files, files);
   const auto purged = files & purge ? directory->state->begin_purge() : std::nullopt;
   if (purged) all.insert(all.end(), purged->writes.begin(), purged->writes.end());
-  context_.workers.run([this, &loop = context_.loop, path, files, waiters, purged, all = std::move(all)] {
+  io::Workers& workers = context_.workers_for(path, DiskWork::checkpoint);
+  workers.run([this, &loop = context_.loop, path, files, waiters, purged, all = std::move(all)] {
     Result<void> result;
     for (auto one = all.begin(); result && one != all.end(); ++one) result = (*one)();
     loop.post([this, path, files, waiters, purged, result] {

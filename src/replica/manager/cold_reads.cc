@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <map>
 
 #include "system/io/file.h"
 #include "replica/manager/context.h"
@@ -84,11 +85,23 @@ void warm(const io::FileRange& range) {
 }
 
 void warm_then(Context& context, std::vector<io::FileRange> ranges, std::function<void()> then) {
-  context.readers.run([ranges = std::move(ranges), then = std::move(then), &loop = context.loop]() mutable {
-    for (const auto& range : ranges) warm(range);
-    ranges.clear();
-    loop.post(std::exchange(then, nullptr));
-  });
+  std::map<io::Workers*, std::vector<io::FileRange>> by_reader;
+  for (auto& range : ranges) by_reader[&context.workers_for(range.file->path(), DiskWork::cold_read)].push_back(std::move(range));
+  if (by_reader.empty()) return context.loop.post(std::move(then));
+  struct Join {
+    size_t left;
+    std::function<void()> then;
+  };
+  const auto join = std::make_shared<Join>(by_reader.size(), std::move(then));
+  for (auto& [reader, own] : by_reader) {
+    reader->run([own = std::move(own), join, &loop = context.loop]() mutable {
+      for (const auto& range : own) warm(range);
+      own.clear();
+      loop.post([join] {
+        if (--join->left == 0) std::exchange(join->then, nullptr)();
+      });
+    });
+  }
 }
 
 namespace {

@@ -22,7 +22,7 @@ struct Context;
 bool is_cached(const io::File& file, uint64_t position, uint64_t length);
 // Reads the range and some around it: a search in an index goes on nearby. Errors are left to whoever uses the bytes. Any thread that may wait.
 void warm(const io::FileRange& range);
-// Has a reader warm them; `then` runs on the loop afterwards, and is destroyed there.
+// Has the readers of their log directories warm them; `then` runs on the loop afterwards, and is destroyed there.
 void warm_then(Context& context, std::vector<io::FileRange> ranges, std::function<void()> then);
 
 // What was read into memory may have been dropped again before it was used, or the file system cannot tell: then the loop waits after all.

@@ -15,6 +15,7 @@
 #include "common/base/prng.h"
 #include "common/config/server_config.h"
 #include "metadata/image/image.h"
+#include "replica/manager/directory_threads.h"
 #include "replica/manager/metrics.h"
 #include "replica/manager/operator_lines.h"
 #include "system/io/clock.h"
@@ -22,6 +23,10 @@
 #include "system/io/file.h"
 #include "system/io/loop.h"
 #include "system/io/parallel_workers.h"
+
+namespace castellan::io {
+class WriteBehindFiles;
+}
 
 namespace castellan::store {
 
@@ -49,8 +54,15 @@ struct Context {
   io::Workers* recovery = nullptr;  // none: workers
   // The simulator lets other reactors run here.
   std::function<void()> before_lock;
-  bool keeps_reserve = false;  // `files` is an io::SpaceLimitedFiles
+  bool keeps_reserve = false;                     // `files` is an io::SpaceLimitedFiles
+  io::WriteBehindFiles* write_behind = nullptr;   // a layer of `files`; none: the loops wait for the disk
+  DirectoryThreads* directory_threads = nullptr;  // none: workers and readers
 
+  // The threads of the log directory that has the path.
+  io::Workers& workers_for(std::string_view path, DiskWork work) {
+    if (directory_threads) return directory_threads->of(path, work);
+    return work == DiskWork::cold_read ? readers : workers;
+  }
   // For repairs and the scrub, which read whole segments.
   io::Workers& recovery_workers() { return recovery ? *recovery : workers; }
   Now now() const { return clock.now(); }

@@ -20,9 +20,12 @@ constexpr int max_slices_per_turn = 8;
 }  // namespace
 
 void DirectoryMoves::run_flush(Move& move, log::FlushTask task, Continuation done) {
-  context_.workers.run([&loop = context_.loop, &files = context_.files, weak = std::weak_ptr(moves_.at(move.id)),
-                        task = std::make_shared<log::FlushTask>(std::move(task)), folder = move.log->directory(),
-                        done = std::move(done)]() mutable {
+  // After the rename, the partition's own flushes may be held for this one.
+  io::Workers& workers = context_.workers_for(
+      move.directory, move.stage == Move::Stage::renamed ? DiskWork::required_sync : DiskWork::background_sync);
+  workers.run([&loop = context_.loop, &files = context_.files, weak = std::weak_ptr(moves_.at(move.id)),
+               task = std::make_shared<log::FlushTask>(std::move(task)), folder = move.log->directory(),
+               done = std::move(done)]() mutable {
     auto flushed = task->run();
     if (flushed) flushed = log::sync_partition_folder(files, folder);
     loop.post([weak, task = std::move(task), flushed, done = std::move(done)] {
@@ -81,7 +84,10 @@ Result<void> DirectoryMoves::swap_when_ready(Partition& partition, Move& move) {
   if (!caught_up) return copy(partition, move);
   const log::Log& original = *partition.log();
   if (move.stored_log_start != original.log_start_offset()) return store_checkpoints(partition, move);
-  if (move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
+  // Deferred writes of the copy would not even survive the end of this process.
+  const bool is_written =
+      move.log->recovery_point() >= move.log->log_end_offset() || !partitions_.directories().is_behind(move.directory);
+  if (is_written && move.log->recovery_point() >= original.recovery_point()) return swap(partition, move);
   // With flush.messages the original would be ahead again after each flush of the copy.
   Flusher::hold(partition);
   run_flush(move, move.log->begin_flush(),
@@ -114,8 +120,9 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
     to.state->note_made({{move.id.topic, move.id.index}});
     partitions_.checkpoints().store(to.path, Checkpoints::folders);
   }
-  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,
-                        pending = partition.checkpoints_pending, recovery_point = partition.recovery_point_pending] {
+  io::Workers& workers = context_.workers_for(from, DiskWork::required_sync);
+  workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,
+               pending = partition.checkpoints_pending, recovery_point = partition.recovery_point_pending] {
     // If that disk has failed, the next start does without it.
     if (const auto synced = files.sync_directory(from); !synced) spdlog::warn("{}", synced.error().message);
     auto unmarked = files.remove(io::join(folder, log::incomplete_copy_mark));

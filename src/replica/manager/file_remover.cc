@@ -32,7 +32,8 @@ void FileRemover::remove_now(const std::string& directory) {
 }
 
 void FileRemover::remove(const std::string& directory, std::vector<std::string> paths) {
-  context_.workers.run([this, &loop = context_.loop, &files = context_.files, directory, paths = std::move(paths)] {
+  io::Workers& workers = context_.workers_for(directory, DiskWork::removal);
+  workers.run([this, &loop = context_.loop, &files = context_.files, directory, paths = std::move(paths)] {
     std::vector<std::string> left;
     for (const std::string& path : paths) {
       const auto removed = files.remove_all(path);

@@ -7,21 +7,29 @@
 #include "log/partition_metadata.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
 namespace {
 
-constexpr size_t max_required_in_flight = 16;
+constexpr std::chrono::seconds hang_check_interval{1};
 constexpr std::chrono::milliseconds first_flush_backoff{100};
 constexpr std::chrono::milliseconds max_flush_backoff{2000};
 
 }  // namespace
 
+// After a move, the rename of the old folder must be done too, or the next start would use that folder.
+bool Flusher::has_deferred_writes(const Partition& partition) const {
+  const LogDirectories& directories = partitions_.directories();
+  return directories.is_any_behind() && (partition.flush.holds > 0 || directories.is_behind(partition.directory())) &&
+         partition.log()->log_end_offset() > std::max(partition.flush.required, partition.log()->recovery_point());
+}
+
 void Flusher::flush_if_due(Partition& partition) {
   log::Log& log = *partition.log();
   const Now now = context_.now();
-  if (log.flush_due(now.wall, partition.flush.required)) {
+  if (log.flush_due(now.wall, partition.flush.required) || has_deferred_writes(partition)) {
     // A lower limit has no effects.
     if (!partition.awaits_flush()) partition.state().limit_high_watermark(now.monotonic, partition.state().log_end());
     partition.flush.required = log.log_end_offset();
@@ -46,23 +54,24 @@ void Flusher::flush(Partition& partition) {
     return;
   }
   if (partition.flush.failed || std::exchange(partition.flush.queued, true)) return;
-  background_.push_back(partition.id());
-  start_next_in_background();
+  Queues& queues = queues_[partition.directory()];
+  queues.background.push_back(partition.id());
+  start_next_in_background(queues);
 }
 
-void Flusher::start_next_required() {
-  while (required_in_flight_ < max_required_in_flight && !required_.empty()) {
-    auto* partition = partitions_.hosted(required_.front());
-    required_.pop_front();
+void Flusher::start_next_required(Queues& queues) {
+  while (queues.required_in_flight < max_required_syncs && !queues.required.empty()) {
+    auto* partition = partitions_.hosted(queues.required.front());
+    queues.required.pop_front();
     if (partition && std::exchange(partition->flush.queued_as_required, false) && !partition->offline())
       start(*partition);
   }
 }
 
-void Flusher::start_next_in_background() {
-  while (!background_busy_ && !background_.empty()) {
-    auto* partition = partitions_.hosted(background_.front());
-    background_.pop_front();
+void Flusher::start_next_in_background(Queues& queues) {
+  while (queues.background_in_flight == 0 && !queues.background.empty()) {
+    auto* partition = partitions_.hosted(queues.background.front());
+    queues.background.pop_front();
     if (partition && std::exchange(partition->flush.queued, false) && !partition->offline()) start(*partition, true);
   }
 }
@@ -86,36 +95,38 @@ void Flusher::release(const TopicIdPartition& id) {
 void Flusher::start(Partition& partition, bool in_background) {
   if (partition.mutex.held_elsewhere()) return pass_to_reactor_0(partition);
   if (stopped_) return;
+  watch_for_hang(partition.directory());
   const LogId id = partition.log_id();
   partition.flush.again = partition.flush.in_flight == id.number || partition.flush.holds > 0;
   if (partition.flush.again) return;
-  if (!in_background && required_in_flight_ >= max_required_in_flight) {
+  Queues& queues = queues_[partition.directory()];
+  if (!in_background && queues.required_in_flight >= max_required_syncs) {
     partition.flush.failed = false;
-    if (!std::exchange(partition.flush.queued_as_required, true)) required_.push_back(partition.id());
+    if (!std::exchange(partition.flush.queued_as_required, true)) queues.required.push_back(partition.id());
     return;
   }
-  required_in_flight_ += in_background ? 0 : 1;
+  ++(in_background ? queues.background_in_flight : queues.required_in_flight);
   partition.flush.in_flight = id.number;
   partition.flush.failed = false;
-  background_busy_ |= in_background;
   const auto* directory = partitions_.directories().by_path(partition.directory());
   const bool new_folder = !directory->state->made(partition.id().topic, partition.index());
   auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
-  context_.workers.run([this, &loop = context_.loop, &files = context_.files, id, task, new_folder, in_background,
-                        folder = partition.log()->directory(), lease = partition.folder_lease]() mutable {
+  io::Workers& workers =
+      context_.workers_for(partition.directory(), in_background ? DiskWork::background_sync : DiskWork::required_sync);
+  workers.run([this, &loop = context_.loop, &files = context_.files, &queues, id, task, new_folder, in_background,
+               folder = partition.log()->directory(), lease = partition.folder_lease]() mutable {
     const MonotonicTime begun = context_.clock.monotonic();
     auto result = task->run();
     if (result && new_folder) result = log::sync_partition_folder(files, folder);
     if (result && new_folder) result = files.sync_directory(io::parent(folder));
     context_.metrics.flush_ms.observe(
         std::chrono::duration<double, std::milli>(context_.clock.monotonic() - begun).count());
-    loop.post([this, id, task = std::move(task), result, in_background, lease = std::move(lease)]() mutable {
+    loop.post([this, &queues, id, task = std::move(task), result, in_background, lease = std::move(lease)]() mutable {
       lease.reset();
-      background_busy_ &= !in_background;
-      required_in_flight_ -= in_background ? 0 : 1;
-      start_next_required();  // before this log's next one
+      --(in_background ? queues.background_in_flight : queues.required_in_flight);
+      start_next_required(queues);  // before this log's next one
       finish(id, *std::exchange(task, nullptr), result);
-      start_next_in_background();
+      start_next_in_background(queues);
     });
   });
 }
@@ -130,6 +141,7 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     limit_high_watermark(*partition);
     if (partition->awaits_flush()) start(*partition);
     else if (std::exchange(partition->flush.again, false)) flush(*partition);
+    if (partition->health.resigned) partitions_.update_resignation(*partition);  // its disk may have hung
   } else {
     partition->log()->fail_flush(task, result.error());
     partition->flush.failed = true;
@@ -146,6 +158,23 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
   }
   partition->waiting.look();
   if (partitions_.on_flushed) partitions_.on_flushed(*partition);
+}
+
+// The broker's heartbeats go on, so only a resignation lets other replicas take over.
+void Flusher::watch_for_hang(const std::string& directory) {
+  if (!partitions_.directories().is_behind(directory) || std::exchange(queues_[directory].is_watched, true)) return;
+  context_.deadlines.add(context_.now().monotonic + hang_check_interval, [this, directory] {
+    queues_[directory].is_watched = false;
+    if (!partitions_.directories().by_path(directory)->online()) return;
+    const auto delay = std::chrono::floor<std::chrono::seconds>(context_.write_behind->delay(directory));
+    if (delay.count() > 0)
+      context_.lines.warn(fmt::format("log directory {} is slow: a change has waited {} s", directory, delay.count()));
+    watch_for_hang(directory);
+    if (!partitions_.directories().hangs(directory)) return;
+    for (Partition* partition : partitions_.unstalled()) {
+      if (partition->directory() == directory) partitions_.update_resignation(*partition);
+    }
+  });
 }
 
 void Flusher::retry_later(Partition& partition) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Syncs logs on a worker, one flush of a log at a time; appends that come meanwhile share the next one. Where
-// flush.messages or flush.ms ask for a flush, the records are neither committed nor acknowledged before it has ended.
+// Syncs logs on their directory's threads, one flush of a log at a time; appends that come meanwhile share the next
+// one. Where flush.messages, flush.ms or a deferred write (system/io/write_behind_files.h) require a flush, the records
+// are neither committed nor acknowledged before it has ended.
 // A flush that fails for lack of space or descriptors is repeated with backoff.
 //
 // Owner: Partitions. Reactor 0; flush_if_due and flush on any reactor that holds the partition's lock.
@@ -10,6 +11,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 
 #include "replica/manager/partition.h"
 
@@ -24,8 +26,8 @@ class Flusher {
 
   // After an append, and before the partition's state hears of the new log end.
   void flush_if_due(Partition& partition);
-  // All that the log has. Nobody waits for it, so such flushes take turns: what somebody does wait for queues behind
-  // one of them at most, and only one holds descriptors.
+  // All that the log has. Nobody waits for it, so such flushes of a directory take turns, and only one holds
+  // descriptors.
   void flush(Partition& partition);
   // The log was truncated.
   void on_truncated(Partition& partition);
@@ -38,19 +40,27 @@ class Flusher {
   void stop() { stopped_ = true; }
 
  private:
+  // Of one log directory.
+  struct Queues {
+    std::deque<TopicIdPartition> background;
+    std::deque<TopicIdPartition> required;  // beyond those that may hold descriptors at a time
+    size_t background_in_flight = 0;
+    size_t required_in_flight = 0;
+    bool is_watched = false;
+  };
+
   void pass_to_reactor_0(Partition& partition);
-  void start_next_required();
-  void start_next_in_background();
+  void start_next_required(Queues& queues);
+  void start_next_in_background(Queues& queues);
+  bool has_deferred_writes(const Partition& partition) const;
+  void watch_for_hang(const std::string& directory);
   void start(Partition& partition, bool in_background = false);
   void finish(const LogId& log, const log::FlushTask& task, const Result<void>& result);
   void retry_later(Partition& partition);
 
   Context& context_;
   Partitions& partitions_;
-  std::deque<TopicIdPartition> background_;
-  std::deque<TopicIdPartition> required_;  // beyond those that may hold descriptors at a time
-  size_t required_in_flight_ = 0;
-  bool background_busy_ = false;
+  std::map<std::string, Queues> queues_;
   bool stopped_ = false;
 };
 

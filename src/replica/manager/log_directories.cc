@@ -8,6 +8,7 @@
 
 #include "replica/manager/context.h"
 #include "system/io/space_limited_files.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
@@ -104,6 +105,14 @@ bool LogDirectories::is_full(const Directory& directory) const { return context_
 bool LogDirectories::has_space(const Directory& directory) const {
   constexpr uint64_t almost_none = 1 << 20;
   return room(directory).value_or(almost_none) >= almost_none;
+}
+
+bool LogDirectories::is_behind(std::string_view path) const { return context_.write_behind && context_.write_behind->is_behind(path); }
+
+bool LogDirectories::is_any_behind() const { return context_.write_behind && context_.write_behind->is_any_behind(); }
+
+bool LogDirectories::hangs(std::string_view path) const {
+  return is_behind(path) && context_.write_behind->delay(path) > context_.static_server().milliseconds("replica.lag.time.max.ms");
 }
 
 std::optional<uint64_t> LogDirectories::room(const Directory& directory) const {

@@ -56,6 +56,10 @@ class LogDirectories {
   // A write has found no space lately, or almost none is left.
   bool is_full(const Directory& directory) const;
   bool has_space(const Directory& directory) const;  // by the file system alone
+  // Changes of the loops wait for its disk (system/io/write_behind_files.h). These three run on any reactor.
+  bool is_behind(std::string_view path) const;
+  bool is_any_behind() const;
+  bool hangs(std::string_view path) const;  // for longer than replica.lag.time.max.ms
   // What partitions may still write. None if the file system does not tell.
   std::optional<uint64_t> room(const Directory& directory) const;
 

@@ -44,16 +44,20 @@ void Maintenance::every(config::IntegerKey interval_key, Action action, std::chr
   });
 }
 
+// Each directory has its own pass, which waits only for its own disk.
 void Maintenance::apply_retention() {
-  // The age of a segment is in its index, which nobody may have read since the start.
-  look_up_without_waiting(
-      context_,
-      [this] {
-        for (Partition* partition : partitions_.unstalled())
-          if (!partition->offline() && !partition->log()->config().cleanup_compact)
-            std::ignore = partition->log()->count_old_segments(context_.now().wall);
-      },
-      [this] { delete_old_segments(false, [] {}); });
+  for (const auto& directory : partitions_.directories().all()) {
+    const Skip is_elsewhere = [path = directory->path](const Partition& one) { return one.directory() != path; };
+    // The age of a segment is in its index, which nobody may have read since the start.
+    look_up_without_waiting(
+        context_,
+        [this, is_elsewhere] {
+          for (Partition* partition : partitions_.unstalled())
+            if (!partition->offline() && !is_elsewhere(*partition) && !partition->log()->config().cleanup_compact)
+              std::ignore = partition->log()->count_old_segments(context_.now().wall);
+        },
+        [this, is_elsewhere] { delete_old_segments(false, [] {}, is_elsewhere); });
+  }
 }
 
 void Maintenance::delete_old_segments(bool compacted, std::function<void()> done, Skip skip) {

@@ -42,7 +42,8 @@ void NewFolders::sync(const std::string& path) {
   while (!directory.waiting.empty() && directory.syncing.size() < at_once) {
     directory.syncing.insert(directory.waiting.extract(directory.waiting.begin()));
   }
-  context_.workers.run([this, &loop = context_.loop, &files = context_.files, path, folders = directory.syncing] {
+  io::Workers& workers = context_.workers_for(path, DiskWork::background_sync);
+  workers.run([this, &loop = context_.loop, &files = context_.files, path, folders = directory.syncing] {
     loop.post([this, path, made = sync_folders(files, path, folders)] { synced(path, made); });
   });
 }

@@ -11,6 +11,7 @@
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/throttled_replicas.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
@@ -84,6 +85,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
     work_.push_back([this] {
       forget_departed();
       all_opened_ = true;
+      if (context_.write_behind) context_.write_behind->start();
     });
     return work_on();
   }

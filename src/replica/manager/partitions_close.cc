@@ -9,6 +9,7 @@
 
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
@@ -79,6 +80,7 @@ bool Partitions::close_logs(std::span<Partition*> partitions) {
 }
 
 void Partitions::close(int64_t broker_epoch) {
+  if (context_.write_behind) context_.write_behind->stop();
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     // A stop before all logs are open leaves some that nobody has looked at since the last one, which may have been a crash.

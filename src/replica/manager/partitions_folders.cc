@@ -57,7 +57,7 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
     TRY_VOID(files.remove(io::join(folder, log::partition_metadata_name)));
     TRY_VOID(log::prepare_partition_folder(files, folder, partition.id().topic));
     // Nothing waits for the sync: without the file, the next start comes here again.
-    context_.workers.run([&files, folder, lease = partition.folder_lease] {
+    context_.workers_for(folder, DiskWork::background_sync).run([&files, folder, lease = partition.folder_lease] {
       if (const auto synced = log::sync_partition_folder(files, folder); !synced)
         spdlog::warn("{}", synced.error().message);
     });

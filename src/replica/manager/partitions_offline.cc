@@ -17,6 +17,7 @@
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions.h"
+#include "system/io/change_queue.h"
 
 namespace castellan::store {
 
@@ -53,6 +54,7 @@ void Partitions::on_append_error(Partition& partition, const Error& error) {
 
 void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
   if (!directory.online()) return;
+  if (io::is_delayed(error)) return context_.lines.warn(error.message);
   if (io::is_too_many_open_files(error)) {  // what failed is asked for again
     release_files();
     return context_.lines.complain(

@@ -41,13 +41,14 @@ void Partitions::decide_resignation(Partition& partition) {
   ReplicaHealth& health = partition.health;
   const auto* reopening = partition.reopening.get();
   if (partition.offline() && (!reopening || reopening->cause != Reopening::Cause::failure)) return;
-  const bool suspect = health.cannot_write || health.incomplete || partition.offline() || !partition.damage().empty();
+  const bool is_stuck = partition.offline() || (partition.awaits_flush() && directories_.hangs(partition.directory()));
+  const bool suspect = health.cannot_write || health.incomplete || is_stuck || !partition.damage().empty();
   if ((!suspect && !health.resigned) || !can_resign()) return;
   const image::Partition& metadata = partition.metadata();
   const NodeId self = context_.node_id;
   if (health.incomplete && !partition.offline()) offer_if_all_are_lost(partition);
   ReplicaHealth now = health;
-  now.cannot_write |= partition.offline();
+  now.cannot_write |= is_stuck;
   const ReplicaSet set{.self = self,
                        .leader = metadata.leader(),
                        .isr = metadata.isr(),

@@ -8,7 +8,10 @@
 
 namespace castellan::store {
 
-WriteBack::WriteBack(Context& context) : WriteBack(context.loop, context.workers) {}
+WriteBack::WriteBack(Context& context)
+    : WriteBack(context.loop, [&context](const std::string& path) -> io::Workers& {
+        return context.workers_for(path, DiskWork::background_sync);
+      }) {}
 
 void WriteBack::after_append(log::Log& log) {
   for (auto piece = log.take_filled_piece(); piece.file; piece = log.take_filled_piece())
@@ -16,17 +19,20 @@ void WriteBack::after_append(log::Log& log) {
 }
 
 void WriteBack::add(const std::shared_ptr<const io::File>& file, uint64_t position, uint64_t length) {
-  if (waiting_.size() == max_waiting) return;
-  waiting_.push_back({file, position, length});
-  if (waiting_.size() == 1) start_first();
+  io::Workers& workers = workers_for_(file->path());
+  auto& waiting = waiting_[&workers];
+  if (waiting.size() == max_waiting) return;
+  waiting.push_back({file, position, length});
+  if (waiting.size() == 1) start_first(workers);
 }
 
-void WriteBack::start_first() {
-  workers_.run([this, &loop = loop_, piece = waiting_.front()] {
+void WriteBack::start_first(io::Workers& workers) {
+  workers.run([this, &loop = loop_, &workers, piece = waiting_[&workers].front()] {
     if (const auto file = piece.file.lock()) file->start_write_back(piece.position, piece.length);
-    loop.post([this] {
-      waiting_.pop_front();
-      if (!waiting_.empty()) start_first();
+    loop.post([this, &workers] {
+      auto& waiting = waiting_[&workers];
+      waiting.pop_front();
+      if (!waiting.empty()) start_first(workers);
     });
   });
 }

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 
 #include "system/io/file.h"
@@ -25,12 +26,14 @@ struct Context;
 
 class WriteBack {
  public:
-  // Pieces that wait. A disk that is further behind is slower than the writers, and the kernel's to deal with.
+  // Pieces that wait for one disk. A disk that is further behind is slower than the writers, and the kernel's to deal
+  // with.
   static constexpr size_t max_waiting = 256;
 
   explicit WriteBack(Context& context);
-  // Both outlive it, and the loop runs nothing after it is gone.
-  WriteBack(io::Loop& loop, io::Workers& workers) : loop_(loop), workers_(workers) {}
+  // The loop and the workers outlive it, and the loop runs nothing after it is gone.
+  using WorkersFor = std::function<io::Workers&(const std::string& path)>;
+  WriteBack(io::Loop& loop, WorkersFor workers_for) : loop_(loop), workers_for_(std::move(workers_for)) {}
 
   // After an append to `log`. Costs a comparison unless that has filled a piece. Any reactor.
   void after_append(log::Log& log);
@@ -44,11 +47,11 @@ class WriteBack {
     uint64_t length = 0;
   };
   // One at a time, so that what else the workers have to do waits for one piece at most.
-  void start_first();
+  void start_first(io::Workers& workers);
 
   io::Loop& loop_;
-  io::Workers& workers_;
-  std::deque<Piece> waiting_;  // the first one is with a worker
+  WorkersFor workers_for_;
+  std::map<io::Workers*, std::deque<Piece>> waiting_;  // by disk; the first piece is with a worker
 };
 
 }  // namespace castellan::store

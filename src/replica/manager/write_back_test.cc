@@ -44,7 +44,7 @@ class WriteBackTest : public testing::Test {
   std::vector<uint64_t> sent_;
   std::shared_ptr<const io::File> file_ = std::make_shared<NotingFile>(sent_);
   Tasks tasks_;
-  WriteBack write_back_{tasks_, tasks_};
+  WriteBack write_back_{tasks_, [this](const std::string& /*path*/) -> io::Workers& { return tasks_; }};
 };
 
 TEST_F(WriteBackTest, pieces_go_by_a_worker_one_at_a_time_and_in_order) {

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The broker's threads that start only when they are needed: the reactors from number 1 on, each with its connections
-// to other brokers, and further workers for recovery, compaction and validation.
+// to other brokers, and further workers for recovery, compaction, validation and each log directory.
 //
 //   BrokerThreads threads(main, config, clock, seed);
 //   threads.add_to(surroundings, channel_options);

@@ -49,7 +49,6 @@ void Server::start() {
   if (broker_) {
     helper_thread_.start(*clock_);
     cleaner_thread_.start(*clock_);
-    reader_thread_.start(*clock_);
     recovery_thread_.start(*clock_);
   }
   raft_.drive(&metadata_->raft_loop());
@@ -57,6 +56,7 @@ void Server::start() {
   if (broker_) {
     reactor_thread_ = std::thread([this] {
       pthread_setname_np(pthread_self(), "reactor-0");
+      io::WriteBehindFiles::set_event_loop(true);
       reactor_.run();
     });
   }
@@ -158,7 +158,7 @@ void Server::shut_threads() {
   shut(reactor_, reactor_thread_, broker_listeners_, broker_channel_.get());
   broker_threads_.stop_reactors();
   shut(quorum_reactor_, quorum_reactor_thread_, controller_listeners_, quorum_channel_.get());
-  for (auto* thread : {&reader_thread_, &recovery_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
+  for (auto* thread : {&recovery_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
   broker_threads_.stop_workers();
 }
 

@@ -25,6 +25,7 @@
 #include "system/io/clock.h"
 #include "system/io/file.h"
 #include "system/io/reserved_files.h"
+#include "system/io/write_behind_files.h"
 #include "common/metrics/registry.h"
 #include "system/net/address_rates.h"
 #include "system/net/handshake_pool.h"
@@ -97,7 +98,8 @@ class Server : public io::Loop {
   std::unique_ptr<io::FileSystem> files_;
   std::unique_ptr<io::ReservedFiles> metadata_files_;  // has room left when the disk is full
   std::unique_ptr<io::FileSystem> partition_files_;  // leaves descriptors to the metadata log
-  std::unique_ptr<io::FileSystem> limited_files_;    // the same, and leaves space to it
+  std::unique_ptr<io::WriteBehindFiles> write_behind_;  // on top of that, with several log directories
+  std::unique_ptr<io::FileSystem> limited_files_;       // on top of those: leaves space to the metadata log
   std::unique_ptr<io::Clock> clock_;
   std::unique_ptr<io::Entropy> entropy_;
   EventLoopMetrics loop_metrics_{*clock_};
@@ -116,9 +118,8 @@ class Server : public io::Loop {
   WorkerThread sync_thread_{"sync"};
   WorkerThread worker_thread_{"worker"};  // the quorum's cold reads
   WorkerThread snapshot_thread_{"snapshots"};
-  WorkerThread helper_thread_{"helper"};  // the broker's syncs and deletions
-  WorkerThread cleaner_thread_{"cleaner"};  // its compaction
-  WorkerThread reader_thread_{"reader"};  // its cold reads
+  WorkerThread cleaner_thread_{"cleaner"};  // the broker's compaction
+  WorkerThread helper_thread_{"helper"};  // its other slow work, and that of threads which cannot start
   WorkerThread recovery_thread_{"recovery"};  // its recoveries, repairs and scrub
   // Apart: a crowd of clients must not hold up a voter, nor a slow Kerberos server or issuer anybody who comes here.
   net::HandshakePool client_handshakes_{std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U)};

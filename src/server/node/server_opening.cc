@@ -209,13 +209,20 @@ Result<void> Server::open_broker() {
     broker_sink_.wants_network_time = broker::limits_request_time(image);
     limit_addresses(broker_address_rates_, image, config);
   };
-  limited_files_ = std::make_unique<io::SpaceLimitedFiles>(*partition_files_, *clock_, config_->log_dirs);
+  // With one directory there is no other to protect, and a change of thread for each write would only cost time.
+  if (config_->log_dirs.size() > 1) {
+    write_behind_ = std::make_unique<io::WriteBehindFiles>(
+        *partition_files_, io::WriteBehindFiles::Options{.directories = config_->log_dirs, .size_of = io::posix_file_size});
+  }
+  limited_files_ = std::make_unique<io::SpaceLimitedFiles>(write_behind_ ? *write_behind_ : *partition_files_, *clock_, config_->log_dirs);
   broker::Surroundings surroundings{.files = *limited_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
-                                    .brokers = *replica_channel_, .readers = &reader_thread_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
+                                    .brokers = *replica_channel_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
   surroundings.keeps_reserve = true;
+  surroundings.write_behind = write_behind_.get();
   broker_threads_.add_to(surroundings, to_brokers);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
   broker_threads_.on_started = [this](size_t index, net::Reactor& reactor) {
+    io::WriteBehindFiles::set_event_loop(true);
     loop_metrics_.add(fmt::format("broker-{}", index), EventLoopMetrics::Role::broker, reactor.turns());
   };
   broker_threads_.on_alarm = [this](size_t reactor) { broker_->tick(reactor); };

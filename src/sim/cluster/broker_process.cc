@@ -262,7 +262,7 @@ void BrokerProcess::before_lock(size_t reactor) {
 }
 
 io::Workers* BrokerProcess::thread(std::string_view kind, size_t number) {
-  if (number >= reactors_->count()) return nullptr;
+  if (number >= reactors_->count() || kind.starts_with("reader")) return nullptr;  // is_idle() knows one reader
   auto& more = more_threads_[{kind, number}];
   if (!more) more = std::make_unique<Thread>(*this, kind);
   return more.get();

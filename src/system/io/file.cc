@@ -41,7 +41,7 @@ Result<Bytes> read_whole(const File& file, uint64_t limit) {
 bool is_not_found(const Error& error) { return has_reason(error, ENOENT); }
 bool is_no_space(const Error& error) { return has_reason(error, ENOSPC) || has_reason(error, EDQUOT); }
 bool is_too_many_open_files(const Error& error) { return has_reason(error, EMFILE) || has_reason(error, ENFILE); }
-bool is_shortage(const Error& error) { return is_no_space(error) || is_too_many_open_files(error); }
+bool is_shortage(const Error& error) { return is_no_space(error) || is_too_many_open_files(error) || has_reason(error, EAGAIN); }
 
 Result<void> File::write_at(uint64_t position, std::span<const BytesView> pieces) {
   for (const BytesView piece : pieces) {

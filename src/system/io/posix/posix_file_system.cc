@@ -332,6 +332,12 @@ class SystemEntropy final : public Entropy {
 std::unique_ptr<FileSystem> make_posix_file_system(int descriptors, metrics::Histogram* sync_seconds) {
   return std::make_unique<PosixFileSystem>(descriptors, sync_seconds);
 }
+Result<uint64_t> posix_file_size(const std::string& path) {
+  struct stat status;
+  if (::stat(path.c_str(), &status) != 0) return failed("open", path);
+  if (S_ISDIR(status.st_mode)) return failed("open", path, EISDIR);
+  return static_cast<uint64_t>(status.st_size);
+}
 std::unique_ptr<Clock> make_system_clock() { return std::make_unique<SystemClock>(); }
 std::unique_ptr<Entropy> make_system_entropy() { return std::make_unique<SystemEntropy>(); }
 

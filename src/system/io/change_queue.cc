@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "system/io/change_queue.h"
+
+#include <pthread.h>
+
+#include <cerrno>
+#include <ranges>
+
+namespace castellan::io {
+
+namespace {
+
+constexpr std::chrono::milliseconds shortage_backoff{100};
+
+}  // namespace
+
+Error delayed_error(std::string_view action, std::string_view path) {
+  return storage_error(action, fmt::format("{} while earlier changes wait for its disk", path), EAGAIN);
+}
+
+bool is_delayed(const Error& error) {
+  return is_shortage(error) && !is_no_space(error) && !is_too_many_open_files(error);
+}
+
+ChangeQueue::~ChangeQueue() {
+  {
+    const std::scoped_lock lock(mutex_);
+    is_stopping_ = true;
+  }
+  has_work_.notify_one();
+  if (thread_.joinable()) thread_.join();
+}
+
+Result<void> ChangeQueue::submit(Change change) {
+  const auto entry = std::make_shared<Entry>(
+      Entry{.change = std::make_shared<Change>(std::move(change)), .queued_at = Clock::now(), .result = {}});
+  const Change& queued = *entry->change;
+  std::unique_lock lock(mutex_);
+  if (failure_) return unexpected(*failure_);
+  // The other kinds undo or delete, and the refusal of these bounds their number.
+  const bool adds = queued.kind == Change::Kind::write || queued.kind == Change::Kind::open ||
+                    queued.kind == Change::Kind::create || queued.kind == Change::Kind::make_directory;
+  if (adds && is_behind_ && (queued_bytes_ >= limits_.bytes || entries_.size() >= limits_.changes))
+    return unexpected(delayed_error("change", queued.file ? queued.file->path : queued.path));
+  if (!thread_.joinable()) {
+    try {
+      thread_ = std::thread([this] { work(); });
+    } catch (const std::system_error&) {  // the process is at its limit of threads, and nothing is queued
+      return queued.run(queued);
+    }
+  }
+  entry->number = ++last_queued_;
+  queued_bytes_ += queued.bytes.size();
+  if (queued.file) ++queued.file->queued_changes;
+  entries_.push_back(entry);
+  if (!is_behind_) wait_briefly(lock, *entry);
+  if (entry->result) return *entry->result;
+  if (failure_) return unexpected(*failure_);
+  entry->is_deferred = true;
+  last_deferred_ = std::max(last_deferred_, entry->number);
+  is_behind_ = true;
+  return {};
+}
+
+void ChangeQueue::wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& entry) {
+  const Clock::time_point begun = entry.queued_at;
+  if (begun > patience_counted_at_)
+    patience_ = std::min(limits_.patience, patience_ + (begun - std::exchange(patience_counted_at_, begun)) / 10);
+  const auto deadline = begun + limits_.usual_wait + patience_;
+  lock.unlock();
+  has_work_.notify_one();
+  lock.lock();
+  has_progressed_.wait_until(lock, deadline, [&] { return entry.result || failure_; });
+  patience_ -= std::clamp<Duration>(Clock::now() - begun - limits_.usual_wait, {}, patience_);
+}
+
+void ChangeQueue::work() {
+  ::pthread_setname_np(::pthread_self(), thread_name_.c_str());
+  std::unique_lock lock(mutex_);
+  std::optional<Clock::time_point> short_since;
+  for (;;) {
+    has_work_.wait(lock, [this] { return !entries_.empty() || is_stopping_; });
+    if (entries_.empty()) return;
+    auto entry = entries_.front();
+    const Change& change = *entry->change;
+    lock.unlock();
+    auto result = change.run(change);
+    lock.lock();
+    if (!result && entry->is_deferred) {
+      if (!short_since) short_since = Clock::now();
+      if (is_shortage(result.error()) && Clock::now() < *short_since + limits_.shortage_timeout && !is_stopping_) {
+        has_work_.wait_for(lock, shortage_backoff);
+        continue;
+      }
+      // The suffix keeps it from counting as a shortage, which callers would wait out.
+      failure_ = {ErrorCode::KAFKA_STORAGE_ERROR, result.error().message + ", after the change had been delayed"};
+      return has_progressed_.notify_all();
+    }
+    short_since.reset();
+    entries_.pop_front();
+    queued_bytes_ -= change.bytes.size();
+    if (change.file) --change.file->queued_changes;
+    entry->result = std::move(result);
+    last_done_ = entry->number;
+    is_behind_ = last_done_ < last_deferred_;
+    lock.unlock();
+    has_progressed_.notify_all();
+    entry.reset();  // this may close a file, which can take long too
+    lock.lock();
+  }
+}
+
+Result<void> ChangeQueue::wait_for_deferred() {
+  if (!is_behind()) return {};
+  std::unique_lock lock(mutex_);
+  has_progressed_.wait(lock, [this, last = last_deferred_] { return last_done_ >= last || failure_; });
+  if (failure_) return unexpected(*failure_);
+  return {};
+}
+
+Duration ChangeQueue::delay() const {
+  const std::scoped_lock lock(mutex_);
+  return is_behind_ ? Clock::now() - entries_.front()->queued_at : Duration{};
+}
+
+void ChangeQueue::visit_backwards(const std::function<bool(const ChangePtr&)>& visit) const {
+  const std::scoped_lock lock(mutex_);
+  for (const auto& entry : entries_ | std::views::reverse) {
+    if (!visit(entry->change)) return;
+  }
+}
+
+}  // namespace castellan::io

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A file system on which a slow or hanging disk does not stop an event loop
+// (doc/internals/decisions/0006-write-behind.md).
+//
+// What a loop opens or changes in a log directory goes through that directory's ChangeQueue. Normally the call returns
+// the real result. When the disk is late, the call succeeds and the change waits in the queue, as a write waits in the
+// page cache. The loops see their queued changes. Other threads first wait for the changes that are deferred, so a sync
+// that succeeds covers them.
+//
+// A deferred write does not survive the end of the process. So while is_behind(), the owner must sync before it
+// acknowledges anything.
+//
+// Owner: Server. Any thread. It outlives the files that it opens.
+
+#pragma once
+
+#include "system/io/change_queue.h"
+#include "system/io/forwarding_files.h"
+
+namespace castellan::io {
+
+class WriteBehindFiles final : public ForwardingFiles {
+ public:
+  struct Options {
+    std::vector<std::string> directories;
+    // It must not open the file. Its errors are those of an open.
+    std::function<Result<uint64_t>(const std::string& path)> size_of;
+    ChangeQueue::Limits limits;
+  };
+  WriteBehindFiles(FileSystem& below, Options options);
+
+  // Whether the calling thread is an event loop, for all instances.
+  static void set_event_loop(bool is_event_loop);
+  // Before start and after stop, the loops wait like other threads. `stop` waits for the queues.
+  void start() { is_started_ = true; }
+  void stop();
+
+  // Of the directory that has the path. See ChangeQueue.
+  bool is_behind(std::string_view path) const;
+  Duration delay(std::string_view path) const;
+  bool is_any_behind() const;
+
+  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
+  bool exists(const std::string& path) const override;
+  bool is_directory(const std::string& path) const override;
+  Result<std::vector<DirectoryEntry>> list(const std::string& path) const override;
+  Result<void> make_directories(const std::string& path) override;
+  Result<void> remove(const std::string& path) override;
+  Result<void> remove_all(const std::string& path) override;
+  Result<void> rename(const std::string& from, const std::string& to) override;
+  Result<void> sync_directory(const std::string& path) override;
+  Result<int64_t> modified_ms(const std::string& path) const override;
+  Result<void> set_modified_ms(const std::string& path, int64_t milliseconds) override;
+
+  // The calling thread is a loop that must not wait.
+  bool defers() const;
+
+ private:
+  ChangeQueue* queue_of(std::string_view path) const;
+  Result<void> wait_for_deferred(std::string_view path) const;
+  // A loop queues it, and any other thread carries it out.
+  Result<void> change_name(Change change);
+  bool is_there(const std::string& path, bool as_directory) const;
+  Result<void> queue_open(ChangeQueue& queue, const std::shared_ptr<QueuedFile>& file, OpenMode mode);
+
+  const Options options_;
+  mutable std::deque<ChangeQueue> queues_;  // by directory
+  std::atomic<bool> is_started_ = false;
+};
+
+// --- write_behind_file.cc
+std::unique_ptr<File> make_write_behind_file(const WriteBehindFiles& files, ChangeQueue& queue,
+                                             std::shared_ptr<QueuedFile> file);
+
+}  // namespace castellan::io
