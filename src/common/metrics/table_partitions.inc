@@ -141,6 +141,9 @@ COUNTER(castellan_log_directory_failures_total, "", "",
     "Log directories that went offline.")
 COUNTER(castellan_log_recoveries_total, "", "",
     "Logs that were reopened after a failed change, sync or open.")
+GAUGE(castellan_stray_replicas, "", "",
+    "Folders with the suffix `-stray`, which belong to no partition of this broker. Those that await their removal "
+    "count too.")
 GAUGE(castellan_damaged_partitions, "", "",
     "Replicas with unreadable records.")
 COUNTER(castellan_damage_found_total, "", "",

@@ -30,6 +30,7 @@ Partitions::Partitions(Context& context, size_t reactors)
       assignments_(context),
       checkpoints_(context, directories_),
       remover_(context),
+      strays_(context, directories_, remover_),
       flusher_(context, *this),
       recovery_(context, *this),
       new_folders_(context, directories_, checkpoints_),
@@ -155,6 +156,7 @@ void Partitions::work_on() {
     }
   }
   sync_renamed();
+  strays_.examine();
   std::exchange(work_done_, nullptr)();
 }
 

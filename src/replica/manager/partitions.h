@@ -31,6 +31,7 @@
 #include "replica/manager/log_recovery.h"
 #include "replica/manager/new_folders.h"
 #include "replica/manager/partition_table.h"
+#include "replica/manager/strays.h"
 #include "replica/manager/write_back.h"
 
 namespace castellan::image {
@@ -53,6 +54,7 @@ class Partitions {
   Checkpoints& checkpoints() { return checkpoints_; }
   Flusher& flusher() { return flusher_; }
   FileRemover& file_remover() { return remover_; }
+  const Strays& strays() const { return strays_; }
 
   // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
   // `done` is called when all is as `after` says. Not to be called again before that.
@@ -230,8 +232,7 @@ class Partitions {
   Result<void> create(Partition& partition, LogDirectories::Directory& first);
   void place(Partition& partition, LogDirectories::Directory& directory);
   void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
-  // The folder is renamed and kept.
-  void set_aside(LogDirectories::Directory& directory, const log::PartitionFolder& folder, const std::string& why);
+  void set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why);
   void apply_metadata(Partition& partition, const image::Partition& metadata);
   // Where it leads, and its log does not know the epoch yet.
   void start_leader_epoch(Partition& partition);
@@ -243,7 +244,7 @@ class Partitions {
   void apply_config(Partition& partition);
   void stop_serving(Partition& partition);
   void take_offline(Partition& partition, std::string reason);
-  // A folder that belongs to no partition of this broker is renamed and kept; one marked as deleted is removed.
+  // A folder that belongs to no partition of this broker is set aside; one marked as deleted is removed.
   void look_at_folder(const std::string& directory, const log::PartitionFolder& folder);
   void forget_departed();
   void remove_later(const LogDirectories::Directory& directory, std::vector<std::string> paths, int64_t delay_ms);
@@ -286,6 +287,7 @@ class Partitions {
   DirectoryAssignments assignments_;
   Checkpoints checkpoints_;
   FileRemover remover_;
+  Strays strays_;
   Flusher flusher_;
   LogRecovery recovery_;
   NewFolders new_folders_;

@@ -156,8 +156,7 @@ Result<LogDirectories::Directory*> Partitions::find_folder(Partition& partition,
           "{} says that it belongs to topic id {}, the metadata says {}; move the folder away or correct its {}",
           folder, **topic_id, partition.id().topic, log::partition_metadata_name);
     } else if (other) {  // of a topic that had this name before
-      set_aside(*directory, {.partition = name, .kind = log::FolderKind::live, .name = log::folder_name(name)},
-                fmt::format("belongs to topic id {}, which is gone", **topic_id));
+      set_aside(*directory, name, fmt::format("belongs to topic id {}, which is gone", **topic_id));
     } else {
       found.push_back(directory.get());
     }
@@ -180,8 +179,7 @@ Result<LogDirectories::Directory*> Partitions::find_folder(Partition& partition,
   }
   for (auto* directory : found) {
     if (directory == *right) continue;
-    set_aside(*directory, {.partition = name, .kind = log::FolderKind::live, .name = log::folder_name(name)},
-              fmt::format("is a second copy; the metadata says that it lies in {}", (*right)->path));
+    set_aside(*directory, name, fmt::format("is a second copy; the metadata says that it lies in {}", (*right)->path));
   }
   return *right;
 }

@@ -67,6 +67,7 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
                   error.message, directory.path));
   directory.full_until = context_.now().monotonic + full_disk_memory;
   remover_.remove_now(directory.path);
+  strays_.remove_now(directory.path);
   if (on_disk_full) on_disk_full();
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Folders that belong to no partition of this broker: deleted ones, unfinished moves, and strays, which are kept.
+// Folders that belong to no partition of this broker: deleted ones, unfinished moves, and strays.
 
 #include <spdlog/spdlog.h>
 
@@ -30,7 +30,7 @@ void Partitions::look_at_folder(const std::string& directory_path, const log::Pa
     unfinished_moves_[folder.partition] = directory_path;
     return remove_later(*directory, {path}, 0);
   }
-  if (folder.kind != log::FolderKind::live) return;
+  if (folder.kind == log::FolderKind::stray) return strays_.add(*directory, folder.partition, path);
   const auto& topics = context_.image().topics;
   auto id = log::read_partition_metadata(files, path);
   const auto* topic = id && *id ? topics.topic(**id) : topics.by_name(folder.partition.topic);
@@ -40,7 +40,7 @@ void Partitions::look_at_folder(const std::string& directory_path, const log::Pa
   if ((metadata && image::contains(metadata->replicas(), context_.node_id)) ||
       (named && id && *id && image::contains(named->replicas(), context_.node_id)))
     return;
-  set_aside(*directory, folder, "belongs to no partition of this broker");
+  set_aside(*directory, folder.partition, "belongs to no partition of this broker");
 }
 
 Result<void> Partitions::drop_incomplete_copies(Partition& partition, DirectoryId assigned,
@@ -91,15 +91,10 @@ bool Partitions::promote(LogDirectories::Directory& directory, const log::Partit
   return true;
 }
 
-void Partitions::set_aside(LogDirectories::Directory& directory, const log::PartitionFolder& folder,
+void Partitions::set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name,
                            const std::string& why) {
-  const auto path = io::join(directory.path, folder.name);
-  const auto stray =
-      io::join(directory.path, log::folder_name(folder.partition, log::FolderKind::stray, context_.prng.uuid()));
-  spdlog::warn("{} {}; it is kept as {}", path, why, stray);
-  if (auto renamed = context_.files.rename(path, stray); !renamed) spdlog::error("{}", renamed.error().message);
+  strays_.set_aside(directory, name, why);
   renamed_in_.insert(directory.path);
-  directory.state->forget(folder.partition);
 }
 
 void Partitions::forget_departed() {

@@ -73,7 +73,12 @@ class DirectoryChecks {
     for (const auto& entry : files_.list(directory).value_or(std::vector<io::DirectoryEntry>())) {
       if (!entry.is_directory) continue;
       const std::string path = io::join(directory, entry.name);
-      if (log::parse_folder_name(entry.name)) {
+      const auto folder = log::parse_folder_name(entry.name);
+      if (folder && folder->kind == log::FolderKind::stray) {
+        report_.warning("stray-replica", fmt::format("{} belongs to no partition of this broker", path),
+                        "The running broker removes it if the metadata log shows that its replica was deleted. If it "
+                        "stays, remove it when you are sure that its records are not needed");
+      } else if (folder) {
         ++subject_.partitions;
         accessible = accessible && check_access(path, R_OK | W_OK | X_OK, report_);  // one finding is enough
       } else if (files_.exists(io::join(path, log::meta_properties_name)) &&
