@@ -44,7 +44,7 @@ def pause(run, nodes):
 
 def fill(run, nodes):
     # With some space left, a large batch is refused and a small one fits.
-    nodes[0].disk.fill(leave_bytes=run.random.choice([0, 16_000, 100_000]))
+    nodes[0].disk.fill(leave_bytes=run.random.choice([0, 8192, 100_000]))
     yield
     nodes[0].disk.free()
 

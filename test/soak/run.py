@@ -155,9 +155,12 @@ class Run:
         """Ends the run. Returns the number of records that the producers reported as delivered."""
         self.workload.finish()
         self._wait_for(lambda: self.cluster.unhealthy() or self._unreplicated())
-        copies = {partition: [Copy("the consumer", [])] for partition in self.workload.partitions}
-        for partition, *record in self.workload.consume(self.cluster.bootstrap):
-            copies[partition][0].records.append(Record.of(*record))
+        copies = {partition: [] for partition in self.workload.partitions}
+        for reader, records in self.workload.consume(self.cluster.bootstrap).items():
+            for partition, views in copies.items():
+                if read := [Record.of(*record) for name, *record in records if name == partition]:
+                    views.append(Copy(reader, read))
+        assert all(copies.values()), "the consumer got no record of a partition"
         self._check_alarms([])
         assignment = self.cluster.ask(lambda connection: connection.replicas())
         self._stop_nodes()

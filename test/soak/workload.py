@@ -95,11 +95,14 @@ class Workload:
             client: clients.java_program(SOURCES / "SoakProducers.java") if client == "java" else librdkafka_command()
             for client in {producer.client for producer in producers}
         }
-        self._processes = {}
+        # In the other topics, a running consumer may miss records that expire, or read records that are lost later.
+        self._followed = [p for topic in self.topics if topic.synced and not topic.expires for p in topic.partitions]
+        self._processes, self._consumers = {}, {}
         self._read_bytes = dict.fromkeys(self._commands, 0)
         self._last_sent = {}  # (producer, partition): when its newest delivered record was sent
 
     def start(self, bootstrap, seed):
+        self._start_consumer("follow", bootstrap, self._followed)
         for client, command in self._commands.items():
             journal = self.folder / f"{client}.journal"
             journal.touch()
@@ -144,16 +147,26 @@ class Workload:
             process.wait(120)
         self._read_journals()
 
+    def _start_consumer(self, verb, bootstrap, partitions):
+        with open(self.folder / f"{verb}.json", "wb") as records, open(self.folder / f"{verb}.log", "wb") as log:
+            command = librdkafka_command(verb, bootstrap, *partitions)
+            self._consumers[verb] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=records, stderr=log)
+
+    def _finish_consumer(self, verb, last_offsets=b""):
+        self._consumers[verb].communicate(last_offsets, timeout=120)
+        assert self._consumers[verb].returncode == 0, f"a consumer has failed: see {verb}.log"
+        return [json.loads(line) for line in (self.folder / f"{verb}.json").read_text().splitlines()]
+
     def consume(self, bootstrap):
-        """[partition, offset, key, value] of each record that a read_committed consumer gets."""
-        command = librdkafka_command("consume", bootstrap, *self.partitions)
-        run = subprocess.run(command, capture_output=True, text=True, timeout=300)
-        assert run.returncode == 0, f"the consumer failed: {run.stderr[-1000:]}"
-        (self.folder / "consumed.json").write_text(run.stdout)
-        return [json.loads(line) for line in run.stdout.splitlines()]
+        """{reader: [[partition, offset, key, value]]} of a new consumer, and of the one that has run all the time."""
+        self._start_consumer("consume", bootstrap, self.partitions)
+        records = self._finish_consumer("consume")
+        last_offsets = {partition: offset for partition, offset, *_ in records if partition in self._followed}
+        followed = self._finish_consumer("follow", json.dumps(last_offsets).encode())
+        return {"the last consumer": records, "the running consumer": followed}
 
     def close(self):
-        for process in self._processes.values():
+        for process in [*self._processes.values(), *self._consumers.values()]:
             process.kill()
             process.wait()
             process.stdin.close()

@@ -72,7 +72,7 @@ public class SoakProducers extends Thread {
         for (int left = 1 + random.nextInt(8); left > 0; left--) {
             long number = numbers++;
             String key = name + ":" + number / 200 + ":" + number % 7;
-            String value = name + ":" + number + ":" + "x".repeat(random.nextInt(100) == 0 ? 20000 : 80);
+            String value = name + ":" + number + ":" + "x".repeat(random.nextInt(100) == 0 ? 10000 : 80);
             String fields = "\"number\": %s, \"partition\": \"%s\", \"key\": \"%s\", \"transaction\": %s, \"sent\": %s, "
                 .formatted(number, partition, key, transaction, now());
             outstanding.incrementAndGet();

@@ -49,7 +49,7 @@ class Writer:
                 else:
                     self.note("delivered", offset=-1 if message.offset() is None else message.offset(), **fields)
 
-            padding = "x" * (20_000 if self.random.random() < 0.01 else 80)
+            padding = "x" * (10_000 if self.random.random() < 0.01 else 80)
             producer.produce(topic, f"{self.name}:{number}:{padding}", key, int(index), on_delivery=report)
 
     def pause(self, producer):
@@ -102,26 +102,50 @@ def produce(bootstrap, journal_path, seed, *descriptions):
     stopping.set()
 
 
-def consume(bootstrap, *partitions):
-    """Prints [partition, offset, key, value] for all that a read_committed consumer gets."""
+def read(bootstrap, partitions):
+    """Prints [partition, offset, key, value] for all that a read_committed consumer gets.
+
+    Yields (partition, offset) after each record, (partition, None) at a partition's end, and None while idle."""
     config = {"group.id": "soak", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
-    consumer = Consumer({**COMMON, **config, "bootstrap.servers": bootstrap, "auto.offset.reset": "earliest"})
+    config |= {"auto.offset.reset": "earliest", "socket.timeout.ms": 6000, "fetch.min.bytes": 20_000}
+    consumer = Consumer({**COMMON, **config, "bootstrap.servers": bootstrap})
     names = (partition.rsplit("-", 1) for partition in partitions)
     consumer.assign([TopicPartition(topic, int(index), OFFSET_BEGINNING) for topic, index in names])
-    unfinished = set(partitions)
-    while unfinished:
-        message = consumer.poll(30)
-        if message is None:
-            sys.exit(f"no record of {sorted(unfinished)} within 30 s")
+    while True:
+        if (message := consumer.poll(0.5)) is None:
+            yield None
+            continue
         partition = f"{message.topic()}-{message.partition()}"
         if not message.error():
             print(json.dumps([partition, message.offset(), message.key().decode(), message.value()[:60].decode()]))
+            yield partition, message.offset()
         elif message.error().code() == KafkaError._PARTITION_EOF:
-            unfinished.discard(partition)
-        else:
+            yield partition, None
+        elif message.error().code() in (KafkaError.INVALID_MSG, KafkaError._BAD_MSG):
             sys.exit(f"{partition}: {message.error()}")
-    consumer.close()
+        else:
+            print(f"{partition}: {message.error()}", file=sys.stderr)
+
+
+def consume(bootstrap, *partitions):
+    """Reads each partition to its end."""
+    unfinished = set(partitions)
+    for event in read(bootstrap, partitions):
+        unfinished -= {event[0]} if event and event[1] is None else set()
+        if not unfinished:
+            return
+
+
+def follow(bootstrap, *partitions):
+    """Reads until it has the last offsets, which arrive on its standard input as {partition: offset}."""
+    reached, wanted = {}, []
+    threading.Thread(target=lambda: wanted.append(json.loads(sys.stdin.read() or "{}")), daemon=True).start()
+    for event in read(bootstrap, partitions):
+        if event and event[1] is not None:
+            reached[event[0]] = event[1]
+        if wanted and all(reached.get(partition, -1) >= offset for partition, offset in wanted[0].items()):
+            return
 
 
 if __name__ == "__main__":
-    {"produce": produce, "consume": consume}[sys.argv[1]](*sys.argv[2:])
+    {"produce": produce, "consume": consume, "follow": follow}[sys.argv[1]](*sys.argv[2:])
