@@ -110,6 +110,11 @@ def _count_nodes(faults, condition):
     return len({node.node_id for fault in faults if condition(fault.kind) for node in fault.nodes})
 
 
+def may_leave_holes(faults):
+    """Apache Kafka keeps the segments that follow one whose end was lost, and its followers copy that hole."""
+    return any(fault.kind.act is power and node.kind != "castellan" for fault in faults for node in fault.nodes)
+
+
 def may_lose_unsynced(faults, is_mixed):
     """With min.insync.replicas=2 one copy may go. Apache Kafka can elect that copy after a second crash."""
     losses = _count_nodes(faults, lambda kind: kind.loses_unsynced)

@@ -23,6 +23,7 @@ class History:
     barriers: list[Barrier] = field(default_factory=list)
     # (from, until): all copies of an unsynced record of that time may be lost. It begins at the last sync of all disks.
     losses: list[tuple[float, float]] = field(default_factory=list)
+    has_holes: bool = False  # such a record may also be missing from some replicas only
 
     def may_have_lost(self, begun, ended):
         return any(begun <= until and ended >= since for since, until in self.losses)
@@ -111,12 +112,15 @@ class Promises:
                 yield f"{record} is a duplicate or out of order, after {last[record.producer]}"
             last[record.producer] = record
 
-    @staticmethod
-    def _differences(topic, copy, reference):
+    def _differences(self, topic, copy, reference):
         """Replicas compact and expire at their own pace, but must end with the same value for each key."""
         mine, theirs = set(copy.records), set(reference.records)
         if topic.compacted:
             mine, theirs = (set({r.key: r for r in each.records}.values()) for each in (copy, reference))
         start = max(min(each).offset if each else 0 for each in (mine, theirs)) if topic.expires else 0
-        if different := [record for record in mine ^ theirs if record.offset >= start]:
+        different = [record for record in mine ^ theirs if record.offset >= start]
+        if self.history.has_holes:
+            exposed_keys = {entry["key"] for entry in self.reports.values() if self._is_exposed(entry)}
+            different = [record for record in different if record.key not in exposed_keys]
+        if different:
             yield f"it differs from {reference.owner} in {len(different)} records, from {min(different)} on"

@@ -120,7 +120,8 @@ class Run:
             time.sleep(self.random.choice([0, 0, 1]))
         self._recover()
         self.note("recovered")
-        if faults.may_lose_unsynced(chosen, self.cluster.is_mixed):
+        self.history.has_holes |= faults.may_leave_holes(chosen)
+        if faults.may_leave_holes(chosen) or faults.may_lose_unsynced(chosen, self.cluster.is_mixed):
             self.history.losses.append((self._synced_at, time.monotonic()))
         if any(fault.kind.copies_replicas for fault in chosen):
             self._synced_at = None

@@ -42,6 +42,8 @@ class Checks(unittest.TestCase):
         self.assertIn("is lost", found([0], history=history, synced=False))
         self.assertIn("is lost", found([0, 1], history=history))
         self.assertIn("differs", found([0, 1], [0, 1, 2], history=history, synced=False))
+        history.has_holes = True
+        self.assertEqual(found([0, 1], [0, 1, 2], history=history, synced=False), "")
 
     def test_acks_1_is_promised_only_without_a_change_of_leader(self):
         for last_epoch, is_lost in ((4, True), (5, False)):
