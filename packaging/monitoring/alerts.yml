@@ -103,6 +103,15 @@ groups:
           description: "Acknowledged records may be lost."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
 
+      # The second half is for a controller that has elected before its first scrape.
+      - alert: CastellanEmptyReplicaElected
+        expr: increase(castellan_empty_replica_elections_total[30m]) > 0 or (castellan_empty_replica_elections_total > 0 unless castellan_empty_replica_elections_total offset 30m)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has elected a leader that has lost its disk."
+          description: "No available replica had records, so the partition starts again empty."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
+
       - alert: CastellanHangingTransaction
         expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
         for: 5m

@@ -328,7 +328,7 @@ void Broker::on_controller_disconnected() {
 void Broker::on_controller_changed() {
   if (stopped_) return;
   lease_->end();
-  lifecycle_->hurry();
+  lifecycle_->on_controller_changed();
 }
 
 void Broker::tick(size_t reactor) { processor(reactor).tick(); }

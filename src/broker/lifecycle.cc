@@ -80,7 +80,11 @@ void Lifecycle::heartbeat() {
   request.broker_id = broker_.node_id().value;
   request.broker_epoch = broker_.context().broker_epoch;
   request.current_metadata_offset = broker_.applied_offset().value;
-  request.want_fence = state_ == State::catching_up;
+  // The logs are not open before the broker has caught up.
+  const auto reports = state_ == State::catching_up ? std::vector<wire::LogReport>{} : log_reporter_.take();
+  request.unknown_tagged_fields.push_back(wire::encode_log_reports(reports));
+  // A starting broker stays fenced until its last report, so that it leads its partitions when it is ready.
+  request.want_fence = state_ == State::catching_up || (!was_ready_ && state_ == State::unfencing && log_reporter_.has_unsent());
   request.want_shut_down = state_ == State::leaving;
   for (const auto& id : directories.offline_ids()) request.offline_log_dirs.push_back(id.value);
   offline_sent_ = request.offline_log_dirs.size();
@@ -108,6 +112,7 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
   if (error == ErrorCode::NONE && !response->is_fenced && wants_lease) broker_.lease().on_heartbeat_accepted();
   else if (error != ErrorCode::NONE || state_ == State::running) broker_.lease().end();
   if (error != ErrorCode::NONE) {
+    log_reporter_.repeat_all();
     // Somebody has taken it out of the cluster: it comes back when it is started again, not by itself. Where the metadata goes on naming it, the
     // controllers have lost their memory, and it registers anew.
     const bool unregistered = error == ErrorCode::BROKER_ID_NOT_REGISTERED && was_ready_ && (state_ == State::running || state_ == State::unfencing);
@@ -144,14 +149,25 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
     spdlog::info("broker {} is unfenced", broker_.node_id());
     if (!std::exchange(was_ready_, true)) ready_();
   }
-  if (state_ == State::catching_up) return on_image();
+  if (state_ == State::catching_up) return begin_unfencing_if_caught_up();
   if (state_ == State::running && (registration_lacks_directories() || listeners_ != registered_listeners_)) return register_broker();
-  if (std::exchange(hurry_, false)) return heartbeat();
+  if (std::exchange(hurry_, false) || log_reporter_.has_unsent()) return heartbeat();
   again_in(state_ == State::running ? Duration(broker_.server().milliseconds("broker.heartbeat.interval.ms")) : Duration(retry_first));
 }
 
+void Lifecycle::on_controller_changed() {
+  log_reporter_.repeat_all();
+  hurry();
+}
+
 void Lifecycle::on_image() {
-  if (state_ != State::catching_up || in_flight_) return;
+  log_reporter_.on_image();
+  if (state_ == State::catching_up) begin_unfencing_if_caught_up();
+  else if (log_reporter_.has_unsent() && attempts_ == 0) hurry();  // after a failure the retry has them
+}
+
+void Lifecycle::begin_unfencing_if_caught_up() {
+  if (in_flight_) return;
   const auto* self = broker_.image().cluster.broker(broker_.node_id());
   if (self && self->epoch.value == broker_.context().broker_epoch && !broker_.applying()) {
     if (broker_.partitions().take_eligible_in_error()) {
@@ -159,6 +175,7 @@ void Lifecycle::on_image() {
       return register_as(IncarnationId{broker_.prng().uuid()});
     }
     state_ = State::unfencing;
+    log_reporter_.repeat_all();  // reports count for one broker epoch
     broker_.lease().begin();
     return heartbeat();
   }

@@ -18,6 +18,7 @@
 #include <functional>
 #include <string>
 
+#include "broker/log_reporter.h"
 #include "common/base/deadlines.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
@@ -34,7 +35,7 @@ class Broker;
 
 class Lifecycle {
  public:
-  explicit Lifecycle(Broker& broker) : broker_(broker) {}
+  explicit Lifecycle(Broker& broker) : broker_(broker), log_reporter_(broker) {}
 
   // `ready` is called once, when the broker is unfenced; `failed` when it could not register, or tell of a failed directory, in time.
   void start(std::function<void()> ready, std::function<void(std::string)> failed);
@@ -42,6 +43,8 @@ class Lifecycle {
   void on_image();
   // The broker has other endpoints now. It registers them with the same incarnation, so it keeps its epoch and its partitions.
   void advertise(std::vector<config::Listener> listeners);
+  // The quorum has another leader, which has none of this broker's log reports.
+  void on_controller_changed();
   // Something has changed that the controller should hear of at once.
   void hurry();
   // Until the controller knows, this broker leads partitions that it cannot serve. So it ends after log.dir.failure.timeout.ms.
@@ -70,6 +73,7 @@ class Lifecycle {
   // It was written under a metadata.version before 3.7-IV2, or by a downgrade to one, and the level was raised since.
   bool registration_lacks_directories() const;
 
+  void begin_unfencing_if_caught_up();
   void heartbeat();
   void on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& response);
   void again_in(Duration delay);
@@ -78,6 +82,7 @@ class Lifecycle {
   void finish_leaving();
 
   Broker& broker_;
+  LogReporter log_reporter_;
   IncarnationId incarnation_;
   std::vector<config::Listener> listeners_;             // to register
   std::vector<config::Listener> registered_listeners_;  // of the last registration that was accepted

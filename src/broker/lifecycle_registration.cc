@@ -82,6 +82,7 @@ void Lifecycle::register_broker() {
   for (const auto& id : directories.online_ids()) request.log_dirs.push_back(id.value);
   request.previous_broker_epoch =
       incarnation_ == broker_.options().incarnation ? directories.previous_broker_epoch() : -1;
+  request.unknown_tagged_fields.push_back(wire::encode_log_reports({}));
   in_flight_ = true;
   broker_.context().controller.ask<wire::BrokerRegistrationResponse>(
       request, registration_version, [this, replaced = registration_offset(), sent = listeners_](const auto& response) {

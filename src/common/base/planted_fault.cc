@@ -170,6 +170,8 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {silence_taken_for_pause, "silence-taken-for-pause", "A heartbeat without a response is taken for a pause of the broker, which then accepts no records."},
     {join_protocol_unchecked, "join-protocol-unchecked", "A member joins a classic group by the protocols of a change that may be rolled back."},
     {refused_batch_overtaken, "refused-batch-overtaken", "After a retriable error, the log judges the producer's next batch although the refused one has not returned."},
+    {logs_not_compared, "logs-not-compared", "When no replica is known to be complete, the last known leader is elected whatever its log holds."},
+    {lease_without_metadata, "lease-without-metadata", "Heartbeats renew the lease of a broker that receives no metadata."},
     {waiter_registered_late, "waiter-registered-late", "A Fetch that begins to wait misses a change that came after it read the partition."},
     {leader_checked_early, "leader-checked-early", "Produce checks the leadership under one hold of the partition's lock, and appends under the next."},
     {transaction_checked_early, "transaction-checked-early", "Produce finds the transaction open under one hold of the partition's lock, and appends under the next."},

@@ -182,6 +182,8 @@ enum class Fault : uint8_t {
   silence_taken_for_pause,
   join_protocol_unchecked,
   refused_batch_overtaken,
+  logs_not_compared,
+  lease_without_metadata,
   // Several reactors
   waiter_registered_late,
   leader_checked_early,

@@ -18,5 +18,7 @@ hidden("castellan.reactors.random.moves", BOOLEAN, "false", LOW, read_only, any(
     "For tests: connections and replica fetchers move between the event loops at random, whatever the load."),
 hidden("castellan.log.scrub.bytes.per.second", LONG, "2097152", LOW, read_only, at_least(0),
     "Rate at which the broker reads its logs in the background to find corruption. 0 disables the scrub."),
+hidden("castellan.unclean.recovery.timeout.ms", INT, "30000", LOW, read_only, at_least(0),
+    "Time that the controller waits for replicas that are down before it elects the most complete of the other logs, when no replica is known to be complete."),
 hidden("castellan.logging.format", STRING, "text", LOW, read_only, one_of("text,json"),
     "Format of the node's log lines. json writes one object per line, with timestamp, level, logger, node id and message."),

@@ -69,6 +69,8 @@ GAUGE(kafka_controller_kafkacontroller_ignoredstaticvoters, "",
 COUNTER(kafka_controller_controllerstats_uncleanleaderelections_total, "",
     "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec",
     "Unclean leader elections. Each one may have lost acknowledged records.")
+COUNTER(castellan_empty_replica_elections_total, "", "",
+    "Elections of a replica that has lost its folder, as on a new disk. The partition starts again without its records.")
 COUNTER(kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total, "",
     "kafka.controller:type=ControllerStats,name=ElectionFromEligibleLeaderReplicasPerSec",
     "Leaders elected from the ELR.")

@@ -10,6 +10,7 @@
 #include "metadata/controller/brokers.h"
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/replicas.h"
+#include "metadata/controller/unclean_recovery.h"
 #include "metadata/image/apply.h"
 #include "protocol/wire/messages/alter_partition_request.h"
 #include "protocol/wire/messages/alter_partition_response.h"
@@ -81,9 +82,8 @@ wire::AlterPartitionResponse::PartitionData alter_one(const Context& context, No
   target.isr.clear();
   for (const auto& member : members) target.isr.emplace_back(member.broker_id);
   target.recovery = static_cast<LeaderRecoveryState>(wanted.leader_recovery_state);
-  if (unclean_election_enabled(context, topic.name)) target.election = Election::UNCLEAN;
   const PartitionRules rules = rules_for(context, topic, state);
-  if (auto record = change_partition(key, state, std::move(target), rules)) {
+  if (auto record = change_or_recover_partition(context, topic, key, state, target, rules)) {
     const auto& change = std::get<wire::PartitionChangeRecord>(record->message);
     const bool other_leader = change.leader != -2 && change.leader != sender.value;
     PartitionState after = image::merge(state, change);
@@ -100,6 +100,20 @@ wire::AlterPartitionResponse::PartitionData alter_one(const Context& context, No
   out.leader_recovery_state = static_cast<int8_t>(state.recovery);
   out.partition_epoch = state.partition_epoch;
   return out;
+}
+
+// A replica that comes from a directory which its broker no longer has may be empty, even after a clean shutdown.
+void note_assignment(const Context& context, const PartitionKey& key, const image::BrokerRegistration& broker, PartitionTarget& target) {
+  const image::Partition& partition = *context.image.topics.partition(key);
+  const DirectoryId before = partition.directory_of(broker.id);
+  const bool is_replaced = before != directory_lost && !broker.has_online_directory(before);
+  if (partition.leader() == no_node) context.unclean_recovery->on_assignment(key, broker.id, is_replaced);
+  if (!is_replaced || partition.replicas().size() < 2) return;
+  target.unclean_shutdown = {broker.id};
+  if (partition.leader() != no_node) return;
+  if (std::erase(target.isr, broker.id) > 0 && target.isr.empty() && !context.elr_enabled()) target.recovery = LeaderRecoveryState::RECOVERING;
+  // The next controller would not know of the replacement, and would elect this replica.
+  target.forgets_last_leader = image::contains(partition.last_known_elr(), broker.id) && !context.unclean_recovery->can_report(broker.id);
 }
 
 }  // namespace
@@ -164,6 +178,7 @@ ControllerResult assign_replicas_to_dirs(const Context& context, const wire::Ass
         const PartitionState state = partition->state();
         PartitionTarget target(state);
         target.directories[id] = DirectoryId(directory.id);
+        if (online) note_assignment(context, key, **broker, target);
         if (auto record = change_partition(key, state, std::move(target), rules_for(context, *known, state))) result.records.push_back(std::move(*record));
         if (!online) went_offline.push_back(key);
       }

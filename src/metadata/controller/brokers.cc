@@ -9,6 +9,7 @@
 #include "common/base/planted_fault.h"
 #include "common/config/server_config.h"
 #include "metadata/controller/replicas.h"
+#include "metadata/controller/unclean_recovery.h"
 #include "metadata/image/endpoints.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
@@ -182,7 +183,8 @@ ControllerResult register_broker(const Context& context, Heartbeats& heartbeats,
     // Stored "none" is -2 where the request's is -1, so that none never counts as a clean shutdown.
     const int64_t previous = existing != nullptr ? existing->epoch.value : -2;
     const bool clean = (version >= 3 && previous == request.previous_broker_epoch) || planted(Fault::lost_power_in_sync);
-    append_broker_restarted(context, id, clean, result.records);
+    const auto reports = wire::decode_log_reports(request.unknown_tagged_fields);
+    append_broker_restarted(context, id, clean, reports && reports->has_value(), result.records);
     record.broker_epoch = planted(Fault::broker_epoch_reused) && existing != nullptr ? existing->epoch.value : context.next_offset.value;
     if (existing != nullptr) heartbeats.end_session(id, existing->epoch);
   }
@@ -207,6 +209,12 @@ ControllerResult broker_heartbeat(const Context& context, Heartbeats& heartbeats
     return result;
   }
   const BrokerRegistration& broker = **found;
+  const auto reports = wire::decode_log_reports(request.unknown_tagged_fields);
+  if (!reports) {
+    response.error_code = number(reports.error().code);
+    return {.reply = Reply::of(std::move(response)), .notes = {fmt::format("A heartbeat of broker {} is refused: {}", broker.id, reports.error().message)}};
+  }
+  const auto reported = context.unclean_recovery->on_heartbeat(context.image, broker, *reports);
   heartbeats.touch_session(broker.id, broker.epoch, context.now.monotonic);
   const Offset registered = *context.image.cluster.registration_offsets.find(broker.id);
   heartbeats.has_read(broker, Offset(request.current_metadata_offset));
@@ -237,6 +245,8 @@ ControllerResult broker_heartbeat(const Context& context, Heartbeats& heartbeats
   if (context.metadata_version().directory_assignment_supported()) {
     append_directories_offline(context, broker, request.offline_log_dirs, result.records);
   }
+  // Records above may have changed these partitions or the broker. The next heartbeat repeats the reports.
+  if (result.records.empty()) append_leader_and_isr_changes(context, reported, {}, result.records);
   if (context.metadata_version().cordoned_log_dirs_supported() && request.cordoned_log_dirs) {
     if (!broker.cordoned_log_dirs || !same_directories(*broker.cordoned_log_dirs, *request.cordoned_log_dirs)) {
       wire::BrokerRegistrationChangeRecord record;

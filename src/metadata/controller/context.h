@@ -24,9 +24,11 @@
 namespace castellan::controller {
 
 using image::Image;
+class Heartbeats;
 class SpareRecords;
 class TokenIndex;
 class TopicDefaults;
+class UncleanRecovery;
 
 // What this controller was started with. All controllers of a cluster should agree on `server`, or answers change with a
 // failover.
@@ -50,6 +52,10 @@ struct Context {
   Prng& random;
   TopicDefaults* topic_defaults = nullptr;  // kept between calls; none: worked out anew
   SpareRecords* spare_records = nullptr;    // none: records are made anew
+  const Heartbeats* heartbeats = nullptr;
+  UncleanRecovery* unclean_recovery = nullptr;
+  // For how long the request has been postponed. The default is for a caller that cannot postpone requests.
+  Duration postponed_for = Duration::max();
   std::string principal = "User:ANONYMOUS";
   std::string client_id;
   const Access* access = nullptr;

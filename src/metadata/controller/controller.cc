@@ -16,6 +16,7 @@
 #include "metadata/controller/producer_ids.h"
 #include "metadata/controller/quotas.h"
 #include "metadata/controller/reassignments.h"
+#include "metadata/controller/replicas.h"
 #include "metadata/controller/scram.h"
 #include "metadata/controller/topics.h"
 #include "metadata/authorizer/acl_filter.h"
@@ -124,6 +125,7 @@ Duration duration_of(const Settings& settings, config::IntegerKey key) { return 
 
 Controller::Controller(Settings settings, uint64_t seed)
     : settings_(std::move(settings)), random_(seed), heartbeats_(duration_of(settings_, "broker.session.timeout.ms")),
+      unclean_recovery_(duration_of(settings_, "castellan.unclean.recovery.timeout.ms")),
       mutation_quotas_(settings_.server->values.integer("controller.quota.window.num"), settings_.server->values.integer("controller.quota.window.size.seconds")) {
   const config::Values& values = settings_.server->values;
   watch_period_ = std::max(Duration(std::chrono::milliseconds(1)), duration_of(settings_, "broker.session.timeout.ms") / 8);
@@ -131,6 +133,7 @@ Controller::Controller(Settings settings, uint64_t seed)
   if (values.boolean("auto.leader.rebalance.enable")) {
     balance_leaders_.period = std::chrono::seconds(values.integer("leader.imbalance.check.interval.seconds"));
   }
+  compare_logs_.period = UncleanRecovery::check_interval;
   elect_unclean_.period = duration_of(settings_, "unclean.leader.election.interval.ms");
   if (!security::token_secret(*settings_.server).empty()) remove_tokens_.period = duration_of(settings_, "delegation.token.expiry.check.interval.ms");
 }
@@ -206,11 +209,13 @@ void Controller::claim(const Image& tip, MonotonicTime now) {
 void Controller::renounce() {
   active_ = false;
   heartbeats_.claim({}, {});
+  unclean_recovery_ = UncleanRecovery(duration_of(settings_, "castellan.unclean.recovery.timeout.ms"));
   mutation_quotas_.clear();
 }
 
 Context Controller::context(const Image& tip, Now now, Offset next_offset) {
-  return {.image = tip, .settings = settings_, .now = now, .next_offset = next_offset, .random = random_, .topic_defaults = &topic_defaults_, .spare_records = &spare_records_};
+  return {.image = tip, .settings = settings_, .now = now, .next_offset = next_offset, .random = random_, .topic_defaults = &topic_defaults_, .spare_records = &spare_records_,
+          .heartbeats = &heartbeats_, .unclean_recovery = &unclean_recovery_};
 }
 
 Result<ControllerResult> Controller::activate(const Context& context, bool open_transaction, MetadataRecords bootstrap) {
@@ -234,7 +239,7 @@ ControllerResult Controller::handle(const Request& request, const Context& conte
     mutations = mutation_quotas_.open(context.image, context.principal, context.client_id, request.version >= *strict_from, context.now.monotonic);
     charged.mutations = &mutations;
   }
-  ControllerResult result = api->handle(charged, heartbeats_, request);
+  ControllerResult result = explained(api->handle(charged, heartbeats_, request), context.now.monotonic);
   if (const auto fits = encode_records(result); !fits) {
     return {.reply = error_reply(request, fits.error()), .notes = {fits.error().message}};
   }
@@ -242,6 +247,12 @@ ControllerResult Controller::handle(const Request& request, const Context& conte
     result.records.clear();
     result.encoded = {};
   }
+  return result;
+}
+
+ControllerResult Controller::explained(ControllerResult result, MonotonicTime now) {
+  unclean_recovery_.explain(result);
+  if (!unclean_recovery_.is_idle() && compare_logs_.next == MonotonicTime::never()) compare_logs_.start(now);
   return result;
 }
 
@@ -263,11 +274,16 @@ void Controller::touch_session(NodeId broker, BrokerEpoch epoch, MonotonicTime n
 }
 
 ControllerResult Controller::fence_gone(const Context& context, NodeId broker, BrokerEpoch epoch) {
-  return active_ ? fence_gone_broker(context, heartbeats_, broker, epoch) : ControllerResult{};
+  return active_ ? explained(fence_gone_broker(context, heartbeats_, broker, epoch), context.now.monotonic) : ControllerResult{};
 }
 
 std::optional<ControllerResult> Controller::tick(const Context& context) {
-  if (!active_) return std::nullopt;
+  auto result = active_ ? run_due_timer(context) : std::nullopt;
+  if (!result) return std::nullopt;
+  return explained(std::move(*result), context.now.monotonic);
+}
+
+std::optional<ControllerResult> Controller::run_due_timer(const Context& context) {
   const MonotonicTime now = context.now.monotonic;
   awake(now);
   if (heartbeats_.next_expiry() <= now) {
@@ -281,6 +297,12 @@ std::optional<ControllerResult> Controller::tick(const Context& context) {
   };
   if (balance_leaders_.due(now)) return elections(balance_leaders_, balance_leaders(context));
   if (elect_unclean_.due(now)) return elections(elect_unclean_, elect_unclean_leaders(context));
+  if (compare_logs_.due(now)) {
+    compare_logs_.next = MonotonicTime::never();
+    ControllerResult result;
+    append_leader_and_isr_changes(context, unclean_recovery_.tick(context.image), {}, result.records);
+    return result;
+  }
   if (remove_tokens_.due(now)) {
     ControllerResult removed = remove_expired_tokens(context);
     if (!removed.records.empty()) return removed;
@@ -297,7 +319,7 @@ std::optional<ControllerResult> Controller::tick(const Context& context) {
 
 MonotonicTime Controller::next_deadline() const {
   if (!active_) return MonotonicTime::never();
-  return std::min({awake_ + watch_period_, heartbeats_.next_expiry(), no_op_.next, balance_leaders_.next, elect_unclean_.next, remove_tokens_.next});
+  return std::min({awake_ + watch_period_, heartbeats_.next_expiry(), no_op_.next, balance_leaders_.next, elect_unclean_.next, remove_tokens_.next, compare_logs_.next});
 }
 
 }  // namespace castellan::controller

@@ -24,6 +24,7 @@
 #include "metadata/controller/mutation_quota.h"
 #include "metadata/controller/spare_records.h"
 #include "metadata/controller/topic_defaults.h"
+#include "metadata/controller/unclean_recovery.h"
 
 namespace castellan::controller {
 
@@ -85,10 +86,15 @@ class Controller {
     bool due(MonotonicTime now) const { return now >= next; }
   };
 
+  std::optional<ControllerResult> run_due_timer(const Context& context);
+  // Completes a result in which leaders may have been chosen by their logs.
+  ControllerResult explained(ControllerResult result, MonotonicTime now);
+
   Settings settings_;
   Prng random_;
   bool active_ = false;
   Heartbeats heartbeats_;
+  UncleanRecovery unclean_recovery_;
   Duration watch_period_{0};  // it looks after the sessions so often
   MonotonicTime awake_;       // when it last did
   TopicDefaults topic_defaults_;
@@ -98,6 +104,7 @@ class Controller {
   Timer balance_leaders_;
   Timer elect_unclean_;
   Timer remove_tokens_;
+  Timer compare_logs_;  // runs only while a partition has no leader
   TokenIndex tokens_;
 };
 

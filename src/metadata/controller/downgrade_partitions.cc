@@ -51,6 +51,9 @@ Result<void> remove_eligible_leader_replicas(Downgrade& downgrade) {
       wire::PartitionChangeRecord record = change_of(topic, index);
       if (partition.isr().empty()) {
         record.isr = next_leaders(partition);
+        // The last known leader has crashed, so the logs must still be compared.
+        if (partition.elr().empty())
+          record.leader_recovery_state = static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
         if (record.isr->empty()) without_candidate.add("{}-{}", topic.name, index);
       }
       record.eligible_leader_replicas.emplace();

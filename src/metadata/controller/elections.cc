@@ -7,6 +7,7 @@
 #include <map>
 
 #include "metadata/controller/replicas.h"
+#include "metadata/controller/unclean_recovery.h"
 #include "protocol/wire/messages/elect_leaders_request.h"
 #include "protocol/wire/messages/elect_leaders_response.h"
 
@@ -16,11 +17,25 @@ namespace {
 
 enum class ElectionType : int8_t { PREFERRED = 0, UNCLEAN = 1 };
 
-std::optional<MetadataRecord> elect(const Context& context, const image::Topic& topic, int32_t index, Election election) {
+std::optional<MetadataRecord> elect(const Context& context, const image::Topic& topic, int32_t index, ElectionType type) {
   const PartitionState state = topic.partition(index)->state();
+  const PartitionRules rules = rules_for(context, topic, state);
   PartitionTarget target(state);
-  target.election = election;
-  return change_partition({topic.id, index}, state, std::move(target), rules_for(context, topic, state));
+  if (type == ElectionType::UNCLEAN) return change_or_recover_partition(context, topic, {topic.id, index}, state, target, rules, true);
+  target.election = Election::PREFERRED;
+  return change_partition({topic.id, index}, state, std::move(target), rules);
+}
+
+// A forced election waits a moment for the brokers that run, so that the most complete of their logs wins.
+bool must_wait_for_reports(const Context& context, const wire::ElectLeadersRequest& request) {
+  if (context.postponed_for >= std::min<Duration>(unclean_election_wait, std::chrono::milliseconds(request.timeout_ms / 2))) return false;
+  const image::Topics& topics = context.image.topics;
+  const auto expects_report = [&](const PartitionKey& key) { return topics.leaderless.contains(key) && context.unclean_recovery->expects_report(context, key); };
+  if (!request.topic_partitions) return std::ranges::any_of(topics.leaderless, expects_report);
+  return std::ranges::any_of(*request.topic_partitions, [&](const auto& asked) {
+    const image::Topic* topic = topics.by_name(asked.topic);
+    return topic != nullptr && std::ranges::any_of(asked.partitions, [&](int32_t index) { return expects_report({topic->id, index}); });
+  });
 }
 
 Result<MetadataRecord> elect_one(const Context& context, const image::Topic& topic, int32_t index, ElectionType type) {
@@ -28,7 +43,7 @@ Result<MetadataRecord> elect_one(const Context& context, const image::Topic& top
   if (partition == nullptr) return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "No such partition as {}-{}", topic.name, index);
   const bool preferred = type == ElectionType::PREFERRED;
   if (preferred ? partition->has_preferred_leader() : partition->leader() != no_node) return unexpected(error_of(ErrorCode::ELECTION_NOT_NEEDED));
-  auto record = elect(context, topic, index, preferred ? Election::PREFERRED : Election::UNCLEAN);
+  auto record = elect(context, topic, index, type);
   if (!record) return unexpected(error_of(preferred ? ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE : ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE));
   return std::move(*record);
 }
@@ -43,6 +58,7 @@ ControllerResult elect_leaders(const Context& context, const wire::ElectLeadersR
     return {.reply = elections_refused(request, version, {ErrorCode::INVALID_REQUEST, fmt::format("Unknown election type {}", request.election_type)})};
   }
   const auto type = static_cast<ElectionType>(request.election_type);
+  if (type == ElectionType::UNCLEAN && must_wait_for_reports(context, request)) return {.is_postponed = true};
   const auto try_one = [&](const image::Topic* topic, const std::string& name, int32_t index, bool leave_out_not_needed,
                            wire::ElectLeadersResponse::ReplicaElectionResult& out) {
     Result<MetadataRecord> record = topic == nullptr ? fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "No such topic as {}", name)
@@ -104,7 +120,7 @@ PeriodicElections balance_leaders(const Context& context) {
       run.more = true;
       break;
     }
-    if (auto record = elect(context, *context.image.topics.topic(key.topic), key.partition, Election::PREFERRED)) run.records.push_back(std::move(*record));
+    if (auto record = elect(context, *context.image.topics.topic(key.topic), key.partition, ElectionType::PREFERRED)) run.records.push_back(std::move(*record));
   }
   return run;
 }
@@ -117,8 +133,7 @@ PeriodicElections elect_unclean_leaders(const Context& context) {
       break;
     }
     const image::Topic& topic = *context.image.topics.topic(key.topic);
-    if (!unclean_election_enabled(context, topic.name)) continue;
-    if (auto record = elect(context, topic, key.partition, Election::UNCLEAN)) run.records.push_back(std::move(*record));
+    if (unclean_election_enabled(context, topic.name)) append_leader_and_isr_changes(context, std::span(&key, 1), {}, run.records);
   }
   return run;
 }

@@ -84,6 +84,7 @@ class Change {
   }
 
   bool can_lead(NodeId node) const {
+    if (has_no_complete_replica(now_) && target_.isr == now_.isr) return false;
     return (has(target_.isr, node) || (target_.isr.empty() && has(elr_, node))) && rules_.acceptable_leader(node);
   }
 
@@ -98,16 +99,7 @@ class Change {
     for (NodeId node : target_.replicas) {
       if (can_lead(node)) return {node, false};
     }
-    if (rules_.elr_enabled && target_.isr.empty() && elr_.empty() && now_.last_known_elr.size() == 1 &&
-        rules_.acceptable_leader(now_.last_known_elr.front())) {
-      return {now_.last_known_elr.front(), true};
-    }
-    if (target_.election == Election::UNCLEAN) {
-      for (NodeId node : target_.replicas) {
-        if (rules_.acceptable_leader(node)) return {node, true};
-      }
-    }
-    return {no_node, false};
+    return {target_.recovered_leader, target_.recovered_leader != no_node && !has(target_.isr, target_.recovered_leader)};
   }
 
   void elect() {
@@ -137,7 +129,7 @@ class Change {
   void record_last_known_leader() {
     if (!rules_.elr_enabled) return;
     if (record_.leader == no_node.value && now_.last_known_elr.empty()) record_.last_known_elr.emplace({now_.leader.value});
-    else if (record_.leader >= 0 && !now_.last_known_elr.empty()) record_.last_known_elr.emplace();
+    else if ((record_.leader >= 0 || target_.forgets_last_leader) && !now_.last_known_elr.empty()) record_.last_known_elr.emplace();
   }
 
   void record_assignment() {
@@ -172,6 +164,12 @@ class Change {
 };
 
 }  // namespace
+
+bool has_no_complete_replica(const PartitionState& partition) {
+  if (partition.leader != no_node) return false;
+  if (partition.isr.empty()) return partition.elr.empty();
+  return partition.isr.size() == 1 && partition.recovery == image::LeaderRecoveryState::RECOVERING;
+}
 
 std::optional<MetadataRecord> change_partition(const PartitionKey& key, const PartitionState& now, PartitionTarget target, const PartitionRules& rules) {
   return Change(key, now, std::move(target), rules).make();

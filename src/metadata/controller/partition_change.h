@@ -6,10 +6,11 @@
 // that the rules hold in one place:
 //
 //  - a reassignment that can be completed is completed, whatever the reason for the change;
-//  - a leader is acceptable (alive, its directory online) and in the ISR; or, with an empty ISR, in the ELR; or the last
-//    known leader when there is neither; or, in an unclean election, any acceptable replica;
+//  - a leader is acceptable (alive, its directory online) and in the ISR; or, with an empty ISR, in the ELR; or it has
+//    won a comparison of the logs (unclean_recovery.h);
 //  - below min.insync.replicas, who leaves the ISR stays eligible (ELR) until a clean ISR is back;
-//  - without ELR the last member of the ISR stays in it, and the partition has no leader until it comes back.
+//  - without ELR the last member of the ISR stays in it, and the partition has no leader until it comes back. If it
+//    comes back after a crash, the partition is marked as recovering, and the logs are compared.
 //
 //   PartitionTarget target(partition);
 //   target.isr = {...};
@@ -33,7 +34,6 @@ using NodeIds = std::vector<NodeId>;
 enum class Election {
   PREFERRED,  // the first replica if it can, else as ONLINE
   ONLINE,     // the current leader if it still can, else the first replica that can
-  UNCLEAN,    // as ONLINE, and any acceptable replica rather than none
 };
 
 struct PartitionTarget {
@@ -50,6 +50,8 @@ struct PartitionTarget {
   image::LeaderRecoveryState recovery;
   NodeIds unclean_shutdown;                   // no longer eligible: what they had may be lost
   Election election = Election::ONLINE;
+  NodeId recovered_leader = no_node;          // leads if no member of the ISR or ELR can
+  bool forgets_last_leader = false;
 };
 
 struct PartitionRules {
@@ -59,6 +61,9 @@ struct PartitionRules {
   int32_t min_isr = 1;
   bool elr_enabled = false;
 };
+
+// The partition has no leader, and each replica may lack committed records.
+bool has_no_complete_replica(const PartitionState& partition);
 
 std::optional<MetadataRecord> change_partition(const PartitionKey& key, const PartitionState& now, PartitionTarget target, const PartitionRules& rules);
 

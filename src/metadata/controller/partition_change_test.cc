@@ -48,9 +48,16 @@ Change with_isr(const PartitionState& now, Ids isr, const PartitionRules& rules,
   return change(now, target, rules);
 }
 
+Change won_by(int32_t winner, const PartitionState& now, Ids isr, const PartitionRules& rules) {
+  PartitionTarget target(now);
+  target.isr = nodes(isr);
+  target.recovered_leader = NodeId(winner);
+  return change(now, target, rules);
+}
+
 TEST(PartitionChange, NothingToChangeIsNoRecord) {
   const auto now = state_of({1, 2, 3}, {1, 2, 3}, 1);
-  for (const Election election : {Election::PREFERRED, Election::ONLINE, Election::UNCLEAN}) {
+  for (const Election election : {Election::PREFERRED, Election::ONLINE}) {
     EXPECT_FALSE(with_isr(now, {1, 2, 3}, Rules({1, 2, 3}), election));
   }
 }
@@ -88,13 +95,13 @@ TEST(PartitionChange, WithoutElrTheLastMemberStaysAndNobodyLeads) {
 
 TEST(PartitionChange, AnUncleanLeaderIsAloneAndRecovers) {
   const auto now = state_of({1, 2}, {1}, 1);
-  const auto change = with_isr(now, {}, Rules({2}), Election::UNCLEAN);
+  const auto change = won_by(2, now, {}, Rules({2}));
   EXPECT_EQ(change->leader, 2);
   EXPECT_EQ(change->isr, (Ids{2}));
   EXPECT_EQ(change->leader_recovery_state, 1);
   auto recovering = now;
   recovering.recovery = image::LeaderRecoveryState::RECOVERING;
-  EXPECT_EQ(with_isr(recovering, {}, Rules({2}), Election::UNCLEAN)->leader_recovery_state, -1);
+  EXPECT_EQ(won_by(2, recovering, {}, Rules({2}))->leader_recovery_state, -1);
 }
 
 TEST(EligibleLeaders, WhoLeavesBelowTheMinimumStaysEligible) {
@@ -137,15 +144,15 @@ TEST(EligibleLeaders, AnUncleanShutdownEndsEligibility) {
   EXPECT_EQ(change(now, target, Rules({1}, 33, true))->eligible_leader_replicas, Ids{});
 }
 
-TEST(EligibleLeaders, TheLastKnownLeaderIsElectedWhenNobodyIsEligible) {
+TEST(EligibleLeaders, OnlyAComparisonElectsWhenNobodyIsEligible) {
   auto now = state_of({1, 2}, {}, -1);
   now.last_known_elr = nodes({2});
-  const auto elected = with_isr(now, {}, Rules({1, 2}, 33, true));
+  EXPECT_FALSE(with_isr(now, {}, Rules({1, 2}, 33, true)));
+  const auto elected = won_by(2, now, {}, Rules({1, 2}, 33, true));
   EXPECT_EQ(elected->leader, 2);
   EXPECT_EQ(elected->isr, (Ids{2}));
   EXPECT_EQ(elected->leader_recovery_state, 1);
-  now.last_known_elr = nodes({1, 2});
-  EXPECT_FALSE(with_isr(now, {}, Rules({1, 2}, 33, true))) << "only when it is a single one";
+  EXPECT_EQ(elected->last_known_elr, Ids{});
 }
 
 TEST(EligibleLeaders, WithTheFeatureOffWhatIsLeftIsCleared) {

@@ -10,6 +10,7 @@
 #include "common/base/planted_fault.h"
 #include "metadata/controller/new_partitions.h"
 #include "metadata/controller/replicas.h"
+#include "metadata/controller/unclean_recovery.h"
 #include "metadata/controller/topics.h"
 #include "protocol/wire/messages/alter_partition_reassignments_request.h"
 #include "protocol/wire/messages/alter_partition_reassignments_response.h"
@@ -31,16 +32,15 @@ Changed cancel(const Context& context, const image::Topic& topic, const Partitio
   std::erase_if(target.isr, was_added);
   target.removing.clear();
   target.adding.clear();
-  if (unclean_election_enabled(context, topic.name)) target.election = Election::UNCLEAN;
   if (target.isr.empty()) {
     if (target.replicas.empty()) return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Invalid replica assignment: addingReplicas contains all replicas.");
-    if (target.election != Election::UNCLEAN) {
+    if (!unclean_election_enabled(context, topic.name)) {
       return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
                   "Unable to revert partition assignment for {}:{} because it would require an unclean leader election.", topic.name, key.partition);
     }
     target.isr = {target.replicas.front()};
   }
-  return change_partition(key, now, std::move(target), rules_for(context, topic, now));
+  return change_or_recover_partition(context, topic, key, now, target, rules_for(context, topic, now));
 }
 
 Result<void> check_same_factor(const PartitionState& now, size_t wanted) {

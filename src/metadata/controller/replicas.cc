@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "metadata/controller/unclean_recovery.h"
+
 namespace castellan::controller {
 
 namespace {
@@ -67,14 +69,15 @@ void append_leader_and_isr_changes(const Context& context, std::span<const Parti
       return true;
     };
     PartitionTarget target(now);
-    if (unclean_election_enabled(context, topic.name)) target.election = Election::UNCLEAN;
     if (going.unclean_shutdown != no_node) target.unclean_shutdown = {going.unclean_shutdown};
     std::erase_if(target.isr, [&](NodeId id) { return id == going.removed || id == going.unclean_shutdown; });
+    // Without ELR the last member stays in the ISR. This records that it may have lost records.
+    if (going.unclean_shutdown != no_node && target.isr.empty() && !rules.elr_enabled) target.recovery = image::LeaderRecoveryState::RECOVERING;
     // Disabling ELR leaves several fenced brokers in an ISR. The first that returns leads, and must not wait for the others.
     if (now.leader == no_node && image::contains(now.isr, going.added) && rules.acceptable_leader(going.added)) {
       std::erase_if(target.isr, [&](NodeId id) { return !rules.acceptable_leader(id); });
     }
-    if (auto record = change_partition(key, now, std::move(target), rules)) records.push_back(std::move(*record));
+    if (auto record = change_or_recover_partition(context, topic, key, now, target, rules)) records.push_back(std::move(*record));
   }
 }
 
@@ -124,8 +127,8 @@ void append_broker_in_controlled_shutdown(const Context& context, const image::B
   append_leader_and_isr_changes(context, partitions_with_isr_member(context, broker.id), {.removed = broker.id}, records);
 }
 
-void append_broker_restarted(const Context& context, NodeId broker, bool clean, MetadataRecords& records) {
-  if (context.elr_enabled() && !clean) {
+void append_broker_restarted(const Context& context, NodeId broker, bool clean, bool can_report, MetadataRecords& records) {
+  if (!clean && (context.elr_enabled() || can_report)) {
     append_leader_and_isr_changes(context, partitions_with_isr_member(context, broker), {.unclean_shutdown = broker}, records);
     append_leader_and_isr_changes(context, partitions_with_elr_member(context, broker), {.unclean_shutdown = broker}, records);
   } else {

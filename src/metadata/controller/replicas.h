@@ -37,8 +37,8 @@ bool leads_something(const Context& context, NodeId broker);
 void append_broker_fenced(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
 void append_broker_unfenced(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
 void append_broker_in_controlled_shutdown(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
-// A new incarnation takes over: what the old one was part of.
-void append_broker_restarted(const Context& context, NodeId broker, bool clean, MetadataRecords& records);
+// A new incarnation takes over: what the old one was part of. `can_report`: it reports its logs (unclean_recovery.h).
+void append_broker_restarted(const Context& context, NodeId broker, bool clean, bool can_report, MetadataRecords& records);
 void append_broker_unregistered(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
 void append_directories_offline(const Context& context, const image::BrokerRegistration& broker, const std::vector<Uuid>& offline, MetadataRecords& records);
 

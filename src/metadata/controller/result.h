@@ -77,6 +77,10 @@ struct ControllerResult {
   Reply reply;
   // For the log of the node, one line each.
   std::vector<std::string> notes;
+  // The records elect so many replicas that have lost their folders.
+  size_t empty_elections = 0;
+  // Nothing is decided, and there is no reply. The caller handles the request again shortly (Context::postponed_for).
+  bool is_postponed = false;
 };
 
 // At most so many records come from one request of a user; a batch holds no more.

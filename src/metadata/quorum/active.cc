@@ -22,6 +22,7 @@ namespace {
 constexpr size_t burst_bytes_max = 256 << 10;
 // Small enough that followers apply one batch while the next is on its way.
 constexpr size_t transaction_batch_bytes_max = 1 << 20;
+constexpr std::chrono::milliseconds postponed_retry_interval{50};
 
 }  // namespace
 
@@ -63,6 +64,7 @@ void MetadataLoop::renounce() {
   for (Step& step : std::exchange(steps_, {})) {
     for (const WorkPtr& work : step.works) planted(Fault::answer_on_lost_leadership) ? answer(work) : refuse(work);
   }
+  for (const WorkPtr& work : std::exchange(postponed_, {})) refuse(work);
   for (const Parked& parked : std::exchange(parked_, {})) answer(parked.work);
   change_view([](QuorumView& view) { view.active = false; });
 }
@@ -101,6 +103,7 @@ void MetadataLoop::decide(WorkPtr work) {
   context.client_id = work->request.client_id;
   context.forwarded = work->request.forwarded;
   context.by_token = work->request.by_token;
+  context.postponed_for = begun - work->received;
   const auto in_force = authorizer();
   const auto rights = security::Rights(in_force.get(), work->request.principal, work->request.client_host).for_api(wire::find_api(work->decoded.api)->name);
   const controller::Access access = [&](auto operation, auto type, auto name) { return rights.allow(operation, {type, name}); };
@@ -125,6 +128,7 @@ void MetadataLoop::decide(WorkPtr work) {
   };
   context.is_fetching = &is_fetching;
   auto result = controller_->handle(work->decoded, context);
+  if (result.is_postponed) return postpone(std::move(work));
   if (needs_fetchers) return ask_quorum_for_fetchers(std::move(work));
   if (metrics_ && work->received != MonotonicTime{}) metrics_->decided(work->request.api_key, begun - work->received, now().monotonic - begun);
   if (wanted && (wanted->second || !result.records.empty())) return ask_quorum_to_upgrade(std::move(work), wanted->first, wanted->second);
@@ -137,6 +141,16 @@ void MetadataLoop::decide(WorkPtr work) {
     work->answer = fail(ErrorCode::UNKNOWN_SERVER_ERROR, "API {} has no answer", work->request.api_key);
   }
   append(std::move(result), std::move(work));
+}
+
+void MetadataLoop::postpone(WorkPtr work) {
+  postponed_.push_back(std::move(work));
+  retry_postponed_ = std::min(retry_postponed_, now().monotonic + postponed_retry_interval);
+}
+
+void MetadataLoop::decide_postponed() {
+  retry_postponed_ = MonotonicTime::never();
+  for (WorkPtr& work : std::exchange(postponed_, {})) decide(std::move(work));
 }
 
 // Before the records are committed: a change may then be logged and lost, but none is made without a line.
@@ -180,6 +194,7 @@ void MetadataLoop::append(controller::ControllerResult result, WorkPtr work) {
     else answer(work);
     return;
   }
+  if (metrics_) metrics_->count_empty_elections(result.empty_elections);
   if (result.encoded.count() != result.records.size()) result.encoded = image::EncodedRecords(result.records);
   const size_t count = result.records.size();
   const auto size = [&](size_t index) { return result.encoded.value(index).size() + controller::record_framing_max; };

@@ -22,6 +22,7 @@ ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heart
       unclean_elections_(registry.counter(metric::kafka_controller_controllerstats_uncleanleaderelections_total)),
       elections_from_elr_(
           registry.counter(metric::kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total)),
+      empty_elections_(registry.counter(metric::castellan_empty_replica_elections_total)),
       late_heartbeats_(registry.counter(metric::kafka_controller_kafkacontroller_timedoutbrokerheartbeatcount)),
       queue_time_(
           registry.histogram(metric::kafka_controller_controllereventmanager_eventqueuetimems, queue_bounds_ms)),
@@ -30,12 +31,17 @@ ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heart
 
 void ControllerMetrics::count_election(const image::Image& before, const image::MetadataRecord& record) {
   const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message);
-  if (change == nullptr) return;
-  if (change->leader_recovery_state == static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING))
-    unclean_elections_.add();
-  if (change->leader < 0) return;
+  if (change == nullptr || change->leader < 0) return;
   const image::Partition* partition = before.topics.partition({TopicId(change->topic_id), change->partition_id});
-  if (partition != nullptr && image::contains(partition->elr(), NodeId(change->leader))) elections_from_elr_.add();
+  if (partition == nullptr) return;
+  using enum image::LeaderRecoveryState;
+  const NodeId leader(change->leader);
+  // A partition that is recovering already keeps that state, so the record does not name it.
+  const bool is_recovering = change->leader_recovery_state == static_cast<int8_t>(RECOVERING) ||
+                             (partition->recovery() == RECOVERING && partition->leader() == no_node &&
+                              !image::contains(partition->isr(), leader));
+  if (image::contains(partition->elr(), leader)) elections_from_elr_.add();
+  else if (is_recovering) unclean_elections_.add();
 }
 
 void ControllerMetrics::decided(int16_t api_key, Duration waited, Duration took) {

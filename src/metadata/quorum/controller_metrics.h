@@ -23,6 +23,7 @@ class ControllerMetrics {
   // A record is about to be applied to that image: elections that may have cost data, and those that the eligible
   // leader replicas saved.
   void count_election(const image::Image& before, const image::MetadataRecord& record);
+  void count_empty_elections(size_t count) { empty_elections_.add(count); }
   // A request was decided: so long it waited for the loop, and so long it took.
   void decided(int16_t api_key, Duration waited, Duration took);
 
@@ -30,6 +31,7 @@ class ControllerMetrics {
   Duration heartbeat_timeout_;
   metrics::Counter& unclean_elections_;
   metrics::Counter& elections_from_elr_;
+  metrics::Counter& empty_elections_;
   metrics::Counter& late_heartbeats_;
   metrics::Histogram& queue_time_;
   metrics::Histogram& processing_time_;

@@ -211,7 +211,7 @@ void MetadataLoop::publish(std::shared_ptr<const image::Replay> replay) {
 MonotonicTime MetadataLoop::next_deadline() const {
   if (failed_ || stopping_ || !controller_) return stop_by_;
   const MonotonicTime watch = std::min(stop_by_, surroundings_.connector ? broker_watch_.next_deadline() : MonotonicTime::never());
-  return active() && !hearing_out_ ? std::min(watch, controller_->next_deadline()) : watch;
+  return active() && !hearing_out_ ? std::min({watch, controller_->next_deadline(), retry_postponed_}) : watch;
 }
 
 void MetadataLoop::wake() {
@@ -219,6 +219,7 @@ void MetadataLoop::wake() {
   if (failed_ || stopping_) return;
   watch_brokers();
   if (!active() || hearing_out_) return;
+  if (retry_postponed_ <= now().monotonic) decide_postponed();
   if (controller_->next_expiry() <= now().monotonic) hear_out();
   else run_controller_timers();
 }

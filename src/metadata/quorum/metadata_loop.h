@@ -114,6 +114,8 @@ class MetadataLoop final : public Loop, public QuorumListener {
   bool write_first_records();
   void renounce();
   void decide(WorkPtr work);
+  void postpone(WorkPtr work);
+  void decide_postponed();
   void log_decision(const Work& work, const image::Image& before, const controller::ControllerResult& result);
   void ask_quorum_to_upgrade(WorkPtr work, int16_t level, bool validate_only);
   void ask_quorum_for_fetchers(WorkPtr work);
@@ -207,6 +209,8 @@ class MetadataLoop final : public Loop, public QuorumListener {
     WorkPtr work;
   };
   std::deque<Parked> parked_;          // committed
+  std::vector<WorkPtr> postponed_;     // by the controller; they are decided again at retry_postponed_
+  MonotonicTime retry_postponed_ = MonotonicTime::never();
   std::vector<NodeId> voters_;
   int16_t kraft_version_ = 0;
   bool registering_ = false;           // with another node that leads

@@ -42,6 +42,18 @@ struct LogId {
 
 struct Reopening;
 
+// What has become of a replica's folder since the broker's previous run.
+enum class FolderState : uint8_t {
+  present,
+  // This directory had records in it. The replica is offline until another one is known to have them.
+  lost,
+  // No directory knows of it, as on a new disk, and the partition has no leader. The folder is made when there is one.
+  // Until then its absence tells each start that the replica has lost its log, and is not merely empty.
+  deferred,
+  // It was made again, and the replica has not been in the ISR since.
+  recreated,
+};
+
 // What Flusher keeps of a partition.
 struct FlushState {
   int64_t required = 0;    // flush.messages or flush.ms: no record below is acknowledged before it is on disk
@@ -155,8 +167,7 @@ class Partition {
   bool throttled_as_follower = false;
   // Its folder is on disk, or on its way there: nothing is appended before (Partitions::seal).
   bool sealed = false;
-  // It is offline for that, until another replica is known to have its records.
-  bool folder_lost = false;
+  FolderState folder = FolderState::present;
   // It is being copied to another log directory.
   bool moving = false;
   // Damaged ranges of the log that have been counted.

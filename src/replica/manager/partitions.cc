@@ -250,6 +250,8 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   // Of an older state than the one that the leader and the controller have agreed on meanwhile.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
   const bool rebuilt = !fresh && make_lost_folder(*slot, metadata);
+  if (slot->folder == FolderState::recreated && image::contains(metadata.isr(), context_.node_id))
+    slot->folder = FolderState::present;
   // The controller elects when it is told of a directory, but by what it knew before: so it is told twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.

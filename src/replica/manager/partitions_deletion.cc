@@ -30,6 +30,10 @@ void Partitions::collect_removals(Partition& partition) {
 void Partitions::delete_folders(Partition& partition) {
   const bool was_offline = partition.take_log() == nullptr;
   partition.reopening.reset();
+  if (partition.folder == FolderState::deferred) {
+    --directories_.by_path(partition.directory())->partitions;
+    return;
+  }
   if (was_offline && planted(Fault::offline_replica_not_deleted)) return;
   for (const auto& directory : directories_.all()) {
     if (!directory->online()) continue;

@@ -212,12 +212,12 @@ Result<void> Partitions::try_open_or_create(Partition& partition, const image::P
     if (!directory->online()) continue;
     const bool made = directory->state->made(partition.id().topic, partition.index());
     // Of a folder that Apache Kafka made only the checkpoints know, by its name.
-    if (!all_opened_ && (made || image::contains(metadata.elr(), context_.node_id)))
+    if (!all_opened_ && (made || is_eligible(metadata)))
       note_loss(partition, metadata, 0, open_options(*directory, partition, metadata).recovery_point);
-    partition.folder_lost = made && !others_have_it(metadata);
-    if (!partition.folder_lost) continue;
+    if (!made || others_have_it(metadata)) continue;
+    partition.folder = FolderState::lost;
     // Whatever the checkpoints say: as long as it is eligible it cannot come back.
-    eligible_in_error_ |= metadata.replicas().size() > 1 && image::contains(metadata.elr(), context_.node_id);
+    eligible_in_error_ |= metadata.replicas().size() > 1 && is_eligible(metadata);
     const auto* way_out = metadata.replicas().size() > 1
                               ? "It is copied again when another replica leads, which may take an unclean election"
                               : "To go on without its records make the folder by hand and restart, or delete the topic";
@@ -240,7 +240,13 @@ Result<void> Partitions::try_open_or_create(Partition& partition, const image::P
   }
   if (!directory) directory = directories_.roomiest();
   if (!directory) return refused("no log directory is left");
-  return create(partition, *directory);
+  if (old) partition.folder = metadata.leader() == no_node ? FolderState::deferred : FolderState::recreated;
+  if (partition.folder != FolderState::deferred) return create(partition, *directory);
+  place(partition, *directory);
+  partition.reopening.reset();
+  partition.set_offline("it has no folder, and gets one when the partition has a leader");
+  if (assigned != directory->id) report(partition, directory->id);
+  return {};
 }
 
 void Partitions::prefer_directory(log::TopicPartition name, std::string path) {

@@ -145,7 +145,14 @@ void Partitions::note_loss(const Partition& partition, const image::Partition& m
   if (from >= end || metadata.replicas().size() < 2) return;
   spdlog::error("{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
                 partition.name(), from, end - 1);
-  eligible_in_error_ |= image::contains(metadata.elr(), context_.node_id);
+  eligible_in_error_ |= is_eligible(metadata);
+}
+
+bool Partitions::is_eligible(const image::Partition& metadata) const {
+  // Without the ELR feature, a leaderless partition keeps such a replica in its ISR.
+  const bool isr_counts = metadata.leader() == no_node && metadata.recovery() == image::LeaderRecoveryState::RECOVERED;
+  return image::contains(metadata.elr(), context_.node_id) ||
+         (isr_counts && image::contains(metadata.isr(), context_.node_id));
 }
 
 bool Partitions::others_have_it(const image::Partition& metadata) const {
@@ -154,8 +161,12 @@ bool Partitions::others_have_it(const image::Partition& metadata) const {
 }
 
 bool Partitions::make_lost_folder(Partition& partition, const image::Partition& metadata) {
-  if (!partition.folder_lost || !others_have_it(metadata)) return false;
-  partition.folder_lost = false;
+  const bool has_leader = metadata.leader() != no_node;
+  const bool is_due = partition.folder == FolderState::deferred
+                          ? has_leader
+                          : partition.folder == FolderState::lost && others_have_it(metadata);
+  if (!is_due) return false;
+  partition.folder = FolderState::recreated;
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;
   // Also where the metadata names this directory: the report of the loss may be on its way.

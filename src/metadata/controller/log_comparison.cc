@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/controller/log_comparison.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "common/base/planted_fault.h"
+
+namespace castellan::controller {
+
+namespace {
+
+class LogComparison {
+ public:
+  using State = Candidate::State;
+  using Action = Verdict::Action;
+  using enum State;
+
+  explicit LogComparison(const Comparison& input) : input_(input) {
+    for (const Candidate& candidate : input.candidates) {
+      if (candidate.id == input.last_leader) last_leader_ = &candidate;
+      if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.end.last_epoch);
+    }
+  }
+
+  Verdict decide() const {
+    const bool is_trusted = last_leader_ && (last_leader_->state == silent || planted(Fault::logs_not_compared));
+    if (is_trusted && last_leader_->is_electable) return {Action::elect, last_leader_->id};
+    return input_.mode == RecoveryMode::safe ? decide_safely() : decide_uncleanly();
+  }
+
+ private:
+  // The last leader had every committed record, so its report is needed unless its disk was replaced.
+  Verdict decide_safely() const {
+    const bool has_witness = last_leader_ && last_leader_->state == reported;
+    if (last_leader_ && !has_witness && last_leader_->state != replaced) return {Action::wait, last_leader_->id};
+    // Any replica may have been the last leader.
+    if (const Candidate* unknown = first({pending, absent, silent}); unknown && !last_leader_ && !first({replaced}))
+      return {Action::wait, unknown->id};
+    const Candidate* best =
+        best_of([](const Candidate& each) { return each.state == reported || each.state == replaced; });
+    if (!has_witness && (!best || !has_records(*best))) {
+      // An empty log proves nothing then, so it wins only when no other replica can have records.
+      if (const Candidate* unknown = first({pending, absent})) return {Action::wait, unknown->id};
+      const auto silent_count = std::ranges::count(input_.candidates, silent, &Candidate::state);
+      if (silent_count > 1) return {Action::wait, first({silent})->id};
+      if (silent_count == 1) best = first({silent});
+    }
+    if (!best) return {};
+    if (!best->is_electable) return {Action::wait, best->id};
+    if (const Candidate* late = first({pending}); late && input_.waited < input_.timeout * timeouts_for_pending_report)
+      return {Action::wait_until_timeout, late->id};
+    if (const Candidate* away = first({absent}); away && input_.waited < input_.timeout)
+      return {Action::wait_until_timeout, away->id};
+    return {Action::elect, best->id};
+  }
+
+  Verdict decide_uncleanly() const {
+    const Candidate* best = best_of([](const Candidate& each) { return each.is_electable; });
+    if (!best) return {};
+    const Duration limit =
+        best->state == replaced ? input_.timeout : std::min<Duration>(input_.timeout, unclean_election_wait);
+    if (input_.mode == RecoveryMode::forced || input_.waited >= limit) return {Action::elect, best->id};
+    if (const Candidate* late = first({pending})) return {Action::wait_until_timeout, late->id};
+    if (best->state == silent) return {Action::elect, best->id};  // as Apache Kafka does
+    if (const Candidate* away = first({absent})) return {Action::wait_until_timeout, away->id};
+    const Candidate* best_of_all = best_of([](const Candidate& /*each*/) { return true; });
+    return {best_of_all == best ? Action::elect : Action::wait_until_timeout, best_of_all->id};
+  }
+
+  static bool has_records(const Candidate& candidate) {
+    return candidate.state == reported && candidate.end.offset > 0;
+  }
+
+  // A leader commits records of earlier epochs without writing one of its own. A former leader can therefore hold
+  // uncommitted records of a higher epoch, at offsets where the last leader has committed ones.
+  bool diverges_from_last_leader(const Candidate& candidate) const {
+    if (!last_leader_ || last_leader_->state != reported || last_leader_->end.last_epoch < 0) return false;
+    return candidate.end.last_epoch > last_leader_->end.last_epoch &&
+           candidate.end.last_epoch_start < last_leader_->end.offset;
+  }
+
+  // A higher rank wins.
+  auto rank(const Candidate& candidate) const {
+    enum Tier { no_folder, empty, unknown, divergent, records };
+    Tier tier = candidate.state == replaced ? no_folder : candidate.state == reported ? empty : unknown;
+    if (has_records(candidate)) tier = diverges_from_last_leader(candidate) ? divergent : records;
+    // Retention has deleted all records of a log that has an end offset and no epoch. Only its offset counts.
+    const int32_t epoch = candidate.end.last_epoch < 0 ? highest_epoch_ : candidate.end.last_epoch;
+    return std::tuple(tier, epoch, candidate.end.offset, candidate.is_electable, !candidate.is_damaged,
+                      &candidate == last_leader_);
+  }
+
+  // The first of equals wins, which is the preferred replica.
+  template <class Filter>
+  const Candidate* best_of(Filter counts) const {
+    const Candidate* best = nullptr;
+    for (const Candidate& candidate : input_.candidates) {
+      if (counts(candidate) && (!best || rank(*best) < rank(candidate))) best = &candidate;
+    }
+    return best;
+  }
+
+  const Candidate* first(std::initializer_list<State> states) const {
+    const auto found = std::ranges::find_first_of(input_.candidates, states, {}, &Candidate::state);
+    return found == input_.candidates.end() ? nullptr : &*found;
+  }
+
+  const Comparison& input_;
+  const Candidate* last_leader_ = nullptr;
+  int32_t highest_epoch_ = -1;
+};
+
+}  // namespace
+
+Verdict compare_logs(const Comparison& comparison) { return LogComparison(comparison).decide(); }
+
+}  // namespace castellan::controller

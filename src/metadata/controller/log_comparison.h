@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Chooses the leader of a partition of which no available replica is known to be complete, by comparing the replicas'
+// logs: the unclean recovery of KIP-966. doc/internals/protocols/unclean-recovery.md has the rules as a table.
+//
+//   const Verdict verdict = compare_logs({.candidates = ..., .last_leader = NodeId{3}, .waited = 2s, .timeout = 30s});
+//   if (verdict.action == Verdict::Action::elect) ...verdict.broker leads...
+//
+// Pure. unclean_recovery.h collects the input.
+
+#pragma once
+
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/base/time.h"
+#include "protocol/wire/log_reports.h"
+
+namespace castellan::controller {
+
+// What the controller knows of one replica in the partition's current leader epoch.
+struct Candidate {
+  enum class State : uint8_t {
+    absent,    // its broker sends no heartbeats, or its log is offline
+    pending,   // its broker sends heartbeats, and has not reported this log yet
+    silent,    // its broker cannot report: it is Apache Kafka's, or an earlier release
+    replaced,  // it has lost its folder, as on a new disk
+    reported,  // `end` says where its log ends
+  };
+
+  NodeId id;
+  State state = State::absent;
+  wire::LogEnd end;
+  bool is_damaged = false;
+  bool is_electable = false;  // its broker is unfenced, and its directory is online
+};
+
+enum class RecoveryMode : uint8_t {
+  safe,     // unclean.leader.election.enable=false
+  unclean,  // unclean.leader.election.enable=true
+  forced,   // an operator has requested an unclean election
+};
+
+struct Comparison {
+  std::vector<Candidate> candidates;  // in the order of the replicas
+  NodeId last_leader = no_node;       // no_node if it is not known
+  RecoveryMode mode = RecoveryMode::safe;
+  Duration waited{};   // for how long the verdict has been wait_until_timeout
+  Duration timeout{};  // castellan.unclean.recovery.timeout.ms
+};
+
+struct Verdict {
+  enum class Action : uint8_t { elect, wait_until_timeout, wait };
+
+  Action action = Action::wait;
+  NodeId broker = no_node;  // the new leader, or one of the replicas to wait for
+
+  friend bool operator==(const Verdict&, const Verdict&) = default;
+};
+
+// An unclean election waits so long for reports.
+inline constexpr std::chrono::seconds unclean_election_wait{5};
+// A broker that is recovering its logs gets so many timeouts.
+inline constexpr int timeouts_for_pending_report = 10;
+
+Verdict compare_logs(const Comparison& comparison);
+
+}  // namespace castellan::controller

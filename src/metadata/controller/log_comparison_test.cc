@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/controller/log_comparison.h"
+
+#include <gtest/gtest.h>
+
+namespace castellan::controller {
+namespace log_comparison_test {
+
+using enum RecoveryMode;
+using State = Candidate::State;
+
+Candidate log(int32_t epoch, int64_t end, int64_t epoch_start = 0) {
+  return {.state = State::reported, .end = {epoch, epoch_start, end}, .is_electable = true};
+}
+Candidate fenced(Candidate candidate) {
+  candidate.is_electable = false;
+  return candidate;
+}
+Candidate damaged(Candidate candidate) {
+  candidate.is_damaged = true;
+  return candidate;
+}
+const Candidate empty = log(-1, 0);
+const Candidate absent{.state = State::absent};
+const Candidate pending{.state = State::pending, .is_electable = true};
+const Candidate silent{.state = State::silent, .is_electable = true};
+const Candidate replaced{.state = State::replaced, .is_electable = true};
+
+Verdict elect(int32_t id) { return {Verdict::Action::elect, NodeId{id}}; }
+Verdict wait(int32_t id) { return {Verdict::Action::wait, NodeId{id}}; }
+Verdict timed(int32_t id) { return {Verdict::Action::wait_until_timeout, NodeId{id}}; }
+
+constexpr int32_t none = -1;
+constexpr int forever = 1'000'000;
+
+struct Case {
+  const char* name;
+  RecoveryMode mode;
+  std::vector<Candidate> replicas;  // brokers 1, 2, 3
+  int32_t last_leader;
+  int waited_seconds;  // the timeout is 30
+  Verdict expected;
+};
+
+// clang-format off
+const Case cases[] = {
+  {"the longest log wins",               safe, {log(4, 90), log(4, 100), log(4, 80)},       3, 0, elect(2)},
+  {"a later epoch beats a longer log",   safe, {log(3, 200), log(4, 90, 80), log(3, 80)},   3, 0, elect(2)},
+  {"the last leader wins a tie",         safe, {log(4, 90), log(4, 90), log(4, 90)},        3, 0, elect(3)},
+  {"the preferred replica comes next",   safe, {log(4, 90), log(4, 90), replaced},          3, 0, elect(1)},
+  {"an intact log wins a tie",           safe, {log(4, 90), damaged(log(4, 90))},           2, 0, elect(1)},
+  {"an unfenced broker wins a tie",      safe, {log(4, 90), fenced(log(4, 90))},            2, 0, elect(1)},
+  {"a damaged log beats a shorter one",  safe, {log(4, 80), damaged(log(4, 90))},           1, 0, elect(2)},
+  {"a divergent former leader loses",    safe, {log(5, 130, 100), log(4, 120)},             2, 0, elect(2)},
+  {"a later epoch may extend the log",   safe, {log(5, 130, 120), log(4, 120)},             2, 0, elect(1)},
+  {"retention has emptied the best log", safe, {log(3, 50), log(-1, 100), log(4, 90)},      1, 0, elect(2)},
+  {"retention has emptied a stale log",  safe, {log(-1, 50), log(4, 90)},                   1, 0, elect(2)},
+  {"an only replica does not wait",      safe, {log(4, 90)},                                1, 0, elect(1)},
+
+  {"the last leader is awaited",         safe, {log(4, 90), log(4, 90), absent},            3, forever, wait(3)},
+  {"and so is its report",               safe, {log(4, 90), log(4, 90), pending},           3, forever, wait(3)},
+  {"another replica is awaited",         safe, {absent, log(4, 90), log(4, 80)},            3, 29, timed(1)},
+  {"until the timeout",                  safe, {absent, log(4, 90), log(4, 80)},            3, 30, elect(2)},
+  {"a starting broker is awaited",       safe, {pending, log(4, 90), log(4, 80)},           3, 299, timed(1)},
+  {"for ten timeouts",                   safe, {pending, log(4, 90), log(4, 80)},           3, 300, elect(2)},
+  {"a log that is known to be better",   safe, {fenced(log(4, 90)), log(4, 80)},            2, forever, wait(1)},
+  {"an unused partition times out",      safe, {absent, empty, empty},                      3, 30, elect(3)},
+  {"an unknown last leader",             safe, {absent, log(4, 90), log(4, 80)},            none, forever, wait(1)},
+  {"may be one that cannot report",      safe, {silent, log(4, 90), log(4, 80)},            none, forever, wait(1)},
+  {"or has reported with all others",    safe, {log(4, 70), log(4, 90), log(4, 80)},        none, 0, elect(2)},
+
+  {"a new disk loses",                   safe, {log(0, 1), empty, replaced},                3, 0, elect(1)},
+  {"a new disk loses to an unused log",  safe, {replaced, empty, replaced},                 3, 0, elect(2)},
+  {"a new disk is not awaited",          safe, {log(4, 90), fenced(replaced)},              2, 0, elect(1)},
+  {"others are, beside a new disk",      safe, {log(4, 90), absent, replaced},              3, 29, timed(2)},
+  {"but only until the timeout",         safe, {log(4, 90), absent, replaced},              3, 30, elect(1)},
+  {"a new disk never wins by a timeout", safe, {absent, replaced, replaced},                3, forever, wait(1)},
+  {"nor does an empty log beside it",    safe, {absent, empty, replaced},                   3, forever, wait(1)},
+  {"all disks are new",                  safe, {replaced, replaced, replaced},              3, 0, elect(3)},
+
+  {"a silent last leader is elected",    safe, {log(4, 90), absent, silent},                3, 0, elect(3)},
+  {"when it is unfenced",                safe, {log(4, 90), log(4, 90), fenced(silent)},    3, forever, wait(3)},
+  {"a silent replica is not awaited",    safe, {silent, log(4, 90), log(4, 90)},            3, 0, elect(3)},
+  {"a silent last leader's new disk",    safe, {silent, log(4, 90), replaced},              none, 0, elect(2)},
+  {"one silent replica can have all",    safe, {silent, empty, replaced},                   3, 0, elect(1)},
+  {"two of them cannot be compared",     safe, {silent, silent, replaced},                  none, forever, wait(1)},
+
+  {"all have reported",                  unclean, {log(4, 80), log(4, 90)},                 none, 0, elect(2)},
+  {"reports are awaited",                unclean, {log(4, 80), pending},                    none, 4, timed(2)},
+  {"absent brokers are awaited",         unclean, {log(4, 80), log(4, 90), absent},         3, 4, timed(3)},
+  {"for five seconds",                   unclean, {log(4, 80), log(4, 90), absent},         3, 5, elect(2)},
+  {"a better log is awaited",            unclean, {log(4, 80), fenced(log(4, 90))},         2, 4, timed(2)},
+  {"for five seconds too",               unclean, {log(4, 80), fenced(log(4, 90))},         2, 5, elect(1)},
+  {"a new disk waits longer",            unclean, {absent, replaced},                       2, 29, timed(1)},
+  {"but wins at last",                   unclean, {absent, replaced},                       2, 30, elect(2)},
+  {"silent brokers do not wait",         unclean, {absent, silent, silent},                 none, 0, elect(2)},
+  {"silence beats an empty log",         unclean, {empty, replaced, silent},                none, 0, elect(3)},
+  {"nobody can lead",                    unclean, {absent, fenced(log(4, 90))},             none, forever, wait(none)},
+
+  {"an operator waits for nobody",       forced, {log(4, 80), log(4, 90), absent},          3, 0, elect(2)},
+  {"and gets records if possible",       forced, {replaced, log(0, 1), pending},            3, 0, elect(2)},
+  {"or a new disk",                      forced, {replaced, absent},                        2, 0, elect(1)},
+};
+// clang-format on
+
+TEST(LogComparison, follows_its_table) {
+  for (const Case& each : cases) {
+    Comparison comparison{.candidates = each.replicas,
+                          .last_leader = NodeId{each.last_leader},
+                          .mode = each.mode,
+                          .waited = std::chrono::seconds(each.waited_seconds),
+                          .timeout = std::chrono::seconds(30)};
+    for (int32_t id = 1; Candidate & candidate : comparison.candidates) candidate.id = NodeId{id++};
+    const Verdict verdict = compare_logs(comparison);
+    EXPECT_EQ(verdict.action, each.expected.action) << each.name;
+    EXPECT_EQ(verdict.broker.value, each.expected.broker.value) << each.name;
+  }
+}
+
+}  // namespace log_comparison_test
+}  // namespace castellan::controller

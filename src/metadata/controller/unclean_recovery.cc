@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/controller/unclean_recovery.h"
+
+#include "metadata/controller/heartbeats.h"
+#include "metadata/image/apply.h"
+
+namespace castellan::controller {
+
+namespace {
+
+// One heartbeat may decide thousands of partitions, and the controller must not stall on its log.
+constexpr size_t max_recovery_notes = 20;
+
+std::string candidate_text(const Candidate& candidate) {
+  switch (candidate.state) {
+    case Candidate::State::absent: return "is unavailable";
+    case Candidate::State::pending: return "has not reported yet";
+    case Candidate::State::silent: return "cannot report";
+    case Candidate::State::replaced: return "has lost its folder";
+    case Candidate::State::reported: break;
+  }
+  return fmt::format("ends at offset {} in epoch {}{}", candidate.end.offset, candidate.end.last_epoch,
+                     candidate.is_damaged ? " and is damaged" : "");
+}
+
+NodeId last_leader_of(const PartitionState& partition) {
+  if (!has_no_complete_replica(partition)) return no_node;
+  const NodeIds& last = partition.isr.empty() ? partition.last_known_elr : partition.isr;
+  return last.size() == 1 && image::contains(partition.replicas, last.front()) ? last.front() : no_node;
+}
+
+bool is_in_online_directory(const image::BrokerRegistration& broker, const PartitionState& partition) {
+  for (size_t i = 0; i < partition.directories.size(); ++i) {
+    if (partition.replicas[i] == broker.id) return broker.has_online_directory(partition.directories[i]);
+  }
+  return true;
+}
+
+}  // namespace
+
+std::vector<PartitionKey> UncleanRecovery::on_heartbeat(const Image& image, const image::BrokerRegistration& broker,
+                                                        const std::optional<std::vector<wire::LogReport>>& reports) {
+  can_report_[broker.id] = reports.has_value();
+  if (!reports) return {};
+  std::vector<PartitionKey> current;
+  for (const wire::LogReport& report : *reports) {
+    const PartitionKey key{report.partition.topic, report.partition.index};
+    const image::Partition* partition = image.topics.partition(key);
+    if (!partition || partition->leader() != no_node || partition->leader_epoch().value != report.leader_epoch ||
+        !image::contains(partition->replicas(), broker.id))
+      continue;
+    partitions_[key].reports.insert_or_assign(broker.id, Report{broker.epoch, report});
+    current.push_back(key);
+  }
+  // Two records for one partition would both be decided against the same state.
+  std::ranges::sort(current);
+  current.erase(std::ranges::unique(current).begin(), current.end());
+  return current;
+}
+
+bool UncleanRecovery::can_report(NodeId broker) const {
+  const auto found = can_report_.find(broker);
+  return found != can_report_.end() && found->second;
+}
+
+void UncleanRecovery::on_assignment(const PartitionKey& key, NodeId broker, bool is_replaced) {
+  Leaderless& known = partitions_[key];
+  known.is_due = true;
+  if (is_replaced && !image::contains(known.replaced, broker)) known.replaced.push_back(broker);
+}
+
+Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& known, const PartitionState& partition,
+                                     NodeId id) const {
+  using enum Candidate::State;
+  const image::BrokerRegistration* broker = context.image.cluster.broker(id);
+  if (!broker) return {.id = id, .state = absent};
+  if (can_report_.contains(id) && !can_report(id))
+    return {.id = id, .state = image::contains(known.replaced, id) ? replaced : silent};
+  const auto found = known.reports.find(id);
+  if (found == known.reports.end() || found->second.broker_epoch != broker->epoch ||
+      found->second.log.leader_epoch != partition.leader_epoch.value) {
+    const bool has_session = context.heartbeats->has_session(id, broker->epoch, context.now.monotonic);
+    return {.id = id, .state = has_session ? pending : absent};
+  }
+  const wire::LogReport& log = found->second.log;
+  if (log.condition == wire::LogCondition::replaced) return {.id = id, .state = replaced};
+  if (log.condition == wire::LogCondition::offline) return {.id = id, .state = absent};
+  // The broker is about to assign the replica to its directory, or to report that this has failed.
+  if (!is_in_online_directory(*broker, partition)) return {.id = id, .state = absent};
+  return {.id = id, .state = reported, .end = log.end, .is_damaged = log.condition == wire::LogCondition::damaged};
+}
+
+NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
+                                      const PartitionState& partition, const PartitionRules& rules, RecoveryMode mode) {
+  Leaderless& known = partitions_[key];
+  Comparison comparison{
+      .last_leader = last_leader_of(partition), .mode = mode, .waited = known.waited, .timeout = timeout_};
+  for (const NodeId id : partition.replicas) {
+    Candidate& added = comparison.candidates.emplace_back(candidate(context, known, partition, id));
+    added.is_electable = added.state != Candidate::State::absent && rules.acceptable_leader(id);
+  }
+  const Verdict verdict = compare_logs(comparison);
+  if (std::exchange(known.verdict, verdict) != verdict) note(topic.name, key.partition, comparison, verdict);
+  known.is_due = verdict.action == Verdict::Action::wait_until_timeout;
+  if (!known.is_due) known.waited = {};
+  return verdict.action == Verdict::Action::elect ? verdict.broker : no_node;
+}
+
+void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparison& comparison,
+                           const Verdict& verdict) {
+  const auto chosen = std::ranges::find(comparison.candidates, verdict.broker, &Candidate::id);
+  if (chosen == comparison.candidates.end()) return;
+  const bool elects = verdict.action == Verdict::Action::elect;
+  const bool elects_empty = elects && chosen->state == Candidate::State::replaced;
+  if (elects_empty) ++empty_elections_;
+  if (comparison.candidates.size() == 1 && !elects_empty) return;
+  if (notes_.size() == max_recovery_notes) {
+    ++omitted_notes_;
+    return;
+  }
+  std::string text = fmt::format("Unclean recovery of {}-{} {} broker {}{}", topic, index,
+                                 elects ? "elects" : "waits for", verdict.broker,
+                                 elects_empty                                            ? ", which has no records"
+                                 : verdict.action == Verdict::Action::wait_until_timeout ? " until a timeout"
+                                                                                         : "");
+  const char* separator = ":";
+  for (const Candidate& each : comparison.candidates)
+    text += fmt::format("{} replica {} {}", std::exchange(separator, ";"), each.id, candidate_text(each));
+  notes_.push_back(std::move(text));
+}
+
+bool UncleanRecovery::expects_report(const Context& context, const PartitionKey& key) const {
+  const PartitionState partition = context.image.topics.partition(key)->state();
+  const auto found = partitions_.find(key);
+  const Leaderless nothing;
+  const Leaderless& known = found == partitions_.end() ? nothing : found->second;
+  return std::ranges::any_of(partition.replicas, [&](NodeId id) {
+    return candidate(context, known, partition, id).state == Candidate::State::pending;
+  });
+}
+
+std::vector<PartitionKey> UncleanRecovery::tick(const Image& image) {
+  std::erase_if(partitions_, [&](const auto& entry) { return !image.topics.leaderless.contains(entry.first); });
+  std::vector<PartitionKey> due;
+  for (auto& [key, known] : partitions_) {
+    if (!std::exchange(known.is_due, false)) continue;
+    known.waited += check_interval;
+    due.push_back(key);
+  }
+  return due;
+}
+
+void UncleanRecovery::explain(ControllerResult& result) {
+  if (const size_t omitted = std::exchange(omitted_notes_, 0); omitted > 0)
+    notes_.push_back(fmt::format("Unclean recovery has decided on {} more partition(s)", omitted));
+  std::ranges::move(std::exchange(notes_, {}), std::back_inserter(result.notes));
+  result.empty_elections = std::exchange(empty_elections_, 0);
+}
+
+std::optional<MetadataRecord> change_or_recover_partition(const Context& context, const image::Topic& topic,
+                                                          const PartitionKey& key, const PartitionState& now,
+                                                          const PartitionTarget& target, const PartitionRules& rules,
+                                                          bool is_forced) {
+  auto record = change_partition(key, now, target, rules);
+  const auto* change = record ? &std::get<wire::PartitionChangeRecord>(record->message) : nullptr;
+  if (change ? change->leader >= 0 || (change->leader != no_node.value && now.leader != no_node)
+             : now.leader != no_node)
+    return record;
+  const PartitionState leaderless = change ? image::merge(now, *change) : now;
+  const RecoveryMode mode = is_forced                                       ? RecoveryMode::forced
+                            : unclean_election_enabled(context, topic.name) ? RecoveryMode::unclean
+                                                                            : RecoveryMode::safe;
+  if (mode == RecoveryMode::safe && !has_no_complete_replica(leaderless)) return record;
+  PartitionTarget recovered = target;
+  recovered.recovered_leader = context.unclean_recovery->choose_leader(context, topic, key, leaderless, rules, mode);
+  return recovered.recovered_leader == no_node ? record : change_partition(key, now, std::move(recovered), rules);
+}
+
+}  // namespace castellan::controller

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/controller/unclean_recovery.h"
+
+#include "metadata/controller/test_cluster.h"
+#include "protocol/wire/messages/assign_replicas_to_dirs_request.h"
+#include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
+#include "protocol/wire/messages/elect_leaders_request.h"
+#include "protocol/wire/messages/elect_leaders_response.h"
+
+namespace castellan::controller {
+namespace unclean_recovery_test {
+
+using namespace std::chrono_literals;
+using wire::LogCondition;
+
+constexpr int64_t new_disk = -1;
+
+// Topic t has the replicas 1, 2 and 3. The parameter says whether ELR is enabled.
+class UncleanRecoveryTest : public testing::TestWithParam<bool> {
+ protected:
+  UncleanRecoveryTest()
+      : cluster_({{"metadata.version", 33}, {"eligible.leader.replicas.version", GetParam() ? 1 : 0}},
+                 {{"metadata.max.idle.interval.ms", "0"}}) {
+    for (const int32_t id : {1, 2, 3}) cluster_.add_broker(id);
+    cluster_.create_assigned("t", {{1, 2, 3}});
+  }
+
+  int32_t leader() const { return cluster_.partition("t").leader().value; }
+
+  // Broker 3 is the last leader.
+  void stop_all() {
+    for (const int32_t id : {1, 2, 3}) send(id, {}, true);
+    pass(10s);
+  }
+  void restart(int32_t id, bool can_report = true, std::optional<Uuid> directory = {}, bool is_clean = false) {
+    auto request = TestCluster::registration_of(id, ++incarnation_);
+    if (can_report) request.unknown_tagged_fields.push_back(wire::encode_log_reports({}));
+    if (directory) request.log_dirs = {*directory};
+    if (is_clean) request.previous_broker_epoch = cluster_.heartbeat_of(id).broker_epoch;
+    ASSERT_EQ(cluster_.register_broker(request).error_code, 0);
+  }
+  wire::LogReport report_of(int64_t end) const {
+    return {.partition = {cluster_.image.topics.by_name("t")->id, 0},
+            .leader_epoch = cluster_.partition("t").leader_epoch().value,
+            .condition = end == new_disk ? LogCondition::replaced : LogCondition::intact,
+            .end = end == new_disk ? wire::LogEnd{} : wire::LogEnd{.last_epoch = 0, .offset = end}};
+  }
+  wire::BrokerHeartbeatResponse send(int32_t id, const std::vector<wire::LogReport>& reports, bool fenced = false) {
+    auto request = cluster_.heartbeat_of(id);
+    request.want_fence = fenced;
+    request.unknown_tagged_fields.push_back(wire::encode_log_reports(reports));
+    return cluster_.heartbeat(request);
+  }
+  void report(int32_t id, int64_t end) { send(id, {report_of(end)}); }
+  void start_with(int32_t id, int64_t end) {
+    restart(id);
+    report(id, end);
+  }
+  // These brokers send heartbeats without reports meanwhile.
+  void pass(std::chrono::milliseconds time, const Ids& alive = {}) {
+    for (; time > 0ms; time -= 500ms) {
+      cluster_.advance(500ms);
+      for (const int32_t id : alive) send(id, {});
+      cluster_.tick();
+    }
+  }
+  void fail_over() {
+    cluster_.controller.renounce();
+    cluster_.controller.claim(cluster_.image, cluster_.now.monotonic);
+  }
+  void assign(int32_t id, Uuid directory) {
+    wire::AssignReplicasToDirsRequest request{.broker_id = id, .broker_epoch = cluster_.heartbeat_of(id).broker_epoch};
+    request.directories.push_back(
+        {.id = directory, .topics = {{.topic_id = cluster_.image.topics.by_name("t")->id.value, .partitions = {{}}}}});
+    cluster_.call<wire::AssignReplicasToDirsResponse>(request);
+  }
+  bool force_is_postponed(Duration postponed_for) {
+    wire::ElectLeadersRequest request{.election_type = 1};
+    request.topic_partitions = {{{.topic = "t", .partitions = {0}}}};
+    Context context = cluster_.context();
+    context.postponed_for = postponed_for;
+    cluster_.take(cluster_.controller.handle(Request::of(request, 2), context));
+    return cluster_.last.is_postponed;
+  }
+
+  TestCluster cluster_;
+  uint64_t incarnation_ = 1;
+  const Uuid new_directory_{7000, 7};
+};
+
+TEST_P(UncleanRecoveryTest, the_longest_log_wins_after_all_have_crashed) {
+  stop_all();
+  start_with(3, 80);
+  start_with(2, 100);
+  EXPECT_EQ(leader(), -1);
+  start_with(1, 90);
+  EXPECT_EQ(leader(), 2);
+  EXPECT_EQ(ids(cluster_.partition("t").isr()), Ids{2});
+  EXPECT_EQ(cluster_.partition("t").recovery(), image::LeaderRecoveryState::RECOVERING);
+  EXPECT_EQ(cluster_.last.notes.back(),
+            "Unclean recovery of t-0 elects broker 2: replica 1 ends at offset 90 in epoch 0; replica 2 ends at offset "
+            "100 in epoch 0; replica 3 ends at offset 80 in epoch 0");
+  EXPECT_EQ(cluster_.last.empty_elections, 0U);
+}
+
+TEST_P(UncleanRecoveryTest, a_last_leader_that_stopped_cleanly_needs_no_comparison) {
+  stop_all();
+  restart(3, true, {}, true);
+  report(3, 80);
+  EXPECT_EQ(leader(), 3);
+  EXPECT_EQ(cluster_.partition("t").recovery(), image::LeaderRecoveryState::RECOVERED);
+}
+
+TEST_P(UncleanRecoveryTest, a_new_disk_with_the_old_directory_id_waits_for_a_replica_with_records) {
+  stop_all();
+  start_with(3, new_disk);
+  pass(600s, {3});
+  EXPECT_EQ(leader(), -1);
+  start_with(1, 90);
+  pass(29s, {1, 3});
+  EXPECT_EQ(leader(), -1) << "the wait for broker 2 has only begun with the first log that could win";
+  pass(1s, {1, 3});
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_P(UncleanRecoveryTest, an_empty_replica_is_elected_and_counted_when_all_disks_are_new) {
+  stop_all();
+  for (const int32_t id : {3, 2, 1}) start_with(id, new_disk);
+  EXPECT_EQ(leader(), 3);
+  EXPECT_EQ(cluster_.last.empty_elections, 1U);
+}
+
+TEST_P(UncleanRecoveryTest, a_new_controller_compares_too_and_needs_the_reports_again) {
+  stop_all();
+  start_with(2, 100);
+  start_with(3, 80);
+  fail_over();
+  start_with(1, 90);
+  report(3, 80);
+  pass(60s, {1, 2, 3});
+  EXPECT_EQ(leader(), -1) << "broker 2 sends heartbeats, so its report will come";
+  report(2, 100);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, a_report_counts_for_one_broker_epoch) {
+  stop_all();
+  start_with(1, 100);
+  start_with(2, 90);
+  pass(10s, {2});
+  restart(1);
+  send(1, {});
+  start_with(3, 80);
+  EXPECT_EQ(leader(), -1);
+  report(1, 70);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, a_report_counts_for_one_leader_epoch) {
+  stop_all();
+  start_with(1, 100);
+  restart(2);
+  const wire::LogReport outdated = report_of(90);
+  cluster_.apply({.version = 0,
+                  .message = wire::PartitionChangeRecord{
+                      .partition_id = 0, .topic_id = outdated.partition.topic.value, .leader = -1}});
+  start_with(3, 80);
+  send(2, {outdated});
+  report(1, 100);
+  EXPECT_EQ(leader(), -1);
+  report(2, 110);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, a_fenced_broker_reports_and_is_elected_when_it_is_unfenced) {
+  stop_all();
+  restart(1);
+  send(1, {report_of(100)}, true);
+  start_with(2, 90);
+  start_with(3, 80);
+  EXPECT_EQ(leader(), -1);
+  send(1, {});
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_P(UncleanRecoveryTest, a_pause_of_the_controller_is_not_counted_as_waiting) {
+  stop_all();
+  start_with(3, 80);
+  cluster_.stand_still(60s);
+  pass(1s, {3});
+  EXPECT_EQ(leader(), -1);
+}
+
+TEST_P(UncleanRecoveryTest, repeated_and_unknown_partitions_and_malformed_reports_do_no_harm) {
+  stop_all();
+  start_with(1, 100);
+  start_with(2, 90);
+  restart(3);
+  send(3, {});
+  auto malformed = cluster_.heartbeat_of(3);
+  malformed.unknown_tagged_fields.push_back({.tag = wire::log_reports_tag, .bytes = {1}});
+  EXPECT_EQ(cluster_.heartbeat(malformed).error_code, number(ErrorCode::INVALID_REQUEST));
+  send(3, {report_of(80), {.partition = {TopicId{Uuid{5, 5}}, -7}}, report_of(80)});
+  EXPECT_EQ(names(cluster_.last.records), Names{"PartitionChangeRecord"});
+  EXPECT_EQ(leader(), 1);
+  pass(1s);
+  EXPECT_GT(cluster_.controller.next_deadline() - cluster_.now.monotonic, UncleanRecovery::check_interval);
+}
+
+TEST_P(UncleanRecoveryTest, a_last_leader_that_cannot_report_is_elected) {
+  stop_all();
+  start_with(1, 100);
+  restart(3, false);
+  cluster_.unfence(3);
+  EXPECT_EQ(leader(), 3);
+}
+
+TEST_P(UncleanRecoveryTest, a_last_leader_that_cannot_report_is_not_elected_with_a_new_directory) {
+  stop_all();
+  start_with(1, 90);
+  start_with(2, 100);
+  restart(3, false, new_directory_);
+  cluster_.unfence(3);
+  EXPECT_EQ(leader(), -1) << "the directory may only be offline";
+  assign(3, new_directory_);
+  EXPECT_TRUE(cluster_.partition("t").last_known_elr().empty());
+  pass(500ms);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, a_clean_shutdown_does_not_cover_a_directory_that_was_removed) {
+  stop_all();
+  start_with(1, 90);
+  start_with(2, 100);
+  restart(3, true, new_directory_, true);
+  assign(3, new_directory_);
+  report(3, new_disk);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, an_unclean_election_waits_five_seconds_and_takes_the_longest_log) {
+  cluster_.apply(
+      {.version = 0,
+       .message = wire::ConfigRecord{
+           .resource_type = 2, .resource_name = "t", .name = "unclean.leader.election.enable", .value = "true"}});
+  for (const int32_t id : {2, 3}) send(id, {});
+  cluster_.alter_isr("t", {1});
+  cluster_.fence(1);
+  EXPECT_EQ(leader(), -1);
+  report(2, 90);
+  report(3, 100);
+  pass(5s, {2, 3});
+  EXPECT_EQ(leader(), 3);
+}
+
+TEST_P(UncleanRecoveryTest, a_forced_election_is_postponed_until_the_running_brokers_have_reported) {
+  stop_all();
+  start_with(1, 90);
+  restart(2);
+  send(2, {});
+  EXPECT_TRUE(force_is_postponed(4s));
+  EXPECT_EQ(leader(), -1);
+  report(2, 100);
+  EXPECT_FALSE(force_is_postponed(4s));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, a_forced_election_is_postponed_for_five_seconds_at_most) {
+  stop_all();
+  restart(1);
+  send(1, {});
+  start_with(2, 90);
+  EXPECT_FALSE(force_is_postponed(5s));
+  EXPECT_EQ(leader(), 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(Elr, UncleanRecoveryTest, testing::Bool());
+
+}  // namespace unclean_recovery_test
+}  // namespace castellan::controller
