@@ -132,6 +132,9 @@ Broker::Broker(Surroundings surroundings, Options options)
       for (auto* coordinator : coordinators_) coordinator->on_committed(*committed);
     });
   };
+  replication_->isr_changes().on_fenced_leader_epoch = [this] {
+    if (lease_->end()) lifecycle_->hurry();
+  };
   partitions_->on_directory_failed = [this](const std::string& path) { lifecycle_->on_directory_failed(path); };
   partitions_->on_removed = [this, others = partitions_->on_removed](const TopicIdPartition& id) {
     moves_->on_removed(id);

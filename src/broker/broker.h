@@ -115,6 +115,8 @@ struct Options {
   std::function<int16_t()> kraft_version;
   // The leader of the quorum as this node knows it, or no_node. None: the lease goes by the broker's own settings.
   std::function<NodeId()> active_controller;
+  // The last time at which the image with that last offset had all committed metadata. None: every image is current.
+  std::function<MonotonicTime(Offset)> metadata_current_as_of;
   // Where the broker counts, outliving it; none: for itself only.
   metrics::Registry* metrics = nullptr;
   // The effective settings are others now: what the broker itself does not hold may follow. On its loop.

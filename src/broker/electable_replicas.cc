@@ -9,7 +9,7 @@
 
 namespace castellan::broker {
 
-ElectableProgress electable_progress(const store::Partition& partition) {
+ElectableProgress electable_progress(const store::Partition& partition, MonotonicTime since, Duration min_fetch_wait) {
   const image::Partition& metadata = partition.metadata();
   const std::vector<NodeId> isr = partition.state().maximal_isr();
   // The response to AlterPartition brings the new ISR, but not the eligible leader replicas that go with it.
@@ -25,7 +25,9 @@ ElectableProgress electable_progress(const store::Partition& partition) {
     const partition::FollowerProgress* follower = partition.state().follower(replica);
     if (!follower || !is_electable(replica)) continue;
     slowest.log_end = std::min(slowest.log_end, follower->log_end);
-    slowest.last_fetch = std::min(slowest.last_fetch, follower->last_fetch);
+    const Duration wait = std::max(follower->last_fetch_wait, min_fetch_wait);
+    slowest.next_fetch_due = std::min(slowest.next_fetch_due, std::max(follower->last_fetch, since) + wait);
+    slowest.longest_fetch_wait = std::max(slowest.longest_fetch_wait, wait);
   }
   return slowest;
 }

@@ -14,10 +14,12 @@ namespace castellan::broker {
 // How far the slowest of them are, in the current leader epoch.
 struct ElectableProgress {
   int64_t log_end = INT64_MAX;
-  MonotonicTime last_fetch = MonotonicTime::never();
+  MonotonicTime next_fetch_due = MonotonicTime::never();
+  Duration longest_fetch_wait{};
 };
 
-// `partition` is led here. Without such replicas both values are the largest possible.
-ElectableProgress electable_progress(const store::Partition& partition);
+// `partition` is led here. Without such replicas the offset and the time are the largest possible.
+// Each follower's last Fetch counts as sent no earlier than `since`, and as waiting for at least `min_fetch_wait`.
+ElectableProgress electable_progress(const store::Partition& partition, MonotonicTime since, Duration min_fetch_wait);
 
 }  // namespace castellan::broker

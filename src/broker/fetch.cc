@@ -222,7 +222,8 @@ void note_follower(Processor& processor, const std::vector<FetchTarget>& targets
     processor.broker().replication().on_follower_fetch(*partition, {.replica = NodeId{limits.replica_id},
                                                        .fetch_offset = target.offset,
                                                        .log_start_offset = target.log_start,
-                                                       .broker_epoch = limits.replica_epoch});
+                                                       .broker_epoch = limits.replica_epoch,
+                                                       .max_wait = limits.max_wait});
   }
 }
 

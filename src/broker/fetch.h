@@ -43,6 +43,7 @@ struct FetchLimits {
   int16_t version = 0;
   int32_t replica_id = -1;
   int64_t replica_epoch = -1;
+  Duration max_wait{};
   std::string listener;
   std::string rack;       // of a consumer that would read from a replica nearby
   bool read_committed = false;

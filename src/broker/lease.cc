@@ -17,15 +17,12 @@ namespace castellan::broker {
 namespace {
 
 constexpr std::chrono::milliseconds lease_check_interval{250};
+// A follower whose next Fetch is so late has stopped.
+constexpr std::chrono::seconds follower_grace{1};
 
 }  // namespace
 
-Duration Lease::follower_timeout() const {
-  const auto& server = broker_.server();
-  const Duration of_followers =
-      std::min<Duration>(longest_fetch_wait_.load(), server.milliseconds("replica.lag.time.max.ms"));
-  return std::max<Duration>(of_followers, server.milliseconds("replica.fetch.wait.max.ms")) + std::chrono::seconds(1);
-}
+Duration Lease::own_fetch_wait() const { return broker_.server().milliseconds("replica.fetch.wait.max.ms"); }
 
 // Followers cannot be blamed for the time in which this process did not read their requests.
 void Lease::note_running(MonotonicTime now) {
@@ -41,23 +38,27 @@ bool Lease::covers_without_lease(const store::Partition& partition, int64_t end_
   note_running(now.monotonic);
   if (!enabled_ && now.monotonic >= resumed_at_ + min_wait) return true;
   if (!lost_at_) check();  // the timer has not run yet, or the wall clock has ended the lease
-  const int64_t replicated = electable_progress(partition).log_end;
+  const ElectableProgress progress = electable_progress(partition, observing_since_, own_fetch_wait());
+  const int64_t replicated = progress.log_end;
   if (appended_at >= resumed_at_ || replicated == INT64_MAX) return replicated >= end_offset;
   // A Fetch that has waited in its socket through the pause does not show that its sender still follows.
-  return replicated >= end_offset && now.monotonic >= resumed_at_ + 2 * follower_timeout() &&
+  return replicated >= end_offset &&
+         now.monotonic >= resumed_at_ + 2 * (progress.longest_fetch_wait + follower_grace) &&
          !is_isolated_without_lease(partition, now);
 }
 
 bool Lease::is_isolated_without_lease(const store::Partition& partition, Now now) {
   note_running(now.monotonic);
   if (!enabled_ || !lost_at_ || !partition.leads()) return false;
-  const MonotonicTime last_fetch = std::max(electable_progress(partition).last_fetch, observing_since_);
-  return now.monotonic > last_fetch + follower_timeout();
+  return now.monotonic >
+         electable_progress(partition, observing_since_, own_fetch_wait()).next_fetch_due + follower_grace;
 }
 
 void Lease::check() {
-  published_.set(term_);
   const Now now = broker_.now();
+  if (const auto& as_of = broker_.options().metadata_current_as_of; as_of && !planted(Fault::lease_without_metadata))
+    term_.set_metadata_time(std::min(as_of(broker_.applied_offset()), now.monotonic));
+  published_.set(term_);
   note_running(now.monotonic);
   const bool held = is_held(now);
   if (held && std::exchange(warned_, false)) spdlog::info("broker {} holds its lease again", broker_.node_id());
@@ -68,11 +69,15 @@ void Lease::check() {
       if (partition->leads()) partition->waiting.look();
     }
   }
-  if (!held && enabled_ && now.monotonic >= *lost_at_ + follower_timeout() && !std::exchange(warned_, true)) {
+  if (!held && enabled_ && now.monotonic >= *lost_at_ + own_fetch_wait() + follower_grace &&
+      !std::exchange(warned_, true)) {
+    const bool lacks_metadata = term_.is_running(now) && !term_.has_current_metadata(now);
     spdlog::warn(
-        "broker {} has no lease: no controller confirms that it is unfenced. It acknowledges a record only when every "
-        "replica that could be elected has fetched it. Check the controllers and the network to them",
-        broker_.node_id());
+        "broker {} has no lease: {}. It acknowledges a record only when every replica that could be elected has "
+        "fetched it. Check {}",
+        broker_.node_id(), lacks_metadata ? "its metadata is outdated" : "no controller confirms that it is unfenced",
+        lacks_metadata ? "the disk of its metadata log, and the controllers"
+                       : "the controllers and the network to them");
   }
   if (held) lost_at_.reset();
   waiting.look();

@@ -5,8 +5,9 @@
 // doc/internals/protocols/lease.md.
 //
 // While the lease is held, nothing is restricted. Without it (no controller responds, the heartbeat connection broke,
-// the process was paused), a record is acknowledged when every electable replica has fetched past it. A partition of
-// which such a replica has stopped fetching is isolated: it accepts no records, and Metadata names no leader for it.
+// the process was paused, the metadata is outdated), a record is acknowledged when every electable replica has fetched
+// past it. A partition of which such a replica has stopped fetching is isolated: it accepts no records, and Metadata
+// names no leader for it.
 //
 //   if (lease.is_isolated(partition, now)) ...refuse...
 //   if (lease.covers(partition, end_offset, appended_at, now)) ...acknowledge...  else watch(lease.waiting)
@@ -46,12 +47,6 @@ class Lease {
   bool is_isolated(const store::Partition& partition, Now now) {
     return !is_held(now) && is_isolated_without_lease(partition, now);
   }
-  // A follower's Fetch asks to wait this long, by its own replica.fetch.wait.max.ms. Any reactor.
-  void note_fetch_wait(Duration wait) {
-    Duration longest = longest_fetch_wait_;
-    while (wait > longest && !longest_fetch_wait_.compare_exchange_weak(longest, wait)) {
-    }
-  }
   const Published<partition::LeaseTerm>& published() const { return published_; }
   // Requests that wait while there is no lease. They are checked regularly, and when the lease returns.
   store::WaitingList waiting;
@@ -80,8 +75,7 @@ class Lease {
 
   bool covers_without_lease(const store::Partition& partition, int64_t end_offset, MonotonicTime appended_at, Now now);
   bool is_isolated_without_lease(const store::Partition& partition, Now now);
-  // A follower that has sent no Fetch for this long has stopped.
-  Duration follower_timeout() const;
+  Duration own_fetch_wait() const;
   void note_running(MonotonicTime now);
   // After each change of the term, and by its own timer.
   void check();
@@ -105,7 +99,6 @@ class Lease {
   std::optional<MonotonicTime> lost_at_;  // as check() saw it
   bool warned_ = false;
   bool warned_of_settings_ = false;
-  std::atomic<Duration> longest_fetch_wait_{};
   MonotonicTime observing_since_;  // the process has run without a lease and without a pause
   MonotonicTime resumed_at_{INT64_MIN};
 };

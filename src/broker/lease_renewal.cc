@@ -94,9 +94,9 @@ void Lease::request_confirmation() {
 
 void Lease::on_image() {
   const auto needed = confirmation_ ? confirmation_->next_producer_id : std::nullopt;
-  if (!needed || broker_.image().next_producer_id < *needed) return;
-  term_.confirm(std::exchange(confirmation_, std::nullopt)->number);
-  check();
+  const bool is_confirmed = needed && broker_.image().next_producer_id >= *needed;
+  if (is_confirmed) term_.confirm(std::exchange(confirmation_, std::nullopt)->number);
+  if (is_confirmed || !term_.has_current_metadata(broker_.now())) check();
 }
 
 // A heartbeat's response does not say how long the session is. A controller that restarts with other settings breaks

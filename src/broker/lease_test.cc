@@ -44,6 +44,11 @@ class LeaseTest : public testing::Test {
     cluster_.at(1).handle(request);
     return request;
   }
+  void fetch_as(int32_t replica, int32_t max_wait_ms) {
+    auto body = fetch("t", 0, 0, 1, max_wait_ms);
+    body.replica_id = replica;
+    cluster_.at(1).handle(std::make_shared<TestRequest>(wire::FetchRequest::info(), &body, 12));
+  }
   static ErrorCode error(const std::shared_ptr<TestRequest>& request) {
     return request->answer ? error_of(TestBroker::read<wire::ProduceResponse>(*request)) : ErrorCode::REQUEST_TIMED_OUT;
   }
@@ -163,15 +168,51 @@ TEST_F(LeaseTest, another_controller_ends_it_and_gets_a_heartbeat_at_once) {
 }
 
 TEST_F(LeaseTest, a_follower_whose_fetches_wait_longer_than_the_leaders_has_not_stopped) {
-  auto body = fetch("t", 0, 0, 1, 5000);
-  body.replica_id = 2;
-  cluster_.at(1).handle(std::make_shared<TestRequest>(wire::FetchRequest::info(), &body, 12));
   silence_controller();
   cluster_.cut_off(2);
-  run(4s);
+  fetch_as(2, 5000);
+  run(5s);
   EXPECT_EQ(leader_in_metadata("t"), 1);
-  run(3s);
+  run(2s);
   EXPECT_EQ(leader_in_metadata("t"), -1);
+}
+
+TEST_F(LeaseTest, a_long_fetch_counts_only_for_its_follower_and_until_its_next_one) {
+  fetch_as(2, 30'000);
+  silence_controller();
+  cluster_.cut_off(2);
+  fetch_as(3, 30'000);
+  fetch_as(77, 30'000);
+  run(2s);
+  EXPECT_EQ(leader_in_metadata("t"), -1);
+}
+
+TEST_F(LeaseTest, it_ends_when_heartbeats_continue_and_metadata_does_not) {
+  cluster_.withhold_metadata(1);
+  cluster_.elect("t", 2, {1, 2, 3});
+  run(7900ms);
+  EXPECT_TRUE(held());
+  run(100ms);
+  EXPECT_FALSE(held());
+  run(2s);
+  EXPECT_EQ(error(send("t", 1)), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(error(send("alone", 1)), ErrorCode::NONE);
+  cluster_.release_metadata(1);
+  EXPECT_TRUE(held());
+  EXPECT_EQ(requests(wire::AllocateProducerIdsRequest::info().key), 0);
+}
+
+class ShortLagLeaseTest : public LeaseTest {
+ protected:
+  ShortLagLeaseTest() : LeaseTest(config::ConfigMap{{"replica.lag.time.max.ms", "1000"}}) {}
+};
+
+TEST_F(ShortLagLeaseTest, it_ends_when_the_controller_refuses_an_isr_change_for_its_leader_epoch) {
+  cluster_.withhold_metadata(1);
+  cluster_.elect("t", 2, {1, 2, 3});
+  ASSERT_EQ(error(send("t", 1)), ErrorCode::NONE);
+  run(2s);
+  EXPECT_FALSE(held());
 }
 
 TEST_F(LeaseTest, a_failed_heartbeat_ends_it) {

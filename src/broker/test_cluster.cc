@@ -106,6 +106,9 @@ TestCluster::TestCluster(int brokers, const config::ConfigMap& settings) {
     options.seed = static_cast<uint64_t>(id);
     options.advertised_listeners = parsed->advertised_broker_listeners;
     options.active_controller = [this] { return active_controller; };
+    options.metadata_current_as_of = [this, id](Offset /*applied*/) {
+      return without_metadata_.contains(id) ? without_metadata_.at(id) : clock_.monotonic();
+    };
     node.controller.on_call = [this, id](const io::ControllerRequest& request) { return control(id, request); };
     node.broker = std::make_unique<Broker>(Surroundings{.files = node.disk,
                                                         .clock = clock_,

@@ -44,7 +44,7 @@ class TestCluster {
   // No timer runs, as in a process that is paused.
   void advance_clock(std::chrono::milliseconds time) { clock_.advance(time); }
   // New images do not reach that broker until they are released.
-  void withhold_metadata(int32_t broker) { without_metadata_.insert(broker); }
+  void withhold_metadata(int32_t broker) { without_metadata_.emplace(broker, clock_.monotonic()); }
   void release_metadata(int32_t broker);
   TestController& controller(int32_t broker);
   // kill -9 of a follower, and a start on the same disk.
@@ -93,7 +93,7 @@ class TestCluster {
   TestWorkers workers_;
   std::map<int32_t, std::unique_ptr<Node>> nodes_;
   std::set<int32_t> away_;
-  std::set<int32_t> without_metadata_;
+  std::map<int32_t, MonotonicTime> without_metadata_;  // since when
   std::shared_ptr<TestRequest> last_;
   uint64_t last_topic_ = 100;
 };

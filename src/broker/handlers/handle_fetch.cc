@@ -7,7 +7,6 @@
 #include "broker/charge.h"
 #include "broker/fetch.h"
 #include "broker/handlers/handlers.h"
-#include "broker/lease.h"
 #include "broker/metadata_view.h"
 #include "broker/metrics.h"
 #include "broker/processor.h"
@@ -294,7 +293,7 @@ void handle_fetch(Processor& processor, RequestPtr request, wire::FetchRequest& 
   FetchLimits limits;
   limits.version = version;
   limits.replica_id = version >= 15 ? body.replica_state.replica_id : body.replica_id;
-  if (limits.replica_id >= 0) broker.lease().note_fetch_wait(std::chrono::milliseconds(body.max_wait_ms));
+  limits.max_wait = std::chrono::milliseconds(body.max_wait_ms);
   limits.compares = body.max_wait_ms == 0 && body.session_epoch == -1;
   limits.replica_epoch = version >= 15 ? body.replica_state.replica_epoch : -1;
   if (limits.replica_id < 0 && processor.context().static_server().selects_replicas_by_rack()) {

@@ -152,6 +152,14 @@ void MetadataNode::remove_reader(ImageReader* reader) { metadata_->publisher().r
 ImagePtr MetadataNode::image() const { return metadata_->publisher().latest(); }
 security::AuthorizerPtr MetadataNode::authorizer() const { return metadata_->authorizer(); }
 QuorumView MetadataNode::view() const { return metadata_->view(); }
+
+MonotonicTime MetadataNode::current_as_of(Offset image_offset) const {
+  // The latest image also stands for the control records after it. The view is read first, so it is not newer than the image.
+  const Offset published = view().applied;
+  const Offset last = image_offset >= image()->last_offset ? std::max(published, image_offset) : image_offset;
+  return raft_->commit_times().last_time_at(last + 1);
+}
+
 void MetadataNode::on_view_changed(std::function<void(const QuorumView&)> changed) { metadata_->on_view_changed(std::move(changed)); }
 
 }  // namespace castellan::quorum

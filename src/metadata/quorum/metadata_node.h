@@ -159,6 +159,8 @@ class MetadataNode {
   // By the ACLs of that image, or of a later one. Null when none is configured.
   security::AuthorizerPtr authorizer() const;
   QuorumView view() const;
+  // The last time at which the image with that last offset had all committed metadata. It may be in the future.
+  MonotonicTime current_as_of(Offset image_offset) const;
   // `changed` is called, on the metadata executor, whenever the view's leader, epoch or activity changed.
   void on_view_changed(std::function<void(const QuorumView&)> changed);
   // `done` is called on the raft executor; never when the loops have ended.

@@ -175,6 +175,7 @@ void RaftLoop::perform_actions() {
   tell_leader_endpoint();
   tell_standing();
   note_election();
+  note_own_high_watermark();
   continue_downgrade();
   maybe_finish_stop();
 }
@@ -195,6 +196,16 @@ void RaftLoop::note_election() {
   } else if (stands_since_ && (core_->is_leader() || std::holds_alternative<raft::Follower>(role))) {
     election_latency_.record(now().monotonic, now().monotonic - *std::exchange(stands_since_, std::nullopt));
   }
+}
+
+// A leader's high watermark is the quorum's for as long as a majority fetches from it.
+void RaftLoop::note_own_high_watermark() {
+  const MonotonicTime time = now().monotonic;
+  const auto* leader = std::get_if<raft::Leader>(&core_->role());
+  if (!leader || !core_->high_watermark()) return commit_times_.end(time);
+  const MonotonicTime deadline = leader->progress.check_quorum_deadline();
+  const Duration check_quorum_timeout = core_config_.fetch_timeout * 3 / 2;
+  commit_times_.add(*core_->high_watermark(), deadline == MonotonicTime::never() ? deadline : deadline + -check_quorum_timeout, time);
 }
 
 void RaftLoop::tell_standing() {

@@ -15,6 +15,7 @@
 
 #include "log/metadata_snapshot.h"
 #include "metadata/quorum/acknowledged.h"
+#include "metadata/quorum/commit_times.h"
 #include "metadata/quorum/metadata_directory.h"
 #include "metadata/quorum/metadata_node.h"
 #include "metadata/quorum/peer_versions.h"
@@ -93,6 +94,7 @@ class RaftLoop final : public Loop {
   void wake() override;
 
   const std::string& folder() const { return folder_; }
+  const CommitTimes& commit_times() const { return commit_times_; }
   // For tests and the simulator; on the raft executor.
   const raft::Core& core() const { return *core_; }
   // The end of what it has announced as committed; -1 for nothing yet.
@@ -169,6 +171,7 @@ class RaftLoop final : public Loop {
   std::optional<raft::LogPosition> unremembered() const;
   void remember_acknowledged();
   void note_election();
+  void note_own_high_watermark();
   void tell_standing();
   void tell_leader_endpoint();
   void fail_node(const std::string& reason);
@@ -205,6 +208,7 @@ class RaftLoop final : public Loop {
   std::optional<Offset> wanted_from_;  // by the metadata loop
   uint64_t reads_ = 0;
   Offset committed_{-1};
+  CommitTimes commit_times_;
   Duration standby_patience_;
   bool committed_untold_ = false;  // to the metadata loop, until next_committed_news_
   MonotonicTime next_committed_news_;

@@ -39,10 +39,14 @@ void RaftLoop::send(raft::Send& action) {
     return answer_later(action.request_id, ErrorCode::UNSUPPORTED_VERSION);
   }
   const bool fetches = std::holds_alternative<raft::FetchRequest>(action.body) || std::holds_alternative<raft::FetchSnapshotRequest>(action.body);
-  auto done = [this, id = action.request_id, key, version = *version, to = action.to, peer, fetches](Result<Bytes> answer) {
+  auto done = [this, id = action.request_id, key, version = *version, to = action.to, peer, fetches, sent = now().monotonic](Result<Bytes> answer) {
     if (answer) {
       auto response = raft::decode_response(key, version, *answer);
       if (response && is_of_another_node(*response)) surroundings_.channel->mistrust({peer.host, peer.port});
+      const auto* fetched = response ? std::get_if<raft::FetchResponse>(&*response) : nullptr;
+      if (fetched && fetched->head.error_top == ErrorCode::NONE && fetched->head.error == ErrorCode::NONE && fetched->high_watermark >= 0) {
+        commit_times_.add(Offset{fetched->high_watermark}, sent, now().monotonic);
+      }
       if (response) return step(raft::Response{id, std::move(*response)});
       print(2, fmt::format("an answer of node {} cannot be read: {}", to, response.error().message));
       return step(raft::Response{id, raft::NoResponse{}});

@@ -106,6 +106,7 @@ void IsrChanges::on_result(const TopicIdPartition& id, const partition::AlterPar
   if (!partition) return;
   const size_t before = partition->state().isr().size();
   if (result.error != ErrorCode::NONE) metrics_.failed_isr_updates.add();
+  if (result.error == ErrorCode::FENCED_LEADER_EPOCH && partition->state().is_pending(asked)) on_fenced_leader_epoch();
   auto effects = partition->state().on_altered(context_.now().monotonic, asked, result);
   const size_t after = partition->state().isr().size();
   if (after < before) metrics_.isr_shrinks.add();

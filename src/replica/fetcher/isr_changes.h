@@ -36,6 +36,9 @@ class IsrChanges {
   void ask(const TopicIdPartition& id, partition::AlterPartition wanted);
   void forget(const TopicIdPartition& id) { waiting_.erase(id); }
 
+  // The controller has a later leader epoch than this broker's metadata, so another broker may lead the partition.
+  std::function<void()> on_fenced_leader_epoch;
+
  private:
   using Sent = std::map<TopicIdPartition, partition::AlterPartition>;
 

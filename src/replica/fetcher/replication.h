@@ -42,6 +42,7 @@ class Replication {
   bool holds_back(const store::Context& context, const Partition& partition, NodeId follower);
   void count_for_follower(const Partition& partition, int64_t bytes) { as_leader_.count(partition, bytes); }
 
+  IsrChanges& isr_changes() { return isr_changes_; }
   Metrics& metrics() { return metrics_; }
   // Reads the gauges.
   void update_metrics();

@@ -114,6 +114,7 @@ Effects PartitionState::on_follower_fetch(MonotonicTime now, const FollowerFetch
   follower.log_start = fetch.log_start_offset;
   follower.broker_epoch = fetch.broker_epoch;
   follower.last_fetch = now;
+  follower.last_fetch_wait = std::min(fetch.max_wait, lag_max_);
   follower.leader_end_at_last_fetch = log_end_;
   effects.alter = expand(fetch.replica);
   effects.add(advance_high_watermark(now));

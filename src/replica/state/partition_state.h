@@ -61,6 +61,7 @@ struct FollowerFetch {
   int64_t fetch_offset = 0;     // everything before it is in the follower's log
   int64_t log_start_offset = 0;
   int64_t broker_epoch = -1;    // that the follower says it has (v15); -1 says nothing
+  Duration max_wait{};          // the request may wait so long for records
 };
 
 struct Effects {
@@ -81,6 +82,7 @@ struct FollowerProgress {
   int64_t broker_epoch = -1;
   MonotonicTime caught_up{INT64_MIN};   // when it last had all the leader had
   MonotonicTime last_fetch{INT64_MIN};
+  Duration last_fetch_wait{};           // its next fetch may come so much later
   int64_t leader_end_at_last_fetch = -1;
 };
 

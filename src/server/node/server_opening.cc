@@ -199,6 +199,7 @@ Result<void> Server::open_broker() {
   options.authorizer = [this] { return metadata_->authorizer(); };
   options.kraft_version = [this] { return metadata_->view().finalized_kraft_version(); };
   options.active_controller = [this] { return metadata_->view().leader.value_or(no_node); };
+  options.metadata_current_as_of = [this](Offset applied) { return metadata_->current_as_of(applied); };
   options.metrics = &metrics_;
   options.settings_changed = [this](const config::ServerConfig& config) {
     for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener->name()));

@@ -148,6 +148,7 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
   options.incarnation = IncarnationId{environment_.random.uuid()};
   options.seed = environment_.random.next();
   options.advertised_listeners = config_->advertised_broker_listeners;
+  options.metadata_current_as_of = [this](Offset applied) { return observer_.metadata().current_as_of(applied); };
   broker::Surroundings surroundings{.files = disk_,
                                     .clock = observer_.clock(),
                                     .loop = *this,
