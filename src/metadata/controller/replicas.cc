@@ -109,6 +109,13 @@ void append_broker_fenced(const Context& context, const image::BrokerRegistratio
   add(records, std::move(record));
 }
 
+void append_broker_lost(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records) {
+  append_broker_restarted(context, broker.id, false, true, records);
+  auto record = registration_change(broker);
+  record.fenced = 1;
+  add(records, std::move(record));
+}
+
 void append_broker_unfenced(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records) {
   auto record = registration_change(broker);
   record.fenced = -1;

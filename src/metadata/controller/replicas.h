@@ -35,6 +35,8 @@ std::vector<PartitionKey> partitions_in_directory(const Context& context, NodeId
 bool leads_something(const Context& context, NodeId broker);
 
 void append_broker_fenced(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
+// Its disks are gone: it is fenced, and is eligible for nothing.
+void append_broker_lost(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
 void append_broker_unfenced(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
 void append_broker_in_controlled_shutdown(const Context& context, const image::BrokerRegistration& broker, MetadataRecords& records);
 // A new incarnation takes over: what the old one was part of. `can_report`: it reports its logs (unclean_recovery.h).

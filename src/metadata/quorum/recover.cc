@@ -11,6 +11,7 @@
 #include "log/quorum_state_file.h"
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/copy_file.h"
+#include "metadata/quorum/lost_brokers.h"
 #include "metadata/quorum/metadata_directory.h"
 #include "metadata/raft/control_records.h"
 #include "protocol/wire/messages/quorum_state_data.h"
@@ -69,6 +70,7 @@ std::string RecoveryPlan::text() const {
                                 survey.acknowledged->offset, survey.acknowledged->epoch));
   }
   if (voters_before.size() > 1) {
+    line("Note", "if the other voters are brokers too, these are fenced, and leave every ISR and ELR");
     line("Warning", "records that only the other voters have are lost; `castellan quorum compare DIR...` says which survivor has the longest log");
   }
   return text;
@@ -102,7 +104,8 @@ Result<RecoveryPlan> plan_recovery(const Survey& survey, const RecoveryOptions& 
   return RecoveryPlan{.survey = survey,
                       .self = self,
                       .voters_before = survey.voters.empty() ? options.static_voters : survey.voters,
-                      .epoch = survey.highest_epoch + epochs_skipped};
+                      .epoch = survey.highest_epoch + epochs_skipped,
+                      .server = options.server};
 }
 
 Result<std::string> recover(io::FileSystem& files, const RecoveryPlan& plan, WallTime now) {
@@ -127,7 +130,12 @@ Result<std::string> recover(io::FileSystem& files, const RecoveryPlan& plan, Wal
   raft::ControlRecords records{.leader_change = raft::LeaderChange{plan.self.key.id, {plan.self.key.id}, {plan.self.key.id}}};
   records.kraft_version = 1;
   records.voters = raft::VoterSet({plan.self});
-  const Bytes batch = raft::encode_control_batch(base, plan.epoch, now, records);
+  Bytes batch = raft::encode_control_batch(base, plan.epoch, now, records);
+  if (plan.server) {
+    TRY(const auto control, record::BatchScanner(batch).next());
+    TRY(const Bytes fencing, batches_that_fence_lost_brokers(files, directory, plan, Offset{control->next_offset()}, now));
+    batch.insert(batch.end(), fencing.begin(), fencing.end());
+  }
   TRY_VOID(directory.log->append_as_follower(batch, now));
   TRY_VOID(directory.log->flush());
   TRY_VOID(directory.log->close());

@@ -10,13 +10,14 @@
 //
 // It appends one batch of control records (leader, kraft.version 1, the voter set of this node alone) in an epoch far above every epoch that the
 // directory has seen, so that a survivor which comes back with an epoch of its own is fenced by it, and follows. The node starts as the leader
-// that has resigned from that epoch, and leads the next one.
+// that has resigned from that epoch, and leads the next one. Further batches fence the brokers of the other voters (lost_brokers.h).
 //
 // The caller holds the directory's lock, and has made sure that no leader can be reached. Blocks. A crash in between leaves a directory that can be
 // recovered again, and whose copies are whole.
 
 #pragma once
 
+#include "common/config/server_config.h"
 #include "metadata/quorum/survey.h"
 
 namespace castellan::quorum {
@@ -25,6 +26,7 @@ struct RecoveryOptions {
   NodeId node;
   raft::Endpoints listeners;  // of this controller, by upper-case name, as others will reach it
   raft::VoterSet static_voters;
+  config::ServerConfigPtr server;  // for the topics' defaults; without it no broker is fenced
 };
 
 struct RecoveryPlan {
@@ -32,6 +34,7 @@ struct RecoveryPlan {
   raft::Voter self;
   raft::VoterSet voters_before;
   Epoch epoch;  // new
+  config::ServerConfigPtr server;
 
   std::string text() const;  // lines for the operator
 };

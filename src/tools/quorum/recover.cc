@@ -75,7 +75,8 @@ Result<std::string> recover_quorum(const std::string& config_file, RecoverMode m
     locks.push_back(std::move(lock));
   }
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
-  TRY(const auto plan, quorum::plan_recovery(survey, {.node = server.node_id, .listeners = controller_endpoints(server), .static_voters = static_voters(server)}));
+  TRY(const auto plan, quorum::plan_recovery(survey, {.node = server.node_id, .listeners = controller_endpoints(server), .static_voters = static_voters(server),
+                                                      .server = std::make_shared<const config::ServerConfig>(server)}));
   if (const auto leader = find_reachable_leader(quorum_addresses(server, plan.voters_before))) {
     return fail(ErrorCode::INVALID_REQUEST,
                 "node {} at {}:{} leads the quorum: nothing is to be recovered. Voters are changed through it with add-controller and remove-controller; a quorum that "

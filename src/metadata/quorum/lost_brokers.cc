@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/quorum/lost_brokers.h"
+
+#include "metadata/controller/controller.h"
+#include "metadata/controller/replicas.h"
+#include "metadata/image/apply.h"
+#include "metadata/quorum/logged_records.h"
+#include "protocol/record/builder.h"
+
+namespace castellan::quorum {
+
+namespace {
+
+class LostBrokers {
+ public:
+  LostBrokers(const RecoveryPlan& plan, Offset base, WallTime now)
+      : plan_(plan), self_(plan.self.key.id), next_(base), now_(now) {}
+
+  Result<void> read(io::FileSystem& files, const MetadataDirectory& directory) {
+    TRY_VOID(read_logged_records(files, directory, [this](const LoggedRecord& logged) -> Result<void> {
+      if (!logged.record) return unexpected(logged.record.error());
+      const image::BrokerRegistration* survivor = replay_.tip().cluster.broker(self_);
+      if (logged.starts_batch && survivor && survivor->active()) last_active_ = replay_.tip();
+      return replay_.apply(*logged.record, logged.offset);
+    }));
+    return {};
+  }
+
+  Result<Bytes> fence() {
+    // The next controller aborts an open transaction, with everything that is appended to it.
+    if (replay_.in_transaction()) return Bytes{};
+    controller::Controller controller({.node_id = self_, .server = plan_.server}, 0);
+    for (const auto& [id, voter] : plan_.voters_before) {
+      const image::BrokerRegistration* broker = replay_.tip().cluster.broker(id);
+      if (id == self_ || !broker) continue;
+      image::MetadataRecords records;
+      controller::append_broker_lost(controller.context(replay_.tip(), {.wall = now_}, next_), *broker, records);
+      TRY_VOID(append(records));
+    }
+    if (!batches_.empty()) TRY_VOID(append(records_that_restore_survivor()));
+    return std::move(batches_);
+  }
+
+ private:
+  // A survivor that led the quorum has written its own shutdown when it was stopped, and has left each ISR by that.
+  // No majority committed those records, but the recovery does.
+  image::MetadataRecords records_that_restore_survivor() const {
+    const image::Image& tip = replay_.tip();
+    const image::BrokerRegistration* then = last_active_.cluster.broker(self_);
+    const image::BrokerRegistration* now = tip.cluster.broker(self_);
+    if (!then || !now || now->active() || now->epoch != then->epoch) return {};
+    image::MetadataRecords records;
+    for (const image::PartitionKey& key : tip.topics.leaderless) {
+      const image::Partition* before = last_active_.topics.partition(key);
+      const image::PartitionState partition = tip.topics.partition(key)->state();
+      if (!before || !image::contains(before->isr(), self_) || !image::contains(partition.replicas, self_) ||
+          !controller::has_no_complete_replica(partition))
+        continue;
+      wire::PartitionChangeRecord change{.partition_id = key.partition, .topic_id = key.topic.value};
+      if (tip.features.elr_enabled()) {
+        change.eligible_leader_replicas = change.last_known_elr = std::vector{self_.value};
+      } else {
+        change.isr = std::vector{self_.value};
+        change.leader_recovery_state = static_cast<int8_t>(before->recovery());
+      }
+      controller::add(records, std::move(change), tip.features.version_or_minimum().partition_change_record_version());
+    }
+    return records;
+  }
+
+  Result<void> append(std::span<const image::MetadataRecord> records) {
+    while (!records.empty()) {
+      const size_t count = std::min(records.size(), controller::records_per_request_max);
+      record::BatchBuilder builder({.base_offset = next_.value, .leader_epoch = plan_.epoch.value});
+      for (const image::MetadataRecord& record : records.first(count)) {
+        builder.append(now_.milliseconds, std::nullopt, image::encode_metadata_record(record));
+        TRY_VOID(replay_.apply(record, std::exchange(next_, next_ + 1)));
+      }
+      std::ranges::copy(builder.finish(), std::back_inserter(batches_));
+      records = records.subspan(count);
+    }
+    return {};
+  }
+
+  const RecoveryPlan& plan_;
+  NodeId self_;
+  Offset next_;
+  WallTime now_;
+  image::Replay replay_;
+  image::Image last_active_;  // before the last batch at whose start the survivor's broker was active
+  Bytes batches_;
+};
+
+}  // namespace
+
+Result<Bytes> batches_that_fence_lost_brokers(io::FileSystem& files, const MetadataDirectory& directory,
+                                              const RecoveryPlan& plan, Offset base, WallTime now) {
+  LostBrokers lost(plan, base, now);
+  TRY_VOID(lost.read(files, directory));
+  return lost.fence();
+}
+
+}  // namespace castellan::quorum
