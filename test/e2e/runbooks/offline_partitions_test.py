@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""doc/operations/runbooks/offline-partitions.md, and unclean-election.md after its last step."""
+
+import itertools
+import os
+import re
+import shutil
+import unittest
+
+from lib.effort import effort
+from lib.runbook import TOPIC, Records, Runbook, SeparateRoles, node_id, start
+
+OFFLINE = Runbook("offline-partitions")
+UNCLEAN = Runbook("unclean-election")
+UNCLEAN_ELECTIONS = "kafka_controller_controllerstats_uncleanleaderelections_total"
+
+
+def segment(broker):
+    return broker.data / f"{TOPIC}-0" / f"{0:020}.log"
+
+
+class OfflinePartitions(unittest.TestCase):
+    def begin(self, min_isr):
+        self.cluster = self.enterContext(SeparateRoles())
+        self.first, self.second, self.third = self.cluster.brokers
+        self.records = Records(self.cluster.brokers, min_isr=min_isr)
+        self.records.write(10)
+
+    def column(self, broker, name):
+        line = OFFLINE.run("--unavailable-partitions", {"HOST:PORT": broker.bootstrap})
+        return re.search(rf"\t{name}: ([\d,]*)", line)[1]
+
+    def test_an_eligible_replica_is_elected_when_it_returns(self):
+        self.begin(min_isr=2)
+        self.third.stop()
+        self.records.write(5)
+        self.second.stop()
+        self.first.stop()
+        self.third.start()
+        self.assertEqual(self.column(self.third, "Elr"), "101,102")
+        self.second.start()
+        self.records.assert_all_served()
+        self.assertEqual(self.cluster.counter(UNCLEAN_ELECTIONS), 0)
+
+    def test_the_longest_log_wins_in_whatever_order_crashed_brokers_return(self):
+        self.begin(min_isr=1)
+        for order in list(itertools.permutations(self.cluster.brokers))[: effort(2, 6)]:
+            size = segment(self.first).stat().st_size
+            self.records.write(4)
+            last = self.records.leader()
+            short, complete = (broker for broker in self.cluster.brokers if broker is not last)
+            for broker in (short, complete, last):
+                self.cluster.kill(broker)
+            os.truncate(segment(last), size)  # as a power failure does
+            os.truncate(segment(short), (size + segment(short).stat().st_size) // 2)
+            for broker in order:
+                broker.start()
+            self.records.assert_all_served()
+
+    def test_a_forced_election_takes_the_most_complete_log_and_the_lost_records_can_be_read_from_a_copy(self):
+        self.begin(min_isr=1)
+        for broker in (self.second, self.third):
+            broker.stop()
+            self.records.write(5)
+        self.cluster.kill(self.first)
+        start(self.second, self.third)
+        self.assertEqual(self.column(self.second, "LastKnownElr"), str(node_id(self.first)))
+        OFFLINE.run("kafka-leader-election.sh", {"HOST:PORT": self.second.bootstrap})
+        self.assertIs(self.records.leader(), self.third)
+        self.assertEqual(self.cluster.counter(UNCLEAN_ELECTIONS), 1)
+
+        metadata = self.cluster.controllers[0].metadata_log / f"{0:020}.log"
+        self.assertIn('"leader":103', UNCLEAN.run("--cluster-metadata-decoder", {"SEGMENT.log": metadata}))
+        copy = shutil.copytree(segment(self.first).parent, self.first.folder / "copy") / segment(self.first).name
+        lost, self.records.values[0] = self.records.values[0][15:], self.records.values[0][:15]
+        self.records.write(1)
+        self.first.start()
+        self.records.assert_all_served()
+        dump = UNCLEAN.run("--print-data-log", {"COPY.log": copy})
+        self.assertEqual([value for value in lost if value.decode() not in dump], [])
+
+    def test_an_empty_replica_is_elected_and_reported_when_every_disk_is_new(self):
+        self.begin(min_isr=2)
+        for broker in self.cluster.brokers:
+            self.cluster.kill(broker)
+            shutil.rmtree(broker.data)
+            broker.format()
+        start(*self.cluster.brokers)
+        self.records.values = [[]]
+        self.records.wait_for_isr(*self.cluster.brokers)
+        self.records.write(1)
+        self.records.assert_all_served()
+        self.assertEqual(self.cluster.counter("castellan_empty_replica_elections_total"), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
