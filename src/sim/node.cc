@@ -210,6 +210,11 @@ void Node::pause_until(MonotonicTime time) {
   for (auto* lane : {raft_.get(), metadata_.get(), sync_.get(), workers_.get(), snapshots_.get()}) lane->hold_until(time);
 }
 
+void Node::stall_metadata_until(MonotonicTime time, bool in_sync) {
+  if (trace_) trace_("node {} receives no metadata", setup_.id);
+  (in_sync ? sync_ : metadata_)->hold_until(time);
+}
+
 void Node::resume() {
   paused_until_ = std::min(paused_until_, schedule_.now());
   for (auto* lane : {raft_.get(), metadata_.get(), sync_.get(), workers_.get(), snapshots_.get()}) {

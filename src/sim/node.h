@@ -45,6 +45,8 @@ class Node final : public Host {
   // SIGSTOP and SIGCONT.
   void pause_until(MonotonicTime time);
   void resume();
+  // Only the syncs of the metadata log hang, or only the thread that applies it.
+  void stall_metadata_until(MonotonicTime time, bool in_sync);
   // When it last went on after a pause, or will.
   MonotonicTime paused_until() const { return paused_until_; }
   // Syncs take up to `longest` from now on.

@@ -55,6 +55,8 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::silence_taken_for_pause: return plan.has(controller_pause) && (plan.slow_timers || plan.has(pause));
     case Fault::join_protocol_unchecked: return plan.classic_members >= 3;
     case Fault::refused_batch_overtaken: return plan.pipelining && plan.has(full_disk);
+    case Fault::logs_not_compared: return plan.has(outage) && plan.min_isr >= 2;
+    case Fault::lease_without_metadata: return plan.has(metadata_stall) && plan.replication_factor > 1;
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
     case Fault::transaction_checked_early: return plan.races_produce() && plan.transactions;

@@ -76,18 +76,27 @@ void ControllerMachine::deliver(quorum::MetadataRequest request, quorum::Metadat
 
 BrokerMachine::BrokerMachine(Environment& environment, int id)
     : Machine(environment, id), config_(broker_config(environment.plan, id)), disk_(environment, id) {
-  io::MemoryFileSystem& files = disk_.memory();
-  for (const std::string& directory : environment.plan.directories()) {
-    const log::MetaProperties identity{
-        .version = 1, .cluster_id = Node::cluster_id, .node_id = id, .directory_id = environment.random.uuid()};
-    CHECK(files.make_directories(directory) &&
-          log::write_meta_properties(files, directory, identity, node_.clock().wall()) &&
-          files.sync_directory(directory) && files.sync_directory("/"));
-  }
+  for (const std::string& directory : environment.plan.directories())
+    format_directory(directory, environment.random.uuid());
   disk_.on_kill = [this] { exit_and_restart(); };
 }
 
 BrokerMachine::~BrokerMachine() { end_process(); }
+
+void BrokerMachine::format_directory(const std::string& directory, Uuid id) {
+  io::MemoryFileSystem& files = disk_.memory();
+  const log::MetaProperties identity{
+      .version = 1, .cluster_id = Node::cluster_id, .node_id = this->id(), .directory_id = id};
+  CHECK(files.make_directories(directory) &&
+        log::write_meta_properties(files, directory, identity, node_.clock().wall()) &&
+        files.sync_directory(directory) && files.sync_directory("/"));
+}
+
+void BrokerMachine::replace_directory(const std::string& directory, std::optional<Uuid> id) {
+  if (!id) id = log::read_meta_properties(disk_.memory(), directory).value()->directory_id;
+  CHECK(disk_.memory().remove_all(directory).has_value());
+  format_directory(directory, *id);
+}
 
 void BrokerMachine::start() {
   if (running()) return;

@@ -47,6 +47,8 @@ class BrokerMachine final : public Machine {
   void start();
   void kill();
   void lose_power();
+  // The broker is down. The log directory is emptied and formatted, with its old id unless another is given.
+  void replace_directory(const std::string& directory, std::optional<Uuid> id);
   // SIGTERM. `ended` is called at the top level when the process has ended by it.
   void stop(std::function<void()> ended);
   void pause(Duration time);
@@ -66,6 +68,7 @@ class BrokerMachine final : public Machine {
   std::function<void()> while_down;
 
  private:
+  void format_directory(const std::string& directory, Uuid id);
   void on_failure(const std::string& reason);
   // From inside the process: it has ended, and a supervisor starts it again.
   void exit_and_restart();

@@ -37,7 +37,10 @@ constexpr std::array<std::string_view, disturbance_count> disturbance_names{"kil
                                                                             "move",
                                                                             "delete-records",
                                                                             "topic-churn",
-                                                                            "config-change"};
+                                                                            "config-change",
+                                                                            "new-disk",
+                                                                            "outage",
+                                                                            "metadata-stall"};
 
 template <class T>
 T one_of(Prng& random, std::initializer_list<T> choices) {
@@ -55,7 +58,9 @@ void plan_topics(Plan& plan, Prng& random) {
   plan.flushes = random.chance(0.25);
   const auto add = [&](std::string_view name, int32_t partitions, std::map<std::string, std::string> configs) {
     configs.insert(common.begin(), common.end());
-    if (plan.flushes && !store::is_internal_topic(name)) configs["flush.messages"] = "1";
+    // An outage cuts the power of all brokers then, and must not take a coordinator's records either.
+    if (plan.flushes && (!store::is_internal_topic(name) || plan.has(Disturbance::outage)))
+      configs["flush.messages"] = "1";
     plan.topics.push_back({std::string(name), partitions, std::move(configs)});
   };
   plan.retention_ms = one_of(random, {-1, 1500, 4000});
@@ -71,7 +76,8 @@ void plan_topics(Plan& plan, Prng& random) {
   if (plan.transactions) {
     // A replica that loses a marker finds it nowhere else if delete.retention.ms is 0.
     const bool loses_records = plan.has(Disturbance::power) || plan.damages_records() ||
-                               plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error);
+                               plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error) ||
+                               plan.has(Disturbance::new_disk) || plan.has(Disturbance::outage);
     if (loses_records) compact_user_topic = compact;
     add(ClientSide::topic, 2, compacts_transactions ? compact_user_topic : std::map<std::string, std::string>{});
     add(store::transactions_topic, 1, compact);
@@ -93,6 +99,8 @@ void plan_disturbances(Plan& plan, Prng& random) {
   // intact copy would be two.
   if (plan.replication_factor < 2) weight(bit_flip) = weight(bit_rot) = 0;
   if (plan.min_isr < 2 || plan.damages_records()) weight(power) = weight(failed_sync) = weight(disk_error) = 0;
+  if (plan.min_isr < 2 || plan.damages_records()) weight(new_disk) = 0;
+  if (plan.damages_records()) weight(outage) = 0;
   if (plan.log_directories < 2) weight(move) = 0;
 }
 

@@ -40,6 +40,9 @@ enum class Disturbance : uint8_t {
   delete_records,
   topic_churn,
   config_change,
+  new_disk,
+  outage,
+  metadata_stall,
   count_,
 };
 inline constexpr size_t disturbance_count = static_cast<size_t>(Disturbance::count_);

@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "sim/cluster/durability.h"
+#include "sim/cluster/metadata_stall.h"
 
 namespace castellan::sim::cluster {
 
@@ -53,6 +54,9 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
       return true;
     case controller_pause:
     case controller_kill: return disturb_controllers(disturbance);
+    case new_disk: return replace_disk(victim);
+    case outage: return crash_all(victim);
+    case metadata_stall: return stall_metadata(cluster_, workloads_.clients, random_);
     case idle_clients: workloads_.clients.idle_until = environment_.schedule.now() + up_to(4000); return true;
     case full_disk:
     case descriptor_limit:

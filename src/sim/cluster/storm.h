@@ -48,6 +48,11 @@ class Storm {
   bool risk_unsynced_records(BrokerMachine& victim);
   bool has_risk();
 
+  // --- storm_outages.cc
+  bool replace_disk(BrokerMachine& victim);
+  void install_new_disk(BrokerMachine& victim);
+  bool crash_all(BrokerMachine& victim);
+
   Environment& environment_;
   Cluster& cluster_;
   Workloads& workloads_;

@@ -98,6 +98,7 @@ void Watchdog::check_retention(BrokerMachine& broker) {
 void Watchdog::check_reported_damage(BrokerMachine& broker) {
   const Plan& plan = environment_.plan;
   if (plan.has(Disturbance::power) || plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error)) return;
+  if (plan.has(Disturbance::outage) || plan.has(Disturbance::new_disk)) return;
   if (plan.ending == Ending::power && environment_.calm) return;
   for (const TopicPartition& name : cluster_.partitions()) {
     const log::Log* log = cluster_.log_of(broker.id(), name);
