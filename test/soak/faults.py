@@ -2,11 +2,14 @@
 # Castellan authors
 """The failures. Each is a generator that begins the failure, yields, and ends it when it is resumed."""
 
+import shutil
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from lib.node import Node
+
+RESERVED_SHARE = 0.08
 
 
 def _while_down(nodes, end_processes):
@@ -43,8 +46,9 @@ def pause(run, nodes):
 
 
 def fill(run, nodes):
-    # With some space left, a large batch is refused and a small one fits.
-    nodes[0].disk.fill(leave_bytes=run.random.choice([0, 8192, 100_000]))
+    # Just above the broker's reserve, the producers fill the rest: a large batch is refused, and a small one fits.
+    reserve = int(shutil.disk_usage(nodes[0].disk.path).total * RESERVED_SHARE)
+    nodes[0].disk.fill(leave_bytes=run.random.choice([0, 0, 100_000, reserve + 20_000]))
     yield
     nodes[0].disk.free()
 
