@@ -124,7 +124,8 @@ void MetadataLoop::apply_batches(BytesView bytes) {
           TRY_VOID(image::decode_metadata_record(record.value.value_or(BytesView{}), decoded));
           if (!supports(decoded)) return {};
           level_change = std::max(level_change, level_change_of(*committed_replay_, decoded));
-          if (metrics_) metrics_->count_election(committed_replay_->tip(), decoded);
+          // An election before this start would raise its alert a second time.
+          if (metrics_ && batch->max_timestamp() >= started_at_.milliseconds) metrics_->count_election(committed_replay_->tip(), decoded);
           TRY_VOID(committed_replay_->apply(decoded, Offset{record.offset}));
         }
       }

@@ -173,6 +173,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   RaftLoop& raft_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<ControllerMetrics> metrics_;  // none: nobody counts
+  WallTime started_at_ = now().wall;
   Uuid incarnation_;
   std::optional<raft::SnapshotId> first_snapshot_;
   std::vector<image::MetadataRecord> bootstrap_records_;

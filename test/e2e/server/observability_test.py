@@ -96,6 +96,15 @@ class ObservabilityTest(unittest.TestCase):
             for name in families:
                 self.assertIn(f"`{name}`", document)
 
+    def test_a_restart_does_not_count_an_earlier_unclean_election_again(self):
+        with watched(Node(start=False)) as node:
+            node.format()
+            node.start().create_topic("orders")
+            node.kill()
+            for expected in (1, 0):
+                node.restart().produce("orders", 0, wire.record_batch([(None, b"one")]))
+                self.assertEqual(metrics(node)["kafka_controller_controllerstats_uncleanleaderelections_total"], expected)
+
     def test_without_the_key_nothing_listens(self):
         with Node() as node:
             self.assertNotIn("/metrics", node.log_path.read_text())
