@@ -16,10 +16,9 @@ const LogReport sample{.partition = {TopicId{Uuid{1, 2}}, 3},
 TEST(LogReports, keep_their_bytes) {
   const std::vector fields{RawTaggedField{.tag = 9, .bytes = {1}}, encode_log_reports({&sample, 1})};
   EXPECT_EQ(to_hex(fields[1].bytes),
-            "00000000000000010000000000000002"
-            "0000000300000004"
-            "01"
-            "0000000500000000000000060000000000000007");
+            "00 00 00 00 00 00 00 01 00 00 00 00 00 00 00 02 "
+            "00 00 00 03 00 00 00 04 01 "
+            "00 00 00 05 00 00 00 00 00 00 00 06 00 00 00 00 00 00 00 07");
   EXPECT_EQ(decode_log_reports(fields).value(), std::vector{sample});
 }
 
