@@ -49,6 +49,7 @@ class Storm {
   bool has_risk();
 
   // --- storm_outages.cc
+  bool risk_whole_disk(BrokerMachine& victim);
   bool replace_disk(BrokerMachine& victim);
   void install_new_disk(BrokerMachine& victim);
   bool crash_all(BrokerMachine& victim);

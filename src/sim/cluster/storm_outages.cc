@@ -9,9 +9,16 @@
 
 namespace castellan::sim::cluster {
 
-bool Storm::replace_disk(BrokerMachine& victim) {
+// Earlier disturbances seldom leave the cluster healthy, so this waits for a while.
+bool Storm::risk_whole_disk(BrokerMachine& victim) {
+  environment_.run_until([this] { return cluster_.unhealthy_because().empty(); }, std::chrono::seconds(4));
   if (!risk_unsynced_records(victim)) return false;
   risk_->epoch = cluster_.image()->cluster.broker(NodeId{victim.id()})->epoch;
+  return true;
+}
+
+bool Storm::replace_disk(BrokerMachine& victim) {
+  if (!risk_whole_disk(victim)) return false;
   victim.lose_power();
   install_new_disk(victim);
   later(up_to(3000), [&victim] { victim.start(); });
@@ -33,8 +40,7 @@ void Storm::install_new_disk(BrokerMachine& victim) {
 // A power failure takes committed records from every replica that has not synced them. Without flush.messages=1 only
 // one broker may therefore lose power, and the others are killed.
 bool Storm::crash_all(BrokerMachine& victim) {
-  if (!risk_unsynced_records(victim)) return false;
-  risk_->epoch = cluster_.image()->cluster.broker(NodeId{victim.id()})->epoch;
+  if (!risk_whole_disk(victim)) return false;
   const Plan& plan = environment_.plan;
   const bool has_second_copy = plan.min_isr >= 2;
   for (const auto& broker : cluster_.brokers) {
