@@ -10,14 +10,13 @@
 #include "protocol/wire/messages/elect_leaders_response.h"
 #include "protocol/wire/messages/produce_request.h"
 #include "protocol/wire/messages/produce_response.h"
-#include "replica/state/lease_term.h"
 
 namespace castellan::sim::cluster {
 
 namespace {
 
-// The lease is shorter than the session of 1.2 s.
-constexpr Duration outdated_lease_max = partition::LeaseTerm::metadata_delay + std::chrono::milliseconds(1200);
+// The metadata may be 2 s older than the lease, which is shorter than the session of 1.2 s.
+constexpr std::chrono::milliseconds outdated_lease_max{3200};
 
 // The callbacks keep it alive.
 class StaleLeaderProbe : public std::enable_shared_from_this<StaleLeaderProbe> {
