@@ -86,7 +86,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   const auto locked = processor.partitions().lock(target.partition);
   Partition& partition = *locked;
   target.changes_seen = partition.waiting.changes();
-  target.is_throttled = partition.throttled_as_leader;
+  target.is_throttled = partition.is_throttled_as_leader();
   if (limits.version >= 13 && partition.id().topic != target.topic_id) {
     result.at_once = true;
     return refused(target.index, ErrorCode::INCONSISTENT_TOPIC_ID);

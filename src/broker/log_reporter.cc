@@ -26,7 +26,7 @@ wire::LogEnd end_of_log(const log::Log& log) {
 wire::LogCondition condition_of_log(const store::Partition& partition) {
   using enum wire::LogCondition;
   const bool has_records = !partition.offline() && partition.log()->log_end_offset() > 0;
-  if (partition.folder != store::FolderState::present && !has_records) return replaced;
+  if (partition.replica().folder() != store::Replica::Folder::present && !has_records) return replaced;
   if (partition.offline()) return offline;
   return partition.damage().empty() ? intact : damaged;
 }

@@ -31,8 +31,8 @@ void Metrics::add(store::TopicMetrics* topic, Kind kind, uint64_t amount) {
 }
 
 void Metrics::count_appended(const store::Partition& partition, int64_t records, int64_t bytes) {
-  add(partition.topic_metrics.get(), Kind::messages_in, static_cast<uint64_t>(records));
-  add(partition.topic_metrics.get(), Kind::bytes_in, static_cast<uint64_t>(bytes));
+  add(partition.topic_metrics().get(), Kind::messages_in, static_cast<uint64_t>(records));
+  add(partition.topic_metrics().get(), Kind::bytes_in, static_cast<uint64_t>(bytes));
 }
 
 void Metrics::count_produce(store::TopicMetrics* topic, int16_t error, size_t bytes) {

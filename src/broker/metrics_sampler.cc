@@ -58,10 +58,10 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
       read_leader(partition, now, replica);
     } else if (replica.online && partition.leader() != no_node) {
       replica.followed = partition.leader();
-      replica.lag = partition.fetch_lag.load(std::memory_order_relaxed);
+      replica.lag = partition.fetch_lag();
     }
     const bool uncleanable = compaction_.has_failed(partition.id());
-    const bool recovers = partition.offline() && partition.reopening;
+    const bool recovers = partition.replica().phase() == store::Replica::Phase::reopening;
     if (const auto place = directory_places_.find(partition.directory()); place != directory_places_.end()) {
       MetricsSample::Directory& directory = sample_.directories[place->second];
       directory.logs_to_recover += recovers && directory.online;
@@ -69,8 +69,8 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
       directory.uncleanable_bytes += uncleanable ? replica.bytes : 0;
     }
     if (sample_.max_series == 0) return;
-    if (sample_.topics.empty() || sample_.topics.back().traffic != partition.topic_metrics)
-      sample_.topics.push_back({partition.topic(), partition.topic_metrics});
+    if (sample_.topics.empty() || sample_.topics.back().traffic != partition.topic_metrics())
+      sample_.topics.push_back({partition.topic(), partition.topic_metrics()});
     replica.topic = sample_.topics.size() - 1;
     sample_.replicas.push_back(replica);
   }

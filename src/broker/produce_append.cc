@@ -150,7 +150,7 @@ class LockedAppend {
   void require(int64_t end) {
     batch_.leader_epoch = partition_.leader_epoch();
     batch_.awaits_commit = state_.acks == -1 && !planted(Fault::acks_all_before_isr);
-    batch_.awaits_flush = state_.acks == 1 && partition_.awaits_flush(end) && end <= partition_.flush.required;
+    batch_.awaits_flush = state_.acks == 1 && partition_.awaits_flush(end) && end <= partition_.required_flush_end();
     if (!may_acknowledge(end)) batch_.required_offset = end;
   }
 

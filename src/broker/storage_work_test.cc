@@ -93,16 +93,22 @@ TEST(StorageWork, flushes_that_nobody_waits_for_take_turns) {
   TestBroker test;
   test.start();
   test.create_topic("t", 20);
+  std::set<std::string> synced_folders;
+  test.files->fail_when([&](io::MemoryFileSystem::Operation operation, const std::string& path) {
+    if (operation == io::MemoryFileSystem::Operation::sync_directory && path != "/data") synced_folders.insert(path);
+    return std::nullopt;
+  });
   for (const auto& [id, partition] : test.broker->partitions().all())
     test.broker->partitions().flusher().flush(*partition);
   const auto in_flight = [&] {
     return std::ranges::count_if(test.broker->partitions().all(),
-                                 [](const auto& one) { return one.second->flush.in_flight != 0; });
+                                 [](const auto& one) { return one.second->is_flushing(); });
   };
   EXPECT_EQ(in_flight(), 1);
   test.loop.run();
-  EXPECT_TRUE(
-      std::ranges::none_of(test.broker->partitions().all(), [](const auto& one) { return one.second->flush.queued; }));
+  EXPECT_EQ(in_flight(), 0);
+  EXPECT_EQ(synced_folders.size(), 20U);
+  test.files->fail_when(nullptr);
 }
 
 TEST(StorageWork, a_produce_to_more_partitions_than_may_be_flushed_at_a_time_is_acknowledged) {

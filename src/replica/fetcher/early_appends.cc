@@ -10,7 +10,7 @@ namespace castellan::replication {
 namespace {
 
 bool is_permitted(const store::Partition& partition, const void* fetcher) {
-  const store::FetchPermit& permit = partition.fetch_permit;
+  const store::FetchPermit& permit = partition.fetch_permit();
   if (permit.fetcher != fetcher || partition.offline() || partition.leads()) return false;
   const log::Log& log = *partition.log();
   const auto latest = log.leader_epochs().latest();
@@ -23,7 +23,7 @@ bool is_ordinary(const store::Partition& partition) {
   const log::Log& log = *partition.log();
   return !partition.appends_on_reactor_0() && log.log_end_offset() > log.log_start_offset() &&
          log.config().flush_messages == INT64_MAX && log.config().flush_ms == INT64_MAX && !partition.awaits_flush() &&
-         partition.checkpoints_pending.expired();
+         !partition.replica().awaits_checkpoints();
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& par
       const auto partition = access.lock(found);
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
       log::Log& log = *partition->log();
-      partition->matches_leader_in_epoch = partition->leader_epoch();
+      partition->step(store::Replica::MatchedLeader{partition->leader_epoch()});
       const auto appended = log.append_as_follower(log::confirmed_batches_of_one_epoch(data.records.view),
                                                    access.context().clock.wall(), partition->leader_epoch() + 1);
       if (!appended) {

@@ -95,16 +95,16 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     const bool diverges_again = diverges && std::exchange(followed.truncated_to, end) == end;
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
-    partition.fetch_lag.store(followed.lag, std::memory_order_relaxed);
+    partition.set_fetch_lag(followed.lag);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     if (diverges_again || throttle_.holds_back(context_, partition, followed.lag == 0))
       pause_for(id, followed, throttle_pause);
-    else if (!partition.checkpoints_pending.expired() || partition.flush.failed) fetch_again(partition);
+    else if (partition.replica().awaits_checkpoints() || partition.has_flush_failed()) fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
     return;
   }
   if (taken.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
-    partition.health.cannot_write |= followed.attempts >= attempts_without_descriptors;
+    if (followed.attempts >= attempts_without_descriptors) partition.step(store::Replica::WriteRefused{});
     partitions_.on_append_error(partition, taken.error());
     if (partition.offline()) return;
   }
@@ -113,7 +113,7 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
 
 Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bool is_appended) {
   log::Log& log = *partition.log();
-  partition.matches_leader_in_epoch = partition.leader_epoch();
+  partition.step(store::Replica::MatchedLeader{partition.leader_epoch()});
   auto appended = [&]() -> Result<void> {
     if (data.records.view.empty() || is_appended) return {};
     TRY_VOID(partitions_.seal(partition));

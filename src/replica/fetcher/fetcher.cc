@@ -44,11 +44,11 @@ void Fetcher::add(const TopicIdPartition& id) {
 
 // Only a response tells the replica that it has caught up, and a session has none for a partition without news.
 void Fetcher::force_response_if_unhealthy(const Partition& partition) {
-  if (partition.health.cannot_write || partition.health.incomplete) session_.restart();
+  if (!partition.replica().is_healthy()) session_.restart();
 }
 
 bool Fetcher::waits_for_disk(const Partition& partition) {
-  return partition.awaits_flush() || !partition.checkpoints_pending.expired();
+  return partition.awaits_flush() || partition.replica().awaits_checkpoints();
 }
 
 void Fetcher::fetch_again(Partition& partition) {
@@ -60,8 +60,8 @@ void Fetcher::fetch_again(Partition& partition) {
 }
 
 void Fetcher::on_flushed(Partition& partition) {
-  if (partition.awaits_flush() && !partition.flush.failed) return;  // another flush has begun
-  if (!partition.flush.failed) force_response_if_unhealthy(partition);
+  if (partition.awaits_flush() && !partition.has_flush_failed()) return;  // another flush has begun
+  if (!partition.has_flush_failed()) force_response_if_unhealthy(partition);
   if (Followed* entry = followed(partition.id()); entry && std::exchange(entry->is_left_out, false))
     return resume(partition.id());
   if (flushing_.erase(partition.id()) == 0) return;
@@ -79,8 +79,8 @@ void Fetcher::stop_asking(const TopicIdPartition& id) {
   fresh_.erase(id);
   apart_.erase(id);
   session_.remove(id);
-  if (auto* partition = partitions_.hosted(id); partition && partition->fetch_permit.fetcher == this)
-    partition->fetch_permit = {};
+  if (auto* partition = partitions_.hosted(id); partition && partition->fetch_permit().fetcher == this)
+    partition->set_fetch_permit({});
 }
 
 // A partition that the request does not name keeps its position in the session, and so its permit.
@@ -89,11 +89,11 @@ void Fetcher::permit_early_appends(const wire::FetchRequest& request) {
     for (const auto& asked : topic.partitions) {
       auto* partition = partitions_.hosted({TopicId{topic.topic_id}, asked.partition});
       if (!partition) continue;
-      partition->fetch_permit = {.fetcher = this,
-                                 .log_number = partition->log_id().number,
-                                 .offset = asked.fetch_offset,
-                                 .leader_epoch = asked.current_leader_epoch,
-                                 .last_fetched_epoch = asked.last_fetched_epoch};
+      partition->set_fetch_permit({.fetcher = this,
+                                   .log_number = partition->log_id().number,
+                                   .offset = asked.fetch_offset,
+                                   .leader_epoch = asked.current_leader_epoch,
+                                   .last_fetched_epoch = asked.last_fetched_epoch});
     }
   }
 }

@@ -28,8 +28,8 @@ Result<BytesView> records_in(const Result<LeaderClient::PartitionData>& data) {
 
 bool Repairs::start(store::Partition& partition) {
   if (repairs_.contains(partition.id())) return true;
-  const auto* range = partition.health.repairable_from(partition.leader(), partition.damage());
-  if (stopped_ || !range || context_.now().monotonic < partition.health.next_repair_at) return false;
+  const auto* range = partition.repairs().repairable_from(partition.leader(), partition.damage());
+  if (stopped_ || !range || context_.now().monotonic < partition.repairs().next_repair_at) return false;
   const std::string text = range->text();
   auto task = partition.log()->is_swapping() ? fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "it is being compacted")
                                              : partition.log()->begin_repair(*range, context_.now().wall);
@@ -39,7 +39,7 @@ bool Repairs::start(store::Partition& partition) {
   }
   spdlog::warn("{}; it is repaired from broker {}", text, partition.leader());
   const auto repair = std::make_shared<Repair>(Repair{partition.log_id(), partition.leader(), std::move(*task)});
-  partition.repair = repair->task;
+  partition.set_repair(repair->task);
   repairs_[partition.id()] = repair;
   on_worker(repair, [](log::RepairTask& same) { return same.scan(); }, &Repairs::go_on);
   return true;
@@ -128,7 +128,7 @@ void Repairs::on_response(const RepairPtr& repair, store::Partition& partition,
   if (records) {
     repair->failed_requests = 0;
     // Once the leader has compared the logs, their batches are the same. The epochs of damaged ones may be unknown.
-    const bool compare_epochs = partition.matches_leader_in_epoch != partition.leader_epoch();
+    const bool compare_epochs = !partition.replica().matches_leader_in(partition.leader_epoch());
     const auto add = [batches = to_bytes(*records), compare_epochs](log::RepairTask& task) {
       auto added = task.add(batches, compare_epochs);
       return !added && added.error().code == ErrorCode::CORRUPT_MESSAGE ? task.keep() : added;
@@ -160,24 +160,24 @@ void Repairs::install(const RepairPtr& repair, store::Partition& partition) {
                is_partial ? ", except where that broker is damaged too" : "");
   context_.metrics.segments_repaired.add();
   if (is_partial) note_tried(partition, repair->leader, task->end_offset());
-  if (is_partial || task->remaining().empty()) partition.health.repairs_postponed = 0;
+  if (is_partial || task->remaining().empty()) partition.repairs().repairs_postponed = 0;
   else postpone(partition, {ErrorCode::OPERATION_NOT_ATTEMPTED, "its segment was damaged again during the repair"});
   partitions_.install_repair(partition, std::move(task));
 }
 
 void Repairs::note_tried(store::Partition& partition, NodeId source, int64_t below) {
   const auto* broker = context_.image().cluster.broker(source);
-  partition.health.repair_tried[source] = {below, broker ? broker->epoch.value : -1};
+  partition.repairs().repair_tried[source] = {below, broker ? broker->epoch.value : -1};
 }
 
 void Repairs::postpone(store::Partition& partition, const Error& error) {
   cancel(partition.id());
-  auto& health = partition.health;
-  const auto delay = std::chrono::seconds(1 << std::min(health.repairs_postponed++, max_postponement_doublings));
-  health.next_repair_at = context_.now().monotonic + delay;
+  auto& progress = partition.repairs();
+  const auto delay = std::chrono::seconds(1 << std::min(progress.repairs_postponed++, max_postponement_doublings));
+  progress.next_repair_at = context_.now().monotonic + delay;
   context_.lines.warn(
       fmt::format("the repair of {} is tried again in {} s: {}", partition.name(), delay.count(), error.message));
-  context_.deadlines.add(health.next_repair_at, [this, id = partition.id()] {
+  context_.deadlines.add(progress.next_repair_at, [this, id = partition.id()] {
     if (auto* damaged = stopped_ ? nullptr : partitions_.hosted(id); damaged && !damaged->offline()) on_ended(*damaged);
   });
   if (error.code == ErrorCode::KAFKA_STORAGE_ERROR) partitions_.on_storage_error(partition, error);

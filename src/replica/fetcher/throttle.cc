@@ -14,7 +14,7 @@ Throttle::Throttle(const store::Context& context, Side side)
             std::chrono::seconds(context.static_server().values.integer("replication.quota.window.size.seconds"))) {}
 
 bool Throttle::names(const store::Partition& partition) const {
-  return side_ == Side::leader ? partition.throttled_as_leader : partition.throttled_as_follower;
+  return side_ == Side::leader ? partition.is_throttled_as_leader() : partition.is_throttled_as_follower();
 }
 
 bool Throttle::holds_back(const store::Context& context, const store::Partition& partition, bool in_sync) {

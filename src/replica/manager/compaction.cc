@@ -78,7 +78,7 @@ void Compaction::look() {
 std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& partition) {
   auto* log = partition.log();
   // A tombstone that went during a move would never reach the copy, which has the key already.
-  if (partition.moving || !partition.repair.expired()) return std::nullopt;
+  if (partition.replica().is_moving() || partition.is_being_repaired()) return std::nullopt;
   // Damage may hide a commit marker, and the transaction's records would then be removed as aborted.
   if (partition.may_have_gap() || !partition.damage().empty()) return std::nullopt;
   if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
@@ -200,7 +200,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
   const double rate =
       context_.server().values.real("log.cleaner.io.max.bytes.per.second") / static_cast<double>(threads());
   context_.cleaners.run([this, &loop = context_.loop, &clock = context_.clock, cancelled, name, task, memory, load,
-                         rate, id = partition.log_id(), lease = partition.folder_lease]() mutable {
+                         rate, id = partition.log_id(), lease = partition.lease_folder()]() mutable {
     log::OffsetMap map(memory, load);
     std::ignore = task->run(map, cancelled.get(), pace_of(rate, clock, cancelled.get()));  // begin_swap tells
     loop.post([this, task = std::move(task), id, name, lease = std::move(lease)] {
@@ -217,7 +217,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
 // False when the task was for nothing.
 bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task) {
   auto* partition = partitions_.still_with(log);
-  if (!partition || partition->moving || !partition->repair.expired()) return false;
+  if (!partition || partition->replica().is_moving() || partition->is_being_repaired()) return false;
   if (const auto begun = partition->log()->begin_swap(*task); !begun) {
     if (begun.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
       spdlog::info("{}", begun.error().message);
@@ -266,7 +266,7 @@ void Compaction::on_swap_durable(Partition& partition, const log::CleanStats& st
   cleaned_any_ = true;
   const Running& running = running_.at(partition.topic_partition());
   // A truncation or a repair has come between, and lowers the checkpoint.
-  if (*running.cancelled || !partition.repair.expired()) return;
+  if (*running.cancelled || partition.is_being_repaired()) return;
   context_.metrics.compactions.add();
   context_.metrics.clean_seconds.set(std::chrono::duration<double>(context_.now().monotonic - running.begun).count());
   context_.metrics.recopy_percent.set(100.0 * static_cast<double>(stats.bytes_written) /

@@ -49,7 +49,7 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
   }
   spdlog::info("{} moves from {} to {}", partition.name(), partition.directory(), directory);
   moves_[id] = *made;
-  partition.moving = true;
+  partition.step(Replica::MoveStarted{});
   context_.loop.post([next = then(**made, &DirectoryMoves::copy)] { next({}); });
   return ErrorCode::NONE;
 }
@@ -95,7 +95,7 @@ bool DirectoryMoves::is_throttled(const Move& move) {
 Result<void> DirectoryMoves::copy(Partition& partition, Move& move) {
   const auto again = [next = then(move, &DirectoryMoves::copy)] { next({}); };
   if (partition.may_have_gap()) {
-    if (!partition.health.repair_tried.empty()) {
+    if (!partition.repairs().repair_tried.empty()) {
       return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
                   "offsets are missing that no replica has supplied; run castellan salvage on it first");
     }
@@ -186,7 +186,7 @@ void DirectoryMoves::on_reopened(Partition& partition) {
 }
 
 void DirectoryMoves::end(const TopicIdPartition& id) {
-  if (auto* partition = partitions_.hosted(id)) partition->moving = false;
+  if (auto* partition = partitions_.hosted(id)) partition->step(Replica::MoveEnded{});
   const auto ended = moves_.extract(id);
   if (!ended) return;
   Move& move = *ended.mapped();

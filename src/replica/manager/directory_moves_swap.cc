@@ -107,7 +107,7 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   TRY_VOID(move.log->advance_log_start(partition.log()->log_start_offset()));
   // From here on the move cannot be ended by what the partition's listeners do.
   auto finished = moves_.extract(move.id);
-  partition.moving = false;
+  partition.step(Replica::MoveEnded{});
   // Until the old folder's new name is on disk, a power loss brings that folder back into use.
   Flusher::hold(partition);
   if (auto replaced = partitions_.replace_log(partition, move.log, to); !replaced) {
@@ -122,18 +122,15 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   }
   io::Workers& workers = context_.workers_for(from, DiskWork::required_sync);
   workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,
-               pending = partition.checkpoints_pending, recovery_point = partition.recovery_point_pending] {
+               ticket = partitions_.last_checkpoint_ticket()] {
     // If that disk has failed, the next start does without it.
     if (const auto synced = files.sync_directory(from); !synced) spdlog::warn("{}", synced.error().message);
     auto unmarked = files.remove(io::join(folder, log::incomplete_copy_mark));
     if (unmarked) unmarked = files.sync_directory(folder);
     if (!unmarked && files.is_directory(folder)) spdlog::warn("{}", unmarked.error().message);
-    loop.post([this, id, pending, recovery_point] {
+    loop.post([this, id, ticket] {
       // The checkpoints of the old directory, which may be full, no longer matter.
-      if (auto* moved = partitions_.hosted(id)) {
-        if (moved->checkpoints_pending.lock() == pending.lock()) moved->checkpoints_pending.reset();
-        if (moved->recovery_point_pending.lock() == recovery_point.lock()) moved->recovery_point_pending.reset();
-      }
+      if (auto* moved = partitions_.hosted(id)) moved->step(Replica::CheckpointsStored{ticket});
       partitions_.flusher().release(id);
     });
   });

@@ -22,38 +22,38 @@ constexpr std::chrono::milliseconds max_flush_backoff{2000};
 // After a move, the rename of the old folder must be done too, or the next start would use that folder.
 bool Flusher::has_deferred_writes(const Partition& partition) const {
   const LogDirectories& directories = partitions_.directories();
-  return directories.is_any_behind() && (partition.flush.holds > 0 || directories.is_behind(partition.directory())) &&
-         partition.log()->log_end_offset() > std::max(partition.flush.required, partition.log()->recovery_point());
+  return directories.is_any_behind() && (partition.flush_.holds > 0 || directories.is_behind(partition.directory())) &&
+         partition.log()->log_end_offset() > std::max(partition.flush_.required, partition.log()->recovery_point());
 }
 
 void Flusher::flush_if_due(Partition& partition) {
   log::Log& log = *partition.log();
   const Now now = context_.now();
-  if (log.flush_due(now.wall, partition.flush.required) || has_deferred_writes(partition)) {
+  if (log.flush_due(now.wall, partition.flush_.required) || has_deferred_writes(partition)) {
     // A lower limit has no effects.
     if (!partition.awaits_flush()) partition.state().limit_high_watermark(now.monotonic, partition.state().log_end());
-    partition.flush.required = log.log_end_offset();
+    partition.flush_.required = log.log_end_offset();
     start(partition);
-  } else if (partition.flush.failed && partition.awaits_flush() && !planted(Fault::failed_flush_not_retried)) {
+  } else if (partition.flush_.failed && partition.awaits_flush() && !planted(Fault::failed_flush_not_retried)) {
     start(partition);  // a producer's retry does not sit out the backoff
   }
 }
 
 void Flusher::pass_to_reactor_0(Partition& partition) {
-  if (std::exchange(partition.flush.posted, true)) return;
+  if (std::exchange(partition.flush_.posted, true)) return;
   partitions_.post(partition, [this](Partition& same) {
-    same.flush.posted = false;
+    same.flush_.posted = false;
     if (same.awaits_flush()) start(same);
-    else if (same.log()->has_unsynced_sealed_segment() && same.flush.in_flight != same.log_id().number) flush(same);
+    else if (same.log()->has_unsynced_sealed_segment() && same.flush_.in_flight != same.log_id().number) flush(same);
   });
 }
 
 void Flusher::flush(Partition& partition) {
   if (partition.mutex.held_elsewhere()) {
-    if (!partition.flush.queued) pass_to_reactor_0(partition);
+    if (!partition.flush_.queued) pass_to_reactor_0(partition);
     return;
   }
-  if (partition.flush.failed || std::exchange(partition.flush.queued, true)) return;
+  if (partition.flush_.failed || std::exchange(partition.flush_.queued, true)) return;
   Queues& queues = queues_[partition.directory()];
   queues.background.push_back(partition.id());
   start_next_in_background(queues);
@@ -63,7 +63,7 @@ void Flusher::start_next_required(Queues& queues) {
   while (queues.required_in_flight < max_required_syncs && !queues.required.empty()) {
     auto* partition = partitions_.hosted(queues.required.front());
     queues.required.pop_front();
-    if (partition && std::exchange(partition->flush.queued_as_required, false) && !partition->offline())
+    if (partition && std::exchange(partition->flush_.queued_as_required, false) && !partition->offline())
       start(*partition);
   }
 }
@@ -72,23 +72,23 @@ void Flusher::start_next_in_background(Queues& queues) {
   while (queues.background_in_flight == 0 && !queues.background.empty()) {
     auto* partition = partitions_.hosted(queues.background.front());
     queues.background.pop_front();
-    if (partition && std::exchange(partition->flush.queued, false) && !partition->offline()) start(*partition, true);
+    if (partition && std::exchange(partition->flush_.queued, false) && !partition->offline()) start(*partition, true);
   }
 }
 
 void Flusher::on_truncated(Partition& partition) {
-  partition.flush.required = std::min(partition.flush.required, partition.log()->log_end_offset());
+  partition.flush_.required = std::min(partition.flush_.required, partition.log()->log_end_offset());
   limit_high_watermark(partition);
 }
 
 void Flusher::release(const TopicIdPartition& id) {
   auto* partition = partitions_.hosted(id);
-  if (!partition || partition->flush.holds == 0) return;
-  --partition->flush.holds;
-  if (partition->flush.holds > 0 || partition->offline()) return;
+  if (!partition || partition->flush_.holds == 0) return;
+  --partition->flush_.holds;
+  if (partition->flush_.holds > 0 || partition->offline()) return;
   if (partition->awaits_flush()) return start(*partition);
-  if (!partition->flush.again && !partition->log()->has_unsynced_sealed_segment()) return;
-  partition->flush.failed = false;
+  if (!partition->flush_.again && !partition->log()->has_unsynced_sealed_segment()) return;
+  partition->flush_.failed = false;
   flush(*partition);
 }
 
@@ -97,24 +97,24 @@ void Flusher::start(Partition& partition, bool in_background) {
   if (stopped_) return;
   watch_for_hang(partition.directory());
   const LogId id = partition.log_id();
-  partition.flush.again = partition.flush.in_flight == id.number || partition.flush.holds > 0;
-  if (partition.flush.again) return;
+  partition.flush_.again = partition.flush_.in_flight == id.number || partition.flush_.holds > 0;
+  if (partition.flush_.again) return;
   Queues& queues = queues_[partition.directory()];
   if (!in_background && queues.required_in_flight >= max_required_syncs) {
-    partition.flush.failed = false;
-    if (!std::exchange(partition.flush.queued_as_required, true)) queues.required.push_back(partition.id());
+    partition.flush_.failed = false;
+    if (!std::exchange(partition.flush_.queued_as_required, true)) queues.required.push_back(partition.id());
     return;
   }
   ++(in_background ? queues.background_in_flight : queues.required_in_flight);
-  partition.flush.in_flight = id.number;
-  partition.flush.failed = false;
+  partition.flush_.in_flight = id.number;
+  partition.flush_.failed = false;
   const auto* directory = partitions_.directories().by_path(partition.directory());
   const bool new_folder = !directory->state->made(partition.id().topic, partition.index());
   auto task = std::make_shared<log::FlushTask>(partition.log()->begin_flush());
   io::Workers& workers =
       context_.workers_for(partition.directory(), in_background ? DiskWork::background_sync : DiskWork::required_sync);
   workers.run([this, &loop = context_.loop, &files = context_.files, &queues, id, task, new_folder, in_background,
-               folder = partition.log()->directory(), lease = partition.folder_lease]() mutable {
+               folder = partition.log()->directory(), lease = partition.lease_folder()]() mutable {
     const MonotonicTime begun = context_.clock.monotonic();
     auto result = task->run();
     if (result && new_folder) result = log::sync_partition_folder(files, folder);
@@ -134,24 +134,24 @@ void Flusher::start(Partition& partition, bool in_background) {
 void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<void>& result) {
   auto* partition = partitions_.still_with(log);
   if (!partition) return;
-  partition->flush.in_flight = 0;
+  partition->flush_.in_flight = 0;
   if (result) {
     partition->log()->finish_flush(task);
-    partition->flush.backoff = {};
+    partition->flush_.backoff = {};
     limit_high_watermark(*partition);
     if (partition->awaits_flush()) start(*partition);
-    else if (std::exchange(partition->flush.again, false)) flush(*partition);
-    if (partition->health.resigned) partitions_.update_resignation(*partition);  // its disk may have hung
+    else if (std::exchange(partition->flush_.again, false)) flush(*partition);
+    if (partition->replica().has_resigned()) partitions_.update_resignation(*partition);  // its disk may have hung
   } else {
     partition->log()->fail_flush(task, result.error());
-    partition->flush.failed = true;
+    partition->flush_.failed = true;
     if (partition->awaits_flush()) partitions_.on_append_error(*partition, result.error());
     else partitions_.on_storage_error(*partition, result.error());
     if (partition->offline()) return;
     // The other logs have closed their files now, so the producers need not hear of it.
-    if (partition->awaits_flush() && partition->flush.backoff == Duration{} &&
+    if (partition->awaits_flush() && partition->flush_.backoff == Duration{} &&
         io::is_too_many_open_files(result.error()) && !planted(Fault::failed_flush_not_retried)) {
-      partition->flush.backoff = first_flush_backoff / 2;
+      partition->flush_.backoff = first_flush_backoff / 2;
       return start(*partition);
     }
     retry_later(*partition);
@@ -179,15 +179,15 @@ void Flusher::watch_for_hang(const std::string& directory) {
 
 void Flusher::retry_later(Partition& partition) {
   if (planted(Fault::failed_flush_not_retried)) return;
-  auto& backoff = partition.flush.backoff;
+  auto& backoff = partition.flush_.backoff;
   backoff = std::clamp<Duration>(backoff * 2, first_flush_backoff, max_flush_backoff);
   const MonotonicTime due = context_.now().monotonic + backoff;
-  partition.flush.retry_at = due;
+  partition.flush_.retry_at = due;
   context_.deadlines.add(due, [this, id = partition.log_id(), due] {
     auto* failed = partitions_.still_with(id);
-    if (!failed || !failed->flush.failed || failed->flush.retry_at != due) return;
+    if (!failed || !failed->flush_.failed || failed->flush_.retry_at != due) return;
     if (failed->awaits_flush()) return start(*failed);
-    failed->flush.failed = false;
+    failed->flush_.failed = false;
     flush(*failed);
   });
 }

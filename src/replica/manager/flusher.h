@@ -34,7 +34,7 @@ class Flusher {
   // Records that wait for a flush are not committed.
   void limit_high_watermark(Partition& partition);
   // No flush of the partition begins until each hold is released.
-  static void hold(Partition& partition) { ++partition.flush.holds; }
+  static void hold(Partition& partition) { ++partition.flush_.holds; }
   void release(const TopicIdPartition& id);
   // No flush begins any more: closing the logs does the rest.
   void stop() { stopped_ = true; }

@@ -19,7 +19,7 @@ bool is_down_and_being_removed(const image::Partition& metadata, const image::Cl
 
 void note_follower_end(Partition& partition, NodeId follower, int64_t offset) {
   if (partition.damage().empty()) return;
-  int64_t& lowest = partition.health.follower_ends.try_emplace(follower, offset).first->second;
+  int64_t& lowest = partition.repairs().follower_ends.try_emplace(follower, offset).first->second;
   lowest = std::min(lowest, offset);
 }
 
@@ -41,7 +41,7 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
   if (partition.config().unclean_leader_election_enable) return {};
 
   // The follower with the longest log goes first. It then joins the ISR, and this leader resigns.
-  const auto& ends = partition.health.follower_ends;
+  const auto& ends = partition.repairs().follower_ends;
   const image::Partition& metadata = partition.metadata();
   for (const NodeId other : metadata.replicas()) {
     if (other == follower || other == metadata.leader() || is_down_and_being_removed(metadata, cluster, other))

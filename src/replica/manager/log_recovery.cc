@@ -41,12 +41,12 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
 
 Partition* LogRecovery::waiting_for(const TopicIdPartition& id, const Reopening& reopening) {
   auto* partition = stopped_ || reopening.cancelled ? nullptr : partitions_.hosted(id);
-  return partition && partition->reopening.get() == &reopening ? partition : nullptr;
+  return partition && partition->reopening().get() == &reopening ? partition : nullptr;
 }
 
 void LogRecovery::start_in(Partition& partition, Duration delay) {
   context_.deadlines.add(context_.now().monotonic + delay,
-                         [this, id = partition.id(), weak = std::weak_ptr(partition.reopening)] {
+                         [this, id = partition.id(), weak = std::weak_ptr(partition.reopening())] {
                            const auto reopening = weak.lock();
                            if (auto* waiting = reopening ? waiting_for(id, *reopening) : nullptr) start(*waiting);
                          });
@@ -54,17 +54,18 @@ void LogRecovery::start_in(Partition& partition, Duration delay) {
 
 void LogRecovery::retry_later(Partition& partition) {
   if (planted(Fault::offline_log_not_reopened)) return;
-  Reopening& reopening = *partition.reopening;
-  const Duration limit = reopening.cause == Reopening::Cause::broken ? max_backoff_when_broken : max_recovery_backoff;
+  Reopening& reopening = *partition.reopening();
+  const Duration limit =
+      partition.replica().reopening_cause() == Replica::Cause::broken ? max_backoff_when_broken : max_recovery_backoff;
   reopening.backoff = std::clamp<Duration>(reopening.backoff * 2, first_recovery_backoff, limit);
   start_in(partition, reopening.backoff);
 }
 
 void LogRecovery::start(Partition& partition) {
-  const std::shared_ptr<Reopening> reopening = partition.reopening;
+  const std::shared_ptr<Reopening> reopening = partition.reopening();
   if (stopped_) return;
   if (const auto look_again = std::exchange(reopening->look_again, nullptr)) return look_again(partition);
-  if (partition.folder_lease.use_count() > 1) return start_in(partition, lease_poll_interval);
+  if (partition.is_folder_leased()) return start_in(partition, lease_poll_interval);
   const auto* directory = partitions_.directories().by_path(partition.directory());
   if (!directory->online()) return;
   reopening->options.now = context_.now().wall;
@@ -99,7 +100,7 @@ void LogRecovery::finish(const TopicIdPartition& id, Reopening& reopening, Resul
 void LogRecovery::stop() {
   stopped_ = true;
   for (const auto& [id, partition] : partitions_.all()) {
-    if (partition->reopening) partition->reopening->cancelled = true;
+    if (partition->reopening()) partition->reopening()->cancelled = true;
   }
 }
 

@@ -5,7 +5,7 @@
 // offline: the recovery after a crash or after a failed change or sync, a long truncation, the end of a repair. An
 // attempt that fails is repeated with backoff.
 //
-//   partitions.take_offline_to_reopen(partition, reason, Reopening::Cause::failure, step);
+//   partitions.take_offline_to_reopen(partition, reason, Replica::Cause::failure, step);
 //   ... later, on the loop: on_opened(partition, log, reopening)
 //
 // Owner: Partitions. One loop; a Reopening belongs to the worker while it is `running`.
@@ -24,15 +24,9 @@ struct Context;
 class Partitions;
 
 struct Reopening {
-  enum class Cause : uint8_t {
-    planned,  // nothing has failed
-    failure,  // space or descriptors were short, or a change could not be undone
-    broken,   // the folder cannot be read
-  };
   // Runs once on the worker. True: `log` can be used on as it is.
   using Step = std::function<bool(Reopening&)>;
 
-  Cause cause = Cause::planned;
   // The next attempt calls this on the loop instead.
   std::function<void(Partition&)> look_again;
   bool old = true;  // the partition was in the metadata before this process started
@@ -49,7 +43,7 @@ class LogRecovery {
  public:
   LogRecovery(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
 
-  // Begins with `partition.reopening` as soon as no other task uses the folder.
+  // Begins with `partition.reopening()` as soon as no other task uses the folder.
   void start(Partition& partition);
   // The same after its backoff.
   void retry_later(Partition& partition);

@@ -5,17 +5,18 @@
 
 #include <atomic>
 
+#include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {
 
-Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max)
-    : id_(id), topic_(std::move(topic_name)), state_(self, lag_max), internal_(is_internal_topic(topic_)) {}
+Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max, std::shared_ptr<TopicMetrics> topic_metrics)
+    : topic_metrics_(std::move(topic_metrics)), id_(id), topic_(std::move(topic_name)), state_(self, lag_max), internal_(is_internal_topic(topic_)) {}
 
 ErrorCode Partition::check_leader(int32_t claimed_epoch) const {
-  if (offline()) return removed ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::KAFKA_STORAGE_ERROR;
+  if (offline()) return !is_in_table_ ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::KAFKA_STORAGE_ERROR;
   if (const auto error = check_leader_epoch(claimed_epoch); error != ErrorCode::NONE) return error;
   return leads() ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
@@ -24,7 +25,7 @@ std::optional<ErrorCode> Partition::check_replicated(int32_t leader_epoch, int64
   // Who led, lost it and leads again may have lost the records too. A new epoch of the same leader changes nothing.
   if (check_leader(-1) != ErrorCode::NONE || leader_epoch < state_.leads_since())
     return planted(Fault::acks_all_without_leadership) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (flush.failed && awaits_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (flush_.failed && awaits_flush(end_offset)) return ErrorCode::KAFKA_STORAGE_ERROR;
   return state_.check_replicated(end_offset);
 }
 
@@ -32,7 +33,7 @@ std::optional<ErrorCode> Partition::check_flushed(int32_t leader_epoch, int64_t 
   if (!leads() || leader_epoch < state_.leads_since()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
   if (offline()) return ErrorCode::KAFKA_STORAGE_ERROR;
   if (!awaits_flush(end_offset)) return ErrorCode::NONE;
-  return flush.failed ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
+  return flush_.failed ? std::optional(ErrorCode::KAFKA_STORAGE_ERROR) : std::nullopt;
 }
 
 bool Partition::under_replicated() const {
@@ -51,25 +52,36 @@ std::span<const log::DamagedRange> Partition::damage() const {
   return ranges;
 }
 
-void Partition::set_log(std::unique_ptr<log::Log> log, std::string directory) {
+partition::ReplicaActions Partition::step(const Replica::Event& event) {
+  const auto actions = replica_.step(event);
+  CHECK((replica_.phase() == Replica::Phase::serving) == (log_ != nullptr), "event {} of {}", event.index(), name());
+  return actions;
+}
+
+partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<log::Log> log, std::string directory) {
+  const int64_t required = log_ ? flush_.required : 0;
   static std::atomic<uint64_t> logs_opened;
   log_number_ = ++logs_opened;
   log_ = std::move(log);
   directory_ = std::move(directory);
   offline_reason_.clear();
   stored_log_start_ = log_->log_start_offset();
-  flush = {.in_flight = flush.in_flight, .queued = flush.queued, .holds = flush.holds};
+  flush_ = {.required = required, .in_flight = flush_.in_flight, .queued = flush_.queued, .holds = flush_.holds};
+  reopening_.reset();
   state_.open(log_->log_end_offset(), log_->high_watermark());
+  return step(Replica::Opened{now});
 }
 
 bool Partition::may_have_gap() const {
   return log_ && (!log_->unconfirmed_boundaries().empty() || std::ranges::any_of(damage(), &log::DamagedRange::is_gap));
 }
 
-void Partition::set_offline(std::string reason) {
-  log_.reset();
+std::unique_ptr<log::Log> Partition::set_offline(const Replica::Event& event, std::string reason) {
+  auto log = std::move(log_);
   offline_reason_ = std::move(reason);
-  waiting.look();
+  step(event);
+  if (replica_.phase() != Replica::Phase::removed) waiting.look();
+  return log;
 }
 
 partition::Effects Partition::set_metadata(MonotonicTime now, const image::Partition& metadata, const image::Cluster& cluster) {

@@ -5,7 +5,7 @@
 // for it. Without a log it is offline: it returns KAFKA_STORAGE_ERROR and says why in the log of the node.
 //
 // What it decides (high watermark, in-sync replicas) is replica/state/partition_state.h; who changes the log tells it
-// so, and hands the effects on: Partitions::act.
+// so, and hands the effects on: Partitions::act. Its condition is replica/state/replica.h, which only events change.
 //
 // Owner: PartitionTable. Any reactor that holds its lock (partition_table.h, partition_access.h).
 
@@ -21,10 +21,11 @@
 #include "metadata/image/partition.h"
 #include "protocol/record/validate.h"
 #include "replica/manager/partition_mutex.h"
-#include "replica/manager/replica_health.h"
+#include "replica/manager/repair_progress.h"
 #include "replica/manager/topic_metrics.h"
 #include "replica/manager/waiting.h"
 #include "replica/state/partition_state.h"
+#include "replica/state/replica.h"
 
 namespace castellan::image {
 struct Cluster;
@@ -40,19 +41,8 @@ struct LogId {
   uint64_t number = 0;
 };
 
+using partition::Replica;
 struct Reopening;
-
-// What has become of a replica's folder since the broker's previous run.
-enum class FolderState : uint8_t {
-  present,
-  // This directory had records in it. The replica is offline until another one is known to have them.
-  lost,
-  // No directory knows of it, as on a new disk, and the partition has no leader. The folder is made when there is one.
-  // Until then its absence tells each start that the replica has lost its log, and is not merely empty.
-  deferred,
-  // It was made again, and the replica has not been in the ISR since.
-  recreated,
-};
 
 // What Flusher keeps of a partition.
 struct FlushState {
@@ -79,7 +69,8 @@ struct FetchPermit {
 
 class Partition {
  public:
-  Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max);
+  Partition(TopicIdPartition id, std::string topic_name, NodeId self, Duration lag_max,
+            std::shared_ptr<TopicMetrics> topic_metrics);
 
   const TopicIdPartition& id() const { return id_; }
   const std::string& topic() const { return topic_; }
@@ -90,6 +81,8 @@ class Partition {
   log::Log* log() { return log_.get(); }
   const log::Log* log() const { return log_.get(); }
   LogId log_id() const { return {id_, log_number_}; }
+  const Replica& replica() const { return replica_; }
+  // In every phase but serving.
   bool offline() const { return !log_; }
   bool leads() const { return state_.is_leader(); }
   int32_t leader_epoch() const { return state_.leader_epoch(); }
@@ -101,8 +94,12 @@ class Partition {
   void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }
   // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
   bool awaits_flush(int64_t end_offset = INT64_MAX) const {
-    return log_ && std::min(flush.required, end_offset) > log_->recovery_point();
+    return log_ && std::min(flush_.required, end_offset) > log_->recovery_point();
   }
+  int64_t required_flush_end() const { return flush_.required; }
+  bool is_flushing() const { return flush_.in_flight == log_number_; }
+  // The last flush has failed, and the next has not begun.
+  bool has_flush_failed() const { return flush_.failed; }
   // Damage that a reader can still meet.
   std::span<const log::DamagedRange> damage() const;
   // Offsets may be missing between two segments. A compaction or a move would hide that from the repair.
@@ -129,7 +126,7 @@ class Partition {
   std::optional<ErrorCode> check_flushed(int32_t leader_epoch, int64_t end_offset) const;
   // The next append involves more than this partition: the first one, or one after a failure.
   bool appends_on_reactor_0() const {
-    return !sealed || health.cannot_write || flush.failed || !recovery_point_pending.expired();
+    return !replica_.is_sealed() || replica_.cannot_write() || flush_.failed || replica_.awaits_recovery_point();
   }
   int64_t high_watermark() const { return log_->high_watermark(); }
   int64_t last_stable_offset() const { return log_->last_stable_offset(); }
@@ -145,57 +142,66 @@ class Partition {
   EpochEnd end_offset_for_epoch(int32_t epoch) const;
 
   // --- changes, by Partitions
-  void set_log(std::unique_ptr<log::Log> log, std::string directory);
+  // For events that leave it with a log, or without one, as it is.
+  partition::ReplicaActions step(const Replica::Event& event);
+  // It serves from now on. A log that replaces another one keeps the flush that is required.
+  partition::ReplicaActions set_log(MonotonicTime now, std::unique_ptr<log::Log> log, std::string directory);
   void set_directory(std::string directory) { directory_ = std::move(directory); }
-  void set_offline(std::string reason);
+  // With the event that says why. Returns the log that it had.
+  std::unique_ptr<log::Log> set_offline(const Replica::Event& event, std::string reason);
   const std::string& offline_reason() const { return offline_reason_; }
   // Also when only the brokers of its replicas have changed.
   partition::Effects set_metadata(MonotonicTime now, const image::Partition& metadata, const image::Cluster& cluster);
   // It is gone: nobody leads here any more.
   void retire(MonotonicTime now);
   void set_config(const config::TopicConfig& config, int64_t producer_id_expiration_ms);
-  std::unique_ptr<log::Log> take_log() { return std::move(log_); }
+  void set_throttled(bool as_leader, bool as_follower) { throttled_ = {as_leader, as_follower}; }
 
-  // These three are used without the lock.
+  // --- what other parts keep here
+  // The topic's settings name this replica as one whose copying may be slowed down (KIP-73).
+  bool is_throttled_as_leader() const { return throttled_.first; }
+  bool is_throttled_as_follower() const { return throttled_.second; }
+  const FetchPermit& fetch_permit() const { return fetch_permit_; }
+  void set_fetch_permit(const FetchPermit& permit) { fetch_permit_ = permit; }
+  RepairProgress& repairs() { return repairs_; }
+  const RepairProgress& repairs() const { return repairs_; }
+  // The log is not compacted while that task lives.
+  void set_repair(std::weak_ptr<const log::RepairTask> task) { repair_ = std::move(task); }
+  bool is_being_repaired() const { return !repair_.expired(); }
+  // Each task that uses the folder on another thread holds a lease. The log is not opened again before they have ended.
+  std::shared_ptr<const void> lease_folder() const { return folder_lease_; }
+  bool is_folder_leased() const { return folder_lease_.use_count() > 1; }
+  // The work of bringing it back (replica/manager/log_recovery.h). Null while it serves.
+  const std::shared_ptr<Reopening>& reopening() const { return reopening_; }
+  void set_reopening(std::shared_ptr<Reopening> reopening) { reopening_ = std::move(reopening); }
+
+  // --- without the lock
+  const std::shared_ptr<TopicMetrics>& topic_metrics() const { return topic_metrics_; }
+  bool is_in_table() const { return is_in_table_; }
+  // Of a follower: the records that it lacked after its last fetch.
+  int64_t fetch_lag() const { return fetch_lag_.load(std::memory_order_relaxed); }
+  void set_fetch_lag(int64_t lag) { fetch_lag_.store(lag, std::memory_order_relaxed); }
   PartitionMutex mutex;
   WaitingList waiting;
-  std::atomic<bool> removed = false;  // from the table
 
-  FetchPermit fetch_permit;
-  // The topic's settings name this replica as one whose copying may be slowed down (KIP-73).
-  bool throttled_as_leader = false;
-  bool throttled_as_follower = false;
-  // Its folder is on disk, or on its way there: nothing is appended before (Partitions::seal).
-  bool sealed = false;
-  FolderState folder = FolderState::present;
-  // It is being copied to another log directory.
-  bool moving = false;
-  // Damaged ranges of the log that have been counted.
-  size_t damage_noted = 0;
   // This process has led it, or fetched it.
   bool has_served = false;
-  // The last leader epoch in which a fetch has shown that this log does not diverge from the leader's.
-  int32_t matches_leader_in_epoch = -1;
-  ReplicaHealth health;
-  // Set by Partitions when it creates the partition. Any thread.
-  std::shared_ptr<TopicMetrics> topic_metrics;
-  // Of a follower: the records that it lacked after its last fetch. Any thread.
-  std::atomic<int64_t> fetch_lag{0};
-  FlushState flush;
-  // Lives while checkpoints on disk claim more than the log has after a truncation. A follower does not fetch
-  // meanwhile.
-  std::weak_ptr<const void> checkpoints_pending;
-  // The same for the recovery point alone. A leader does not append meanwhile.
-  std::weak_ptr<const void> recovery_point_pending;
-  // Each task that uses the folder on another thread holds a copy. The log is not opened again before they have ended.
-  std::shared_ptr<const void> folder_lease = std::make_shared<char>();
-  // The log is not compacted while this lives.
-  std::weak_ptr<const log::RepairTask> repair;
-  // It is offline, and comes back by itself (replica/manager/log_recovery.h).
-  std::shared_ptr<Reopening> reopening;
-  MonotonicTime recovered_at{INT64_MIN};
 
  private:
+  friend class Flusher;         // flush_
+  friend class PartitionTable;  // is_in_table_
+
+  Replica replica_;  // Invariant: it is serving exactly while there is a log
+  FlushState flush_;
+  FetchPermit fetch_permit_;
+  RepairProgress repairs_;
+  std::weak_ptr<const log::RepairTask> repair_;
+  std::shared_ptr<Reopening> reopening_;
+  std::shared_ptr<const void> folder_lease_ = std::make_shared<char>();
+  std::shared_ptr<TopicMetrics> topic_metrics_;
+  std::atomic<bool> is_in_table_ = true;
+  std::atomic<int64_t> fetch_lag_ = 0;
+  std::pair<bool, bool> throttled_;
   int64_t stored_log_start_ = 0;
   TopicIdPartition id_;
   std::string topic_;

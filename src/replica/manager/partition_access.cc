@@ -13,7 +13,7 @@ SharedPartition PartitionAccess::hosted(const TopicIdPartition& id) {
   if (is_reactor_0_) return SharedPartition(table_.find(id));
   if (table_.removals() != removals_seen_) forget_removed_soon();
   const auto known = known_.find(id);
-  if (known != known_.end() && !known->second->removed) return SharedPartition(known->second.get());
+  if (known != known_.end() && known->second->is_in_table()) return SharedPartition(known->second.get());
   auto shared = table_.share(id);
   if (!shared) return {};
   auto& entry = known_[id];
@@ -32,7 +32,7 @@ void PartitionAccess::forget_removed_soon() {
     forgetting_ = false;
     removals_seen_ = table_.removals();
     replaced_.clear();
-    std::erase_if(known_, [](const auto& entry) { return entry.second->removed.load(); });
+    std::erase_if(known_, [](const auto& entry) { return !entry.second->is_in_table(); });
   });
 }
 

@@ -31,7 +31,7 @@ class SharedPartition {
   const std::string& topic() const { return partition_->topic(); }
   WaitingList& waiting() const { return partition_->waiting; }
   // Null if there is no partition.
-  TopicMetrics* topic_metrics() const { return partition_ ? partition_->topic_metrics.get() : nullptr; }
+  TopicMetrics* topic_metrics() const { return partition_ ? partition_->topic_metrics().get() : nullptr; }
 
  private:
   friend class PartitionAccess;

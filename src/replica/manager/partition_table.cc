@@ -82,7 +82,7 @@ std::shared_ptr<Partition> PartitionTable::remove(const TopicIdPartition& id, bo
     if (deleted_.size() >= deleted_remembered) deleted_.clear();
     deleted_.emplace(partition->id().topic, partition->topic());
   }
-  partition->removed = true;
+  partition->is_in_table_ = false;
   removals_.fetch_add(1, std::memory_order_release);
   if (is_shared_) removed_.push_back(partition);
   return partition;

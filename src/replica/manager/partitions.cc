@@ -115,7 +115,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
     work_.push_back([this] {
       for (const auto& [id, partition] : all()) {
         if (!partition->offline()) report(*partition, directories_.by_path(partition->directory())->id);
-        else if (!partition->reopening || partition->reopening->cause == Reopening::Cause::broken)
+        else if (partition->replica().reopening_cause().value_or(Replica::Cause::broken) == Replica::Cause::broken)
           step_back(*partition);
         update_resignation(*partition);
       }
@@ -222,8 +222,8 @@ void Partitions::apply_config(Partition& partition) {
     const auto found = settings.find(key);
     return found != settings.end() && names_replica(found->second, partition.index(), context_.node_id);
   };
-  partition.throttled_as_leader = throttled("leader.replication.throttled.replicas");
-  partition.throttled_as_follower = throttled("follower.replication.throttled.replicas");
+  partition.set_throttled(throttled("leader.replication.throttled.replicas"),
+                          throttled("follower.replication.throttled.replicas"));
   if (auto reason = partition.offline() ? std::nullopt : why_not_served(partition)) {
     spdlog::error("{} is offline: {}", partition.name(), *reason);
     flusher_.flush(partition);
@@ -241,8 +241,8 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   const bool fresh = !slot;
   if (fresh) {
     auto made = std::make_shared<Partition>(id, topic.name, context_.node_id,
-                                            context_.server().milliseconds("replica.lag.time.max.ms"));
-    made->topic_metrics = context_.metrics.of_topic(topic.id);
+                                            context_.server().milliseconds("replica.lag.time.max.ms"),
+                                            context_.metrics.of_topic(topic.id));
     slot = &table_.add(std::move(made));
     apply_config(*slot);
     open_or_create(*slot, metadata, old);
@@ -250,14 +250,13 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   // Of an older state than the one that the leader and the controller have agreed on meanwhile.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
   const bool rebuilt = !fresh && make_lost_folder(*slot, metadata);
-  if (slot->folder == FolderState::recreated && image::contains(metadata.isr(), context_.node_id))
-    slot->folder = FolderState::present;
+  if (image::contains(metadata.isr(), context_.node_id)) slot->step(Replica::InSync{});
   // The controller elects when it is told of a directory, but by what it knew before: so it is told twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.
   const bool may_have_been_lost =
       slot->metadata().directory_of(context_.node_id) == directory_lost ||
-      (metadata.partition_epoch() > slot->metadata().partition_epoch() + 1 && !slot->health.resigned &&
+      (metadata.partition_epoch() > slot->metadata().partition_epoch() + 1 && !slot->replica().has_resigned() &&
        directories_.by_id(assigned) == directories_.by_path(slot->directory()));
   if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost && may_have_been_lost)
     report(*slot, assigned);
@@ -269,14 +268,14 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   const bool led = partition.leads();
   const int32_t epoch_before = partition.leader_epoch();
   const NodeId leader_before = partition.leader();
-  std::erase_if(partition.health.repair_tried, [this](const auto& tried) {
+  std::erase_if(partition.repairs().repair_tried, [this](const auto& tried) {
     const auto* broker = context_.image().cluster.broker(tried.first);
     return !broker || broker->epoch.value != tried.second.broker_epoch;
   });
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
   const bool new_epoch = epoch_before != partition.leader_epoch();
-  if (new_epoch) partition.health.follower_ends.clear();
+  if (new_epoch) partition.repairs().follower_ends.clear();
   start_leader_epoch(partition);
   act(partition, std::move(effects));
   if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch)))
@@ -302,10 +301,10 @@ void Partitions::on_brokers_changed() {
 }
 
 void Partitions::remove(const TopicIdPartition& id) {
-  if (const auto* offline = hosted(id); offline && offline->reopening && offline->reopening->running) {
+  if (const auto* offline = hosted(id); offline && offline->reopening() && offline->reopening()->running) {
     // A worker is in its folder, whose name a new topic may take.
-    offline->reopening->cancelled = true;
-    work_waits_for_ = [reopening = offline->reopening] { return !reopening->running; };
+    offline->reopening()->cancelled = true;
+    work_waits_for_ = [reopening = offline->reopening()] { return !reopening->running; };
     return work_.push_front([this, id] { remove(id); });
   }
   const auto partition = table_.remove(id, !context_.image().topics.topic(id.topic));

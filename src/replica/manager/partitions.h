@@ -134,12 +134,14 @@ class Partitions {
   void on_append_error(Partition& partition, const Error& error);
   // The same of a read, which may also have found damage. Any reactor.
   void on_read_error(Partition& partition, const Error& error);
-  // Tells the controller if the replica should resign, or need not any longer (replica/manager/replica_health.h).
+  // Tells the controller if the replica should resign, or need not any longer (replica/state/replica.h).
   void update_resignation(Partition& partition);
   // Has the log compacted again from `offset`. False if it has no checkpoint; otherwise `stored` is called later.
   bool lower_cleaner_checkpoint(Partition& partition, int64_t offset, Checkpoints::Stored stored);
   // The task has finished. The partition is offline until its log is open again, with the repaired segment.
   void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
+  // Replica::CheckpointsStored with this ticket ends every wait that has begun so far.
+  uint64_t last_checkpoint_ticket() const { return last_checkpoint_ticket_; }
   // Hands the files that have left the log to the remover.
   void collect_removals(Partition& partition);
   // Called when no log directory is left: the node must stop.
@@ -255,7 +257,7 @@ class Partitions {
   bool promote(LogDirectories::Directory& directory, const log::PartitionFolder& future);
 
   // --- partitions_recovery.cc
-  void take_offline_to_reopen(Partition& partition, std::string reason, Reopening::Cause cause, Reopening::Step step);
+  void take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step);
   void recover(Partition& partition);
   void on_open_failed(Partition& partition, const Error& error);
   bool on_reopened(Partition& partition, std::unique_ptr<log::Log> log);
@@ -265,10 +267,11 @@ class Partitions {
   // --- partitions_offline.cc
   bool can_resign() const;
   void wait_for_space(Partition& partition);
+  partition::ReplicaView view_of(const Partition& partition) const;
   // update_resignation, by the health as it is.
   void decide_resignation(Partition& partition);
   void make_room_if_full();
-  void offer_if_all_are_lost(Partition& partition);
+  void offer_what_is_left(Partition& partition);
   void refuse(Partition& partition, std::string reason);
   // It is offline: the controller is to let another replica lead.
   void step_back(Partition& partition);
@@ -301,6 +304,7 @@ class Partitions {
   std::function<void()> work_done_;
   std::function<bool()> work_waits_for_;  // the next piece does not begin before this holds
   bool work_paused_ = false;
+  uint64_t last_checkpoint_ticket_ = 0;
   bool all_opened_ = false;  // those that the first image gave
   bool eligible_in_error_ = false;
   std::map<log::TopicPartition, std::string> unfinished_moves_;

@@ -113,8 +113,8 @@ void Partitions::close(int64_t broker_epoch) {
   while (table_.size() > 0) {
     const auto closed = table_.remove(all().begin()->second->id(), false);
     closed->retire(context_.now().monotonic);
-    closed->take_log();
-    closed->reopening.reset();
+    closed->set_offline(Replica::Removed{}, "the broker has stopped");
+    closed->set_reopening(nullptr);
   }
 }
 

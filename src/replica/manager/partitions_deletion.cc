@@ -28,9 +28,9 @@ void Partitions::collect_removals(Partition& partition) {
 }
 
 void Partitions::delete_folders(Partition& partition) {
-  const bool was_offline = partition.take_log() == nullptr;
-  partition.reopening.reset();
-  if (partition.folder == FolderState::deferred) {
+  const bool was_offline = partition.set_offline(Replica::Removed{}, "it is deleted") == nullptr;
+  partition.set_reopening(nullptr);
+  if (partition.replica().folder() == Replica::Folder::deferred) {
     --directories_.by_path(partition.directory())->partitions;
     return;
   }
@@ -80,9 +80,7 @@ Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::
   TRY_VOID(delete_folder(partition, *directories_.by_path(partition.directory())));
   sync_renamed();
   ++directory.partitions;
-  const int64_t required = partition.flush.required;
-  partition.set_log(std::move(log), directory.path);
-  partition.flush.required = required;
+  partition.set_log(context_.now().monotonic, std::move(log), directory.path);
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);
   report(partition, directory.id);

@@ -38,13 +38,14 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
 unsigned Partitions::checkpoints_before_append(const Partition& partition) {
   const auto* directory = directories_.by_path(partition.directory());
   if (!directory || !directory->online() || checkpoints_.failure(directory->path)) return 0;
-  if (!partition.recovery_point_pending.expired()) return Checkpoints::recovery_points;
-  const bool is_new = !partition.sealed && !directory->state->made(partition.id().topic, partition.index());
+  if (partition.replica().awaits_recovery_point()) return Checkpoints::recovery_points;
+  const bool is_new =
+      !partition.replica().is_sealed() && !directory->state->made(partition.id().topic, partition.index());
   return is_new && directory->state->needs_purge(partition.topic_partition()) ? unsigned{Checkpoints::purge} : 0;
 }
 
 Result<void> Partitions::prepare_append(Partition& partition) {
-  if (partition.recovery_point_pending.expired()) return seal(partition);
+  if (!partition.replica().awaits_recovery_point()) return seal(partition);
   // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
   if (const auto& failure = checkpoints_.failure(partition.directory())) return unexpected(*failure);
   return fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the checkpoints of {} still describe {} before its truncation",
@@ -88,13 +89,15 @@ void Partitions::write_out(Partition& partition) {
   write_back_.after_append(*partition.log());
   flusher_.flush_if_due(partition);
   // A segment that was rolled is synced now, so that a recovery need not read it.
-  const bool flushing = partition.flush.in_flight == partition.log_id().number;
-  if (partition.log()->has_unsynced_sealed_segment() && !flushing) flusher_.flush(partition);
+  if (partition.log()->has_unsynced_sealed_segment() && !partition.is_flushing()) flusher_.flush(partition);
 }
 
 void Partitions::after_append(Partition& partition) {
   write_out(partition);
-  if (std::exchange(partition.health.cannot_write, false)) update_resignation(partition);
+  if (partition.replica().cannot_write()) {
+    partition.step(Replica::WritePossible{});
+    update_resignation(partition);
+  }
   act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
   partition.waiting.look_at_log_end();
 }
@@ -110,8 +113,9 @@ void Partitions::after_truncation(Partition& partition) {
   collect_removals(partition);
   lower_checkpoints(partition);
   flusher_.on_truncated(partition);
-  partition.damage_noted = std::min(partition.damage_noted, partition.log()->damaged_ranges().size());
-  if (partition.health.resigned) update_resignation(partition);  // its damage may be gone
+  partition.repairs().damage_noted =
+      std::min(partition.repairs().damage_noted, partition.log()->damaged_ranges().size());
+  if (partition.replica().has_resigned()) update_resignation(partition);  // its damage may be gone
   if (on_truncated) on_truncated(partition);
   act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
   partition.waiting.look();
@@ -138,11 +142,12 @@ void Partitions::lower_checkpoints(Partition& partition) {
 }
 
 void Partitions::store_before_fetching(Partition& partition, unsigned files) {
-  const auto pending = std::make_shared<char>();
-  partition.checkpoints_pending = pending;
-  if ((files & Checkpoints::recovery_points) != 0) partition.recovery_point_pending = pending;
-  checkpoints_.store(
-      partition.directory(), files, [pending](const Result<void>& /*stored*/) {}, Checkpoints::Wait::until_stored);
+  const uint64_t ticket = ++last_checkpoint_ticket_;
+  partition.step(Replica::CheckpointsLowered{ticket, (files & Checkpoints::recovery_points) != 0});
+  const auto stored = [this, id = partition.id(), ticket](const Result<void>& /*stored*/) {
+    if (auto* same = hosted(id)) same->step(Replica::CheckpointsStored{ticket});
+  };
+  checkpoints_.store(partition.directory(), files, stored, Checkpoints::Wait::until_stored);
 }
 
 void Partitions::on_read_error(Partition& partition, const Error& error) {
@@ -159,11 +164,11 @@ void Partitions::note_damage(Partition& partition) {
   if (partition.offline()) return;
   context_.lines.print(partition.log()->take_notices());
   const size_t found = partition.log()->damaged_ranges().size();
-  const size_t noted = std::exchange(partition.damage_noted, found);
+  const size_t noted = std::exchange(partition.repairs().damage_noted, found);
   if (found > noted) {
     context_.metrics.damage_found.add(found - noted);
-    partition.health.repair_tried.clear();
-    partition.health.repairs_postponed = 0;
+    partition.repairs().repair_tried.clear();
+    partition.repairs().repairs_postponed = 0;
   }
   if (found == noted) return;
   context_.loop.post([this, id = partition.log_id()] {

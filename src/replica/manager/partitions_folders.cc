@@ -35,13 +35,16 @@ void Partitions::place(Partition& partition, LogDirectories::Directory& director
 
 void Partitions::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
   place(partition, directory);
-  partition.set_log(std::move(log), directory.path);
+  if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
+    spdlog::info("{} is online again", partition.name());
+    context_.metrics.log_recoveries.add();
+  }
   collect_removals(partition);
   note_damage(partition);
   lower_checkpoints(partition);
   if (directory.state->needs_purge(partition.topic_partition())) checkpoints_.store(directory.path, Checkpoints::purge);
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
-  if (metadata && metadata->directory_of(context_.node_id) != directory.id && !partition.health.resigned)
+  if (metadata && metadata->directory_of(context_.node_id) != directory.id && !partition.replica().has_resigned())
     report(partition, directory.id);
 }
 
@@ -57,7 +60,7 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
     TRY_VOID(files.remove(io::join(folder, log::partition_metadata_name)));
     TRY_VOID(log::prepare_partition_folder(files, folder, partition.id().topic));
     // Nothing waits for the sync: without the file, the next start comes here again.
-    context_.workers_for(folder, DiskWork::background_sync).run([&files, folder, lease = partition.folder_lease] {
+    context_.workers_for(folder, DiskWork::background_sync).run([&files, folder, lease = partition.lease_folder()] {
       if (const auto synced = log::sync_partition_folder(files, folder); !synced)
         spdlog::warn("{}", synced.error().message);
     });
@@ -82,13 +85,13 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
       return {};
     }
   }
-  if (!partition.reopening) partition.reopening = std::make_shared<Reopening>();
-  partition.reopening->options = options;
+  if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
+  partition.reopening()->options = options;
   if (opened) {
-    partition.reopening->log = std::move(opened);
-    partition.reopening->step = [](Reopening& /*reopening*/) { return true; };  // every recovery rebuilds indexes
+    partition.reopening()->log = std::move(opened);
+    partition.reopening()->step = [](Reopening& /*reopening*/) { return true; };  // every recovery rebuilds indexes
   }
-  partition.set_offline("its log is being recovered");
+  partition.set_offline(Replica::OpenPostponed{}, "its log is being recovered");
   recovery_.start(partition);
   return {};
 }
@@ -191,8 +194,8 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
     opened = try_open_or_create(partition, metadata, old);
   }
   if (opened) return;
-  if (!partition.reopening) partition.reopening = std::make_shared<Reopening>();
-  partition.reopening->old = old;
+  if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
+  partition.reopening()->old = old;
   on_open_failed(partition, opened.error());
 }
 
@@ -215,7 +218,7 @@ Result<void> Partitions::try_open_or_create(Partition& partition, const image::P
     if (!all_opened_ && (made || is_eligible(metadata)))
       note_loss(partition, metadata, 0, open_options(*directory, partition, metadata).recovery_point);
     if (!made || others_have_it(metadata)) continue;
-    partition.folder = FolderState::lost;
+    partition.step(Replica::FolderMissing{Replica::Folder::lost});
     // Whatever the checkpoints say: as long as it is eligible it cannot come back.
     eligible_in_error_ |= metadata.replicas().size() > 1 && is_eligible(metadata);
     const auto* way_out = metadata.replicas().size() > 1
@@ -240,11 +243,13 @@ Result<void> Partitions::try_open_or_create(Partition& partition, const image::P
   }
   if (!directory) directory = directories_.roomiest();
   if (!directory) return refused("no log directory is left");
-  if (old) partition.folder = metadata.leader() == no_node ? FolderState::deferred : FolderState::recreated;
-  if (partition.folder != FolderState::deferred) return create(partition, *directory);
+  if (old)
+    partition.step(
+        Replica::FolderMissing{metadata.leader() == no_node ? Replica::Folder::deferred : Replica::Folder::recreated});
+  if (partition.replica().folder() != Replica::Folder::deferred) return create(partition, *directory);
   place(partition, *directory);
-  partition.reopening.reset();
-  partition.set_offline("it has no folder, and gets one when the partition has a leader");
+  partition.set_reopening(nullptr);
+  partition.set_offline(Replica::Refused{}, "it has no folder, and gets one when the partition has a leader");
   if (assigned != directory->id) report(partition, directory->id);
   return {};
 }
@@ -256,7 +261,7 @@ void Partitions::prefer_directory(log::TopicPartition name, std::string path) {
 }
 
 Result<void> Partitions::seal(Partition& partition) {
-  if (partition.sealed) return {};
+  if (partition.replica().is_sealed()) return {};
   auto* directory = directories_.by_path(partition.directory());
   if (!directory || !directory->online())
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", partition.directory());
@@ -269,7 +274,7 @@ Result<void> Partitions::seal(Partition& partition) {
     }
     new_folders_.add(partition);
   }
-  partition.sealed = true;
+  partition.step(Replica::Sealed{});
   return {};
 }
 

@@ -7,7 +7,7 @@
 // controller understands:
 //
 //   offline                    the replica's directory is reported as lost (KIP-858): it is not elected
-//   full disk, damage          the same, until it is well again (replica/manager/replica_health.h)
+//   full disk, damage          the same, until it is well again (replica/state/replica.h)
 //   eligible, and lacks some   the broker registers again, as after a crash (KIP-966): it is not eligible any more
 
 #include <spdlog/spdlog.h>
@@ -46,7 +46,7 @@ void Partitions::on_append_error(Partition& partition, const Error& error) {
     // Below metadata.version 3.7-IV2 the replicas in sync can take over only when this broker gives the directory up.
     if (!can_resign() && partition.leads() && partition.state().isr().size() > 1)
       return give_directory_up(*directory, error);
-    partition.health.cannot_write = true;
+    partition.step(Replica::WriteRefused{});
   }
   on_storage_error(partition, error);
   decide_resignation(partition);
@@ -95,17 +95,18 @@ void Partitions::stop_serving(Partition& partition) {
 void Partitions::take_offline(Partition& partition, std::string reason) {
   stop_serving(partition);
   if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
-  retired_logs_.push_back(partition.take_log());  // the caller may still stand in one of its functions
-  partition.set_offline(std::move(reason));
+  // The caller may still be inside a function of the log.
+  retired_logs_.push_back(partition.set_offline(Replica::Refused{}, std::move(reason)));
 }
 
 void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
   directories_.set_offline(directory, error.message);
   for (const auto& [id, partition] : all()) {
     if (partition->directory() != directory.path) continue;
-    if (partition->reopening) partition->reopening->cancelled = true;
-    if (partition->offline()) continue;
-    take_offline(*partition, fmt::format("log directory {} is offline: {}", directory.path, error.message));
+    if (partition->reopening()) partition->reopening()->cancelled = true;
+    std::string reason = fmt::format("log directory {} is offline: {}", directory.path, error.message);
+    if (partition->offline()) partition->set_offline(Replica::Refused{}, std::move(reason));
+    else take_offline(*partition, std::move(reason));
   }
   if (!directories_.roomiest()) {
     CHECK(on_all_directories_failed, "every log directory has failed, the last one with {}", error.message);
@@ -116,10 +117,10 @@ void Partitions::give_directory_up(LogDirectories::Directory& directory, const E
 }
 
 void Partitions::refuse(Partition& partition, std::string reason) {
-  partition.reopening.reset();
+  partition.set_reopening(nullptr);
   spdlog::error("{} is offline: {}", partition.name(), reason);
   context_.metrics.metadata_errors.add();
-  partition.set_offline(std::move(reason));
+  partition.set_offline(Replica::Refused{}, std::move(reason));
   step_back(partition);
 }
 
@@ -135,10 +136,8 @@ void Partitions::step_back(Partition& partition) {
 void Partitions::report(Partition& partition, DirectoryId directory) {
   if (directory.value.is_zero() || !can_resign()) return;
   assignments_.report(partition.id(), directory);
-  ReplicaHealth& health = partition.health;
-  health.resigned = directory == directory_lost;
-  health.resigned_in_partition_epoch = partition.metadata().partition_epoch();
-  health.resigned_at = context_.now().monotonic;
+  partition.step(
+      Replica::Reported{context_.now().monotonic, partition.metadata().partition_epoch(), directory == directory_lost});
 }
 
 void Partitions::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
@@ -162,11 +161,11 @@ bool Partitions::others_have_it(const image::Partition& metadata) const {
 
 bool Partitions::make_lost_folder(Partition& partition, const image::Partition& metadata) {
   const bool has_leader = metadata.leader() != no_node;
-  const bool is_due = partition.folder == FolderState::deferred
+  const bool is_due = partition.replica().folder() == Replica::Folder::deferred
                           ? has_leader
-                          : partition.folder == FolderState::lost && others_have_it(metadata);
+                          : partition.replica().folder() == Replica::Folder::lost && others_have_it(metadata);
   if (!is_due) return false;
-  partition.folder = FolderState::recreated;
+  partition.step(Replica::FolderMissing{Replica::Folder::recreated});
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;
   // Also where the metadata names this directory: the report of the loss may be on its way.

@@ -24,50 +24,48 @@ Result<void> truncate_with_epochs(log::Log& log, int64_t offset) {
 
 }  // namespace
 
-void Partitions::take_offline_to_reopen(Partition& partition, std::string reason, Reopening::Cause cause,
+void Partitions::take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause,
                                         Reopening::Step step) {
   collect_removals(partition);
   auto reopening = std::make_shared<Reopening>();
-  reopening->cause = cause;
   reopening->step = std::move(step);
   stop_serving(partition);
-  reopening->log = partition.take_log();
+  reopening->log = partition.set_offline(Replica::Closed{cause}, std::move(reason));
   // Should the broker stop now, its checkpoint claims no more than the log does.
   auto& state = *directories_.by_path(partition.directory())->state;
   const int64_t recovery_point = reopening->log->recovery_point();
   // A truncation may have lowered it before it failed. Nothing else would notice that the file is higher.
   if (std::exchange(state.recovery_points[partition.topic_partition()], recovery_point) > recovery_point)
     store_before_fetching(partition, Checkpoints::recovery_points);
-  partition.reopening = std::move(reopening);
-  partition.set_offline(std::move(reason));
+  partition.set_reopening(std::move(reopening));
   update_resignation(partition);
   // The caller may still be inside a function of the log.
-  context_.loop.post([this, id = partition.id(), weak = std::weak_ptr(partition.reopening)] {
+  context_.loop.post([this, id = partition.id(), weak = std::weak_ptr(partition.reopening())] {
     auto* offline = hosted(id);
-    if (offline && offline->reopening && offline->reopening == weak.lock()) recovery_.start(*offline);
+    if (offline && offline->reopening() && offline->reopening() == weak.lock()) recovery_.start(*offline);
   });
 }
 
 void Partitions::recover(Partition& partition) {
   const std::string reason = partition.log()->failed()->message;
   context_.lines.complain(fmt::format("{} is offline until its log is recovered: {}", partition.name(), reason));
-  const bool soon_again = context_.now().monotonic < partition.recovered_at + std::chrono::seconds(1);
-  take_offline_to_reopen(partition, reason, Reopening::Cause::failure, nullptr);
+  const bool soon_again = partition.replica().has_just_recovered(context_.now().monotonic);
+  take_offline_to_reopen(partition, reason, Replica::Cause::failure, nullptr);
   if (!soon_again && !planted(Fault::offline_log_not_reopened)) return;
   // A disk that fails every sync must not keep a thread busy with recoveries.
-  partition.reopening->backoff = std::chrono::milliseconds(500);
-  partition.reopening->look_again = [this](Partition& offline) { recovery_.retry_later(offline); };
+  partition.reopening()->backoff = std::chrono::milliseconds(500);
+  partition.reopening()->look_again = [this](Partition& offline) { recovery_.retry_later(offline); };
 }
 
 Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
   log::Log& log = *partition.log();
   const bool syncs = log.is_swapping() && offset < log.log_end_offset();
-  if (!syncs && (partition.moving || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
+  if (!syncs && (partition.replica().is_moving() || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
     TRY_VOID(truncate_with_epochs(log, offset));
     after_truncation(partition);
     return {};
   }
-  take_offline_to_reopen(partition, "its log is being truncated", Reopening::Cause::planned,
+  take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned,
                          [offset](Reopening& reopening) {
                            const auto truncated = truncate_with_epochs(*reopening.log, offset);
                            if (!truncated) spdlog::error("{}", truncated.error().message);
@@ -88,28 +86,28 @@ void Partitions::install_repair(Partition& partition, std::shared_ptr<log::Repai
     std::ranges::stable_sort(known, {}, &log::DamagedRange::first_offset);
     return false;
   };
-  take_offline_to_reopen(partition, "a repaired segment is taking the place of a damaged one",
-                         Reopening::Cause::planned, install);
+  take_offline_to_reopen(partition, "a repaired segment is taking the place of a damaged one", Replica::Cause::planned,
+                         install);
 }
 
 void Partitions::on_open_failed(Partition& partition, const Error& error) {
-  const auto cause = io::is_shortage(error) ? Reopening::Cause::failure : Reopening::Cause::broken;
-  const auto before = std::exchange(partition.reopening->cause, cause);
+  const auto cause = io::is_shortage(error) ? Replica::Cause::failure : Replica::Cause::broken;
+  const auto before = partition.replica().reopening_cause();
+  partition.set_offline(Replica::OpenPostponed{cause}, error.message);
   auto* directory = directories_.by_path(partition.directory());
-  if (cause == Reopening::Cause::failure && directory) fail_directory(*directory, error);
+  if (cause == Replica::Cause::failure && directory) fail_directory(*directory, error);
   else if (io::is_too_many_open_files(error)) release_files();
   if (cause != before) {
     spdlog::error("{} is offline until it can be opened: {}", partition.name(), error.message);
     context_.metrics.metadata_errors.add();
   }
-  partition.set_offline(error.message);
-  if (cause == Reopening::Cause::failure) update_resignation(partition);
+  if (cause == Replica::Cause::failure) update_resignation(partition);
   else if (cause != before) step_back(partition);
-  if (!partition.reopening->log) {
+  if (!partition.reopening()->log) {
     // From the beginning, since the operator may have moved or corrected the folder by then.
-    partition.reopening->look_again = [this](Partition& offline) {
+    partition.reopening()->look_again = [this](Partition& offline) {
       const image::Partition metadata = offline.metadata();
-      open_or_create(offline, metadata, offline.reopening->old);
+      open_or_create(offline, metadata, offline.reopening()->old);
       if (!offline.offline()) resume_serving(offline);
     };
   }
@@ -119,7 +117,7 @@ void Partitions::on_open_failed(Partition& partition, const Error& error) {
 bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
   auto* directory = directories_.by_path(partition.directory());
   if (!directory->online() || why_not_served(partition)) return false;
-  const Reopening& reopening = *partition.reopening;
+  const Reopening& reopening = *partition.reopening();
   if (reopening.log && reopening.log->sync_failed() && log->log_end_offset() < reopening.log->log_end_offset()) {
     const Error lost{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} has lost the offsets from {} on in a failed sync",
                                                                  partition.name(), log->log_end_offset())};
@@ -128,17 +126,17 @@ bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log
       return false;
     }
     context_.lines.complain(lost.message + "; they are fetched from another replica");
-    partition.health.incomplete = true;
+    partition.step(Replica::RecordsLost{});
     if (partition.leads()) return false;
     // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
     if (reopening.log->config().flush_messages == 1 && log->log_end_offset() >= reopening.log->recovery_point()) {
-      partition.health.incomplete = false;
-      partition.health.cannot_write = true;
+      partition.step(Replica::LossAccepted{});
+      partition.step(Replica::WriteRefused{});
     }
   } else if (reopening.log && reopening.options.known_end > 0) {
-    partition.health.incomplete = false;  // it is the last in sync, and has gone on behind what it lost
+    partition.step(Replica::LossAccepted{});  // it is the last in sync, and has gone on behind what it lost
   }
-  if (reopening.log) partition.damage_noted = reopening.options.known_damage.size();
+  if (reopening.log) partition.repairs().damage_noted = reopening.options.known_damage.size();
   log->set_config(log_config_of(partition));
   serve(partition, std::move(log), *directory);
   resume_serving(partition);
@@ -147,12 +145,6 @@ bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log
 
 void Partitions::resume_serving(Partition& partition) {
   const Now now = context_.now();
-  if (const auto reopening = std::exchange(partition.reopening, nullptr);
-      reopening && reopening->cause != Reopening::Cause::planned) {
-    spdlog::info("{} is online again", partition.name());
-    context_.metrics.log_recoveries.add();
-    partition.recovered_at = now.monotonic;
-  }
   log::Log& log = *partition.log();
   // What flush.messages asks for may not be on disk: it is not committed before it is.
   (void)partition.state().reopen(now.monotonic, log.high_watermark(), log.high_watermark());

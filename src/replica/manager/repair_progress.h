@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What has been tried to repair the damage of one replica (replica/fetcher/repairs.h). Values only.
+
+#pragma once
+
+#include <map>
+#include <span>
+
+#include "common/base/ids.h"
+#include "common/base/time.h"
+#include "log/log.h"
+
+namespace castellan::store {
+
+struct RepairProgress {
+  // For each broker, the offset below which that broker could not supply what is damaged here.
+  // It counts for one registration of that broker: after a restart it may have been salvaged or restored.
+  struct Tried {
+    int64_t below = 0;
+    int64_t broker_epoch = -1;
+  };
+  std::map<NodeId, Tried> repair_tried;
+  // The lowest log end of each follower in this leader epoch, since this replica has damage. What a follower has behind
+  // that offset is a copy of this log (gap_copying.h).
+  std::map<NodeId, int64_t> follower_ends;
+  // Repairs in a row that ended for another reason.
+  int repairs_postponed = 0;
+  MonotonicTime next_repair_at{INT64_MIN};
+  // Damaged ranges of the log that have been counted.
+  size_t damage_noted = 0;
+
+  // The first damaged range that `source` was not asked for; null when there is none.
+  const log::DamagedRange* repairable_from(NodeId source, std::span<const log::DamagedRange> damage) const;
+};
+
+}  // namespace castellan::store
