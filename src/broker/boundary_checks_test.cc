@@ -152,7 +152,11 @@ TEST(BoundaryChecks, an_epoch_that_begins_with_a_segment_and_is_the_leaders_too_
     cluster.cut_off(1);
   });
   ASSERT_FALSE(cluster.partition(2, "t").log()->unconfirmed_boundaries().empty());
-  cluster.at(2).partitions().on_truncated = [](auto& /*partition*/) { ADD_FAILURE() << "it truncates"; };
+  cluster.disk(2).fail_when([](io::MemoryFileSystem::Operation operation, const std::string& path) {
+    using enum io::MemoryFileSystem::Operation;
+    EXPECT_FALSE((operation == truncate || operation == rename) && path.find(".log") != std::string::npos) << path;
+    return std::nullopt;
+  });
   cluster.reconnect(1);
   cluster.expect_whole();
 }

@@ -90,7 +90,8 @@ Broker::Broker(Surroundings surroundings, Options options)
       metrics_(std::make_unique<Metrics>(options_.metrics ? *options_.metrics : *own_registry_)),
       client_metrics_(std::make_unique<telemetry::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
-      partitions_(std::make_unique<store::Partitions>(context_, 1 + surroundings.other_reactors.size())),
+      replica_listener_(make_replica_listener()),
+      partitions_(std::make_unique<store::Partitions>(context_, *replica_listener_, 1 + surroundings.other_reactors.size())),
       peers_(std::make_unique<coordinator::Peers>(context_, surroundings.brokers, [this](int16_t key, int16_t version, Bytes body, auto done) {
         handle(own_request(static_server().inter_broker_listener_name, key, version, std::move(body), std::move(done)));
       })),
@@ -122,32 +123,9 @@ Broker::Broker(Surroundings surroundings, Options options)
   coordinators_.push_back(share_states_.get());
   coordinators_.push_back(transactions_.get());
   coordinators_.push_back(groups_.get());
-  partitions_->on_leadership = [this](Partition& partition, bool leads) {
-    for (auto* coordinator : coordinators_) coordinator->on_leadership(partition, leads);
-  };
-  partitions_->on_committed = [this](Partition& partition) {
-    context_.loop.defer([this, id = partition.log_id()] {
-      const Partition* committed = stopped_ ? nullptr : partitions_->still_with(id);
-      if (!committed) return;
-      for (auto* coordinator : coordinators_) coordinator->on_committed(*committed);
-    });
-  };
   replication_->isr_changes().on_fenced_leader_epoch = [this] {
     if (lease_->end()) lifecycle_->hurry();
   };
-  partitions_->on_directory_failed = [this](const std::string& path) { lifecycle_->on_directory_failed(path); };
-  partitions_->on_removed = [this, others = partitions_->on_removed](const TopicIdPartition& id) {
-    moves_->on_removed(id);
-    compaction_->try_again(id);
-    others(id);
-  };
-  partitions_->on_truncated = [this](Partition& partition) {
-    moves_->on_truncated(partition);
-    compaction_->try_again(partition.id());
-  };
-  partitions_->on_unverified = [this](Partition& partition) { verification_->add(partition.id()); };
-  partitions_->on_online = [this](Partition& partition) { moves_->on_reopened(partition); };
-  partitions_->on_disk_full = [this] { maintenance_->make_room(); };
 }
 
 Broker::~Broker() = default;
@@ -193,7 +171,7 @@ void Broker::set_recovery_threads() {
 Result<void> Broker::open_directories() { return partitions_->open_directories(); }
 
 void Broker::start(std::function<void()> ready, std::function<void(std::string)> failed) {
-  partitions_->on_all_directories_failed = failed;
+  failed_ = failed;
   for (auto* coordinator : coordinators_) coordinator->configure();
   lifecycle_->start(std::move(ready), std::move(failed));
 }

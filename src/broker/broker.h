@@ -49,6 +49,7 @@ class DirectoryMoves;
 class Maintenance;
 class Partition;
 class Partitions;
+class ReplicaListener;
 class Scrub;
 class Verification;
 }
@@ -217,6 +218,8 @@ class Broker {
   Metrics& metrics() { return *metrics_; }
 
  private:
+  class ReplicaEvents;  // replica_events.cc
+  std::unique_ptr<store::ReplicaListener> make_replica_listener();
   // True when this broker's effective settings changed.
   bool apply_dynamic_settings(const image::Image& before);
   void apply_subscriptions();
@@ -243,6 +246,8 @@ class Broker {
   std::unique_ptr<Metrics> metrics_;
   std::unique_ptr<telemetry::ClientMetrics> client_metrics_;
 
+  std::function<void(std::string)> failed_;  // of start
+  std::unique_ptr<store::ReplicaListener> replica_listener_;
   std::unique_ptr<store::Partitions> partitions_;
   std::unique_ptr<coordinator::Peers> peers_;
   std::unique_ptr<coordinator::SharePersister> share_persister_;

@@ -103,7 +103,7 @@ TEST(Completions, of_a_coordinator_do_not_run_inside_a_change_of_leader) {
   commit.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .committed_offset = 1}}});
   const auto waiting = std::make_shared<TestRequest>(wire::OffsetCommitRequest::info(), &commit, 8);
   cluster.at(1).handle(waiting);
-  cluster.at(1).partitions().on_leadership(cluster.partition(1, offsets), false);
+  cluster.at(1).groups().on_leadership(cluster.partition(1, offsets), false);
   EXPECT_FALSE(waiting->answered());
   cluster.pass(std::chrono::milliseconds(0));
   const auto response = TestBroker::read<wire::OffsetCommitResponse>(*waiting);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
+#include "coordinator/service/transactions.h"
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
 #include "protocol/wire/messages/add_partitions_to_txn_request.h"
@@ -164,7 +165,7 @@ TEST(Transactions, AShardThatIsLoadedAgainInItsEpochWritesEachMarkerOnce) {
   for (int i = 0; i < 20; ++i) node.pass(std::chrono::milliseconds(50));
   auto& partitions = node.broker->partitions();
   for (const bool leads : {false, true})
-    partitions.on_leadership(*partitions.find("__transaction_state", 0).partition, leads);
+    node.broker->transactions().on_leadership(*partitions.find("__transaction_state", 0).partition, leads);
   node.pass(std::chrono::milliseconds(1));
   lead(1);
   for (int i = 0; i < 100; ++i) node.pass(std::chrono::milliseconds(10));

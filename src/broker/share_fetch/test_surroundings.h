@@ -97,7 +97,8 @@ class TestSurroundings {
   io::ParallelWorkers workers_{[this](size_t number) -> io::Workers* { return number == 0 ? &loop_ : nullptr; }};
   metrics::Registry registry_;
   store::Context context_;
-  store::Partitions partitions_{context_, 1};
+  store::ReplicaListener listener_;
+  store::Partitions partitions_{context_, listener_, 1};
   io::RecordingChannel other_brokers_;
   std::deque<Sent> sent_;
   coordinator::Peers peers_;

@@ -23,17 +23,12 @@ Replication::Replication(store::Context& context, store::Partitions& partitions,
       repairs_(context, partitions, leaders_),
       boundary_checks_(context, partitions, leaders_) {
   repairs_.on_ended = [this](Partition& partition) { follow(partition); };
-  partitions_.on_damaged = repairs_.on_ended;
   boundary_checks_.on_ended = repairs_.on_ended;
-  partitions_.on_flushed = [this](Partition& partition) {
-    if (const auto leader = followed_.find(partition.id()); leader != followed_.end())
-      fetchers_.at(leader->second)->on_flushed(partition);
-  };
-  partitions_.on_new_leader = [this](Partition& partition) { on_new_leader(partition); };
-  partitions_.on_removed = [this](const TopicIdPartition& id) { on_removed(id); };
-  partitions_.on_isr_wanted = [this](Partition& partition, partition::AlterPartition wanted) {
-    isr_changes_.ask(partition.id(), std::move(wanted));
-  };
+}
+
+void Replication::on_flushed(Partition& partition) {
+  if (const auto leader = followed_.find(partition.id()); leader != followed_.end())
+    fetchers_.at(leader->second)->on_flushed(partition);
 }
 
 void Replication::start() { look_for_laggards(); }

@@ -34,6 +34,11 @@ class Replication {
   // num.replica.fetchers may be another number.
   void on_settings_changed();
   void on_follower_fetch(Partition& partition, const partition::FollowerFetch& fetch);
+  // See store::ReplicaListener.
+  void on_new_leader(Partition& partition);
+  void on_removed(const TopicIdPartition& id);
+  void on_flushed(Partition& partition);
+  void on_damaged(Partition& partition) { follow(partition); }
   // What is in sync is looked at now and then, from now on.
   void start();
   void stop();
@@ -48,8 +53,6 @@ class Replication {
   void update_metrics();
 
  private:
-  void on_new_leader(Partition& partition);
-  void on_removed(const TopicIdPartition& id);
   void unfollow(const TopicIdPartition& id);
   void follow(Partition& partition);
   void add_to_fetcher(const TopicIdPartition& id, NodeId leader);

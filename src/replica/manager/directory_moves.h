@@ -11,7 +11,6 @@
 // A crash before the old folder is renamed leaves it in use.
 //
 //   const ErrorCode error = moves.begin(partition, "/disk2");
-//   partitions.on_truncated = [&](auto& partition) { moves.on_truncated(partition); };
 //
 // Owner: Broker. One loop; reads and syncs are left to others.
 

@@ -157,7 +157,7 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     retry_later(*partition);
   }
   partition->waiting.look();
-  if (partitions_.on_flushed) partitions_.on_flushed(*partition);
+  listener_.on_flushed(*partition);
 }
 
 // The broker's heartbeats go on, so only a resignation lets other replicas take over.

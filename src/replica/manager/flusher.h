@@ -19,10 +19,12 @@ namespace castellan::store {
 
 struct Context;
 class Partitions;
+class ReplicaListener;
 
 class Flusher {
  public:
-  Flusher(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
+  Flusher(Context& context, Partitions& partitions, ReplicaListener& listener)
+      : context_(context), partitions_(partitions), listener_(listener) {}
 
   // After an append, and before the partition's state hears of the new log end.
   void flush_if_due(Partition& partition);
@@ -60,6 +62,7 @@ class Flusher {
 
   Context& context_;
   Partitions& partitions_;
+  ReplicaListener& listener_;
   std::map<std::string, Queues> queues_;
   bool stopped_ = false;
 };

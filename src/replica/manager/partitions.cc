@@ -24,14 +24,15 @@ constexpr std::chrono::milliseconds max_purge_wait{300};
 
 }  // namespace
 
-Partitions::Partitions(Context& context, size_t reactors)
+Partitions::Partitions(Context& context, ReplicaListener& listener, size_t reactors)
     : context_(context),
+      listener_(listener),
       directories_(context),
       assignments_(context),
       checkpoints_(context, directories_),
       remover_(context),
       strays_(context, directories_, remover_),
-      flusher_(context, *this),
+      flusher_(context, *this, listener),
       recovery_(context, *this),
       new_folders_(context, directories_, checkpoints_),
       write_back_(context),
@@ -278,9 +279,8 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   if (new_epoch) partition.repairs().follower_ends.clear();
   start_leader_epoch(partition);
   act(partition, std::move(effects));
-  if (partition.is_internal() && on_leadership && (led != leads || (leads && new_epoch)))
-    on_leadership(partition, leads);
-  if (on_new_leader && (new_epoch || leader_before != partition.leader())) on_new_leader(partition);
+  if (partition.is_internal() && (led != leads || (leads && new_epoch))) listener_.on_leadership(partition, leads);
+  if (new_epoch || leader_before != partition.leader()) listener_.on_new_leader(partition);
   update_resignation(partition);
   partition.waiting.look();
 }
@@ -312,8 +312,8 @@ void Partitions::remove(const TopicIdPartition& id) {
   assignments_.forget(id);
   const bool led = partition->leads();
   partition->retire(context_.now().monotonic);
-  if (on_removed) on_removed(id);
-  if (led && partition->is_internal() && on_leadership) on_leadership(*partition, false);
+  listener_.on_removed(id);
+  if (led && partition->is_internal()) listener_.on_leadership(*partition, false);
   partition->waiting.look();
   delete_folders(*partition);
 }

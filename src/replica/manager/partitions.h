@@ -31,6 +31,7 @@
 #include "replica/manager/log_recovery.h"
 #include "replica/manager/new_folders.h"
 #include "replica/manager/partition_table.h"
+#include "replica/manager/replica_listener.h"
 #include "replica/manager/strays.h"
 #include "replica/manager/write_back.h"
 
@@ -46,7 +47,7 @@ using ImagePtr = std::shared_ptr<const image::Image>;
 
 class Partitions {
  public:
-  Partitions(Context& context, size_t reactors);
+  Partitions(Context& context, ReplicaListener& listener, size_t reactors);
 
   Result<void> open_directories() { return directories_.open(); }
   LogDirectories& directories() { return directories_; }
@@ -144,8 +145,6 @@ class Partitions {
   uint64_t last_checkpoint_ticket() const { return last_checkpoint_ticket_; }
   // Hands the files that have left the log to the remover.
   void collect_removals(Partition& partition);
-  // Called when no log directory is left: the node must stop.
-  std::function<void(std::string reason)> on_all_directories_failed;
   // Brings the directory's offsets up to date, for its checkpoints.
   void note_offsets(LogDirectories::Directory& directory);
   // Before the first append: what checkpoints say of an earlier partition of that name is gone, and the folder is on
@@ -181,32 +180,6 @@ class Partitions {
   void note_damage(Partition& partition);
   // A reader has met bad bytes that the log does not know of: all of it is checked again.
   void suspect_damage(Partition& partition);
-
-  // --- who wants to hear of it; set before the first image
-  // With each partition of an internal topic that this broker begins or ceases to lead, after the change.
-  std::function<void(Partition& partition, bool leads)> on_leadership;
-  // The high watermark of such a partition moved. On any reactor, with the partition's lock.
-  std::function<void(Partition& partition)> on_committed;
-  // The partition has another leader or leader epoch, or no log any more.
-  std::function<void(Partition& partition)> on_new_leader;
-  // It is deleted, or this broker keeps it no longer.
-  std::function<void(const TopicIdPartition& id)> on_removed;
-  // The leader wants another ISR: the controller must be asked.
-  std::function<void(Partition& partition, partition::AlterPartition wanted)> on_isr_wanted;
-  // A log directory went offline: the controller should hear of it soon.
-  std::function<void(const std::string& path)> on_directory_failed;
-  // Its log was truncated at the end.
-  std::function<void(Partition& partition)> on_truncated;
-  // A flush has ended, well or not.
-  std::function<void(Partition& partition)> on_flushed;
-  // Its log has other damaged ranges than before.
-  std::function<void(Partition& partition)> on_damaged;
-  // It is online again, or for the first time after a recovery.
-  std::function<void(Partition& partition)> on_online;
-  // Its log has bytes that nobody has checked for damage.
-  std::function<void(Partition& partition)> on_unverified;
-  // A write has found no space: retention should not wait for its interval.
-  std::function<void()> on_disk_full;
 
  private:
   // After an append: starts the write-back and the flushes that are due.
@@ -288,6 +261,7 @@ class Partitions {
   std::optional<std::string> why_not_served(const Partition& partition) const;
 
   Context& context_;
+  ReplicaListener& listener_;
   LogDirectories directories_;
   DirectoryAssignments assignments_;
   Checkpoints checkpoints_;

@@ -87,8 +87,8 @@ Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::
   start_leader_epoch(partition);  // the copy knows only the epochs of its batches
   if (partition.offline()) return {};
   act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
-  if (on_flushed) on_flushed(partition);
-  if (on_new_leader) on_new_leader(partition);  // a fetch or a repair begins again, with the new log
+  listener_.on_flushed(partition);
+  listener_.on_new_leader(partition);  // a fetch or a repair begins again, with the new log
   update_resignation(partition);
   partition.waiting.look();
   return {};
@@ -103,7 +103,7 @@ void Partitions::store_log_start(Partition& partition, Checkpoints::Stored store
     stored(result);
   };
   checkpoints_.store(directory.path, Checkpoints::log_starts, then, wait);
-  if (on_disk_full && directories_.is_full(directory)) on_disk_full();
+  if (directories_.is_full(directory)) listener_.on_disk_full();
 }
 
 }  // namespace castellan::store

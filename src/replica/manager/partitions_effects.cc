@@ -24,14 +24,14 @@ bool lower(log::OffsetsByPartition& offsets, const Partition& partition, int64_t
 void Partitions::act(Partition& partition, partition::Effects effects) {
   if (effects.high_watermark_moved && partition.log()) {
     partition.log()->set_high_watermark(partition.state().high_watermark());
-    if (partition.is_internal() && on_committed) on_committed(partition);
+    if (partition.is_internal()) listener_.on_committed(partition);
   }
   if (effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved) partition.waiting.look();
-  if (!effects.alter || !on_isr_wanted) return;
-  if (!partition.mutex.held_elsewhere()) return on_isr_wanted(partition, std::move(*effects.alter));
+  if (!effects.alter) return;
+  if (!partition.mutex.held_elsewhere()) return listener_.on_isr_wanted(partition, *effects.alter);
   post(partition, [this, wanted = std::move(*effects.alter)](Partition& same) {
     // Reactor 0 may have asked for another ISR meanwhile, which this one must not replace.
-    if (same.state().is_pending(wanted)) on_isr_wanted(same, wanted);
+    if (same.state().is_pending(wanted)) listener_.on_isr_wanted(same, wanted);
   });
 }
 
@@ -116,7 +116,7 @@ void Partitions::after_truncation(Partition& partition) {
   partition.repairs().damage_noted =
       std::min(partition.repairs().damage_noted, partition.log()->damaged_ranges().size());
   if (partition.replica().has_resigned()) update_resignation(partition);  // its damage may be gone
-  if (on_truncated) on_truncated(partition);
+  listener_.on_truncated(partition);
   act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
   partition.waiting.look();
 }
@@ -175,14 +175,14 @@ void Partitions::note_damage(Partition& partition) {
     auto* damaged = still_with(id);
     if (!damaged) return;
     update_resignation(*damaged);
-    if (on_damaged) on_damaged(*damaged);
+    listener_.on_damaged(*damaged);
   });
 }
 
 void Partitions::suspect_damage(Partition& partition) {
   partition.log()->forget_verified();
   note_damage(partition);
-  if (on_unverified) on_unverified(partition);
+  listener_.on_unverified(partition);
 }
 
 }  // namespace castellan::store

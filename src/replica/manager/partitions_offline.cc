@@ -68,7 +68,7 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
   directory.full_until = context_.now().monotonic + full_disk_memory;
   remover_.remove_now(directory.path);
   strays_.remove_now(directory.path);
-  if (on_disk_full) on_disk_full();
+  listener_.on_disk_full();
 }
 
 void Partitions::make_room_if_full() {
@@ -78,7 +78,7 @@ void Partitions::make_room_if_full() {
     remover_.remove_now(directory->path);
     any_is_full = true;
   }
-  if (any_is_full && on_disk_full) on_disk_full();
+  if (any_is_full) listener_.on_disk_full();
 }
 
 void Partitions::release_files() {
@@ -88,8 +88,8 @@ void Partitions::release_files() {
 }
 
 void Partitions::stop_serving(Partition& partition) {
-  if (partition.leads() && partition.is_internal() && on_leadership) on_leadership(partition, false);
-  if (on_removed) on_removed(partition.id());
+  if (partition.leads() && partition.is_internal()) listener_.on_leadership(partition, false);
+  listener_.on_removed(partition.id());
 }
 
 void Partitions::take_offline(Partition& partition, std::string reason) {
@@ -109,11 +109,10 @@ void Partitions::give_directory_up(LogDirectories::Directory& directory, const E
     else take_offline(*partition, std::move(reason));
   }
   if (!directories_.roomiest()) {
-    CHECK(on_all_directories_failed, "every log directory has failed, the last one with {}", error.message);
-    return on_all_directories_failed(
+    return listener_.on_all_directories_failed(
         fmt::format("every log directory has failed, the last one {}: {}", directory.path, error.message));
   }
-  if (on_directory_failed) on_directory_failed(directory.path);
+  listener_.on_directory_failed(directory.path);
 }
 
 void Partitions::refuse(Partition& partition, std::string reason) {

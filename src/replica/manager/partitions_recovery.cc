@@ -152,10 +152,10 @@ void Partitions::resume_serving(Partition& partition) {
   act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));
   start_leader_epoch(partition);
   if (partition.offline()) return;
-  if (partition.is_internal() && partition.leads() && on_leadership) on_leadership(partition, true);
-  if (on_new_leader) on_new_leader(partition);
-  if (on_unverified && !partition.offline()) on_unverified(partition);
-  if (on_online && !partition.offline()) on_online(partition);
+  if (partition.is_internal() && partition.leads()) listener_.on_leadership(partition, true);
+  listener_.on_new_leader(partition);
+  if (!partition.offline()) listener_.on_unverified(partition);
+  if (!partition.offline()) listener_.on_online(partition);
   update_resignation(partition);
   partition.waiting.look();
 }

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Which of the broker's parts hears of which change of a replica.
+
+#include "broker/broker.h"
+#include "broker/lifecycle.h"
+#include "common/base/check.h"
+#include "coordinator/service/runtime.h"
+#include "replica/fetcher/replication.h"
+#include "replica/manager/compaction.h"
+#include "replica/manager/directory_moves.h"
+#include "replica/manager/maintenance.h"
+#include "replica/manager/partitions.h"
+#include "replica/manager/verification.h"
+
+namespace castellan::broker {
+
+class Broker::ReplicaEvents final : public store::ReplicaListener {
+ public:
+  explicit ReplicaEvents(Broker& broker) : broker_(broker) {}
+
+  void on_leadership(Partition& partition, bool leads) override {
+    for (auto* coordinator : broker_.coordinators_) coordinator->on_leadership(partition, leads);
+  }
+  void on_committed(Partition& partition) override {
+    broker_.context_.loop.defer([this, id = partition.log_id()] {
+      const Partition* committed = broker_.stopped_ ? nullptr : broker_.partitions_->still_with(id);
+      if (!committed) return;
+      for (auto* coordinator : broker_.coordinators_) coordinator->on_committed(*committed);
+    });
+  }
+  void on_new_leader(Partition& partition) override { broker_.replication_->on_new_leader(partition); }
+  void on_isr_wanted(Partition& partition, const partition::AlterPartition& wanted) override {
+    broker_.replication_->isr_changes().ask(partition.id(), wanted);
+  }
+
+  void on_online(Partition& partition) override { broker_.moves_->on_reopened(partition); }
+  void on_removed(const TopicIdPartition& id) override {
+    broker_.moves_->on_removed(id);
+    broker_.compaction_->try_again(id);
+    broker_.replication_->on_removed(id);
+  }
+  void on_truncated(Partition& partition) override {
+    broker_.moves_->on_truncated(partition);
+    broker_.compaction_->try_again(partition.id());
+  }
+  void on_flushed(Partition& partition) override { broker_.replication_->on_flushed(partition); }
+  void on_damaged(Partition& partition) override { broker_.replication_->on_damaged(partition); }
+  void on_unverified(Partition& partition) override { broker_.verification_->add(partition.id()); }
+
+  void on_disk_full() override { broker_.maintenance_->make_room(); }
+  void on_directory_failed(const std::string& path) override { broker_.lifecycle_->on_directory_failed(path); }
+  void on_all_directories_failed(const std::string& reason) override {
+    CHECK(broker_.failed_, "before the start, {}", reason);
+    broker_.failed_(reason);
+  }
+
+ private:
+  Broker& broker_;
+};
+
+std::unique_ptr<store::ReplicaListener> Broker::make_replica_listener() {
+  return std::make_unique<ReplicaEvents>(*this);
+}
+
+}  // namespace castellan::broker
