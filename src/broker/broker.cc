@@ -168,7 +168,7 @@ void Broker::set_recovery_threads() {
   log_loaders_.set_threads(static_cast<size_t>(server().values.integer("num.recovery.threads.per.data.dir")) * server().log_dirs.size());
 }
 
-Result<void> Broker::open_directories() { return partitions_->open_directories(); }
+Result<void> Broker::open_directories() { return partitions_->directories().open(); }
 
 void Broker::start(std::function<void()> ready, std::function<void(std::string)> failed) {
   failed_ = failed;
@@ -220,7 +220,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
       verification_->start();
       scrub_->start();
       replication_->start();
-      for (const auto& [partition, directory] : partitions_->unfinished_moves()) {
+      for (const auto& [partition, directory] : partitions_->logs().unfinished_moves()) {
         if (auto* found = partitions_->find(partition.topic, partition.partition).partition) moves_->begin(*found, directory);
       }
     }

@@ -130,7 +130,7 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
     set(metric::kafka_log_logcleanermanager_time_since_last_run_ms,
         compaction_.time_since_last_run() / std::chrono::milliseconds(1));
     set(metric::castellan_damaged_partitions, damaged_);
-    set(metric::castellan_stray_replicas, static_cast<int64_t>(broker_.partitions().strays().count()));
+    set(metric::castellan_stray_replicas, static_cast<int64_t>(broker_.partitions().logs().strays().count()));
     set(metric::castellan_broker_lease_held, broker_.lease().is_held(broker_.now()) ? 1 : 0);
     set(metric::castellan_isolated_partitions, isolated_);
     set(metric::castellan_log_bytes, bytes_);

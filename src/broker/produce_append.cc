@@ -46,7 +46,7 @@ class LockedAppend {
     if (!checked_before && !check_leader()) return AppendStep::done;
     // This precedes the validation, so that waiting batches hold no recompressed copies.
     if (processor_.is_reactor_0() && partition_.appends_on_reactor_0() &&
-        broker_.partitions().checkpoints_before_append(partition_) != 0)
+        broker_.partitions().logs().checkpoints_before_append(partition_) != 0)
       return AppendStep::needs_checkpoints;
     if (!batch_.validated) return AppendStep::needs_validation;
     const Now now = processor_.now();

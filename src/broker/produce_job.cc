@@ -82,7 +82,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       if (step == AppendStep::needs_checkpoints) {
         store::Partitions& partitions = processor_->broker().partitions();
         const Partition& partition = *partitions.hosted(state_.batches[next_].id);
-        awaited_checkpoints_[partition.directory()] |= partitions.checkpoints_before_append(partition);
+        awaited_checkpoints_[partition.directory()] |= partitions.logs().checkpoints_before_append(partition);
         return true;
       }
       if (step == AppendStep::needs_log_end) {  // the first records after a start
@@ -221,8 +221,8 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       if (const auto self = weak.lock(); self && self->disk_wait_ == wait) self->end_disk_wait();
     };
     for (const auto& [directory, files] : std::exchange(awaited_checkpoints_, {}))
-      processor_->broker().partitions().checkpoints().store(directory, files, ended,
-                                                            store::Checkpoints::Wait::one_attempt);
+      processor_->broker().partitions().logs().checkpoints().store(directory, files, ended,
+                                                                   store::Checkpoints::Wait::one_attempt);
     for (auto& [directory, ids] : std::exchange(awaited_ends_, {})) {
       read_log_ends(processor_->broker(), std::make_shared<std::vector<TopicIdPartition>>(std::move(ids)),
                     [ended] { ended({}); });

@@ -60,7 +60,7 @@ class Strays : public testing::Test {
       test_->apply(partition_on(2), 0);
     });
   }
-  size_t strays() { return test_->broker->partitions().strays().count(); }
+  size_t strays() { return test_->broker->partitions().logs().strays().count(); }
   bool is_kept_after_the_delay() {
     EXPECT_EQ(strays(), 1U);
     test_->pass(seconds(59));

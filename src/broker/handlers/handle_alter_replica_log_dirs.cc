@@ -23,7 +23,7 @@ ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index
     return broker.moves().begin(*partition, directory);
   // A reassignment asks before the replica is here. Were it made elsewhere, it would be copied twice.
   if (!broker.image().topics.partition(topic, index)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-  broker.partitions().prefer_directory({topic, index}, directory);
+  broker.partitions().logs().prefer_directory({topic, index}, directory);
   return ErrorCode::REPLICA_NOT_AVAILABLE;
 }
 

@@ -93,7 +93,7 @@ void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) 
     // The leader may not have compacted what it sent. Below the checkpoint those records would outlive their
     // tombstones.
     const auto stored = std::bind_front(&Repairs::after_step, this, repair, &Repairs::install);
-    if (!partitions_.lower_cleaner_checkpoint(partition, task.base_offset(), stored)) install(repair, partition);
+    if (!partitions_.logs().lower_cleaner_checkpoint(partition, task.base_offset(), stored)) install(repair, partition);
     return;
   }
   if (task.gap_confirmed()) {

@@ -7,7 +7,7 @@
 //   directory.state->log_starts[name] = 17;
 //   checkpoints.store(directory.path, Checkpoints::log_starts, [](const Result<void>& stored) { ... });
 //
-// Owner: Partitions. One loop.
+// Owner: LogManager. One loop.
 
 #pragma once
 

@@ -275,7 +275,7 @@ void Compaction::on_swap_durable(Partition& partition, const log::CleanStats& st
                stats.end_offset, stats.records_kept, stats.records_read, stats.bytes_written, stats.bytes_read);
   partitions_.directories().by_path(partition.directory())->state->cleaned[partition.topic_partition()] =
       stats.end_offset;
-  partitions_.checkpoints().store(partition.directory(), Checkpoints::cleaned);
+  partitions_.logs().checkpoints().store(partition.directory(), Checkpoints::cleaned);
   for (int round = 0;
        round < 2 && planted(Fault::markers_dropped_at_once) && partition.log()->config().delete_retention_ms == 0;
        ++round) {

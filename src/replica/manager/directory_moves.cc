@@ -66,7 +66,7 @@ Result<std::shared_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& pa
     return move->log->truncate_fully_and_start_at(partition.log()->log_start_offset());
   }();
   if (made) return move;
-  partitions_.file_remover().remove_later(directory, {folder}, {});
+  partitions_.logs().file_remover().remove_later(directory, {folder}, {});
   return unexpected(made.error());
 }
 
@@ -151,7 +151,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
   }
   TRY(const auto appended, move.log->append_as_follower(bytes, context_.now().wall));
   move.log->copy_epochs_from(from);
-  partitions_.write_back().after_append(*move.log);
+  partitions_.logs().write_back().after_append(*move.log);
   rate_.add(context_.now().monotonic, appended.bytes);
   if (appended.bytes == 0)
     return fail(ErrorCode::CORRUPT_MESSAGE, "offset {} cannot be read", move.log->log_end_offset());
@@ -191,7 +191,7 @@ void DirectoryMoves::end(const TopicIdPartition& id) {
   if (!ended) return;
   Move& move = *ended.mapped();
   undo_rename(move);
-  partitions_.file_remover().remove_later(move.directory, {move.future_folder}, {});
+  partitions_.logs().file_remover().remove_later(move.directory, {move.future_folder}, {});
   if (auto* to = partitions_.directories().by_path(move.directory); to->online()) to->state->forget(move.name);
 }
 

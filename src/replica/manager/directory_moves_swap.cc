@@ -60,7 +60,8 @@ Result<void> DirectoryMoves::store_checkpoints(Partition& partition, Move& move)
   move.stored_log_start = partition.log()->log_start_offset();
   partitions_.directories().by_path(move.directory)->state->log_starts[move.name] = move.stored_log_start;
   const Step next = move.stage == Move::Stage::closed ? &DirectoryMoves::rename_copy : &DirectoryMoves::swap_when_ready;
-  partitions_.checkpoints().store(move.directory, Checkpoints::log_starts | Checkpoints::purge, then(move, next));
+  partitions_.logs().checkpoints().store(move.directory, Checkpoints::log_starts | Checkpoints::purge,
+                                         then(move, next));
   return {};
 }
 
@@ -74,7 +75,7 @@ Result<void> DirectoryMoves::rename_copy(Partition& partition, Move& move) {
   options.repairs_gaps = partition.log()->recovery_options(now).repairs_gaps;
   TRY(move.log, log::Log::open(context_.files, folder, partition.log()->config(), options));
   TRY_VOID(move.log->truncate_to(move.truncated_to));
-  partitions_.checkpoints().store(move.directory, Checkpoints::folders, then(move, &DirectoryMoves::copy));
+  partitions_.logs().checkpoints().store(move.directory, Checkpoints::folders, then(move, &DirectoryMoves::copy));
   return {};
 }
 
@@ -118,7 +119,7 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   spdlog::info("{} is in {} now", partition.name(), to.path);
   if (to.online()) {
     to.state->note_made({{move.id.topic, move.id.index}});
-    partitions_.checkpoints().store(to.path, Checkpoints::folders);
+    partitions_.logs().checkpoints().store(to.path, Checkpoints::folders);
   }
   io::Workers& workers = context_.workers_for(from, DiskWork::required_sync);
   workers.run([this, &loop = context_.loop, &files = context_.files, id = move.id, from, folder,

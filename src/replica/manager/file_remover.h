@@ -4,7 +4,7 @@
 // Removes deleted segments and partition folders on a worker, after file.delete.delay.ms or as soon as their disk is
 // full. What is left when the broker stops is removed at the next start.
 //
-// Owner: Partitions. One loop.
+// Owner: LogManager. One loop.
 
 #pragma once
 

@@ -5,7 +5,7 @@
 // partitions, and their checkpoint files. A directory that fails goes offline with its reason; the node goes on as long
 // as one is left.
 //
-// Owner: Partitions. One loop.
+// Owner: LogManager. One loop.
 
 #pragma once
 

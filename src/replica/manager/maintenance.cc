@@ -138,7 +138,7 @@ void Maintenance::write_offset_checkpoints() {
     if (directory->state->recovery_points != recovery_points) files |= Checkpoints::recovery_points;
     if (directory->state->log_starts != log_starts) files |= Checkpoints::log_starts;
     if (directory->state->high_watermarks != high_watermarks) files |= Checkpoints::high_watermarks;
-    partitions_.checkpoints().store(directory->path, files);
+    partitions_.logs().checkpoints().store(directory->path, files);
   }
 }
 
@@ -151,7 +151,7 @@ void Maintenance::write_high_watermarks() {
       int64_t& offset = directory->state->high_watermarks[partition->topic_partition()];
       changed |= std::exchange(offset, partition->high_watermark()) != partition->high_watermark();
     }
-    if (changed) partitions_.checkpoints().store(directory->path, Checkpoints::high_watermarks);
+    if (changed) partitions_.logs().checkpoints().store(directory->path, Checkpoints::high_watermarks);
   }
 }
 

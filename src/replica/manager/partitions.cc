@@ -27,18 +27,11 @@ constexpr std::chrono::milliseconds max_purge_wait{300};
 Partitions::Partitions(Context& context, ReplicaListener& listener, size_t reactors)
     : context_(context),
       listener_(listener),
-      directories_(context),
+      logs_(context, [this](auto& directory, const Error& error) { fail_directory(directory, error); }),
       assignments_(context),
-      checkpoints_(context, directories_),
-      remover_(context),
-      strays_(context, directories_, remover_),
       flusher_(context, *this, listener),
       recovery_(context, *this),
-      new_folders_(context, directories_, checkpoints_),
-      write_back_(context),
       table_(context.loop, reactors > 1) {
-  new_folders_.on_failed = [this](auto& directory, const Error& error) { fail_directory(directory, error); };
-  checkpoints_.on_failed = new_folders_.on_failed;
   recovery_.on_opened = [this](Partition& partition, auto log) { return on_reopened(partition, std::move(log)); };
   recovery_.on_failed = [this](Partition& partition, const Error& error) { on_open_failed(partition, error); };
   recovery_.on_ended = [this] { resume_work(); };
@@ -70,10 +63,10 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   const NodeId self = context_.node_id;
   work_done_ = std::move(done);
   if (!before) {
-    for (auto& directory : directories_.all()) {
+    for (auto& directory : directories().all()) {
       if (!directory->online()) continue;
       for (auto& folder : directory->state->folders()) {
-        work_.push_back([this, path = directory->path, folder] { look_at_folder(path, folder); });
+        work_.push_back([this, path = directory->path, folder] { logs_.look_at_folder(path, folder); });
       }
     }
     for (const image::PartitionKey& key : after->topics.of_broker(self)) {
@@ -85,7 +78,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
     }
     work_.push_back([this] { work_waits_for_ = [this] { return recovery_.running() == 0; }; });
     work_.push_back([this] {
-      forget_departed();
+      logs_.forget_departed([this](const TopicIdPartition& id) { return hosted(id) != nullptr; });
       all_opened_ = true;
       if (context_.write_behind) context_.write_behind->start();
     });
@@ -115,7 +108,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
       after->features.version_or_minimum().directory_assignment_supported()) {
     work_.push_back([this] {
       for (const auto& [id, partition] : all()) {
-        if (!partition->offline()) report(*partition, directories_.by_path(partition->directory())->id);
+        if (!partition->offline()) report(*partition, directories().by_path(partition->directory())->id);
         else if (partition->replica().reopening_cause().value_or(Replica::Cause::broken) == Replica::Cause::broken)
           step_back(*partition);
         update_resignation(*partition);
@@ -143,21 +136,21 @@ void Partitions::work_on() {
   const MonotonicTime until = context_.now().monotonic + max_turn_time;
   while (!work_.empty()) {
     work_paused_ = work_waits_for_ && !work_waits_for_();
-    if (work_paused_) return sync_renamed();
+    if (work_paused_) return logs_.sync_renamed();
     work_waits_for_ = nullptr;
     const auto piece = std::move(work_.front());
     work_.pop_front();
     piece();
     if (!work_.empty() && context_.now().monotonic >= until) {
-      sync_renamed();
+      logs_.sync_renamed();
       context_.loop.post([this] {
         if (work_done_) work_on();
       });
       return;
     }
   }
-  sync_renamed();
-  strays_.examine();
+  logs_.sync_renamed();
+  logs_.strays().examine();
   std::exchange(work_done_, nullptr)();
 }
 
@@ -168,25 +161,14 @@ void Partitions::resume_work() {
 // The checkpoints must not tell a new partition of an earlier one with its name. Its first append would wait for that.
 void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& names) {
   const auto left = std::make_shared<size_t>(0);
-  for (const auto& directory : directories_.all()) {
-    const auto is_stale = [&](const auto& name) { return directory->state->needs_purge(name); };
-    if (!directory->online() || std::ranges::none_of(names, is_stale)) continue;
-    if (checkpoints_.failure(directory->path)) continue;  // no metadata waits for space
-    ++*left;
-    const auto ended = [this, left](const Result<void>& /*stored*/) {
-      --*left;
-      resume_work();
-    };
-    checkpoints_.store(directory->path, Checkpoints::purge, ended, Checkpoints::Wait::one_attempt);
-  }
+  *left = logs_.purge(names, [this, left](const Result<void>& /*stored*/) {
+    --*left;
+    resume_work();
+  });
   if (*left == 0) return;
   const MonotonicTime until = context_.now().monotonic + max_purge_wait;
   work_waits_for_ = [this, left, until] { return *left == 0 || context_.now().monotonic >= until; };
   context_.deadlines.add(until, [this] { resume_work(); });
-}
-
-void Partitions::sync_renamed() {
-  for (const auto& path : std::exchange(renamed_in_, {})) checkpoints_.store(path, Checkpoints::folders);
 }
 
 void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
@@ -258,7 +240,7 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   const bool may_have_been_lost =
       slot->metadata().directory_of(context_.node_id) == directory_lost ||
       (metadata.partition_epoch() > slot->metadata().partition_epoch() + 1 && !slot->replica().has_resigned() &&
-       directories_.by_id(assigned) == directories_.by_path(slot->directory()));
+       directories().by_id(assigned) == directories().by_path(slot->directory()));
   if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost && may_have_been_lost)
     report(*slot, assigned);
   apply_metadata(*slot, metadata);
@@ -315,7 +297,9 @@ void Partitions::remove(const TopicIdPartition& id) {
   listener_.on_removed(id);
   if (led && partition->is_internal()) listener_.on_leadership(*partition, false);
   partition->waiting.look();
-  delete_folders(*partition);
+  const bool was_offline = partition->set_offline(Replica::Removed{}, "it is deleted") == nullptr;
+  partition->set_reopening(nullptr);
+  logs_.delete_folders(*partition, was_offline);
 }
 
 }  // namespace castellan::store

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Every partition that the metadata gives this broker, and the log directories that they live in. Follows the image:
+// Every partition that the metadata gives this broker. It follows the image:
 // what is new is opened or made, what is gone is deleted, what changed its leader or epoch is told so.
-// Apache Kafka's counterpart is ReplicaManager.
+// Each replica's condition is a partition::Replica, whose actions are carried out here. LogManager has the folders.
 //
-//   partitions.open_directories();                 // reads the folders, opens nothing yet
+//   partitions.directories().open();               // reads the folders, opens nothing yet
 //   partitions.on_image(before, after);            // the first one opens the existing logs
 //   auto found = partitions.find("orders", 3);
 //   if (!found.partition) respond(found.error);
@@ -20,20 +20,13 @@
 #pragma once
 
 #include <deque>
-#include <map>
-#include <set>
 
-#include "replica/manager/checkpoints.h"
 #include "replica/manager/directory_assignments.h"
-#include "replica/manager/file_remover.h"
 #include "replica/manager/flusher.h"
-#include "replica/manager/log_directories.h"
+#include "replica/manager/log_manager.h"
 #include "replica/manager/log_recovery.h"
-#include "replica/manager/new_folders.h"
 #include "replica/manager/partition_table.h"
 #include "replica/manager/replica_listener.h"
-#include "replica/manager/strays.h"
-#include "replica/manager/write_back.h"
 
 namespace castellan::image {
 struct Image;
@@ -49,22 +42,16 @@ class Partitions {
  public:
   Partitions(Context& context, ReplicaListener& listener, size_t reactors);
 
-  Result<void> open_directories() { return directories_.open(); }
-  LogDirectories& directories() { return directories_; }
-  WriteBack& write_back() { return write_back_; }
-  Checkpoints& checkpoints() { return checkpoints_; }
+  LogManager& logs() { return logs_; }
+  LogDirectories& directories() { return logs_.directories(); }
+  const LogDirectories& directories() const { return logs_.directories(); }
   Flusher& flusher() { return flusher_; }
-  FileRemover& file_remover() { return remover_; }
-  const Strays& strays() const { return strays_; }
 
   // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
   // `done` is called when all is as `after` says. Not to be called again before that.
   void on_image(ImagePtr before, ImagePtr after, std::function<void()> done);
   // Settings of the broker or of topics have changed: every partition's rules are computed again.
   void on_settings_changed();
-
-  // Of an earlier process, which had begun to copy them there: the copies start again when all logs are open.
-  const std::map<log::TopicPartition, std::string>& unfinished_moves() const { return unfinished_moves_; }
 
   // True once, when all logs are open: the controller takes a replica for whole that has lost records since the clean
   // stop. The broker must not be unfenced under its registration.
@@ -93,9 +80,6 @@ class Partitions {
                           TopicIdPartition from = {});
   log::LogConfig log_config_of(const Partition& partition) const;
 
-  // The checkpoint files that must be written before the next append (Checkpoints::File). None while that write fails:
-  // the append then returns its error. Reactor 0.
-  unsigned checkpoints_before_append(const Partition& partition);
   // To a partition that this broker leads. An error of the disk goes to on_append_error. Any reactor, unless
   // Partition::appends_on_reactor_0.
   Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,
@@ -137,8 +121,6 @@ class Partitions {
   void on_read_error(Partition& partition, const Error& error);
   // Tells the controller if the replica should resign, or need not any longer (replica/state/replica.h).
   void update_resignation(Partition& partition);
-  // Has the log compacted again from `offset`. False if it has no checkpoint; otherwise `stored` is called later.
-  bool lower_cleaner_checkpoint(Partition& partition, int64_t offset, Checkpoints::Stored stored);
   // The task has finished. The partition is offline until its log is open again, with the repaired segment.
   void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
   // Replica::CheckpointsStored with this ticket ends every wait that has begun so far.
@@ -162,8 +144,6 @@ class Partitions {
   // they need.
   void release_files();
 
-  // Where to make the folder of a replica that this broker does not have yet. Not kept over a restart.
-  void prefer_directory(log::TopicPartition name, std::string path);
   // The partition lies in another directory now, with the same records; the old folder goes. The caller holds its
   // flushes. After an error nothing has changed.
   Result<void> replace_log(Partition& partition, std::unique_ptr<log::Log>& log, LogDirectories::Directory& directory);
@@ -189,16 +169,10 @@ class Partitions {
   void work_on();
   void resume_work();
   void purge_before_creating(const std::vector<log::TopicPartition>& names);
-  void sync_renamed();
   void remove(const TopicIdPartition& id);
-  void delete_folders(Partition& partition);
-  Result<void> delete_folder(Partition& partition, LogDirectories::Directory& directory);
   // old: the partition was in the metadata before this process came up, so its records may lie somewhere.
   void update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old);
   void open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  // The directory that has the partition's folder; where there is none, `refusal` may say what stands in the way.
-  Result<LogDirectories::Directory*> find_folder(Partition& partition, const image::Partition& metadata,
-                                                 std::string& refusal);
   log::OpenOptions open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                 const image::Partition& metadata) const;
   Result<void> try_open_or_create(Partition& partition, const image::Partition& metadata, bool old);
@@ -207,7 +181,6 @@ class Partitions {
   Result<void> create(Partition& partition, LogDirectories::Directory& first);
   void place(Partition& partition, LogDirectories::Directory& directory);
   void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
-  void set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why);
   void apply_metadata(Partition& partition, const image::Partition& metadata);
   // Where it leads, and its log does not know the epoch yet.
   void start_leader_epoch(Partition& partition);
@@ -219,15 +192,6 @@ class Partitions {
   void apply_config(Partition& partition);
   void stop_serving(Partition& partition);
   void take_offline(Partition& partition, std::string reason);
-  // A folder that belongs to no partition of this broker is set aside; one marked as deleted is removed.
-  void look_at_folder(const std::string& directory, const log::PartitionFolder& folder);
-  void forget_departed();
-  void remove_later(const LogDirectories::Directory& directory, std::vector<std::string> paths, int64_t delay_ms);
-  // Takes those out of `found` that a crash has left as a move's copy beside the original.
-  Result<void> drop_incomplete_copies(Partition& partition, DirectoryId assigned,
-                                      std::vector<LogDirectories::Directory*>& found);
-  // The copy of a move takes the place of a folder that is gone. False when it is not that.
-  bool promote(LogDirectories::Directory& directory, const log::PartitionFolder& future);
 
   // --- partitions_recovery.cc
   void take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step);
@@ -262,15 +226,10 @@ class Partitions {
 
   Context& context_;
   ReplicaListener& listener_;
-  LogDirectories directories_;
+  LogManager logs_;
   DirectoryAssignments assignments_;
-  Checkpoints checkpoints_;
-  FileRemover remover_;
-  Strays strays_;
   Flusher flusher_;
   LogRecovery recovery_;
-  NewFolders new_folders_;
-  WriteBack write_back_;
   PartitionTable table_;
   std::vector<std::unique_ptr<log::Log>> retired_logs_;
   // What is left to do until all is as the image says, each of it short, and whom to tell then.
@@ -281,14 +240,11 @@ class Partitions {
   uint64_t last_checkpoint_ticket_ = 0;
   bool all_opened_ = false;  // those that the first image gave
   bool eligible_in_error_ = false;
-  std::map<log::TopicPartition, std::string> unfinished_moves_;
-  std::map<log::TopicPartition, std::string> preferred_directories_;
   // The last result of apply_config, which the topic's next partition uses again.
   struct {
     std::tuple<TopicId, Offset, config::ServerConfigPtr> source;
     config::TopicConfig config;
   } last_config_;
-  std::set<std::string> renamed_in_;  // directories to sync
 };
 
 }  // namespace castellan::store

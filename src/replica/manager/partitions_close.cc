@@ -81,7 +81,7 @@ bool Partitions::close_logs(std::span<Partition*> partitions) {
 
 void Partitions::close(int64_t broker_epoch) {
   if (context_.write_behind) context_.write_behind->stop();
-  for (auto& directory : directories_.all()) {
+  for (auto& directory : directories().all()) {
     if (!directory->online()) continue;
     // A stop before all logs are open leaves some that nobody has looked at since the last one, which may have been a crash.
     bool clean = all_opened_ || directory->state->clean_shutdown();
@@ -97,16 +97,7 @@ void Partitions::close(int64_t broker_epoch) {
       clean &= close_logs(std::span(open).subspan(first, std::min(together, open.size() - first)));
     }
     note_offsets(*directory);
-    const auto keep = [&](const Result<void>& written) {
-      if (written) return;
-      spdlog::error("{}", written.error().message);
-      clean = false;
-    };
-    keep(new_folders_.finish_all(*directory));
-    keep(directory->state->write_recovery_points());
-    keep(directory->state->write_log_starts());
-    keep(directory->state->write_high_watermarks());
-    if (clean) keep(directory->state->end(eligible_in_error_ ? -1 : broker_epoch));
+    logs_.close(*directory, clean ? std::optional(eligible_in_error_ ? -1 : broker_epoch) : std::nullopt);
   }
   work_.clear();
   work_done_ = nullptr;

@@ -9,18 +9,6 @@
 
 namespace castellan::store {
 
-namespace {
-
-// True when the partition's entry was above `offset`.
-bool lower(log::OffsetsByPartition& offsets, const Partition& partition, int64_t offset) {
-  const auto entry = offsets.find(partition.topic_partition());
-  if (entry == offsets.end() || entry->second <= offset) return false;
-  entry->second = offset;
-  return true;
-}
-
-}  // namespace
-
 void Partitions::act(Partition& partition, partition::Effects effects) {
   if (effects.high_watermark_moved && partition.log()) {
     partition.log()->set_high_watermark(partition.state().high_watermark());
@@ -35,19 +23,10 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
   });
 }
 
-unsigned Partitions::checkpoints_before_append(const Partition& partition) {
-  const auto* directory = directories_.by_path(partition.directory());
-  if (!directory || !directory->online() || checkpoints_.failure(directory->path)) return 0;
-  if (partition.replica().awaits_recovery_point()) return Checkpoints::recovery_points;
-  const bool is_new =
-      !partition.replica().is_sealed() && !directory->state->made(partition.id().topic, partition.index());
-  return is_new && directory->state->needs_purge(partition.topic_partition()) ? unsigned{Checkpoints::purge} : 0;
-}
-
 Result<void> Partitions::prepare_append(Partition& partition) {
   if (!partition.replica().awaits_recovery_point()) return seal(partition);
   // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
-  if (const auto& failure = checkpoints_.failure(partition.directory())) return unexpected(*failure);
+  if (const auto& failure = logs_.checkpoints().failure(partition.directory())) return unexpected(*failure);
   return fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the checkpoints of {} still describe {} before its truncation",
               partition.directory(), partition.name());
 }
@@ -86,7 +65,7 @@ std::optional<ErrorCode> Partitions::check_replicated(const TopicIdPartition& id
 }
 
 void Partitions::write_out(Partition& partition) {
-  write_back_.after_append(*partition.log());
+  logs_.write_back().after_append(*partition.log());
   flusher_.flush_if_due(partition);
   // A segment that was rolled is synced now, so that a recovery need not read it.
   if (partition.log()->has_unsynced_sealed_segment() && !partition.is_flushing()) flusher_.flush(partition);
@@ -121,23 +100,9 @@ void Partitions::after_truncation(Partition& partition) {
   partition.waiting.look();
 }
 
-bool Partitions::lower_cleaner_checkpoint(Partition& partition, int64_t offset, Checkpoints::Stored stored) {
-  auto& state = *directories_.by_path(partition.directory())->state;
-  if (!state.cleaned.contains(partition.topic_partition())) return false;
-  lower(state.cleaned, partition, offset);  // if it is that low already, the file may not be
-  checkpoints_.store(partition.directory(), Checkpoints::cleaned, std::move(stored));
-  return true;
-}
-
 void Partitions::lower_checkpoints(Partition& partition) {
-  const log::Log& log = *partition.log();
-  auto& state = *directories_.by_path(partition.directory())->state;
   partition.reset_stored_log_start();
-  unsigned files = 0;
-  if (lower(state.recovery_points, partition, log.recovery_point())) files |= Checkpoints::recovery_points;
-  if (lower(state.log_starts, partition, log.log_start_offset())) files |= Checkpoints::log_starts;
-  if (lower(state.high_watermarks, partition, log.log_end_offset())) files |= Checkpoints::high_watermarks;
-  if (lower(state.cleaned, partition, log.active_segment_offset())) files |= Checkpoints::cleaned;
+  const unsigned files = logs_.lower_checkpoints(partition);
   if (files != 0) store_before_fetching(partition, files);
 }
 
@@ -147,7 +112,7 @@ void Partitions::store_before_fetching(Partition& partition, unsigned files) {
   const auto stored = [this, id = partition.id(), ticket](const Result<void>& /*stored*/) {
     if (auto* same = hosted(id)) same->step(Replica::CheckpointsStored{ticket});
   };
-  checkpoints_.store(partition.directory(), files, stored, Checkpoints::Wait::until_stored);
+  logs_.checkpoints().store(partition.directory(), files, stored, Checkpoints::Wait::until_stored);
 }
 
 void Partitions::on_read_error(Partition& partition, const Error& error) {

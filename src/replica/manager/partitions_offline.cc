@@ -29,7 +29,7 @@ constexpr std::chrono::seconds full_disk_memory{10};
 }  // namespace
 
 void Partitions::on_storage_error(Partition& partition, const Error& error) {
-  auto* directory = directories_.by_path(partition.directory());
+  auto* directory = directories().by_path(partition.directory());
   if (!directory || !directory->online()) return;
   fail_directory(*directory, error);
   if (partition.log() && partition.log()->failed()) recover(partition);
@@ -41,7 +41,7 @@ void Partitions::on_append_error(Partition& partition, const Error& error) {
       if (still_with(log)) on_append_error(same, error);
     });
   }
-  auto* directory = directories_.by_path(partition.directory());
+  auto* directory = directories().by_path(partition.directory());
   if (io::is_no_space(error) && directory && directory->online()) {
     // Below metadata.version 3.7-IV2 the replicas in sync can take over only when this broker gives the directory up.
     if (!can_resign() && partition.leads() && partition.state().isr().size() > 1)
@@ -66,16 +66,15 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
                   "enlarge the disk of {}",
                   error.message, directory.path));
   directory.full_until = context_.now().monotonic + full_disk_memory;
-  remover_.remove_now(directory.path);
-  strays_.remove_now(directory.path);
+  logs_.make_room(directory);
   listener_.on_disk_full();
 }
 
 void Partitions::make_room_if_full() {
   bool any_is_full = false;
-  for (const auto& directory : directories_.all()) {
-    if (!directory->online() || !directories_.is_full(*directory)) continue;
-    remover_.remove_now(directory->path);
+  for (const auto& directory : directories().all()) {
+    if (!directory->online() || !directories().is_full(*directory)) continue;
+    logs_.make_room(*directory);
     any_is_full = true;
   }
   if (any_is_full) listener_.on_disk_full();
@@ -100,7 +99,7 @@ void Partitions::take_offline(Partition& partition, std::string reason) {
 }
 
 void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
-  directories_.set_offline(directory, error.message);
+  directories().set_offline(directory, error.message);
   for (const auto& [id, partition] : all()) {
     if (partition->directory() != directory.path) continue;
     if (partition->reopening()) partition->reopening()->cancelled = true;
@@ -108,7 +107,7 @@ void Partitions::give_directory_up(LogDirectories::Directory& directory, const E
     if (partition->offline()) partition->set_offline(Replica::Refused{}, std::move(reason));
     else take_offline(*partition, std::move(reason));
   }
-  if (!directories_.roomiest()) {
+  if (!directories().roomiest()) {
     return listener_.on_all_directories_failed(
         fmt::format("every log directory has failed, the last one {}: {}", directory.path, error.message));
   }
@@ -128,7 +127,7 @@ void Partitions::step_back(Partition& partition) {
   // Alone it keeps the lead, and tells its clients what is wrong.
   if (!metadata || metadata->replicas().size() < 2) return;
   // Of a directory that is offline the heartbeats tell.
-  const auto* directory = directories_.by_id(metadata->directory_of(context_.node_id));
+  const auto* directory = directories().by_id(metadata->directory_of(context_.node_id));
   if (!directory || directory->online()) report(partition, directory_lost);
 }
 
@@ -168,7 +167,7 @@ bool Partitions::make_lost_folder(Partition& partition, const image::Partition& 
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;
   // Also where the metadata names this directory: the report of the loss may be on its way.
-  report(partition, directories_.by_path(partition.directory())->id);
+  report(partition, directories().by_path(partition.directory())->id);
   return true;
 }
 

@@ -32,7 +32,7 @@ void Partitions::take_offline_to_reopen(Partition& partition, std::string reason
   stop_serving(partition);
   reopening->log = partition.set_offline(Replica::Closed{cause}, std::move(reason));
   // Should the broker stop now, its checkpoint claims no more than the log does.
-  auto& state = *directories_.by_path(partition.directory())->state;
+  auto& state = *directories().by_path(partition.directory())->state;
   const int64_t recovery_point = reopening->log->recovery_point();
   // A truncation may have lowered it before it failed. Nothing else would notice that the file is higher.
   if (std::exchange(state.recovery_points[partition.topic_partition()], recovery_point) > recovery_point)
@@ -94,7 +94,7 @@ void Partitions::on_open_failed(Partition& partition, const Error& error) {
   const auto cause = io::is_shortage(error) ? Replica::Cause::failure : Replica::Cause::broken;
   const auto before = partition.replica().reopening_cause();
   partition.set_offline(Replica::OpenPostponed{cause}, error.message);
-  auto* directory = directories_.by_path(partition.directory());
+  auto* directory = directories().by_path(partition.directory());
   if (cause == Replica::Cause::failure && directory) fail_directory(*directory, error);
   else if (io::is_too_many_open_files(error)) release_files();
   if (cause != before) {
@@ -115,7 +115,7 @@ void Partitions::on_open_failed(Partition& partition, const Error& error) {
 }
 
 bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
-  auto* directory = directories_.by_path(partition.directory());
+  auto* directory = directories().by_path(partition.directory());
   if (!directory->online() || why_not_served(partition)) return false;
   const Reopening& reopening = *partition.reopening();
   if (reopening.log && reopening.log->sync_failed() && log->log_end_offset() < reopening.log->log_end_offset()) {

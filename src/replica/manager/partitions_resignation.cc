@@ -38,7 +38,7 @@ partition::ReplicaView Partitions::view_of(const Partition& partition) const {
                               .is_lost = is_lost(context_.node_id),
                               .all_are_lost = std::ranges::all_of(metadata.replicas(), is_lost),
                               .unclean_election = partition.config().unclean_leader_election_enable,
-                              .disk_hangs = partition.awaits_flush() && directories_.hangs(partition.directory())};
+                              .disk_hangs = partition.awaits_flush() && directories().hangs(partition.directory())};
   const RepairProgress& repairs = partition.repairs();
   if (planted(Fault::damaged_replica_leads)) return view;
   if (view.leader != view.self && repairs.repairs_postponed >= max_repairs_postponed) return view;
@@ -52,7 +52,7 @@ void Partitions::update_resignation(Partition& partition) {
   // A leader may get no further append that would show that its disk has space again.
   const Replica& replica = partition.replica();
   if (replica.cannot_write() && !replica.has_resigned() && !partition.offline() && partition.leads() &&
-      !partition.has_flush_failed() && directories_.has_space(*directories_.by_path(partition.directory())))
+      !partition.has_flush_failed() && directories().has_space(*directories().by_path(partition.directory())))
     partition.step(Replica::WritePossible{});
   decide_resignation(partition);
 }
@@ -75,14 +75,14 @@ void Partitions::decide_resignation(Partition& partition) {
   }
   if (actions.rejoin) {
     spdlog::info("{} may join the ISR again", partition.name());
-    report(partition, directories_.by_path(partition.directory())->id);
+    report(partition, directories().by_path(partition.directory())->id);
   }
 }
 
 void Partitions::on_caught_up(Partition& partition, bool has_appended) {
   if (partition.replica().is_healthy()) return;
   // An empty response proves nothing. Where all disks are full, the replicas would take turns at leading and failing.
-  const bool can_write = has_appended || directories_.has_space(*directories_.by_path(partition.directory()));
+  const bool can_write = has_appended || directories().has_space(*directories().by_path(partition.directory()));
   if (partition.step(Replica::CaughtUp{can_write}).poll_space) wait_for_space(partition);
   update_resignation(partition);
 }

@@ -5,7 +5,7 @@
 // log.segment.delete.delay.ms if the metadata log shows that its replica was deleted (deleted_replicas.h). Any other
 // stray is kept for the operator.
 //
-// Owner: Partitions. Reactor 0.
+// Owner: LogManager. Reactor 0.
 
 #pragma once
 

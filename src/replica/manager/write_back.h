@@ -5,7 +5,7 @@
 // writes them at once, and meanwhile an append waits for a lock of its file for hundreds of milliseconds; with it wait
 // all partitions of the loop. This is no sync: it promises nothing, and moves no recovery point.
 //
-// Owner: Partitions. One loop; the system is asked on a worker.
+// Owner: LogManager. One loop; the system is asked on a worker.
 
 #pragma once
 

@@ -9,11 +9,11 @@
 #include "log/partition_metadata.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/log_manager.h"
 
 namespace castellan::store {
 
-void Partitions::look_at_folder(const std::string& directory_path, const log::PartitionFolder& folder) {
+void LogManager::look_at_folder(const std::string& directory_path, const log::PartitionFolder& folder) {
   auto& files = context_.files;
   auto* directory = directories_.by_path(directory_path);
   if (!directory || !directory->online()) return;
@@ -43,8 +43,8 @@ void Partitions::look_at_folder(const std::string& directory_path, const log::Pa
   set_aside(*directory, folder.partition, "belongs to no partition of this broker");
 }
 
-Result<void> Partitions::drop_incomplete_copies(Partition& partition, DirectoryId assigned,
-                                                std::vector<LogDirectories::Directory*>& found) {
+Result<void> LogManager::drop_incomplete_copies(const Partition& partition, DirectoryId assigned,
+                                                std::vector<Directory*>& found) {
   const auto name = partition.topic_partition();
   const auto mark_in = [&](const auto* directory) {
     return io::join(directory->state->folder_path(name), log::incomplete_copy_mark);
@@ -74,7 +74,7 @@ Result<void> Partitions::drop_incomplete_copies(Partition& partition, DirectoryI
 }
 
 // Apache Kafka tells the controller of the new directory before it renames the copy (KAFKA-16082).
-bool Partitions::promote(LogDirectories::Directory& directory, const log::PartitionFolder& future) {
+bool LogManager::promote(Directory& directory, const log::PartitionFolder& future) {
   auto& files = context_.files;
   const auto path = io::join(directory.path, future.name), live = directory.state->folder_path(future.partition);
   const auto id = log::read_partition_metadata(files, path);
@@ -86,24 +86,22 @@ bool Partitions::promote(LogDirectories::Directory& directory, const log::Partit
   });
   if (has_original) return false;
   spdlog::warn("{} is all that is left of a move; it is {} now", path, live);
-  if (auto renamed = files.rename(path, live); !renamed) fail_directory(directory, renamed.error());
+  if (auto renamed = files.rename(path, live); !renamed) on_failed_(directory, renamed.error());
   renamed_in_.insert(directory.path);
   return true;
 }
 
-void Partitions::set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name,
-                           const std::string& why) {
+void LogManager::set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why) {
   strays_.set_aside(directory, name, why);
   renamed_in_.insert(directory.path);
 }
 
-void Partitions::forget_departed() {
-  // Entries of partitions that went while this node was down: nothing is missing there.
+void LogManager::forget_departed(const std::function<bool(const TopicIdPartition&)>& is_hosted) {
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     const auto made = directory->state->made_partitions();
     for (const auto& [topic, index] : made) {
-      if (hosted({topic, index})) continue;
+      if (is_hosted({topic, index})) continue;
       directory->state->forget_made(topic, index);
       renamed_in_.insert(directory->path);
     }
