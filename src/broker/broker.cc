@@ -31,7 +31,7 @@
 #include "replica/manager/compaction.h"
 #include "replica/manager/directory_moves.h"
 #include "replica/manager/maintenance.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/scrub.h"
 #include "replica/manager/verification.h"
 #include "broker/client_metrics/client_metrics.h"
@@ -91,7 +91,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       client_metrics_(std::make_unique<telemetry::ClientMetrics>(options_.metrics ? *options_.metrics : *own_registry_,
                                                                  static_cast<int32_t>(server().values.integer("telemetry.max.bytes")))),
       replica_listener_(make_replica_listener()),
-      partitions_(std::make_unique<store::Partitions>(context_, *replica_listener_, 1 + surroundings.other_reactors.size())),
+      partitions_(std::make_unique<store::ReplicaManager>(context_, *replica_listener_, 1 + surroundings.other_reactors.size())),
       peers_(std::make_unique<coordinator::Peers>(context_, surroundings.brokers, [this](int16_t key, int16_t version, Bytes body, auto done) {
         handle(own_request(static_server().inter_broker_listener_name, key, version, std::move(body), std::move(done)));
       })),

@@ -48,7 +48,7 @@ class Compaction;
 class DirectoryMoves;
 class Maintenance;
 class Partition;
-class Partitions;
+class ReplicaManager;
 class ReplicaListener;
 class Scrub;
 class Verification;
@@ -198,7 +198,7 @@ class Broker {
   Deadlines& deadlines() { return context_.deadlines; }
   Prng& prng() { return context_.prng; }
 
-  store::Partitions& partitions() { return *partitions_; }
+  store::ReplicaManager& partitions() { return *partitions_; }
   store::DirectoryMoves& moves() { return *moves_; }
   coordinator::Peers& peers() { return *peers_; }
   coordinator::SharePersister& share_persister() { return *share_persister_; }
@@ -248,7 +248,7 @@ class Broker {
 
   std::function<void(std::string)> failed_;  // of start
   std::unique_ptr<store::ReplicaListener> replica_listener_;
-  std::unique_ptr<store::Partitions> partitions_;
+  std::unique_ptr<store::ReplicaManager> partitions_;
   std::unique_ptr<coordinator::Peers> peers_;
   std::unique_ptr<coordinator::SharePersister> share_persister_;
   std::unique_ptr<coordinator::ShareStates> share_states_;

@@ -8,7 +8,7 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 #include "protocol/wire/messages/list_offsets_request.h"
 #include "protocol/wire/messages/list_offsets_response.h"

@@ -8,7 +8,7 @@
 #include "broker/test_broker.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/reader.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/produce_request.h"
 #include "protocol/wire/messages/produce_response.h"
 

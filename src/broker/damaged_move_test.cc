@@ -9,7 +9,7 @@
 #include "broker/test_requests.h"
 #include "log/damage_testing.h"
 #include "replica/manager/directory_moves.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace damaged_move_test {

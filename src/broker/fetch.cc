@@ -9,7 +9,7 @@
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/gap_copying.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/sendable.h"
 
 namespace castellan::broker {

@@ -9,7 +9,7 @@
 #include "broker/test_requests.h"
 #include "protocol/wire/messages/delete_records_request.h"
 #include "protocol/wire/messages/delete_records_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace folders_test {

@@ -10,7 +10,7 @@
 #include "broker/broker.h"
 #include "broker/electable_replicas.h"
 #include "common/base/planted_fault.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

@@ -8,7 +8,7 @@
 #include "broker/broker.h"
 #include "broker/lease.h"
 #include "metadata/image/image.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
 

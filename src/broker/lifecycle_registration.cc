@@ -10,7 +10,7 @@
 #include "metadata/image/image.h"
 #include "protocol/wire/messages/broker_registration_request.h"
 #include "protocol/wire/messages/broker_registration_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

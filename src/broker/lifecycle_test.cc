@@ -7,7 +7,7 @@
 
 #include "broker/test_broker.h"
 #include "log/meta_properties.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
 #include "protocol/wire/messages/broker_registration_request.h"

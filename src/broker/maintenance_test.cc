@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_broker.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace maintenance_test {

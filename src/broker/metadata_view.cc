@@ -5,7 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/lease.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

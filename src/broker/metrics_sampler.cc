@@ -11,7 +11,7 @@
 #include "common/metrics/table.h"
 #include "coordinator/service/groups.h"
 #include "replica/manager/compaction.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 #include <gtest/gtest.h>
 

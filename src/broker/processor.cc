@@ -4,7 +4,7 @@
 #include "broker/processor.h"
 
 #include "broker/lease.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

@@ -9,7 +9,7 @@
 #include "broker/processor.h"
 #include "broker/produce_claim.h"
 #include "common/base/planted_fault.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace {
@@ -123,7 +123,7 @@ class LockedAppend {
       valid.log_append_time = now.wall.milliseconds;
       record::set_timestamps(valid.batch, record::TimestampType::log_append_time, valid.log_append_time);
     }
-    store::Partitions& partitions = broker_.partitions();
+    store::ReplicaManager& partitions = broker_.partitions();
     const auto appended = partitions.append(partition_, valid.batch, now.wall, log::AppendOrigin::client);
     if (!appended) {
       // Reactor 0 closes other files first.

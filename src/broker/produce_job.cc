@@ -12,7 +12,7 @@
 #include "broker/waiting_produce.h"
 #include "protocol/record/produce_validator.h"
 #include "replica/manager/cold_reads.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace {
@@ -80,7 +80,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
         continue;
       }
       if (step == AppendStep::needs_checkpoints) {
-        store::Partitions& partitions = processor_->broker().partitions();
+        store::ReplicaManager& partitions = processor_->broker().partitions();
         const Partition& partition = *partitions.hosted(state_.batches[next_].id);
         awaited_checkpoints_[partition.directory()] |= partitions.logs().checkpoints_before_append(partition);
         return true;

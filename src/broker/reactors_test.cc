@@ -10,7 +10,7 @@
 #include "broker/test_requests.h"
 #include "common/base/planted_fault.h"
 #include "protocol/wire/messages/partition_change_record.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace reactors_test {

@@ -11,7 +11,7 @@
 #include "replica/manager/compaction.h"
 #include "replica/manager/directory_moves.h"
 #include "replica/manager/maintenance.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/verification.h"
 
 namespace castellan::broker {

@@ -10,7 +10,7 @@
 #include "log/damage_testing.h"
 #include "protocol/wire/messages/delete_records_request.h"
 #include "protocol/wire/messages/delete_records_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace replica_repair_test {

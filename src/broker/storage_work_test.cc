@@ -14,7 +14,7 @@
 #include "protocol/wire/messages/delete_records_response.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
 #include "protocol/wire/messages/describe_log_dirs_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace storage_work_test {

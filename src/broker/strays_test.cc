@@ -8,7 +8,7 @@
 #include "broker/test_broker.h"
 #include "metadata/image/metadata_record.h"
 #include "protocol/record/builder.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace strays_test {

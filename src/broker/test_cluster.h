@@ -17,7 +17,7 @@
 
 #include "broker/test_broker.h"
 #include "broker/test_requests.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

@@ -8,7 +8,7 @@
 #include "broker/test_broker.h"
 #include "broker/test_log_model.h"
 #include "broker/test_storage_workload.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

@@ -20,7 +20,7 @@
 #include "protocol/wire/messages/txn_offset_commit_response.h"
 #include "protocol/wire/messages/write_txn_markers_request.h"
 #include "protocol/wire/messages/write_txn_markers_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 namespace transactions_test {

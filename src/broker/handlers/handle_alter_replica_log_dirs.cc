@@ -9,7 +9,7 @@
 #include "protocol/wire/messages/alter_replica_log_dirs_request.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_response.h"
 #include "replica/manager/directory_moves.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

@@ -5,7 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 #include "protocol/wire/messages/describe_producers_request.h"
 #include "protocol/wire/messages/describe_producers_response.h"

@@ -13,7 +13,7 @@
 #include "broker/shared_fetch_sessions.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/cold_reads.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/fetch_request.h"
 
 namespace castellan::broker {

@@ -6,7 +6,7 @@
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
 #include "replica/manager/cold_reads.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/list_offsets_request.h"
 #include "protocol/wire/messages/list_offsets_response.h"
 #include "protocol/wire/messages/offset_for_leader_epoch_request.h"

@@ -16,7 +16,7 @@
 #include "protocol/wire/messages/share_acknowledge_response.h"
 #include "protocol/wire/messages/share_fetch_request.h"
 #include "protocol/wire/messages/share_fetch_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
 

@@ -9,7 +9,7 @@
 #include "broker/handlers/handlers.h"
 #include "coordinator/service/groups.h"
 #include "coordinator/service/transaction_verifier.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::broker {

@@ -11,7 +11,7 @@
 #include "coordinator/service/transaction_verifier.h"
 #include "protocol/wire/messages/write_txn_markers_request.h"
 #include "protocol/wire/messages/write_txn_markers_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::broker {

@@ -6,7 +6,7 @@
 #include "broker/share_fetch/batch_range.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::delivery {
 

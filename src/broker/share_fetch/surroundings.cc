@@ -5,7 +5,7 @@
 
 #include "common/metrics/table.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::delivery {
 

@@ -20,7 +20,7 @@ class SharePersister;
 namespace castellan::store {
 struct Context;
 class Partition;
-class Partitions;
+class ReplicaManager;
 }  // namespace castellan::store
 
 namespace castellan::delivery {
@@ -45,7 +45,7 @@ struct Metrics {
 
 struct Surroundings {
   store::Context& context;
-  store::Partitions& partitions;
+  store::ReplicaManager& partitions;
   coordinator::Peers& peers;
   coordinator::SharePersister& persister;
   Metrics metrics;

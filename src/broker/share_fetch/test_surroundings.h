@@ -18,7 +18,7 @@
 #include "coordinator/service/share_persister.h"
 #include "metadata/image/apply.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "system/io/memory/memory_file_system.h"
 #include "system/io/test_channel.h"
 
@@ -98,7 +98,7 @@ class TestSurroundings {
   metrics::Registry registry_;
   store::Context context_;
   store::ReplicaListener listener_;
-  store::Partitions partitions_{context_, listener_, 1};
+  store::ReplicaManager partitions_{context_, listener_, 1};
   io::RecordingChannel other_brokers_;
   std::deque<Sent> sent_;
   coordinator::Peers peers_;

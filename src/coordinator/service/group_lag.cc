@@ -10,7 +10,7 @@
 #include "protocol/wire/messages/offset_for_leader_epoch_request.h"
 #include "protocol/wire/messages/offset_for_leader_epoch_response.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::coordinator {
 namespace {

@@ -24,7 +24,7 @@ struct OffsetAndMetadata;
 
 namespace castellan::store {
 struct Context;
-class Partitions;
+class ReplicaManager;
 }  // namespace castellan::store
 
 namespace castellan::coordinator {
@@ -50,7 +50,7 @@ class GroupLag {
   using Done = std::function<void(GroupOffsets)>;
   static constexpr std::chrono::seconds timeout{1};
 
-  GroupLag(store::Context& context, store::Partitions& partitions, Peers& peers)
+  GroupLag(store::Context& context, store::ReplicaManager& partitions, Peers& peers)
       : context_(context), partitions_(partitions), peers_(peers) {}
 
   // `done` is called once, now or later. It may be never when the broker stops.
@@ -71,7 +71,7 @@ class GroupLag {
   static void finish(Round& round);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   Peers& peers_;
   std::set<NodeId> in_flight_;  // a leader that hangs gets no further request
   // ListOffsets was denied. OffsetForLeaderEpoch needs only ClusterAction, but returns the log end offset.

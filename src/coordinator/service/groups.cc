@@ -12,7 +12,7 @@
 
 namespace castellan::coordinator {
 
-Groups::Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister,
+Groups::Groups(store::Context& context, store::ReplicaManager& partitions, Peers& peers, SharePersister& persister,
                metrics::Registry& registry)
     : Runtime(context, partitions,
               {.topic = store::offsets_topic,

@@ -31,7 +31,7 @@ class Groups : public Runtime {
  public:
   using Reply = std::function<void(const group::ApiResponseBody& response)>;
 
-  Groups(store::Context& context, store::Partitions& partitions, Peers& peers, SharePersister& persister,
+  Groups(store::Context& context, store::ReplicaManager& partitions, Peers& peers, SharePersister& persister,
          metrics::Registry& registry);
   ~Groups() override;
 

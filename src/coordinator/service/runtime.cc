@@ -6,7 +6,7 @@
 #include "coordinator/runtime/partitioner.h"
 #include "protocol/record/control.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::coordinator {
 

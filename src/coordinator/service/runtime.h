@@ -20,7 +20,7 @@
 namespace castellan::store {
 struct Context;
 class Partition;
-class Partitions;
+class ReplicaManager;
 }  // namespace castellan::store
 
 namespace castellan::coordinator {
@@ -38,7 +38,7 @@ class Runtime {
     bool waits_for_commit = false;
   };
 
-  Runtime(store::Context& context, store::Partitions& partitions, Options options)
+  Runtime(store::Context& context, store::ReplicaManager& partitions, Options options)
       : context_(context), partitions_(partitions), options_(options) {}
   Runtime(const Runtime&) = delete;
   virtual ~Runtime() = default;
@@ -65,7 +65,7 @@ class Runtime {
   void append(const runtime::AppendTo& append);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
 
  private:
   struct Load {

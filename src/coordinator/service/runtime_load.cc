@@ -10,7 +10,7 @@
 #include "protocol/record/log_reader.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::coordinator {
 

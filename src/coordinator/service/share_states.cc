@@ -5,12 +5,12 @@
 
 #include "common/metrics/table.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::coordinator {
 
-ShareStates::ShareStates(store::Context& context, store::Partitions& partitions, metrics::Registry& registry)
+ShareStates::ShareStates(store::Context& context, store::ReplicaManager& partitions, metrics::Registry& registry)
     : Runtime(context, partitions,
               {.topic = store::share_state_topic,
                .partitions_key = "share.coordinator.state.topic.num.partitions",

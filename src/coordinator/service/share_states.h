@@ -21,7 +21,7 @@ class ShareStates : public Runtime {
  public:
   using Reply = std::function<void(const Result<share::State>&)>;
 
-  ShareStates(store::Context& context, store::Partitions& partitions, metrics::Registry& registry);
+  ShareStates(store::Context& context, store::ReplicaManager& partitions, metrics::Registry& registry);
 
   // `reply` is called once, now or later; never, when the node stops before.
   void handle(const share::Call& call, Reply reply);

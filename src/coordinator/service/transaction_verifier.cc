@@ -9,7 +9,7 @@
 #include "protocol/wire/messages/add_partitions_to_txn_request.h"
 #include "protocol/wire/messages/add_partitions_to_txn_response.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::coordinator {
@@ -39,7 +39,7 @@ ErrorCode for_producer(ErrorCode error, const Claim& claim) {
 
 }  // namespace
 
-TransactionVerifier::TransactionVerifier(store::Context& context, store::Partitions& partitions, Peers& peers,
+TransactionVerifier::TransactionVerifier(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
                                          const Runtime& transactions, metrics::Registry& registry)
     : context_(context),
       partitions_(partitions),

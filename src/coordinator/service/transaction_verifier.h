@@ -22,7 +22,7 @@ class Counter;
 class Registry;
 }  // namespace castellan::metrics
 namespace castellan::store {
-class Partitions;
+class ReplicaManager;
 }
 
 namespace castellan::coordinator {
@@ -45,8 +45,8 @@ class TransactionVerifier {
  public:
   using Done = std::function<void(const Verdicts& verdicts)>;
 
-  TransactionVerifier(store::Context& context, store::Partitions& partitions, Peers& peers, const Runtime& transactions,
-                      metrics::Registry& registry);
+  TransactionVerifier(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
+                      const Runtime& transactions, metrics::Registry& registry);
 
   // The transaction has records in that log already: more need no question.
   static bool is_open(const store::Partition& partition, transaction::Producer producer);
@@ -85,7 +85,7 @@ class TransactionVerifier {
   ErrorCode judge(const Question& question, const TopicIdPartition& id, const Verdict& verdict);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   Peers& peers_;
   const Runtime& transactions_;
   metrics::Counter& failures_;

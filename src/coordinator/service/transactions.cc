@@ -10,7 +10,7 @@
 
 namespace castellan::coordinator {
 
-Transactions::Transactions(store::Context& context, store::Partitions& partitions, Peers& peers,
+Transactions::Transactions(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
                            NextProducerId next_producer_id)
     : Runtime(context, partitions,
               {.topic = store::transactions_topic,

@@ -19,7 +19,8 @@ class Transactions : public Runtime {
   // Calls back, now or later, with an id that nobody has had.
   using NextProducerId = std::function<void(std::function<void(Result<int64_t>)>)>;
 
-  Transactions(store::Context& context, store::Partitions& partitions, Peers& peers, NextProducerId next_producer_id);
+  Transactions(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
+               NextProducerId next_producer_id);
 
   // `reply` is called once, now or later; never, when the node stops before.
   void handle(std::string id, transaction::Command command, Reply reply);

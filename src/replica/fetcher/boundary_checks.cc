@@ -7,7 +7,7 @@
 
 #include "protocol/record/batch.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 

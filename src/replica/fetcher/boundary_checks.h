@@ -24,14 +24,14 @@
 #include "replica/fetcher/leader_client.h"
 
 namespace castellan::store {
-class Partitions;
+class ReplicaManager;
 }
 
 namespace castellan::replication {
 
 class BoundaryChecks {
  public:
-  BoundaryChecks(store::Context& context, store::Partitions& partitions, LeaderClient& leaders)
+  BoundaryChecks(store::Context& context, store::ReplicaManager& partitions, LeaderClient& leaders)
       : context_(context), partitions_(partitions), leaders_(leaders) {}
 
   // Of a follower with a leader. True while a check is running, which it does instead of fetching.
@@ -70,7 +70,7 @@ class BoundaryChecks {
   void finish(const CheckPtr& check, store::Partition& partition, Outcome outcome);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   LeaderClient& leaders_;
   std::map<TopicIdPartition, CheckPtr> checks_;
 };

@@ -4,7 +4,7 @@
 #include "replica/fetcher/early_appends.h"
 
 #include "log/confirmed_batches.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 namespace {
@@ -28,7 +28,7 @@ bool is_ordinary(const store::Partition& partition) {
 
 }  // namespace
 
-EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& partitions, const void* fetcher,
+EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager& partitions, const void* fetcher,
                           const wire::FetchResponse& response) {
   EarlyAppends done;
   if (response.error_code != 0) return done;

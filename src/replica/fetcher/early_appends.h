@@ -16,7 +16,7 @@
 #include "system/io/channel.h"
 
 namespace castellan::store {
-class Partitions;
+class ReplicaManager;
 }
 
 namespace castellan::replication {
@@ -39,7 +39,7 @@ struct EarlyAppends {
 };
 
 // For the partitions whose store::FetchPermit names `fetcher`.
-EarlyAppends append_early(store::PartitionAccess& access, store::Partitions& partitions, const void* fetcher,
+EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager& partitions, const void* fetcher,
                           const wire::FetchResponse& response);
 
 }  // namespace castellan::replication

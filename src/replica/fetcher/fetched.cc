@@ -14,7 +14,7 @@
 #include "replica/fetcher/throttle.h"
 #include "replica/fetcher/truncation.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 

@@ -13,7 +13,7 @@
 #include "metadata/image/image.h"
 #include "replica/fetcher/metrics.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 

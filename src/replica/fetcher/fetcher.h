@@ -28,7 +28,7 @@
 
 namespace castellan::store {
 struct Context;
-class Partitions;
+class ReplicaManager;
 }  // namespace castellan::store
 
 namespace castellan::replication {
@@ -44,7 +44,7 @@ struct FetchReactors {
 
 class Fetcher : public std::enable_shared_from_this<Fetcher> {
  public:
-  Fetcher(store::Context& context, store::Partitions& partitions, LeaderClient& leaders, Metrics& metrics,
+  Fetcher(store::Context& context, store::ReplicaManager& partitions, LeaderClient& leaders, Metrics& metrics,
           Throttle& throttle, const FetchReactors& reactors, NodeId leader)
       : context_(context),
         partitions_(partitions),
@@ -116,7 +116,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   Followed* followed(const TopicIdPartition& id);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   LeaderClient& leaders_;
   Metrics& metrics_;
   Throttle& throttle_;

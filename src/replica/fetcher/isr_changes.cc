@@ -9,7 +9,7 @@
 #include "protocol/wire/messages/alter_partition_response.h"
 #include "replica/fetcher/metrics.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 

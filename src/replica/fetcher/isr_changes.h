@@ -20,7 +20,7 @@ struct AlterPartitionResponse;
 
 namespace castellan::store {
 struct Context;
-class Partitions;
+class ReplicaManager;
 }  // namespace castellan::store
 
 namespace castellan::replication {
@@ -29,7 +29,7 @@ struct Metrics;
 
 class IsrChanges {
  public:
-  IsrChanges(store::Context& context, store::Partitions& partitions, Metrics& metrics)
+  IsrChanges(store::Context& context, store::ReplicaManager& partitions, Metrics& metrics)
       : context_(context), partitions_(partitions), metrics_(metrics) {}
 
   // Replaces what was asked for before and not sent yet.
@@ -50,7 +50,7 @@ class IsrChanges {
                  const partition::AlterPartitionResult& result);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   Metrics& metrics_;
   Sent waiting_;
   bool busy_ = false;  // a request is in flight or will be sent

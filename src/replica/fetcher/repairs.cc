@@ -8,7 +8,7 @@
 #include "log/repair.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 

@@ -20,14 +20,14 @@
 
 namespace castellan::store {
 struct Context;
-class Partitions;
+class ReplicaManager;
 }  // namespace castellan::store
 
 namespace castellan::replication {
 
 class Repairs {
  public:
-  Repairs(store::Context& context, store::Partitions& partitions, LeaderClient& leaders)
+  Repairs(store::Context& context, store::ReplicaManager& partitions, LeaderClient& leaders)
       : context_(context), partitions_(partitions), leaders_(leaders) {}
 
   // Of a follower with a leader. True when a repair is running, which it does instead of fetching.
@@ -63,7 +63,7 @@ class Repairs {
   void postpone(store::Partition& partition, const Error& error);
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   LeaderClient& leaders_;
   std::map<TopicIdPartition, RepairPtr> repairs_;
   bool stopped_ = false;

@@ -5,11 +5,11 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
 
-Replication::Replication(store::Context& context, store::Partitions& partitions, FetchReactors reactors,
+Replication::Replication(store::Context& context, store::ReplicaManager& partitions, FetchReactors reactors,
                          metrics::Registry& registry)
     : context_(context),
       partitions_(partitions),

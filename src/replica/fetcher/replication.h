@@ -26,7 +26,7 @@ namespace castellan::replication {
 
 class Replication {
  public:
-  Replication(store::Context& context, store::Partitions& partitions, FetchReactors reactors,
+  Replication(store::Context& context, store::ReplicaManager& partitions, FetchReactors reactors,
               metrics::Registry& registry);
 
   // The metadata is another one: brokers may have come, gone or moved.
@@ -60,7 +60,7 @@ class Replication {
   void look_for_laggards();
 
   store::Context& context_;
-  store::Partitions& partitions_;
+  store::ReplicaManager& partitions_;
   FetchReactors reactors_;
   size_t fetchers_per_leader_;
   LeaderClient leaders_;

@@ -13,7 +13,7 @@
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
 #include "replica/manager/maintenance.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 

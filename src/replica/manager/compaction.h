@@ -28,11 +28,11 @@ namespace castellan::store {
 
 struct Context;
 class Maintenance;
-class Partitions;
+class ReplicaManager;
 
 class Compaction {
  public:
-  Compaction(Context& context, Partitions& partitions, Maintenance& maintenance)
+  Compaction(Context& context, ReplicaManager& partitions, Maintenance& maintenance)
       : context_(context), partitions_(partitions), maintenance_(maintenance) {}
 
   void start();
@@ -73,7 +73,7 @@ class Compaction {
   };
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   Maintenance& maintenance_;
   bool stopped_ = false;
   std::optional<MonotonicTime> last_run_;

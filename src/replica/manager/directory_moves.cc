@@ -8,7 +8,7 @@
 #include "log/partition_metadata.h"
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds pace{100};
 
 }  // namespace
 
-DirectoryMoves::DirectoryMoves(Context& context, Partitions& partitions)
+DirectoryMoves::DirectoryMoves(Context& context, ReplicaManager& partitions)
     : context_(context),
       partitions_(partitions),
       rate_(static_cast<int>(context.static_server().values.integer("alter.log.dirs.replication.quota.window.num")),

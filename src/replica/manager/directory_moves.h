@@ -26,11 +26,11 @@
 namespace castellan::store {
 
 struct Context;
-class Partitions;
+class ReplicaManager;
 
 class DirectoryMoves {
  public:
-  DirectoryMoves(Context& context, Partitions& partitions);
+  DirectoryMoves(Context& context, ReplicaManager& partitions);
 
   // NONE when it moves there now, or is there already. Another move of the partition ends.
   ErrorCode begin(Partition& partition, const std::string& directory);
@@ -87,7 +87,7 @@ class DirectoryMoves {
   void undo_rename(Move& move);
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   ByteRate rate_;
   std::map<TopicIdPartition, std::shared_ptr<Move>> moves_;
   std::map<TopicIdPartition, std::string> interrupted_;  // and where they were going

@@ -9,7 +9,7 @@
 #include "log/partition_metadata.h"
 #include "replica/manager/context.h"
 #include "replica/manager/directory_moves.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 

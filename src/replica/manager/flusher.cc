@@ -6,7 +6,7 @@
 #include "common/base/planted_fault.h"
 #include "log/partition_metadata.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "system/io/write_behind_files.h"
 
 namespace castellan::store {

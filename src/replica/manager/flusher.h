@@ -6,7 +6,7 @@
 // are neither committed nor acknowledged before it has ended.
 // A flush that fails for lack of space or descriptors is repeated with backoff.
 //
-// Owner: Partitions. Reactor 0; flush_if_due and flush on any reactor that holds the partition's lock.
+// Owner: ReplicaManager. Reactor 0; flush_if_due and flush on any reactor that holds the partition's lock.
 
 #pragma once
 
@@ -18,12 +18,12 @@
 namespace castellan::store {
 
 struct Context;
-class Partitions;
+class ReplicaManager;
 class ReplicaListener;
 
 class Flusher {
  public:
-  Flusher(Context& context, Partitions& partitions, ReplicaListener& listener)
+  Flusher(Context& context, ReplicaManager& partitions, ReplicaListener& listener)
       : context_(context), partitions_(partitions), listener_(listener) {}
 
   // After an append, and before the partition's state hears of the new log end.
@@ -61,7 +61,7 @@ class Flusher {
   void retry_later(Partition& partition);
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   ReplicaListener& listener_;
   std::map<std::string, Queues> queues_;
   bool stopped_ = false;

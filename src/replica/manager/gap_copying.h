@@ -18,7 +18,7 @@ namespace castellan::store {
 void note_follower_end(Partition& partition, NodeId follower, int64_t offset);
 
 // For a follower whose log ends at `offset`, and whose Fetch has read `data`. CORRUPT_MESSAGE when the follower must
-// wait. The caller passes that error to Partitions::on_read_error, since the gap may be a new one.
+// wait. The caller passes that error to ReplicaManager::on_read_error, since the gap may be a new one.
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data);
 

@@ -3,12 +3,12 @@
 
 // The log directories of a broker, and which folder in them is whose. It finds, makes and deletes the folders of
 // partitions, and keeps each directory's checkpoints true. It reads a Partition, but never changes one: that is for
-// Partitions. Apache Kafka's counterpart has the same name.
+// ReplicaManager. Apache Kafka's counterpart has the same name.
 //
 //   TRY(const Placement found, logs.find_folder(partition, assigned));
 //   if (found.directory) TRY_VOID(logs.prepare_to_open(partition, *found.directory));
 //
-// Owner: Partitions. Reactor 0.
+// Owner: ReplicaManager. Reactor 0.
 
 #pragma once
 

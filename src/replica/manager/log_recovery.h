@@ -8,7 +8,7 @@
 //   partitions.take_offline_to_reopen(partition, reason, Replica::Cause::failure, step);
 //   ... later, on the loop: on_opened(partition, log, reopening)
 //
-// Owner: Partitions. One loop; a Reopening belongs to the worker while it is `running`.
+// Owner: ReplicaManager. One loop; a Reopening belongs to the worker while it is `running`.
 
 #pragma once
 
@@ -21,7 +21,7 @@
 namespace castellan::store {
 
 struct Context;
-class Partitions;
+class ReplicaManager;
 
 struct Reopening {
   // Runs once on the worker. True: `log` can be used on as it is.
@@ -41,7 +41,7 @@ struct Reopening {
 
 class LogRecovery {
  public:
-  LogRecovery(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
+  LogRecovery(Context& context, ReplicaManager& partitions) : context_(context), partitions_(partitions) {}
 
   // Begins with `partition.reopening()` as soon as no other task uses the folder.
   void start(Partition& partition);
@@ -65,7 +65,7 @@ class LogRecovery {
   void finish(const TopicIdPartition& id, Reopening& reopening, Result<std::unique_ptr<log::Log>> opened);
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   size_t running_ = 0;
   bool stopped_ = false;
 };

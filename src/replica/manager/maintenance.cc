@@ -8,7 +8,7 @@
 
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 

@@ -20,11 +20,11 @@
 namespace castellan::store {
 
 struct Context;
-class Partitions;
+class ReplicaManager;
 
 class Maintenance {
  public:
-  Maintenance(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
+  Maintenance(Context& context, ReplicaManager& partitions) : context_(context), partitions_(partitions) {}
 
   void start();
   // Retention, of the logs that are compacted or of those that are not. The former's is Compaction's to call, which
@@ -49,7 +49,7 @@ class Maintenance {
   void expire_producers();
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   bool started_ = false;
   bool making_room_ = false;
   MonotonicTime room_made_at_{INT64_MIN};

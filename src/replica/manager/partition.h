@@ -5,7 +5,8 @@
 // for it. Without a log it is offline: it returns KAFKA_STORAGE_ERROR and says why in the log of the node.
 //
 // What it decides (high watermark, in-sync replicas) is replica/state/partition_state.h; who changes the log tells it
-// so, and hands the effects on: Partitions::act. Its condition is replica/state/replica.h, which only events change.
+// so, and hands the effects on: ReplicaManager::act. Its condition is replica/state/replica.h, which only events
+// change.
 //
 // Owner: PartitionTable. Any reactor that holds its lock (partition_table.h, partition_access.h).
 
@@ -141,7 +142,7 @@ class Partition {
   };
   EpochEnd end_offset_for_epoch(int32_t epoch) const;
 
-  // --- changes, by Partitions
+  // --- changes, by ReplicaManager
   // For events that leave it with a log, or without one, as it is.
   partition::ReplicaActions step(const Replica::Event& event);
   // It serves from now on. A log that replaces another one keeps the flush that is required.

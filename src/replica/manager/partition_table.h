@@ -7,7 +7,7 @@
 // handler of reactor 0 is atomic for all partitions that it touches, and needs no lock of its own. It must not keep a
 // pointer to a partition beyond its end. Produce and Fetch lock for a shorter time (partition_access.h).
 //
-// Owner: Partitions. Reactor 0, except where a function says otherwise.
+// Owner: ReplicaManager. Reactor 0, except where a function says otherwise.
 #pragma once
 
 #include <atomic>

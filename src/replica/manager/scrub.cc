@@ -4,7 +4,7 @@
 #include "replica/manager/scrub.h"
 
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 

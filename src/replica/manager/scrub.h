@@ -13,11 +13,11 @@
 namespace castellan::store {
 
 struct Context;
-class Partitions;
+class ReplicaManager;
 
 class Scrub {
  public:
-  Scrub(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
+  Scrub(Context& context, ReplicaManager& partitions) : context_(context), partitions_(partitions) {}
 
   void start();
   void stop() { stopped_ = true; }
@@ -28,7 +28,7 @@ class Scrub {
   void finish(const LogId& log, log::VerifyTask& task);
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   TopicIdPartition at_;  // the pass goes on with this partition, or with the one behind it
   int64_t bytes_per_second_ = 0;
   bool stopped_ = false;

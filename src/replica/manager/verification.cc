@@ -6,7 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 

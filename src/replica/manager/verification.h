@@ -16,11 +16,11 @@
 namespace castellan::store {
 
 struct Context;
-class Partitions;
+class ReplicaManager;
 
 class Verification {
  public:
-  Verification(Context& context, Partitions& partitions) : context_(context), partitions_(partitions) {}
+  Verification(Context& context, ReplicaManager& partitions) : context_(context), partitions_(partitions) {}
 
   // The partitions whose logs are open now.
   void start();
@@ -33,7 +33,7 @@ class Verification {
   void finish(const LogId& log, log::VerifyTask& task, Duration took);
 
   Context& context_;
-  Partitions& partitions_;
+  ReplicaManager& partitions_;
   std::set<TopicIdPartition> waiting_;
   bool running_ = false;
   bool busy_ = false;  // with a piece, or with the pause after it

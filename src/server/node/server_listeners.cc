@@ -6,7 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "broker/lifecycle.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "server/node/address_families.h"
 #include "server/node/client_limits.h"
 #include "server/node/descriptors.h"

@@ -15,7 +15,7 @@
 #include "server/node/host_names.h"
 #include "server/node/server.h"
 #include "server/node/server_log.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "system/io/space_limited_files.h"
 
 namespace castellan::node {

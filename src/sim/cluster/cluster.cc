@@ -3,7 +3,7 @@
 
 #include "sim/cluster/cluster.h"
 
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::sim::cluster {
 

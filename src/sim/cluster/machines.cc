@@ -7,7 +7,7 @@
 
 #include "common/config/properties.h"
 #include "log/meta_properties.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "server/forwarding/envelope.h"
 
 namespace castellan::sim::cluster {

@@ -6,7 +6,7 @@
 #include "common/config/properties.h"
 #include "log/meta_properties.h"
 #include "protocol/wire/api.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::sim {
 

@@ -10,7 +10,7 @@
 #include "protocol/wire/messages/create_topics_response.h"
 #include "protocol/wire/messages/elect_leaders_request.h"
 #include "protocol/wire/messages/elect_leaders_response.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::sim {

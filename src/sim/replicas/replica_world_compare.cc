@@ -3,7 +3,7 @@
 
 // When all is over: what clients were told against what the logs hold, and the replicas against each other.
 
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "sim/replicas/replica_world.h"
 
 namespace castellan::sim {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "system/io/write_behind_files.h"
 
 namespace castellan::store {
@@ -33,7 +33,7 @@ bool needs_recovery(const Partition& partition, const LogDirectories::Directory&
 
 }  // namespace
 
-void Partitions::note_offsets(LogDirectories::Directory& directory) {
+void ReplicaManager::note_offsets(LogDirectories::Directory& directory) {
   for (Partition* partition : unstalled()) {
     auto* log = partition->log();
     if (!log || partition->directory() != directory.path) continue;
@@ -49,7 +49,7 @@ void Partitions::note_offsets(LogDirectories::Directory& directory) {
   }
 }
 
-bool Partitions::close_logs(std::span<Partition*> partitions) {
+bool ReplicaManager::close_logs(std::span<Partition*> partitions) {
   bool clean = true;
   const auto complain = [&](const Partition& partition, const Error& error) {
     spdlog::error("{} was not closed cleanly: {}", partition.name(), error.message);
@@ -79,7 +79,7 @@ bool Partitions::close_logs(std::span<Partition*> partitions) {
   return clean;
 }
 
-void Partitions::close(int64_t broker_epoch) {
+void ReplicaManager::close(int64_t broker_epoch) {
   if (context_.write_behind) context_.write_behind->stop();
   for (auto& directory : directories().all()) {
     if (!directory->online()) continue;

@@ -7,12 +7,12 @@
 
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
-log::OpenOptions Partitions::open_options(const LogDirectories::Directory& directory, const Partition& partition,
-                                          const image::Partition& metadata) const {
+log::OpenOptions ReplicaManager::open_options(const LogDirectories::Directory& directory, const Partition& partition,
+                                              const image::Partition& metadata) const {
   auto options = directory.state->open_options(partition.topic_partition(), context_.now().wall);
   // Only with no other replica: what a follower lacks at its end it fetches, and a gap there would part it from its
   // leader.
@@ -23,14 +23,14 @@ log::OpenOptions Partitions::open_options(const LogDirectories::Directory& direc
   return options;
 }
 
-void Partitions::place(Partition& partition, LogDirectories::Directory& directory) {
+void ReplicaManager::place(Partition& partition, LogDirectories::Directory& directory) {
   if (partition.directory() == directory.path) return;
   if (auto* before = directories().by_path(partition.directory())) --before->partitions;
   ++directory.partitions;
   partition.set_directory(directory.path);
 }
 
-void Partitions::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
+void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
   place(partition, directory);
   if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
     spdlog::info("{} is online again", partition.name());
@@ -46,8 +46,8 @@ void Partitions::serve(Partition& partition, std::unique_ptr<log::Log> log, LogD
     report(partition, directory.id);
 }
 
-Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& directory,
-                              const image::Partition& metadata) {
+Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Directory& directory,
+                                  const image::Partition& metadata) {
   place(partition, directory);
   TRY_VOID(logs_.prepare_to_open(partition, directory));
   const auto options = open_options(directory, partition, metadata);
@@ -72,7 +72,7 @@ Result<void> Partitions::open(Partition& partition, LogDirectories::Directory& d
   return {};
 }
 
-Result<void> Partitions::create(Partition& partition, LogDirectories::Directory& first) {
+Result<void> ReplicaManager::create(Partition& partition, LogDirectories::Directory& first) {
   std::vector<LogDirectories::Directory*> candidates = {&first};
   for (const auto& other : directories().all()) {
     if (other.get() != &first && !directories().is_cordoned(*other)) candidates.push_back(other.get());
@@ -98,7 +98,7 @@ Result<void> Partitions::create(Partition& partition, LogDirectories::Directory&
   return unexpected(std::move(last));
 }
 
-void Partitions::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+void ReplicaManager::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
   auto opened = try_open_or_create(partition, metadata, old);
   if (!opened && io::is_too_many_open_files(opened.error())) {
     release_files();
@@ -111,7 +111,7 @@ void Partitions::open_or_create(Partition& partition, const image::Partition& me
 }
 
 // An error is worth another attempt. What is refused stays offline.
-Result<void> Partitions::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+Result<void> ReplicaManager::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
   const auto name = partition.topic_partition();
   const auto refused = [&](std::string reason) {
     refuse(partition, std::move(reason));
@@ -150,7 +150,7 @@ Result<void> Partitions::try_open_or_create(Partition& partition, const image::P
   return {};
 }
 
-Result<void> Partitions::seal(Partition& partition) {
+Result<void> ReplicaManager::seal(Partition& partition) {
   if (partition.replica().is_sealed()) return {};
   TRY_VOID(logs_.seal_folder(partition));
   partition.step(Replica::Sealed{});

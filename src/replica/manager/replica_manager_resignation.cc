@@ -8,7 +8,7 @@
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
@@ -22,11 +22,11 @@ constexpr int max_repairs_postponed = 3;
 
 }  // namespace
 
-bool Partitions::can_resign() const {
+bool ReplicaManager::can_resign() const {
   return context_.image().features.version_or_minimum().directory_assignment_supported();
 }
 
-partition::ReplicaView Partitions::view_of(const Partition& partition) const {
+partition::ReplicaView ReplicaManager::view_of(const Partition& partition) const {
   const image::Partition& metadata = partition.metadata();
   const auto is_lost = [&](NodeId replica) { return metadata.directory_of(replica) == directory_lost; };
   partition::ReplicaView view{.now = context_.now().monotonic,
@@ -48,7 +48,7 @@ partition::ReplicaView Partitions::view_of(const Partition& partition) const {
   return view;
 }
 
-void Partitions::update_resignation(Partition& partition) {
+void ReplicaManager::update_resignation(Partition& partition) {
   // A leader may get no further append that would show that its disk has space again.
   const Replica& replica = partition.replica();
   if (replica.cannot_write() && !replica.has_resigned() && !partition.offline() && partition.leads() &&
@@ -57,7 +57,7 @@ void Partitions::update_resignation(Partition& partition) {
   decide_resignation(partition);
 }
 
-void Partitions::decide_resignation(Partition& partition) {
+void ReplicaManager::decide_resignation(Partition& partition) {
   using Resign = partition::ReplicaActions::Resign;
   if (!can_resign()) return;
   const partition::ReplicaActions actions = partition.step(Replica::Review{view_of(partition)});
@@ -79,7 +79,7 @@ void Partitions::decide_resignation(Partition& partition) {
   }
 }
 
-void Partitions::on_caught_up(Partition& partition, bool has_appended) {
+void ReplicaManager::on_caught_up(Partition& partition, bool has_appended) {
   if (partition.replica().is_healthy()) return;
   // An empty response proves nothing. Where all disks are full, the replicas would take turns at leading and failing.
   const bool can_write = has_appended || directories().has_space(*directories().by_path(partition.directory()));
@@ -87,7 +87,7 @@ void Partitions::on_caught_up(Partition& partition, bool has_appended) {
   update_resignation(partition);
 }
 
-void Partitions::wait_for_space(Partition& partition) {
+void ReplicaManager::wait_for_space(Partition& partition) {
   context_.deadlines.add(context_.now().monotonic + space_poll_interval, [this, id = partition.id()] {
     auto* idle = hosted(id);
     if (!idle) return;
@@ -97,7 +97,7 @@ void Partitions::wait_for_space(Partition& partition) {
 }
 
 // Every replica has resigned, and this one lacks acknowledged records. Another may have them and only be offline.
-void Partitions::offer_what_is_left(Partition& partition) {
+void ReplicaManager::offer_what_is_left(Partition& partition) {
   if (!partition.config().unclean_leader_election_enable) {
     return context_.lines.complain(
         fmt::format("{} has no leader, and this replica has lost records in a failed sync. If no other replica has "

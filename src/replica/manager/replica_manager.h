@@ -38,9 +38,9 @@ namespace castellan::store {
 struct Context;
 using ImagePtr = std::shared_ptr<const image::Image>;
 
-class Partitions {
+class ReplicaManager {
  public:
-  Partitions(Context& context, ReplicaListener& listener, size_t reactors);
+  ReplicaManager(Context& context, ReplicaListener& listener, size_t reactors);
 
   LogManager& logs() { return logs_; }
   LogDirectories& directories() { return logs_.directories(); }
@@ -193,7 +193,7 @@ class Partitions {
   void stop_serving(Partition& partition);
   void take_offline(Partition& partition, std::string reason);
 
-  // --- partitions_recovery.cc
+  // --- replica_manager_recovery.cc
   void take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step);
   void recover(Partition& partition);
   void on_open_failed(Partition& partition, const Error& error);
@@ -201,7 +201,7 @@ class Partitions {
   // It has a log again, and the metadata was applied while it had none.
   void resume_serving(Partition& partition);
 
-  // --- partitions_offline.cc
+  // --- replica_manager_offline.cc
   bool can_resign() const;
   void wait_for_space(Partition& partition);
   partition::ReplicaView view_of(const Partition& partition) const;

@@ -5,11 +5,11 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
-void Partitions::act(Partition& partition, partition::Effects effects) {
+void ReplicaManager::act(Partition& partition, partition::Effects effects) {
   if (effects.high_watermark_moved && partition.log()) {
     partition.log()->set_high_watermark(partition.state().high_watermark());
     if (partition.is_internal()) listener_.on_committed(partition);
@@ -23,7 +23,7 @@ void Partitions::act(Partition& partition, partition::Effects effects) {
   });
 }
 
-Result<void> Partitions::prepare_append(Partition& partition) {
+Result<void> ReplicaManager::prepare_append(Partition& partition) {
   if (!partition.replica().awaits_recovery_point()) return seal(partition);
   // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
   if (const auto& failure = logs_.checkpoints().failure(partition.directory())) return unexpected(*failure);
@@ -31,8 +31,8 @@ Result<void> Partitions::prepare_append(Partition& partition) {
               partition.directory(), partition.name());
 }
 
-Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
-                                             log::AppendOrigin origin) {
+Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span<uint8_t> batches, WallTime now,
+                                                 log::AppendOrigin origin) {
   for (bool first = true;; first = false) {
     const auto ready = prepare_append(partition);
     auto appended = ready ? partition.log()->append_as_leader(batches, partition.leader_epoch(), now, origin)
@@ -45,33 +45,33 @@ Result<log::AppendResult> Partitions::append(Partition& partition, std::span<uin
   }
 }
 
-Result<int64_t> Partitions::append_own(Partition& partition, std::span<uint8_t> batches) {
+Result<int64_t> ReplicaManager::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
   TRY(const auto appended, append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator));
   return appended.first_offset;
 }
 
-Result<int64_t> Partitions::append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
-                                          record::EndTransactionMarker marker, int transaction_version) {
+Result<int64_t> ReplicaManager::append_marker(Partition& partition, int64_t producer_id, int16_t producer_epoch,
+                                              record::EndTransactionMarker marker, int transaction_version) {
   TRY_VOID(partition.log()->producers().check_marker(producer_id, producer_epoch, marker, transaction_version));
   Bytes batch = record::end_transaction_batch(context_.now().wall.milliseconds, producer_id, producer_epoch, marker);
   return append_own(partition, batch);
 }
 
-std::optional<ErrorCode> Partitions::check_replicated(const TopicIdPartition& id, int32_t leader_epoch,
-                                                      int64_t end_offset) {
+std::optional<ErrorCode> ReplicaManager::check_replicated(const TopicIdPartition& id, int32_t leader_epoch,
+                                                          int64_t end_offset) {
   const Partition* partition = hosted(id);
   return partition ? partition->check_replicated(leader_epoch, end_offset) : ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
 
-void Partitions::write_out(Partition& partition) {
+void ReplicaManager::write_out(Partition& partition) {
   logs_.write_back().after_append(*partition.log());
   flusher_.flush_if_due(partition);
   // A segment that was rolled is synced now, so that a recovery need not read it.
   if (partition.log()->has_unsynced_sealed_segment() && !partition.is_flushing()) flusher_.flush(partition);
 }
 
-void Partitions::after_append(Partition& partition) {
+void ReplicaManager::after_append(Partition& partition) {
   write_out(partition);
   if (partition.replica().cannot_write()) {
     partition.step(Replica::WritePossible{});
@@ -81,14 +81,14 @@ void Partitions::after_append(Partition& partition) {
   partition.waiting.look_at_log_end();
 }
 
-void Partitions::after_fetch(Partition& partition, int64_t leader_high_watermark) {
+void ReplicaManager::after_fetch(Partition& partition, int64_t leader_high_watermark) {
   write_out(partition);
   auto effects = partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset());
   effects.add(partition.state().on_leader_high_watermark(leader_high_watermark));
   act(partition, std::move(effects));
 }
 
-void Partitions::after_truncation(Partition& partition) {
+void ReplicaManager::after_truncation(Partition& partition) {
   collect_removals(partition);
   lower_checkpoints(partition);
   flusher_.on_truncated(partition);
@@ -100,13 +100,13 @@ void Partitions::after_truncation(Partition& partition) {
   partition.waiting.look();
 }
 
-void Partitions::lower_checkpoints(Partition& partition) {
+void ReplicaManager::lower_checkpoints(Partition& partition) {
   partition.reset_stored_log_start();
   const unsigned files = logs_.lower_checkpoints(partition);
   if (files != 0) store_before_fetching(partition, files);
 }
 
-void Partitions::store_before_fetching(Partition& partition, unsigned files) {
+void ReplicaManager::store_before_fetching(Partition& partition, unsigned files) {
   const uint64_t ticket = ++last_checkpoint_ticket_;
   partition.step(Replica::CheckpointsLowered{ticket, (files & Checkpoints::recovery_points) != 0});
   const auto stored = [this, id = partition.id(), ticket](const Result<void>& /*stored*/) {
@@ -115,7 +115,7 @@ void Partitions::store_before_fetching(Partition& partition, unsigned files) {
   logs_.checkpoints().store(partition.directory(), files, stored, Checkpoints::Wait::until_stored);
 }
 
-void Partitions::on_read_error(Partition& partition, const Error& error) {
+void ReplicaManager::on_read_error(Partition& partition, const Error& error) {
   if (partition.mutex.held_elsewhere()) {
     return post(partition, [this, error, log = partition.log_id()](Partition& same) {
       if (still_with(log)) on_read_error(same, error);
@@ -125,7 +125,7 @@ void Partitions::on_read_error(Partition& partition, const Error& error) {
   note_damage(partition);
 }
 
-void Partitions::note_damage(Partition& partition) {
+void ReplicaManager::note_damage(Partition& partition) {
   if (partition.offline()) return;
   context_.lines.print(partition.log()->take_notices());
   const size_t found = partition.log()->damaged_ranges().size();
@@ -144,7 +144,7 @@ void Partitions::note_damage(Partition& partition) {
   });
 }
 
-void Partitions::suspect_damage(Partition& partition) {
+void ReplicaManager::suspect_damage(Partition& partition) {
   partition.log()->forget_verified();
   note_damage(partition);
   listener_.on_unverified(partition);

@@ -16,7 +16,7 @@
 #include "common/base/words.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 #include "system/io/change_queue.h"
 
 namespace castellan::store {
@@ -28,14 +28,14 @@ constexpr std::chrono::seconds full_disk_memory{10};
 
 }  // namespace
 
-void Partitions::on_storage_error(Partition& partition, const Error& error) {
+void ReplicaManager::on_storage_error(Partition& partition, const Error& error) {
   auto* directory = directories().by_path(partition.directory());
   if (!directory || !directory->online()) return;
   fail_directory(*directory, error);
   if (partition.log() && partition.log()->failed()) recover(partition);
 }
 
-void Partitions::on_append_error(Partition& partition, const Error& error) {
+void ReplicaManager::on_append_error(Partition& partition, const Error& error) {
   if (partition.mutex.held_elsewhere()) {
     return post(partition, [this, error, log = partition.log_id()](Partition& same) {
       if (still_with(log)) on_append_error(same, error);
@@ -52,7 +52,7 @@ void Partitions::on_append_error(Partition& partition, const Error& error) {
   decide_resignation(partition);
 }
 
-void Partitions::fail_directory(LogDirectories::Directory& directory, const Error& error) {
+void ReplicaManager::fail_directory(LogDirectories::Directory& directory, const Error& error) {
   if (!directory.online()) return;
   if (io::is_delayed(error)) return context_.lines.warn(error.message);
   if (io::is_too_many_open_files(error)) {  // what failed is asked for again
@@ -70,7 +70,7 @@ void Partitions::fail_directory(LogDirectories::Directory& directory, const Erro
   listener_.on_disk_full();
 }
 
-void Partitions::make_room_if_full() {
+void ReplicaManager::make_room_if_full() {
   bool any_is_full = false;
   for (const auto& directory : directories().all()) {
     if (!directory->online() || !directories().is_full(*directory)) continue;
@@ -80,25 +80,25 @@ void Partitions::make_room_if_full() {
   if (any_is_full) listener_.on_disk_full();
 }
 
-void Partitions::release_files() {
+void ReplicaManager::release_files() {
   for (const auto& [id, partition] : all()) {
     if (partition->log()) partition->log()->let_go();
   }
 }
 
-void Partitions::stop_serving(Partition& partition) {
+void ReplicaManager::stop_serving(Partition& partition) {
   if (partition.leads() && partition.is_internal()) listener_.on_leadership(partition, false);
   listener_.on_removed(partition.id());
 }
 
-void Partitions::take_offline(Partition& partition, std::string reason) {
+void ReplicaManager::take_offline(Partition& partition, std::string reason) {
   stop_serving(partition);
   if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
   // The caller may still be inside a function of the log.
   retired_logs_.push_back(partition.set_offline(Replica::Refused{}, std::move(reason)));
 }
 
-void Partitions::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
+void ReplicaManager::give_directory_up(LogDirectories::Directory& directory, const Error& error) {
   directories().set_offline(directory, error.message);
   for (const auto& [id, partition] : all()) {
     if (partition->directory() != directory.path) continue;
@@ -114,7 +114,7 @@ void Partitions::give_directory_up(LogDirectories::Directory& directory, const E
   listener_.on_directory_failed(directory.path);
 }
 
-void Partitions::refuse(Partition& partition, std::string reason) {
+void ReplicaManager::refuse(Partition& partition, std::string reason) {
   partition.set_reopening(nullptr);
   spdlog::error("{} is offline: {}", partition.name(), reason);
   context_.metrics.metadata_errors.add();
@@ -122,7 +122,7 @@ void Partitions::refuse(Partition& partition, std::string reason) {
   step_back(partition);
 }
 
-void Partitions::step_back(Partition& partition) {
+void ReplicaManager::step_back(Partition& partition) {
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
   // Alone it keeps the lead, and tells its clients what is wrong.
   if (!metadata || metadata->replicas().size() < 2) return;
@@ -131,33 +131,34 @@ void Partitions::step_back(Partition& partition) {
   if (!directory || directory->online()) report(partition, directory_lost);
 }
 
-void Partitions::report(Partition& partition, DirectoryId directory) {
+void ReplicaManager::report(Partition& partition, DirectoryId directory) {
   if (directory.value.is_zero() || !can_resign()) return;
   assignments_.report(partition.id(), directory);
   partition.step(
       Replica::Reported{context_.now().monotonic, partition.metadata().partition_epoch(), directory == directory_lost});
 }
 
-void Partitions::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
+void ReplicaManager::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from,
+                               int64_t end) {
   if (from >= end || metadata.replicas().size() < 2) return;
   spdlog::error("{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
                 partition.name(), from, end - 1);
   eligible_in_error_ |= is_eligible(metadata);
 }
 
-bool Partitions::is_eligible(const image::Partition& metadata) const {
+bool ReplicaManager::is_eligible(const image::Partition& metadata) const {
   // Without the ELR feature, a leaderless partition keeps such a replica in its ISR.
   const bool isr_counts = metadata.leader() == no_node && metadata.recovery() == image::LeaderRecoveryState::RECOVERED;
   return image::contains(metadata.elr(), context_.node_id) ||
          (isr_counts && image::contains(metadata.isr(), context_.node_id));
 }
 
-bool Partitions::others_have_it(const image::Partition& metadata) const {
+bool ReplicaManager::others_have_it(const image::Partition& metadata) const {
   return !metadata.isr().empty() && !image::contains(metadata.isr(), context_.node_id) &&
          !image::contains(metadata.elr(), context_.node_id);
 }
 
-bool Partitions::make_lost_folder(Partition& partition, const image::Partition& metadata) {
+bool ReplicaManager::make_lost_folder(Partition& partition, const image::Partition& metadata) {
   const bool has_leader = metadata.leader() != no_node;
   const bool is_due = partition.replica().folder() == Replica::Folder::deferred
                           ? has_leader
@@ -171,7 +172,7 @@ bool Partitions::make_lost_folder(Partition& partition, const image::Partition& 
   return true;
 }
 
-std::optional<std::string> Partitions::why_not_served(const Partition& partition) const {
+std::optional<std::string> ReplicaManager::why_not_served(const Partition& partition) const {
   const auto& settings = context_.image().configs.of_topic(partition.topic());
   const auto tiered = settings.find(config::TopicKey<>("remote.storage.enable"));
   if (tiered == settings.end() || words::lower_case(trimmed(tiered->second)) != "true") return std::nullopt;

@@ -8,7 +8,7 @@
 #include "common/base/planted_fault.h"
 #include "log/repair.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
@@ -24,8 +24,8 @@ Result<void> truncate_with_epochs(log::Log& log, int64_t offset) {
 
 }  // namespace
 
-void Partitions::take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause,
-                                        Reopening::Step step) {
+void ReplicaManager::take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause,
+                                            Reopening::Step step) {
   collect_removals(partition);
   auto reopening = std::make_shared<Reopening>();
   reopening->step = std::move(step);
@@ -46,7 +46,7 @@ void Partitions::take_offline_to_reopen(Partition& partition, std::string reason
   });
 }
 
-void Partitions::recover(Partition& partition) {
+void ReplicaManager::recover(Partition& partition) {
   const std::string reason = partition.log()->failed()->message;
   context_.lines.complain(fmt::format("{} is offline until its log is recovered: {}", partition.name(), reason));
   const bool soon_again = partition.replica().has_just_recovered(context_.now().monotonic);
@@ -57,7 +57,7 @@ void Partitions::recover(Partition& partition) {
   partition.reopening()->look_again = [this](Partition& offline) { recovery_.retry_later(offline); };
 }
 
-Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
+Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   log::Log& log = *partition.log();
   const bool syncs = log.is_swapping() && offset < log.log_end_offset();
   if (!syncs && (partition.replica().is_moving() || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
@@ -74,7 +74,7 @@ Result<void> Partitions::truncate(Partition& partition, int64_t offset) {
   return {};
 }
 
-void Partitions::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
+void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
   std::vector<log::DamagedRange> elsewhere = partition.log()->damaged_ranges();
   std::erase_if(elsewhere, [&](const log::DamagedRange& range) { return range.file == task->file(); });
   const auto install = [task, elsewhere](Reopening& reopening) {
@@ -90,7 +90,7 @@ void Partitions::install_repair(Partition& partition, std::shared_ptr<log::Repai
                          install);
 }
 
-void Partitions::on_open_failed(Partition& partition, const Error& error) {
+void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
   const auto cause = io::is_shortage(error) ? Replica::Cause::failure : Replica::Cause::broken;
   const auto before = partition.replica().reopening_cause();
   partition.set_offline(Replica::OpenPostponed{cause}, error.message);
@@ -114,7 +114,7 @@ void Partitions::on_open_failed(Partition& partition, const Error& error) {
   recovery_.retry_later(partition);
 }
 
-bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
+bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
   auto* directory = directories().by_path(partition.directory());
   if (!directory->online() || why_not_served(partition)) return false;
   const Reopening& reopening = *partition.reopening();
@@ -143,7 +143,7 @@ bool Partitions::on_reopened(Partition& partition, std::unique_ptr<log::Log> log
   return true;
 }
 
-void Partitions::resume_serving(Partition& partition) {
+void ReplicaManager::resume_serving(Partition& partition) {
   const Now now = context_.now();
   log::Log& log = *partition.log();
   // What flush.messages asks for may not be on disk: it is not committed before it is.

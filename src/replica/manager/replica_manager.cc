@@ -3,7 +3,7 @@
 
 // How the partitions follow the image.
 
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 #include <spdlog/spdlog.h>
 
@@ -24,7 +24,7 @@ constexpr std::chrono::milliseconds max_purge_wait{300};
 
 }  // namespace
 
-Partitions::Partitions(Context& context, ReplicaListener& listener, size_t reactors)
+ReplicaManager::ReplicaManager(Context& context, ReplicaListener& listener, size_t reactors)
     : context_(context),
       listener_(listener),
       logs_(context, [this](auto& directory, const Error& error) { fail_directory(directory, error); }),
@@ -37,29 +37,29 @@ Partitions::Partitions(Context& context, ReplicaListener& listener, size_t react
   recovery_.on_ended = [this] { resume_work(); };
 }
 
-void Partitions::post(const Partition& partition, std::function<void(Partition&)> work) {
+void ReplicaManager::post(const Partition& partition, std::function<void(Partition&)> work) {
   context_.loop.post([this, id = partition.id(), work = std::move(work)] {
     if (auto* same = hosted(id); same && !same->offline()) work(*same);
   });
 }
 
-Partition* Partitions::still_with(const LogId& log) {
+Partition* ReplicaManager::still_with(const LogId& log) {
   auto* partition = hosted(log.partition);
   return partition && !partition->offline() && partition->log_id().number == log.number ? partition : nullptr;
 }
 
-Partitions::Found Partitions::find(TopicId topic, int32_t index) {
+ReplicaManager::Found ReplicaManager::find(TopicId topic, int32_t index) {
   if (auto* partition = hosted({topic, index})) return {partition, ErrorCode::NONE};
   return {nullptr, why_not_hosted(context_.image(), topic, index)};
 }
 
-Partitions::Found Partitions::find(std::string_view topic, int32_t index) {
+ReplicaManager::Found ReplicaManager::find(std::string_view topic, int32_t index) {
   const auto* known = context_.image().topics.by_name(topic);
   if (!known) return {nullptr, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
   return find(known->id, index);
 }
 
-void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()> done) {
+void ReplicaManager::on_image(ImagePtr before, ImagePtr after, std::function<void()> done) {
   const NodeId self = context_.node_id;
   work_done_ = std::move(done);
   if (!before) {
@@ -132,7 +132,7 @@ void Partitions::on_image(ImagePtr before, ImagePtr after, std::function<void()>
   work_on();
 }
 
-void Partitions::work_on() {
+void ReplicaManager::work_on() {
   const MonotonicTime until = context_.now().monotonic + max_turn_time;
   while (!work_.empty()) {
     work_paused_ = work_waits_for_ && !work_waits_for_();
@@ -154,12 +154,12 @@ void Partitions::work_on() {
   std::exchange(work_done_, nullptr)();
 }
 
-void Partitions::resume_work() {
+void ReplicaManager::resume_work() {
   if (work_done_ && work_paused_) work_on();
 }
 
 // The checkpoints must not tell a new partition of an earlier one with its name. Its first append would wait for that.
-void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& names) {
+void ReplicaManager::purge_before_creating(const std::vector<log::TopicPartition>& names) {
   const auto left = std::make_shared<size_t>(0);
   *left = logs_.purge(names, [this, left](const Result<void>& /*stored*/) {
     --*left;
@@ -171,8 +171,8 @@ void Partitions::purge_before_creating(const std::vector<log::TopicPartition>& n
   context_.deadlines.add(until, [this] { resume_work(); });
 }
 
-void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
-                                    TopicIdPartition from) {
+void ReplicaManager::for_each_in_slices(std::function<void(Partition&)> visit, std::function<void()> done,
+                                        TopicIdPartition from) {
   const MonotonicTime until = context_.now().monotonic + max_turn_time;
   while (Partition* partition = unstalled_from(from)) {
     visit(*partition);
@@ -185,16 +185,16 @@ void Partitions::for_each_in_slices(std::function<void(Partition&)> visit, std::
   done();
 }
 
-log::LogConfig Partitions::log_config_of(const Partition& partition) const {
+log::LogConfig ReplicaManager::log_config_of(const Partition& partition) const {
   return log_config(partition.config(), context_.server().values.integer("producer.id.expiration.ms"));
 }
 
-void Partitions::on_settings_changed() {
+void ReplicaManager::on_settings_changed() {
   for (const auto& [id, partition] : all()) apply_config(*partition);
   make_room_if_full();
 }
 
-void Partitions::apply_config(Partition& partition) {
+void ReplicaManager::apply_config(Partition& partition) {
   const auto& server = context_.server();
   const auto& settings = context_.image().configs.of_topic(partition.topic());
   if (std::tuple source{partition.id().topic, context_.image().last_offset, context_.settings};
@@ -218,7 +218,7 @@ void Partitions::apply_config(Partition& partition) {
     act(partition, partition.set_metadata(context_.now().monotonic, partition.metadata(), context_.image().cluster));
 }
 
-void Partitions::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
+void ReplicaManager::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
   const TopicIdPartition id{topic.id, index};
   Partition* slot = hosted(id);
   const bool fresh = !slot;
@@ -247,7 +247,7 @@ void Partitions::update(const image::Topic& topic, int32_t index, const image::P
   if (rebuilt) resume_serving(*slot);
 }
 
-void Partitions::apply_metadata(Partition& partition, const image::Partition& metadata) {
+void ReplicaManager::apply_metadata(Partition& partition, const image::Partition& metadata) {
   const bool led = partition.leads();
   const int32_t epoch_before = partition.leader_epoch();
   const NodeId leader_before = partition.leader();
@@ -267,7 +267,7 @@ void Partitions::apply_metadata(Partition& partition, const image::Partition& me
   partition.waiting.look();
 }
 
-void Partitions::start_leader_epoch(Partition& partition) {
+void ReplicaManager::start_leader_epoch(Partition& partition) {
   auto* log = partition.log();
   if (!log || !partition.leads()) return;
   if (const auto latest = log->leader_epochs().latest(); latest && latest->epoch >= partition.leader_epoch()) return;
@@ -275,14 +275,14 @@ void Partitions::start_leader_epoch(Partition& partition) {
     on_storage_error(partition, started.error());
 }
 
-void Partitions::on_brokers_changed() {
+void ReplicaManager::on_brokers_changed() {
   for (const auto& [id, partition] : all()) {
     if (!partition->leads() || partition->metadata().replicas().size() < 2) continue;
     act(*partition, partition->set_metadata(context_.now().monotonic, partition->metadata(), context_.image().cluster));
   }
 }
 
-void Partitions::remove(const TopicIdPartition& id) {
+void ReplicaManager::remove(const TopicIdPartition& id) {
   if (const auto* offline = hosted(id); offline && offline->reopening() && offline->reopening()->running) {
     // A worker is in its folder, whose name a new topic may take.
     offline->reopening()->cancelled = true;

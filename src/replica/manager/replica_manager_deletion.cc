@@ -5,19 +5,19 @@
 // start.
 
 #include "replica/manager/context.h"
-#include "replica/manager/partitions.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
-void Partitions::collect_removals(Partition& partition) {
+void ReplicaManager::collect_removals(Partition& partition) {
   for (auto& removal : partition.log()->take_removals()) {
     logs_.remove_later(*directories().by_path(partition.directory()), std::move(removal.paths),
                        removal.due.milliseconds - context_.now().wall.milliseconds);
   }
 }
 
-Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::Log>& log,
-                                     LogDirectories::Directory& directory) {
+Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<log::Log>& log,
+                                         LogDirectories::Directory& directory) {
   TRY_VOID(logs_.delete_folder(partition, *directories().by_path(partition.directory())));
   logs_.sync_renamed();
   ++directory.partitions;
@@ -35,7 +35,7 @@ Result<void> Partitions::replace_log(Partition& partition, std::unique_ptr<log::
   return {};
 }
 
-void Partitions::store_log_start(Partition& partition, Checkpoints::Stored stored, Checkpoints::Wait wait) {
+void ReplicaManager::store_log_start(Partition& partition, Checkpoints::Stored stored, Checkpoints::Wait wait) {
   auto& directory = *directories().by_path(partition.directory());
   const int64_t start = partition.log()->log_start_offset();
   directory.state->log_starts[partition.topic_partition()] = start;
