@@ -80,7 +80,10 @@ void ReplicaManager::on_image(ImagePtr before, ImagePtr after, std::function<voi
     work_.push_back([this] {
       logs_.forget_departed([this](const TopicIdPartition& id) { return hosted(id) != nullptr; });
       all_opened_ = true;
-      if (context_.write_behind) context_.write_behind->start();
+      if (!context_.write_behind) return;
+      context_.write_behind->start([this](const std::string& path, const Error& error) {
+        context_.loop.post([this, path, error] { fail_directory(*directories().by_path(path), error); });
+      });
     });
     return work_on();
   }

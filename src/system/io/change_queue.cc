@@ -44,6 +44,8 @@ Result<void> ChangeQueue::submit(Change change) {
                     queued.kind == Change::Kind::create || queued.kind == Change::Kind::make_directory;
   if (adds && is_behind_ && (queued_bytes_ >= limits_.bytes || entries_.size() >= limits_.changes))
     return unexpected(delayed_error("change", queued.file ? queued.file->path : queued.path));
+  if (is_behind_ && may_lack_space(queued))
+    return unexpected(storage_error("change", queued.file ? queued.file->path : queued.path, ENOSPC));
   if (!thread_.joinable()) {
     try {
       thread_ = std::thread([this] { work(); });
@@ -55,7 +57,10 @@ Result<void> ChangeQueue::submit(Change change) {
   queued_bytes_ += queued.bytes.size();
   if (queued.file) ++queued.file->queued_changes;
   entries_.push_back(entry);
-  if (!is_behind_) wait_briefly(lock, *entry);
+  if (!is_behind_) {
+    wait_briefly(lock, *entry);
+    if (!entry->result && may_lack_space(queued)) has_progressed_.wait(lock, [&] { return entry->result || failure_; });
+  }
   if (entry->result) return *entry->result;
   if (failure_) return unexpected(*failure_);
   entry->is_deferred = true;
@@ -76,6 +81,15 @@ void ChangeQueue::wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& 
   patience_ -= std::clamp<Duration>(Clock::now() - begun - limits_.usual_wait, {}, patience_);
 }
 
+// Its caller can handle a full disk. In the queue it would hold up the deletions that free space.
+bool ChangeQueue::may_lack_space(const Change& change) const {
+  constexpr uint64_t margin = 64 << 10;
+  constexpr uint64_t block = 4 << 10;
+  const bool takes_space = change.kind == Change::Kind::write || change.kind == Change::Kind::create ||
+                           change.kind == Change::Kind::make_directory;
+  return takes_space && disk_.free_bytes() < margin + queued_bytes_ + change.bytes.size() + entries_.size() * block;
+}
+
 void ChangeQueue::work() {
   ::pthread_setname_np(::pthread_self(), thread_name_.c_str());
   std::unique_lock lock(mutex_);
@@ -91,6 +105,9 @@ void ChangeQueue::work() {
     if (!result && entry->is_deferred) {
       if (!short_since) short_since = Clock::now();
       if (is_shortage(result.error()) && Clock::now() < *short_since + limits_.shortage_timeout && !is_stopping_) {
+        lock.unlock();
+        disk_.on_shortage(result.error());
+        lock.lock();
         has_work_.wait_for(lock, shortage_backoff);
         continue;
       }

@@ -58,12 +58,17 @@ class ChangeQueue {
     // A deferred change that finds no space or no descriptor is repeated for this long.
     Duration shortage_timeout = std::chrono::seconds(30);
   };
-  ChangeQueue(std::string thread_name, Limits limits)
-      : thread_name_(std::move(thread_name)), limits_(limits), patience_(limits.patience) {}
+  struct Disk {
+    std::function<uint64_t()> free_bytes;
+    // On the queue's thread, before a deferred change is repeated.
+    std::function<void(const Error&)> on_shortage;
+  };
+  ChangeQueue(std::string thread_name, Limits limits, Disk disk)
+      : thread_name_(std::move(thread_name)), limits_(limits), disk_(std::move(disk)), patience_(limits.patience) {}
   // It carries out the remaining changes first.
   ~ChangeQueue();
 
-  // The change's result, or success if it is deferred.
+  // The change's result, or success if it is deferred. A change that may find no space is never deferred.
   Result<void> submit(Change change);
   // Waits for the changes that are deferred now.
   Result<void> wait_for_deferred();
@@ -85,10 +90,12 @@ class ChangeQueue {
     std::optional<Result<void>> result;
   };
   void wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& entry);
+  bool may_lack_space(const Change& change) const;
   void work();
 
   const std::string thread_name_;
   const Limits limits_;
+  const Disk disk_;
   mutable std::mutex mutex_;
   std::condition_variable has_work_;
   std::condition_variable has_progressed_;

@@ -55,8 +55,15 @@ QueuedName look_up_in(const ChangeQueue& queue, const std::string& path) {
 
 WriteBehindFiles::WriteBehindFiles(FileSystem& below, Options options)
     : ForwardingFiles(below), options_(std::move(options)) {
-  for (size_t i = 0; i < options_.directories.size(); ++i)
-    queues_.emplace_back(fmt::format("writer{}", i), options_.limits);
+  for (const std::string& directory : options_.directories) {
+    const auto free_bytes = [&below, &directory] {
+      const auto space = below.disk_space(directory);
+      return space && space->total_bytes > 0 ? space->usable_bytes : UINT64_MAX;
+    };
+    const auto on_shortage = [this, &directory](const Error& error) { on_shortage_(directory, error); };
+    queues_.emplace_back(fmt::format("writer{}", queues_.size()), options_.limits,
+                         ChangeQueue::Disk{free_bytes, on_shortage});
+  }
 }
 
 void WriteBehindFiles::set_event_loop(bool is_event_loop) { thread_is_event_loop = is_event_loop; }

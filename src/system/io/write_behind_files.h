@@ -34,7 +34,12 @@ class WriteBehindFiles final : public ForwardingFiles {
   // Whether the calling thread is an event loop, for all instances.
   static void set_event_loop(bool is_event_loop);
   // Before start and after stop, the loops wait like other threads. `stop` waits for the queues.
-  void start() { is_started_ = true; }
+  // `on_shortage` is called on a queue's thread when a deferred change waits for space or for a descriptor.
+  using OnShortage = std::function<void(const std::string& directory, const Error& error)>;
+  void start(OnShortage on_shortage) {
+    on_shortage_ = std::move(on_shortage);
+    is_started_ = true;
+  }
   void stop();
 
   // Of the directory that has the path. See ChangeQueue.
@@ -66,6 +71,7 @@ class WriteBehindFiles final : public ForwardingFiles {
   Result<void> queue_open(ChangeQueue& queue, const std::shared_ptr<QueuedFile>& file, OpenMode mode);
 
   const Options options_;
+  OnShortage on_shortage_;
   mutable std::deque<ChangeQueue> queues_;  // by directory
   std::atomic<bool> is_started_ = false;
 };

@@ -63,7 +63,7 @@ struct Bench {
     for (const auto* path : {"/a", "/b"}) EXPECT_TRUE(memory.make_directories(path));
     EXPECT_TRUE(memory.replace_file("/a/old", as_bytes("old")));
     WriteBehindFiles::set_event_loop(true);
-    files.start();
+    files.start([this](const std::string& directory, const Error& /*error*/) { shortages += directory; });
   }
   ~Bench() { WriteBehindFiles::set_event_loop(false); }
 
@@ -72,6 +72,7 @@ struct Bench {
 
   MemoryFileSystem memory;
   HangingDisk disk{memory};
+  std::string shortages;
   WriteBehindFiles files;
 };
 
@@ -157,6 +158,21 @@ TEST(WriteBehindFiles, a_deferred_write_that_finds_no_space_is_repeated) {
   bench.disk.resume();
   EXPECT_TRUE(file->sync());
   EXPECT_EQ(bench.on_disk("/a/log"), "kept");
+  EXPECT_EQ(bench.shortages, "/a");
+}
+
+TEST(WriteBehindFiles, a_write_to_a_full_disk_is_refused_and_not_deferred) {
+  Bench bench;
+  const auto file = bench.open("/a/log");
+  ASSERT_TRUE(file->sync());
+  bench.memory.set_capacity(1000);
+  for (int i = 0; i < 100; ++i) ASSERT_FALSE(file->write_at(0, Bytes(2000)));
+  bench.disk.hang();
+  EXPECT_TRUE(bench.files.rename("/a/old", "/a/old.deleted"));
+  const auto written = file->write_at(0, Bytes(2000));
+  EXPECT_TRUE(!written && is_no_space(written.error()));
+  bench.disk.resume();
+  EXPECT_TRUE(file->sync());
 }
 
 // One random operation, and what it has seen.
