@@ -137,6 +137,11 @@ Result<void> ChangeQueue::wait_for_deferred() {
   return {};
 }
 
+uint64_t ChangeQueue::changes_done() const {
+  const std::scoped_lock lock(mutex_);
+  return last_done_;
+}
+
 Duration ChangeQueue::delay() const {
   const std::scoped_lock lock(mutex_);
   return is_behind_ ? Clock::now() - entries_.front()->queued_at : Duration{};

@@ -75,6 +75,7 @@ class ChangeQueue {
 
   // A deferred change is not done, or has failed.
   bool is_behind() const { return is_behind_.load(std::memory_order_acquire); }
+  uint64_t changes_done() const;
   // For how long the oldest deferred change has waited.
   Duration delay() const;
   // Visits the changes that are not done, the newest first, until `visit` returns false. It must not use the queue.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <set>
+#include <utility>
 
 #include "system/io/paths.h"
 
@@ -21,20 +22,24 @@ thread_local bool thread_is_event_loop = false;
 struct QueuedName {
   enum class State : uint8_t { on_disk, absent, file, directory };
   State state = State::on_disk;
-  // The path, and the names that it had before queued renames. The disk may be anywhere between those renames.
-  std::vector<std::string> names;
+  std::string name;  // before the queued renames
+  bool is_renamed = false;
+  // The thread may just be carrying out one of them. Once its source is gone, the disk has `name_after`.
+  std::string running_source;
+  std::string name_after;
   bool has_queued_content = false;
 
-  bool is_untouched() const { return state == State::on_disk && names.size() == 1 && !has_queued_content; }
+  bool is_untouched() const { return state == State::on_disk && !is_renamed && !has_queued_content; }
 };
 
 QueuedName look_up_in(const ChangeQueue& queue, const std::string& path) {
   using Kind = Change::Kind;
   using State = QueuedName::State;
-  QueuedName found{.names = {path}};
+  QueuedName found{.name = path};
   if (!queue.is_behind()) return found;
   queue.visit_backwards([&found](const ChangePtr& change) {
-    const std::string& name = found.names.back();
+    const std::string& name = found.name;
+    found.running_source.clear();  // only the oldest change can be running
     if (change->file) {
       if (change->file->path != name || change->kind == Kind::open) return true;
       if (change->kind == Kind::create) found.state = State::file;
@@ -42,7 +47,9 @@ QueuedName look_up_in(const ChangeQueue& queue, const std::string& path) {
     } else if (change->kind == Kind::make_directory) {
       if (is_within(change->path, name)) found.state = State::directory;
     } else if (change->kind == Kind::rename && is_within(name, change->to)) {
-      found.names.push_back(change->path + name.substr(change->to.size()));
+      found.name_after = std::exchange(found.name, change->path + name.substr(change->to.size()));
+      found.running_source = change->path;
+      found.is_renamed = true;
     } else if (change->kind != Kind::attribute && is_within(name, change->path)) {
       found.state = State::absent;
     }
@@ -126,7 +133,7 @@ Result<void> WriteBehindFiles::queue_open(ChangeQueue& queue, const std::shared_
     is_new = true;
     file->size_before_open = 0;
   } else if (const auto name = look_up_in(queue, path);
-             name.state == QueuedName::State::file && !name.has_queued_content && name.names.size() == 1) {
+             name.state == QueuedName::State::file && !name.has_queued_content && !name.is_renamed) {
     file->size_before_open = 0;
   }
   const bool creates = mode == OpenMode::create || mode == OpenMode::create_new;
@@ -147,10 +154,18 @@ bool WriteBehindFiles::is_there(const std::string& path, bool as_directory) cons
   };
   if (!defers()) std::ignore = wait_for_deferred(path);
   if (!is_behind(path)) return is_on_disk(path);
-  const QueuedName name = look_up_in(*queue_of(path), path);
-  // The oldest name comes first, so that a rename that happens meanwhile cannot hide the file.
-  if (name.state == QueuedName::State::on_disk) return std::any_of(name.names.rbegin(), name.names.rend(), is_on_disk);
-  return name.state == QueuedName::State::directory || (name.state == QueuedName::State::file && !as_directory);
+  const ChangeQueue& queue = *queue_of(path);
+  for (;;) {
+    const uint64_t done = queue.changes_done();
+    const QueuedName found = look_up_in(queue, path);
+    if (found.state != QueuedName::State::on_disk)
+      return found.state == QueuedName::State::directory || (found.state == QueuedName::State::file && !as_directory);
+    if (!found.is_renamed) return is_on_disk(path);
+    const bool result =
+        is_on_disk(found.name) ||
+        (!found.running_source.empty() && !below().exists(found.running_source) && is_on_disk(found.name_after));
+    if (queue.changes_done() == done) return result;  // otherwise the earlier name may be another file's by now
+  }
 }
 
 bool WriteBehindFiles::exists(const std::string& path) const { return is_there(path, false); }
