@@ -93,6 +93,26 @@ class LostQuorum(unittest.TestCase):
         self.finish()
 
     @only_in_full
+    def test_a_static_quorum_without_eligible_leader_replicas(self):
+        for survivor_leads_quorum in (True, False):
+            with self.subTest(survivor_leads_quorum), Cluster(start=False) as cluster:
+                voters = ",".join(f"{node.node_id}@127.0.0.1:{node.controller_port}" for node in cluster.nodes)
+                for node in cluster.nodes:
+                    node.properties["controller.quorum.voters"] = voters
+                    node.initial = ["--feature", "eligible.leader.replicas.version=0"]
+                    node.format()
+                start(*cluster.nodes)
+                self.begin(cluster, survivor_leads_quorum)
+                self.lose(*self.lost)
+                self.survivor.stop()
+                self.recover()
+                self.assert_survivor_leads()
+                for node in self.lost:
+                    node.properties["controller.quorum.voters"] = None
+                self.replace(*self.lost)
+                self.finish()
+
+    @only_in_full
     def test_a_survivor_that_was_out_of_sync_keeps_the_records_that_it_has(self):
         self.begin(self.enterContext(Cluster(properties=SHORT_TIMEOUTS)))
         self.survivor.stop()
