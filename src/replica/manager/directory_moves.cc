@@ -9,6 +9,7 @@
 #include "replica/manager/cold_reads.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/change_queue.h"
 
 namespace castellan::store {
 
@@ -74,16 +75,21 @@ DirectoryMoves::Continuation DirectoryMoves::then(const Move& move, Step step) {
   return [this, weak = std::weak_ptr(moves_.at(move.id)), step](const Result<void>& before) {
     const auto same = weak.lock();
     if (stopped_ || !same || find(same->id) != same.get()) return;
+    if (!before) return fail_move(same->id, before.error());
     const auto done = [&]() -> Result<void> {
-      TRY_VOID(before);
       auto* partition = partitions_.hosted(same->id);
       if (!partition || partition->offline()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "it is offline");
       if (!partitions_.directories().by_path(same->directory)->online())
         return fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", same->directory);
       return (this->*step)(*partition, *same);
     }();
-    if (!done) fail_move(same->id, done.error());
+    if (!done) on_step_failed(*same, step, done.error());
   };
+}
+
+void DirectoryMoves::on_step_failed(const Move& move, Step step, const Error& error) {
+  if (!io::is_delayed(error) || find(move.id) != &move) return fail_move(move.id, error);
+  context_.deadlines.add(context_.now().monotonic + pace, [again = then(move, step)] { again({}); });
 }
 
 // The last steps are not throttled: until they end, the partition has two folders with its name.
@@ -119,7 +125,10 @@ Result<void> DirectoryMoves::copy(Partition& partition, Move& move) {
       [this, weak, result, again] {
         const auto same = weak.lock();
         if (stopped_ || !same || find(same->id) != same.get()) return;
-        if (!*result) return fail_move(same->id, result->error());
+        if (!*result) return on_step_failed(*same, &DirectoryMoves::copy, result->error());
+        // The copy keeps to the pace of a slow disk, and leaves that directory's queue to its producers.
+        if (**result && partitions_.directories().is_behind(same->directory))
+          return run_flush(*same, same->log->begin_flush(), then(*same, &DirectoryMoves::copy));
         if (**result || is_throttled(*same)) return context_.loop.post(again);
         if (same->stage == Move::Stage::renamed) return then(*same, &DirectoryMoves::swap_when_ready)({});
         run_flush(*same, same->log->begin_flush(), then(*same, &DirectoryMoves::close_copy));
@@ -171,7 +180,8 @@ void DirectoryMoves::on_truncated(Partition& partition) {
   auto* move = find(partition.id());
   if (!move) return;
   const int64_t end = partition.log()->log_end_offset();
-  if (move->stage == Move::Stage::closed) move->truncated_to = std::min(move->truncated_to, end);
+  if (move->stage == Move::Stage::closed || move->stage == Move::Stage::opening)
+    move->truncated_to = std::min(move->truncated_to, end);
   else if (auto truncated = move->log->truncate_to(end); !truncated) fail_move(partition.id(), truncated.error());
 }
 

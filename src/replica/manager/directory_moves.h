@@ -45,6 +45,7 @@ class DirectoryMoves {
     enum class Stage : uint8_t {
       future,   // the folder is NAME.<id>-future
       closed,   // the same, and `log` takes no changes
+      opening,  // the folder is NAME, and `log` is still the closed one
       renamed,  // the folder is NAME, and still marked as a copy
     };
     TopicIdPartition id;
@@ -60,13 +61,15 @@ class DirectoryMoves {
   const std::map<TopicIdPartition, std::shared_ptr<Move>>& all() const { return moves_; }
 
  private:
-  // A step of a move whose partition is online. An error ends the move.
+  // A step of a move whose partition is online. An error ends the move, unless the disk is only late:
+  // then the step is repeated.
   using Step = Result<void> (DirectoryMoves::*)(Partition&, Move&);
   using Continuation = std::function<void(const Result<void>& before)>;
 
   Result<std::shared_ptr<Move>> make(Partition& partition, const std::string& directory);
   // Runs `step` when it is called, unless the move has ended or what came before has failed.
   Continuation then(const Move& move, Step step);
+  void on_step_failed(const Move& move, Step step, const Error& error);
   bool is_throttled(const Move& move);
   Result<void> copy(Partition& partition, Move& move);
   // True when more is left to copy.
@@ -82,6 +85,7 @@ class DirectoryMoves {
   Result<void> close_copy(Partition& partition, Move& move);
   Result<void> store_checkpoints(Partition& partition, Move& move);
   Result<void> rename_copy(Partition& partition, Move& move);
+  Result<void> open_copy(Partition& partition, Move& move);
   Result<void> swap_when_ready(Partition& partition, Move& move);
   Result<void> swap(Partition& partition, Move& move);
   void undo_rename(Move& move);

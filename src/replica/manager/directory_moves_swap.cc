@@ -65,16 +65,24 @@ Result<void> DirectoryMoves::store_checkpoints(Partition& partition, Move& move)
   return {};
 }
 
-Result<void> DirectoryMoves::rename_copy(Partition& partition, Move& move) {
+Result<void> DirectoryMoves::rename_copy(Partition& /*partition*/, Move& move) {
   const std::string folder = partitions_.directories().by_path(move.directory)->state->folder_path(move.name);
   TRY_VOID(context_.files.rename(move.future_folder, folder));
-  move.stage = Move::Stage::renamed;
+  move.stage = Move::Stage::opening;
+  then(move, &DirectoryMoves::open_copy)({});
+  return {};
+}
+
+Result<void> DirectoryMoves::open_copy(Partition& partition, Move& move) {
+  const std::string folder = partitions_.directories().by_path(move.directory)->state->folder_path(move.name);
   const WallTime now = context_.now().wall;
   log::OpenOptions options = move.log->recovery_options(now);
   options.clean_shutdown = true;
   options.repairs_gaps = partition.log()->recovery_options(now).repairs_gaps;
-  TRY(move.log, log::Log::open(context_.files, folder, partition.log()->config(), options));
-  TRY_VOID(move.log->truncate_to(move.truncated_to));
+  TRY(auto opened, log::Log::open(context_.files, folder, partition.log()->config(), options));
+  TRY_VOID(opened->truncate_to(move.truncated_to));
+  move.log = std::move(opened);
+  move.stage = Move::Stage::renamed;
   partitions_.logs().checkpoints().store(move.directory, Checkpoints::folders, then(move, &DirectoryMoves::copy));
   return {};
 }
@@ -140,7 +148,8 @@ Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
 
 void DirectoryMoves::undo_rename(Move& move) {
   auto& to = *partitions_.directories().by_path(move.directory);
-  if (std::exchange(move.stage, Move::Stage::closed) != Move::Stage::renamed || !to.online()) return;
+  const Move::Stage stage = std::exchange(move.stage, Move::Stage::closed);
+  if ((stage != Move::Stage::opening && stage != Move::Stage::renamed) || !to.online()) return;
   // The next topic of that name may need the folder's name at once.
   const std::string folder = to.state->folder_path(move.name);
   auto undone = context_.files.rename(folder, move.future_folder);

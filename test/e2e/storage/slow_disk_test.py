@@ -4,6 +4,8 @@
 
 import contextlib
 import itertools
+import json
+import subprocess
 import sys
 import time
 import unittest
@@ -13,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import wire
 from lib.cluster import Cluster
 from lib.node import Node, wait_until
-from lib.paths import skip, system_under_test
+from lib.paths import castellan_binary, skip, system_under_test
 from lib.preload import preload
 
 REQUEST_TIMED_OUT = 7
@@ -41,7 +43,11 @@ ssize_t pwrite(int fd, const void* b, size_t n, off_t at) {
   return NEXT(pwrite)(fd, b, n, at);
 }
 int fdatasync(int fd) { on_file("hang-sync", fd); return NEXT(fdatasync)(fd); }
-int rename(const char* a, const char* b) { on_path("hang-rename", a); return NEXT(rename)(a, b); }
+int rename(const char* a, const char* b) {
+  on_path("hang-rename", a);
+  if (strstr(a, "-future") && !strstr(a, "-future/")) on_path("hang-last-rename", a);
+  return NEXT(rename)(a, b);
+}
 int remove(const char* path) { on_path("hang-unlink", path); return NEXT(remove)(path); }
 int unlinkat(int fd, const char* name, int flags) {
   on_file("hang-unlink", fd);
@@ -160,6 +166,21 @@ class OneNode(unittest.TestCase):
         self.start()
         with self.node.connect() as connection:
             self.assertEqual(values(connection, "t", partition_in(self.node, "slow", "t")), [b"new"])
+
+    def test_a_move_to_a_directory_that_hangs_ends_when_the_disk_returns(self):
+        fast = 1 - self.slow
+        self.node.produce("t", fast, batch(b"moved"))
+        replica = {"topic": "t", "partition": fast, "replicas": [1], "log_dirs": [f"{self.node.folder}/slow"]}
+        plan = self.node.folder / "move.json"
+        plan.write_text(json.dumps({"version": 1, "partitions": [replica]}))
+        command = ["reassign-partitions", "--bootstrap-server", self.node.bootstrap, "--reassignment-json-file", plan]
+        with hanging(self.node, "last-rename") as wait_for_hang:
+            subprocess.run([castellan_binary(), *command, "--execute"], capture_output=True, check=True, timeout=30)
+            wait_for_hang()
+            self.node.produce("t", fast, batch(b"meanwhile"))
+        wait_until(lambda: not (self.node.folder / f"fast/t-{fast}").exists(), 20, self.node.log_tail)
+        with self.node.connect() as connection:
+            self.assertEqual(values(connection, "t", fast), [b"moved", b"meanwhile"])
 
     def test_a_removal_that_hangs_holds_up_no_sync_and_no_checkpoint_of_its_own_directory(self):
         self.node.stop()  # so the checkpoints name the topic
