@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds max_flush_backoff{2000};
 bool Flusher::has_deferred_writes(const Partition& partition) const {
   const LogDirectories& directories = partitions_.directories();
   return directories.is_any_behind() && (partition.flush_.holds > 0 || directories.is_behind(partition.directory())) &&
-         partition.log()->log_end_offset() > std::max(partition.flush_.required, partition.log()->recovery_point());
+         partition.log()->log_end_offset() > std::max(partition.flush_.required, partition.flushed_end());
 }
 
 void Flusher::flush_if_due(Partition& partition) {
@@ -85,7 +85,15 @@ void Flusher::release(const TopicIdPartition& id) {
   auto* partition = partitions_.hosted(id);
   if (!partition || partition->flush_.holds == 0) return;
   --partition->flush_.holds;
-  if (partition->flush_.holds > 0 || partition->offline()) return;
+  if (partition->flush_.holds > 0) return;
+  const bool has_moved = std::exchange(partition->flush_.flushed_in_old_folder, INT64_MAX) != INT64_MAX;
+  if (partition->offline()) return;
+  if (has_moved) {
+    limit_high_watermark(*partition);
+    partition->waiting.look();
+    listener_.on_flushed(*partition);
+    partitions_.update_resignation(*partition);
+  }
   if (partition->awaits_flush()) return start(*partition);
   if (!partition->flush_.again && !partition->log()->has_unsynced_sealed_segment()) return;
   partition->flush_.failed = false;
@@ -193,7 +201,7 @@ void Flusher::retry_later(Partition& partition) {
 }
 
 void Flusher::limit_high_watermark(Partition& partition) {
-  const int64_t limit = partition.awaits_flush() ? partition.log()->recovery_point() : INT64_MAX;
+  const int64_t limit = partition.awaits_flush() ? partition.flushed_end() : INT64_MAX;
   partitions_.act(partition, partition.state().limit_high_watermark(context_.now().monotonic, limit));
 }
 

@@ -60,13 +60,14 @@ partition::ReplicaActions Partition::step(const Replica::Event& event) {
 
 partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<log::Log> log, std::string directory) {
   const int64_t required = log_ ? flush_.required : 0;
+  const int64_t flushed_in_old_folder = log_ ? flushed_end() : flush_.flushed_in_old_folder;
   static std::atomic<uint64_t> logs_opened;
   log_number_ = ++logs_opened;
   log_ = std::move(log);
   directory_ = std::move(directory);
   offline_reason_.clear();
   stored_log_start_ = log_->log_start_offset();
-  flush_ = {.required = required, .in_flight = flush_.in_flight, .queued = flush_.queued, .holds = flush_.holds};
+  flush_ = {.required = required, .flushed_in_old_folder = flushed_in_old_folder, .in_flight = flush_.in_flight, .queued = flush_.queued, .holds = flush_.holds};
   reopening_.reset();
   state_.open(log_->log_end_offset(), log_->high_watermark());
   return step(Replica::Opened{now});

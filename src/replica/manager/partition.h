@@ -47,7 +47,10 @@ struct Reopening;
 
 // What Flusher keeps of a partition.
 struct FlushState {
-  int64_t required = 0;    // flush.messages or flush.ms: no record below is acknowledged before it is on disk
+  int64_t required = 0;  // flush.messages or flush.ms: no record below is acknowledged before it is on disk
+  // After a move, a crash brings the old folder back until its new name is on disk. Meanwhile only what was flushed
+  // there counts as flushed.
+  int64_t flushed_in_old_folder = INT64_MAX;
   uint64_t in_flight = 0;  // the number of the log whose flush is running
   bool queued = false;     // for a background flush
   bool queued_as_required = false;
@@ -95,8 +98,9 @@ class Partition {
   void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }
   // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
   bool awaits_flush(int64_t end_offset = INT64_MAX) const {
-    return log_ && std::min(flush_.required, end_offset) > log_->recovery_point();
+    return log_ && std::min(flush_.required, end_offset) > flushed_end();
   }
+  int64_t flushed_end() const { return std::min(log_->recovery_point(), flush_.flushed_in_old_folder); }
   int64_t required_flush_end() const { return flush_.required; }
   bool is_flushing() const { return flush_.in_flight == log_number_; }
   // The last flush has failed, and the next has not begun.

@@ -117,6 +117,18 @@ class OneNode(unittest.TestCase):
                 self.assertEqual((error, values(connection, topic, fast, offset)), (0, [b"served"]))
         self.node.create_topic(next(self.names), 2)
 
+    def move(self, partition, directory):
+        replica = {
+            "topic": "t",
+            "partition": partition,
+            "replicas": [1],
+            "log_dirs": [f"{self.node.folder}/{directory}"],
+        }
+        plan = self.node.folder / "move.json"
+        plan.write_text(json.dumps({"version": 1, "partitions": [replica]}))
+        command = ["reassign-partitions", "--bootstrap-server", self.node.bootstrap, "--reassignment-json-file", plan]
+        subprocess.run([castellan_binary(), *command, "--execute"], capture_output=True, check=True, timeout=30)
+
     def expect_timeout(self, topic, value, acks):
         with self.node.connect() as connection:
             connection.send_produce(topic, partition_in(self.node, "slow", topic), batch(value), acks, timeout_ms=300)
@@ -170,17 +182,24 @@ class OneNode(unittest.TestCase):
     def test_a_move_to_a_directory_that_hangs_ends_when_the_disk_returns(self):
         fast = 1 - self.slow
         self.node.produce("t", fast, batch(b"moved"))
-        replica = {"topic": "t", "partition": fast, "replicas": [1], "log_dirs": [f"{self.node.folder}/slow"]}
-        plan = self.node.folder / "move.json"
-        plan.write_text(json.dumps({"version": 1, "partitions": [replica]}))
-        command = ["reassign-partitions", "--bootstrap-server", self.node.bootstrap, "--reassignment-json-file", plan]
         with hanging(self.node, "last-rename") as wait_for_hang:
-            subprocess.run([castellan_binary(), *command, "--execute"], capture_output=True, check=True, timeout=30)
+            self.move(fast, "slow")
             wait_for_hang()
             self.node.produce("t", fast, batch(b"meanwhile"))
         wait_until(lambda: not (self.node.folder / f"fast/t-{fast}").exists(), 20, self.node.log_tail)
         with self.node.connect() as connection:
             self.assertEqual(values(connection, "t", fast), [b"moved", b"meanwhile"])
+
+    def test_a_move_away_from_a_hanging_disk_acknowledges_nothing_that_a_crash_would_lose(self):
+        with self.node.connect(timeout=30) as waiting:
+            with hanging(self.node, "write") as wait_for_hang, self.node.connect() as connection:
+                waiting.send_produce("t", self.slow, batch(b"late"))
+                wait_for_hang()
+                self.move(self.slow, "fast")
+                wait_until(lambda: "/fast now" in self.node.log_text(), 20, self.node.log_tail)
+                self.assertTrue((self.node.folder / f"slow/t-{self.slow}").exists(), "the next start would use it")
+                self.assertEqual(values(connection, "t", self.slow), [b"first"])
+            self.assertEqual(waiting.produce_answer(), (0, 1))
 
     def test_a_removal_that_hangs_holds_up_no_sync_and_no_checkpoint_of_its_own_directory(self):
         self.node.stop()  # so the checkpoints name the topic
