@@ -66,11 +66,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     }
     CHECK(offset > asked, "no progress at {}", asked);
   }
-  (void)opened.offset_for_timestamp(500);
-  (void)opened.offset_of_max_timestamp();
-  while (auto task = opened.begin_verify(1 << 20)) {
+  offset_for_timestamp((void)opened, 500);
+  offset_of_max_timestamp((void)opened);
+  while (auto task = opened.integrity().begin_verify(1 << 20)) {
     task->run();
-    (void)opened.finish_verify(*task);
+    (void)opened.integrity().finish_verify(*task);
   }
   record::BatchBuilder builder({});
   builder.append(2000, as_bytes("k"), as_bytes("v"));

@@ -112,6 +112,14 @@ groups:
           description: "No available replica had records, so the partition starts again empty."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
 
+      - alert: CastellanCommittedRecordsTruncated
+        expr: increase(castellan_committed_truncations_total[30m]) > 0 or (castellan_committed_truncations_total > 0 unless castellan_committed_truncations_total offset 30m)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has truncated committed records."
+          description: "Its leader lacks them. The broker keeps them for three days."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
+
       - alert: CastellanHangingTransaction
         expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
         for: 5m

@@ -121,7 +121,7 @@ TEST_F(ColdLogs, are_appended_to) {
 TEST_F(ColdLogs, lose_what_is_old) {
   const auto& log = *test_->broker->partitions().find("t", 0).partition->log();
   ASSERT_EQ(log.log_start_offset(), 0);
-  const int64_t second = log.segments().at(1).base_offset;
+  const int64_t second = log.segments().list().at(1).base_offset;
   test_->pass(std::chrono::seconds(30));  // 90 after the first record
   EXPECT_EQ(log.log_start_offset(), second);
 }

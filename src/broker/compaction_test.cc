@@ -94,7 +94,7 @@ TEST(Compaction, remembers_how_far_it_came_only_when_the_old_segments_are_gone_f
   bool has_unsynced_renames = false;
   int checkpoints = 0;
   test.files->fail_when([&](Operation operation, const std::string& path) {
-    if (operation == Operation::rename && path.starts_with("/data/t-0/0")) has_unsynced_renames = true;
+    if (operation == Operation::rename && path.starts_with("/data/t-0/0") && !path.contains("manifest")) has_unsynced_renames = true;
     if (operation == Operation::sync_directory && path == "/data/t-0") has_unsynced_renames = false;
     if (operation == Operation::write && path.contains("cleaner-offset-checkpoint")) {
       ++checkpoints;
@@ -183,7 +183,7 @@ struct DueLog {
     ASSERT_EQ(test.failure, "");
     ASSERT_FALSE(partition().offline());
     EXPECT_EQ(keys_in(test).at("a"), 2) << "the last of the sealed segments, and the one in the active segment";
-    for (const auto& segment : partition().log()->segments())
+    for (const auto& segment : partition().log()->segments().list())
       EXPECT_TRUE(test.files->exists(fmt::format("/data/t-0/{:020}.log", segment.base_offset))) << segment.base_offset;
   }
 
@@ -237,7 +237,7 @@ TEST(Compaction, comes_back_to_a_log_whose_damage_was_cut_off) {
   bytes.back() ^= 1;
   TestBroker::must((*due.test.files->open(segment, io::OpenMode::read_write))->write_at(0, bytes));
   due.test.pass(std::chrono::seconds(16));
-  ASSERT_EQ(due.partition().log()->segments().size(), 10u) << "it is left alone";
+  ASSERT_EQ(due.partition().log()->segments().count(), 10u) << "it is left alone";
   due.cut_to(3);
   due.fill();
   due.expect_compacted_and_whole();
@@ -247,10 +247,10 @@ TEST(Compaction, waits_while_a_later_segment_is_damaged) {
   DueLog due;
   const auto active = *due.test.files->open("/data/t-0/00000000000000000009.log", io::OpenMode::read_write);
   TestBroker::must(active->write_at(*active->size() - 1, Bytes{0xff}));
-  due.partition().log()->forget_verified();
+  due.partition().log()->integrity().forget_verified();
   ASSERT_FALSE(due.partition().log()->read(9, 1000, 10, true));
   due.test.pass(std::chrono::seconds(16));
-  EXPECT_TRUE(due.partition().log()->segments().at(0).size > 0 && due.partition().log()->segments().size() == 10);
+  EXPECT_TRUE(due.partition().log()->segments().list().at(0).size > 0 && due.partition().log()->segments().count() == 10);
   due.cut_to(9);
   due.fill();
   due.expect_compacted_and_whole();

@@ -80,7 +80,10 @@ TEST_F(Coordinators, ALogWithLostOffsetsIsNotServed) {
   constexpr int64_t far = int64_t{1} << 32;
   log::Log& log = *partition(2, topic).log();
   TestBroker::must(log.append_as_follower(batch_of({"b"}, {.base_offset = far}), at(2).now().wall));
-  log.check_boundary({1, far}, true);
+  log.integrity().add_known({.first_offset = 1,
+                             .end_offset = far,
+                             .file = log.folder().path("00000000000000000000.log"),
+                             .kind = log::DamagedRange::Kind::gap});
   at(2).partitions().after_fetch(partition(2, topic), far + 1);
   elect(topic, 2, {2});
   EXPECT_EQ(error_from(2), NOT_COORDINATOR);

@@ -294,6 +294,7 @@ TEST_F(DirectoryMoves, leave_a_marked_copy_unused_while_the_original_may_be_in_a
 TEST_F(DirectoryMoves, wait_while_offsets_are_missing_that_another_replica_may_have) {
   begin({{"internal.segment.bytes", "100"}});
   put("c");
+  test_->loop.run();  // The flush records the segment.
   const std::string second = from_ + "/t-0/" + log::segment_file_name(1, log::log_suffix);
   ASSERT_TRUE((*disk_->open(second, io::OpenMode::read_write))->truncate(0));
   wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = partition().id().topic.value};
@@ -304,7 +305,7 @@ TEST_F(DirectoryMoves, wait_while_offsets_are_missing_that_another_replica_may_h
   EXPECT_EQ(move("t", to_), ErrorCode::NONE);
   test_->pass(std::chrono::seconds(10));
   EXPECT_EQ(partition().directory(), from_);
-  partition().log()->dismiss_gap(second);
+  partition().log()->integrity().drop_if([](const log::DamagedRange& /*range*/) { return true; });
   wait_until_moved();
 }
 

@@ -154,18 +154,19 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     }
   }
   if (read && from_follower) {
-    if (auto checked = log.check_first_batch(*read); !checked) read = unexpected(std::move(checked).error());
+    if (auto checked = check_first_batch(log, *read); !checked) read = unexpected(std::move(checked).error());
     else if (read->corrected_epoch) {
       processor.context().lines.warn(fmt::format("{}: the batch at offset {} has a damaged leader epoch. It is copied with epoch {}", partition.name(),
                                                  read->first_offset, *read->corrected_epoch));
     }
   }
   if (read && copies) {
-    if (auto shortened = log.end_at_next_epoch(*read)) result.at_once |= *shortened;
+    if (auto shortened = end_at_next_epoch(log, *read)) result.at_once |= *shortened;
     else read = unexpected(std::move(shortened).error());
   }
-  if (read && copies) {
-    auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read);
+  if (read && from_follower) {
+    auto may_copy = copies ? store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read)
+                           : store::check_gap_repair(partition, target.offset, *read);
     if (!may_copy) read = unexpected(std::move(may_copy).error());
   }
   if (!read) {
@@ -175,7 +176,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     return refuse(read.error().code);
   }
   // An answer holds records of one segment only, and no more will come to this one. Where it has none, the reader would only spin.
-  if (read->segment_base_offset >= 0 && log.is_in_earlier_segment(target.offset, limit)) result.at_once = true;
+  if (read->segment_base_offset >= 0 && log.segments().is_in_earlier_segment(target.offset, limit)) result.at_once = true;
   if (limits.read_committed && read->length > 0) {
     auto aborted = log.aborted_transactions(target.offset, *read);
     if (!aborted) {

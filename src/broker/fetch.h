@@ -47,7 +47,7 @@ struct FetchLimits {
   std::string listener;
   std::string rack;       // of a consumer that would read from a replica nearby
   bool read_committed = false;
-  bool compares = false;  // a replica reads for a repair or a check: without a session, and without waiting
+  bool compares = false;  // a replica reads for a repair: without a session, and without waiting
   int64_t max_bytes = 0;
   bool may_block = false;  // what is not in memory is waited for
   bool skips_cold = false;  // a partition whose records are not in memory has none

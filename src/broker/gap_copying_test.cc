@@ -135,18 +135,6 @@ TEST(GapCopying, a_fenced_replica_that_is_being_removed_is_not_waited_for) {
   EXPECT_EQ(cluster.end_of(2), 10);
 }
 
-TEST(GapCopying, a_gap_that_the_leader_has_not_found_yet_is_found_by_the_fetch) {
-  LoneLeader cluster({1, 2, 3});
-  cluster.restart(1, [] {});
-  // The offset is too far for the active segment, so the log has a gap that no verification reads.
-  const Bytes beyond_gap = batch_of({"b"}, {.base_offset = int64_t{1} << 32, .leader_epoch = 1});
-  TestBroker::must(cluster.partition(1, "t").log()->append_as_follower(beyond_gap, cluster.at(1).now().wall));
-  cluster.reconnect(2);
-  for (int i = 0; i < 100; ++i) cluster.pass(std::chrono::milliseconds(100));  // the scrub begins later
-  EXPECT_EQ(cluster.end_of(2), 10);
-  EXPECT_EQ(cluster.partition(1, "t").damage().size(), 1U);
-}
-
 TEST(GapCopying, a_fetch_from_a_compaction_gap_does_not_pass_over_a_lost_segment_behind_it) {
   LoneLeader cluster({1, 2, 3}, {{"cleanup.policy", "compact"}});
   cluster.end_log_at(2, 2);

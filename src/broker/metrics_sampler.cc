@@ -77,13 +77,13 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
 
   void read_log(const Partition& partition, Now now, MetricsSample::Replica& replica) {
     const auto& log = partition.log();
-    replica.bytes = static_cast<int64_t>(log->size());
-    replica.segments = static_cast<int64_t>(log->segment_count());
+    replica.bytes = static_cast<int64_t>(log->segments().bytes());
+    replica.segments = static_cast<int64_t>(log->segments().count());
     replica.start_offset = log->log_start_offset();
     replica.end_offset = log->log_end_offset();
     replica.unstable_records = std::max<int64_t>(0, log->high_watermark() - log->last_stable_offset());
     bytes_ += replica.bytes;
-    damaged_ += !log->damaged_ranges().empty();
+    damaged_ += !log->integrity().damaged_ranges().empty();
     late_ += partition.leads() && std::ranges::any_of(log->producers().all(), [&](const auto& producer) {
                return producer.second.current_transaction_first_offset >= 0 &&
                       producer.second.last_timestamp < now.wall.milliseconds - late_after_ms_;

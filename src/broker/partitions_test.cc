@@ -66,10 +66,10 @@ TEST(Partitions, damage_of_a_time_before_is_found_without_a_reader_and_named_and
   for (int i = 0; i < 10; ++i) test.pass(std::chrono::milliseconds(1));
   EXPECT_EQ(test.broker->context().metrics.damage_found.value(), 1u);
   auto& damaged = *test.broker->partitions().find("t", 0).partition;
-  ASSERT_EQ(damaged.log()->damaged_ranges().size(), 1u);
-  EXPECT_EQ(damaged.log()->damaged_ranges()[0].first_offset, 1);
-  EXPECT_FALSE(damaged.log()->begin_verify(1)) << "all is checked";
-  EXPECT_FALSE(test.broker->partitions().find("t", 1).partition->log()->begin_verify(1));
+  ASSERT_EQ(damaged.log()->integrity().damaged_ranges().size(), 1u);
+  EXPECT_EQ(damaged.log()->integrity().damaged_ranges()[0].first_offset, 1);
+  EXPECT_FALSE(damaged.log()->integrity().begin_verify(1)) << "all is checked";
+  EXPECT_FALSE(test.broker->partitions().find("t", 1).partition->log()->integrity().begin_verify(1));
   EXPECT_EQ(values_of(test.call<wire::FetchResponse>(fetch("t", 0, 0), 12)), (std::vector<std::string>{"a"}));
   EXPECT_EQ(error_of(test.call<wire::FetchResponse>(fetch("t", 0, 1), 12)), ErrorCode::CORRUPT_MESSAGE);
   EXPECT_EQ(values_of(test.call<wire::FetchResponse>(fetch("t", 0, 2), 12)), (std::vector<std::string>{"c"}));

@@ -53,7 +53,7 @@ class LockedAppend {
     const bool lacks_lease = !is_only_replica() && !processor_.has_lease(now);
     if (!processor_.is_reactor_0() && (lacks_lease || partition_.appends_on_reactor_0() || partition_.is_internal()))
       return AppendStep::needs_reactor_0;
-    if (!partition_.log()->end_known())
+    if (!partition_.log()->segments().is_ready_for_append())
       return processor_.is_reactor_0() ? AppendStep::needs_log_end : AppendStep::needs_reactor_0;
     if (const ErrorCode error = error_of_earlier_batch(now); error != ErrorCode::NONE)
       return refuse_with_log_start({error, std::string(earlier_batch_message)});

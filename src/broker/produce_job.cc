@@ -37,7 +37,7 @@ void read_log_ends(Broker& broker, const std::shared_ptr<std::vector<TopicIdPart
       [&broker, ids, rest] {
         for (const TopicIdPartition& id : std::span(*ids).subspan(rest)) {
           auto* partition = broker.partitions().hosted(id);
-          if (partition && !partition->offline()) partition->log()->read_end();
+          if (partition && !partition->offline()) partition->log()->segments().prepare_append();
         }
       },
       [&broker, ids, rest, done = std::move(done)] {
@@ -88,8 +88,8 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
       if (step == AppendStep::needs_log_end) {  // the first records after a start
         Partition& partition = *processor_->broker().partitions().hosted(state_.batches[next_].id);
         const io::CachedReads reads;
-        partition.log()->read_end();
-        if (partition.log()->end_known()) continue;
+        partition.log()->segments().prepare_append();
+        if (partition.log()->segments().is_ready_for_append()) continue;
         awaited_ends_[partition.directory()].push_back(partition.id());
         return true;
       }

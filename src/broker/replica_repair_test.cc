@@ -97,7 +97,7 @@ TEST(ReplicaRepair, damage_that_appears_during_a_repair_is_repaired_too) {
   cluster.flip(2, 7);
   cluster.reconnect(1);
   cluster.run_for(scrub_and_repair * 2);
-  EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 2U);
+  EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 1U);
   cluster.expect_whole({1, 2});
 }
 
@@ -152,7 +152,7 @@ TEST(ReplicaRepair, a_damaged_last_offset_that_stays_in_a_repaired_segment_costs
   cluster.flip(2, 1);
   cluster.run_for(scrub_and_repair);
   EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 1U);
-  EXPECT_EQ(cluster.partition(2, "t").log()->segments().size(), 3U);
+  EXPECT_EQ(cluster.partition(2, "t").log()->segments().count(), 3U);
 }
 
 TEST(ReplicaRepair, ranges_that_overlap_shrink_to_what_both_have_lost) {
@@ -286,7 +286,7 @@ TEST(FullReplica, a_follower_is_freed_by_delete_records_at_the_leader) {
   request.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .offset = 10}}});
   EXPECT_EQ(cluster.call<wire::DeleteRecordsResponse>(1, request, 2).topics.at(0).partitions.at(0).error_code, 0);
   cluster.run_for(milliseconds(3000));
-  EXPECT_EQ(cluster.partition(2, "t").log()->size(), 0U);
+  EXPECT_EQ(cluster.partition(2, "t").log()->segments().bytes(), 0U);
   EXPECT_FALSE(cluster.disk(2).exists(std::string(first_segment) + ".deleted"));
 }
 

@@ -57,8 +57,8 @@ TEST(StorageWork, the_loop_neither_syncs_nor_removes_files) {
   }
   EXPECT_TRUE(delete_all_records(test)->answered());
   for (int i = 0; i < 4; ++i) test.pass(seconds(61));
-  EXPECT_EQ(log_of(test, "t").segments().size(), 1U);
-  EXPECT_LT(log_of(test, "compacted").size(), 3U * 100);
+  EXPECT_EQ(log_of(test, "t").segments().count(), 1U);
+  EXPECT_LT(log_of(test, "compacted").segments().bytes(), 3U * 100);
   auto& partitions = test.broker->partitions();
   TestBroker::must(partitions.truncate(*partitions.find("truncated", 0).partition, 1));
   test.loop.run();
@@ -133,7 +133,7 @@ TEST(StorageWork, an_append_and_a_read_are_repeated_when_other_files_have_been_c
   });
   ASSERT_EQ(put(test, "t"), ErrorCode::NONE);
   test.broker->partitions().release_files();
-  log_of(test, "t").read_end();
+  log_of(test, "t").segments().prepare_append();
   refuses = true;
   EXPECT_EQ(put(test, "t"), ErrorCode::NONE);
   test.broker->partitions().release_files();

@@ -141,7 +141,7 @@ class StorageWorkload {
       node_.set_topic_config("retention.bytes", "0");
       for (int i = 0; i < 4; ++i) node_.pass(milliseconds(1100));
       const auto* log = node_.partition().log();
-      if (log && log->segments().size() > 1 && log->segments()[1].base_offset <= log->high_watermark())
+      if (log && log->segments().count() > 1 && log->segments().list()[1].base_offset <= log->high_watermark())
         return "retention does not free a full disk";
       return {};
     }

@@ -105,7 +105,7 @@ TEST(Transactions, AMarkerVoidsTheVerificationInFlight) {
   node.add();
   const auto body = node.records(0);
   const auto request = std::make_shared<TestRequest>(wire::ProduceRequest::info(), &body, 11);
-  node.broker->partitions().find("t", 0).partition->log()->read_end();
+  node.broker->partitions().find("t", 0).partition->log()->segments().prepare_append();
   node.broker->handle(request);
   EXPECT_EQ(node.abort(0, 0, 0), NONE);
   EXPECT_EQ(error_of(TestBroker::read<wire::ProduceResponse>(*request)), NOT_ENOUGH_REPLICAS);

@@ -29,18 +29,8 @@ void ByteRanges::truncate(uint64_t end) {
   if (!ranges_.empty()) ranges_.back().second = std::min(ranges_.back().second, end);
 }
 
-uint64_t ByteRanges::first_gap(uint64_t begin) const {
-  for (const auto& [first, end] : ranges_)
-    if (first <= begin && begin < end) return end;
-  return begin;
+bool ByteRanges::cover(uint64_t begin, uint64_t end) const {
+  return begin >= end || std::ranges::any_of(ranges_, [&](const auto& range) { return range.first <= begin && end <= range.second; });
 }
-
-uint64_t ByteRanges::gap_end(uint64_t begin, uint64_t limit) const {
-  for (const auto& [first, end] : ranges_)
-    if (first >= begin) return std::min(first, limit);
-  return limit;
-}
-
-bool ByteRanges::cover(uint64_t begin, uint64_t end) const { return begin >= end || first_gap(begin) >= end; }
 
 }  // namespace castellan::log

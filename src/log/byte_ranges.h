@@ -17,10 +17,6 @@ class ByteRanges {
   void add(uint64_t begin, uint64_t end);
   void truncate(uint64_t end);
   bool cover(uint64_t begin, uint64_t end) const;
-  // The first byte from `begin` on that is not in a range.
-  uint64_t first_gap(uint64_t begin) const;
-  // Where the gap that begins at `begin` ends: at a range, or at `limit`.
-  uint64_t gap_end(uint64_t begin, uint64_t limit) const;
 
  private:
   std::vector<std::pair<uint64_t, uint64_t>> ranges_;

@@ -5,16 +5,16 @@
 // swaps the result in; reading and writing happens in between and may happen on another thread, over segments that nothing
 // appends to any more.
 //
-//   TRY(auto candidate, log.clean_candidate(checkpointed_offset, now));
+//   TRY(auto candidate, log.cleaner().candidate(checkpointed_offset, now));
 //   if (candidate.due(log.config())) {
-//     TRY(auto task, log.begin_clean(candidate, now));
+//     TRY(auto task, log.cleaner().begin(candidate, now));
 //     task->run(offset_map, cancelled);              // elsewhere, for as long as it takes
-//     TRY(auto stats, log.finish_clean(*task, now)); // back here, also after a failure; stats.end_offset is the new checkpoint
+//     TRY(auto stats, log.cleaner().finish(*task, now)); // back here, also after a failure; stats.end_offset is the new checkpoint
 //   }
 //
 // A truncation, a deletion or a failure in between costs only the work. After a truncation finish_clean says OPERATION_NOT_ATTEMPTED,
 // whatever the task made of the files that changed under it. A crash at any point leaves the old segments or the new ones
-// (log/recovery.cc).
+// (log/leftovers.h).
 
 #pragma once
 
@@ -60,7 +60,7 @@ class CleanTask {
   const CleanStats& stats() const { return stats_; }
 
  private:
-  friend class Log;
+  friend class LogCleaner;
 
   struct Source {
     std::shared_ptr<Segment> segment;        // the owner's: only its identity is used here

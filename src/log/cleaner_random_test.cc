@@ -106,7 +106,7 @@ TEST(Cleaner, a_crash_anywhere_leaves_the_old_or_the_new) {
       ASSERT_TRUE(log);
       EXPECT_EQ(log->log_end_offset(), 40);
       EXPECT_EQ(bench.contents(*log), model);
-      EXPECT_TRUE(log->damaged_ranges().empty());
+      EXPECT_TRUE(log->integrity().damaged_ranges().empty());
       const auto entries = bench.files.list(bench.directory);
       for (const auto& entry : *entries) EXPECT_TRUE(!entry.name.ends_with(".cleaned") && !entry.name.ends_with(".swap") && !entry.name.ends_with(".deleted")) << entry.name;
       log.reset();

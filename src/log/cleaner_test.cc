@@ -22,13 +22,13 @@ TEST(Cleaner, the_latest_of_each_key_stays_with_its_offset_and_time) {
     model[key] = value;
   }
   const auto before = bench.records(*log);
-  const uint64_t size = log->size();
-  const int64_t active = log->segments().back().base_offset;
+  const uint64_t size = log->segments().bytes();
+  const int64_t active = log->segments().list().back().base_offset;
   const auto stats = bench.clean(*log);
   ASSERT_TRUE(stats.has_value()) << stats.error().message;
   EXPECT_EQ(stats->end_offset, active);
   EXPECT_EQ(bench.contents(*log), model);
-  EXPECT_LT(log->size(), size / 2);
+  EXPECT_LT(log->segments().bytes(), size / 2);
   EXPECT_EQ(stats->records_kept + 1 < stats->records_read, true);
   for (const auto& record : bench.records(*log)) EXPECT_NE(std::ranges::find(before, record), before.end());
   EXPECT_EQ(log->log_end_offset(), 100);
@@ -39,7 +39,7 @@ TEST(Cleaner, the_latest_of_each_key_stays_with_its_offset_and_time) {
     EXPECT_GE(record::BatchView(*data->load()).last_offset(), offset);
   }
   EXPECT_FALSE(bench.clean(*log).has_value());  // nothing dirty is left but the active segment
-  log->remove_deleted_files(bench.now + std::chrono::milliseconds(10));
+  log->folder().remove_deleted_files(bench.now + std::chrono::milliseconds(10));
   const auto entries = bench.files.list(bench.directory);
   for (const auto& entry : *entries) EXPECT_FALSE(entry.name.ends_with(".deleted")) << entry.name;
 }
@@ -65,7 +65,7 @@ TEST(Cleaner, a_scan_from_a_compacted_segment_reopens_no_transaction_whose_marke
   int markers = 0;
   bench.contents(*log, nullptr, &markers);
   ASSERT_EQ(markers, 0);
-  ASSERT_EQ(log->segments()[1].base_offset, 3);
+  ASSERT_EQ(log->segments().list()[1].base_offset, 3);
   bench.options = {.recovery_point = 4, .high_watermark = log->log_end_offset(), .now = bench.now};
   EXPECT_EQ(bench.open()->producers().first_undecided_offset(), std::nullopt);
 }
@@ -131,11 +131,11 @@ TEST(Cleaner, aborted_data_goes_at_once_and_its_marker_after_its_horizon) {
   bench.now.milliseconds += 1000;
   fill();
   // Not while another replica may lack it.
-  auto candidate = log->clean_candidate(std::nullopt, bench.now).value();
+  auto candidate = log->cleaner().candidate(std::nullopt, bench.now).value();
   candidate.keeps_markers = true;
-  const auto task = log->begin_clean(candidate, bench.now).value();
+  const auto task = log->cleaner().begin(candidate, bench.now).value();
   OffsetMap map(1 << 16, 0.9);
-  ASSERT_TRUE(task->run(map) && log->finish_clean(*task, bench.now));
+  ASSERT_TRUE(task->run(map) && log->cleaner().finish(*task, bench.now));
   EXPECT_EQ(markers(), 2);
   fill();
   ASSERT_TRUE(bench.clean(*log).has_value());
@@ -201,24 +201,24 @@ TEST(Cleaner, due_follows_ratio_and_lags) {
   bench.config.min_cleanable_dirty_ratio = 0.5;
   auto log = bench.open();
   for (int i = 0; i < 60; ++i) bench.put(*log, fmt::format("{}", i), "some value to fill segments with");
-  auto candidate = *log->clean_candidate(std::nullopt, bench.now);
+  auto candidate = *log->cleaner().candidate(std::nullopt, bench.now);
   EXPECT_TRUE(candidate.due(log->config()));
   EXPECT_EQ(candidate.dirty_ratio(), 1.0);
   ASSERT_TRUE(bench.clean(*log).has_value());
   for (int i = 60; i < 90; ++i) bench.put(*log, fmt::format("{}", i), "some value to fill segments with");
-  candidate = *log->clean_candidate(bench.checkpoint, bench.now);
+  candidate = *log->cleaner().candidate(bench.checkpoint, bench.now);
   EXPECT_LT(candidate.dirty_ratio(), 0.5);
   EXPECT_FALSE(candidate.due(log->config()));
   bench.config.max_compaction_lag_ms = 1000;
   log->set_config(bench.config);
-  EXPECT_FALSE(log->clean_candidate(bench.checkpoint, bench.now)->due(log->config()));
+  EXPECT_FALSE(log->cleaner().candidate(bench.checkpoint, bench.now)->due(log->config()));
   bench.now.milliseconds += 1001;
-  EXPECT_TRUE(log->clean_candidate(bench.checkpoint, bench.now)->due(log->config()));
+  EXPECT_TRUE(log->cleaner().candidate(bench.checkpoint, bench.now)->due(log->config()));
   bench.config.min_compaction_lag_ms = 2000;
   log->set_config(bench.config);
-  EXPECT_EQ(log->clean_candidate(bench.checkpoint, bench.now)->cleanable_bytes, 0u);
+  EXPECT_EQ(log->cleaner().candidate(bench.checkpoint, bench.now)->cleanable_bytes, 0u);
   // A checkpoint that cannot be is not believed.
-  EXPECT_EQ(log->clean_candidate(1000, bench.now)->first_dirty_offset, 0);
+  EXPECT_EQ(log->cleaner().candidate(1000, bench.now)->first_dirty_offset, 0);
 }
 
 TEST(Cleaner, a_small_buffer_needs_more_rounds) {
@@ -244,14 +244,14 @@ TEST(Cleaner, damage_makes_a_log_uncleanable_and_leaves_it_as_it_is) {
   CleanerBench bench;
   auto log = bench.open();
   for (int i = 0; i < 60; ++i) bench.put(*log, fmt::format("{}", i % 5), "some value to fill segments with");
-  const std::string victim = bench.path(segment_file_name(log->segments()[1].base_offset, ".log"));
+  const std::string victim = bench.path(segment_file_name(log->segments().list()[1].base_offset, ".log"));
   ASSERT_TRUE((*bench.files.open(victim, io::OpenMode::read_write))->write_at(80, as_bytes("XX")).has_value());
-  const auto before = log->segments().size();
+  const auto before = log->segments().count();
   const auto refused = bench.clean(*log);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::CORRUPT_MESSAGE);
   EXPECT_NE(refused.error().message.find(victim), std::string::npos);
-  EXPECT_EQ(log->segments().size(), before);
+  EXPECT_EQ(log->segments().count(), before);
   const auto entries = bench.files.list(bench.directory);
   for (const auto& entry : *entries) EXPECT_FALSE(entry.name.ends_with(".cleaned")) << entry.name;
 }
@@ -260,18 +260,18 @@ TEST(Cleaner, damage_that_is_found_during_a_swap_leaves_with_its_segment) {
   CleanerBench bench;
   auto log = bench.open();
   for (int i = 0; i < 60; ++i) bench.put(*log, fmt::format("{}", i % 5), "some value to fill segments with");
-  auto task = *log->begin_clean(*log->clean_candidate(std::nullopt, bench.now), bench.now);
+  auto task = *log->cleaner().begin(*log->cleaner().candidate(std::nullopt, bench.now), bench.now);
   OffsetMap map(1 << 20);
   ASSERT_TRUE(task->run(map));
-  ASSERT_TRUE(log->begin_swap(*task));
+  ASSERT_TRUE(log->cleaner().begin_swap(*task));
   flip_bits(bench.files, bench.path(segment_file_name(0, log_suffix)), 80, 1);
-  while (auto scrub = log->begin_scrub(1 << 20)) {
+  while (auto scrub = log->integrity().begin_scrub(1 << 20)) {
     scrub->run();
-    ASSERT_TRUE(log->finish_verify(*scrub));
+    ASSERT_TRUE(log->integrity().finish_verify(*scrub));
   }
-  ASSERT_EQ(log->damaged_ranges().size(), 1U);
-  ASSERT_TRUE(log->finish_swap({}, bench.now));
-  EXPECT_TRUE(log->damaged_ranges().empty());
+  ASSERT_EQ(log->integrity().damaged_ranges().size(), 1U);
+  ASSERT_TRUE(log->cleaner().finish_swap({}, bench.now));
+  EXPECT_TRUE(log->integrity().damaged_ranges().empty());
   EXPECT_TRUE(log->read(0, 1 << 20, log->log_end_offset(), true));
 }
 
@@ -279,7 +279,7 @@ TEST(Cleaner, tells_between_batches_how_much_it_has_read_and_written) {
   CleanerBench bench;
   auto log = bench.open();
   for (int i = 0; i < 60; ++i) bench.put(*log, fmt::format("{}", i % 5), "some value to fill segments with");
-  auto task = *log->begin_clean(*log->clean_candidate(std::nullopt, bench.now), bench.now);
+  auto task = *log->cleaner().begin(*log->cleaner().candidate(std::nullopt, bench.now), bench.now);
   OffsetMap map(1 << 20);
   std::vector<uint64_t> told;
   ASSERT_TRUE(task->run(map, nullptr, [&](uint64_t bytes) { told.push_back(bytes); }).has_value());
@@ -294,14 +294,14 @@ TEST(Cleaner, a_truncation_or_cancellation_in_between_costs_only_the_work) {
   auto log = bench.open();
   for (int i = 0; i < 60; ++i) bench.put(*log, fmt::format("{}", i % 5), "some value to fill segments with");
   {
-    auto task = *log->begin_clean(*log->clean_candidate(std::nullopt, bench.now), bench.now);
+    auto task = *log->cleaner().begin(*log->cleaner().candidate(std::nullopt, bench.now), bench.now);
     OffsetMap map(1 << 20);
     ASSERT_TRUE(task->run(map).has_value());
     ASSERT_TRUE(*log->truncate_to(40));
-    EXPECT_EQ(log->finish_clean(*task, bench.now).error().code, ErrorCode::OPERATION_NOT_ATTEMPTED);
+    EXPECT_EQ(log->cleaner().finish(*task, bench.now).error().code, ErrorCode::OPERATION_NOT_ATTEMPTED);
   }
   {
-    auto task = *log->begin_clean(*log->clean_candidate(std::nullopt, bench.now), bench.now);
+    auto task = *log->cleaner().begin(*log->cleaner().candidate(std::nullopt, bench.now), bench.now);
     OffsetMap map(1 << 20);
     const std::atomic<bool> cancelled = true;
     EXPECT_EQ(task->run(map, &cancelled).error().code, ErrorCode::OPERATION_NOT_ATTEMPTED);

@@ -40,12 +40,12 @@ struct CleanerBench : LogBench {
   }
 
   Result<CleanStats> clean(Log& log) {
-    TRY(const auto candidate, log.clean_candidate(checkpoint, now));
+    TRY(const auto candidate, log.cleaner().candidate(checkpoint, now));
     if (!candidate.due(log.config())) return fail(ErrorCode::NONE, "not due");
-    TRY(auto task, log.begin_clean(candidate, now));
+    TRY(auto task, log.cleaner().begin(candidate, now));
     OffsetMap map(map_memory);
     TRY_VOID(task->run(map));
-    TRY(const auto stats, log.finish_clean(*task, now));
+    TRY(const auto stats, log.cleaner().finish(*task, now));
     checkpoint = stats.end_offset;
     return stats;
   }

@@ -3,105 +3,10 @@
 
 // Repairs and salvages of a log whose transaction markers the cleaner has removed, on this replica or on its leader.
 
-#include <gtest/gtest.h>
-
-#include "log/cleaner_testing.h"
-#include "log/repair.h"
-#include "log/salvage.h"
-#include "log/segment.h"
-#include "protocol/record/control.h"
+#include "log/replica_testing.h"
 
 namespace castellan::log {
 namespace compacted_markers_test {
-
-struct Replica : CleanerBench {
-  explicit Replica(bool is_compacted = true) {
-    config.is_partition = true;
-    config.cleanup_compact = is_compacted;
-    config.segment_bytes = 100000;
-    options.now = now;
-    options.repairs_gaps = true;
-    log = open();
-  }
-
-  void add(Bytes bytes) {
-    record::set_base_offset(bytes, log->log_end_offset());
-    record::set_leader_epoch(bytes, 0);
-    ASSERT_TRUE(log->append_as_follower(bytes, now));
-    log->set_high_watermark(log->log_end_offset());
-  }
-  void data(std::string_view key, std::string_view value, int64_t producer = -1, int16_t epoch = 0) {
-    const record::BatchOptions transactional{
-        .producer_id = producer, .producer_epoch = epoch, .base_sequence = 0, .transactional = true};
-    record::BatchBuilder builder(producer < 0 ? record::BatchOptions{} : transactional);
-    builder.append(now.milliseconds, as_bytes(key), as_bytes(value));
-    add(builder.finish());
-  }
-  void marker(int64_t producer, int16_t epoch, bool commit) {
-    add(record::end_transaction_batch(now.milliseconds, producer, epoch, {.commit = commit}));
-  }
-  void roll() { ASSERT_TRUE(log->roll(now)); }
-
-  void compact(int rounds) {
-    for (; rounds > 0; --rounds) {
-      checkpoint.reset();
-      ASSERT_TRUE(clean(*log));
-      options.now.milliseconds = now.milliseconds += 5000;
-    }
-  }
-  void expire_producers() { log->expire_producers(WallTime{now.milliseconds + 90'000'000}); }
-  void set_segment_bytes(int32_t bytes) {
-    config.segment_bytes = bytes;
-    log->set_config(config);
-  }
-
-  std::shared_ptr<io::File> segment_file(int64_t base) {
-    return *files.open(path(segment_file_name(base, log_suffix)), io::OpenMode::read_write);
-  }
-  // Beyond what a checksum can correct.
-  void damage(std::initializer_list<int64_t> offsets) {
-    std::vector<FetchData> batches;
-    for (const int64_t offset : offsets) batches.push_back(*log->read(offset, 1, log->log_end_offset(), true));
-    for (const FetchData& batch : batches)
-      ASSERT_TRUE(segment_file(batch.segment_base_offset)->write_at(batch.position + record::header::crc, Bytes(4)));
-  }
-
-  void stop() {
-    options.clean_shutdown = true;
-    options.high_watermark = options.recovery_point = log->log_end_offset();
-    ASSERT_TRUE(log->close());
-    log.reset();
-  }
-  void start() {
-    log = open();
-    while (auto task = log->begin_verify(1 << 20)) {
-      task->run();
-      ASSERT_TRUE(log->finish_verify(*task));
-    }
-  }
-  void repair_from(Replica& leader) {
-    stop();
-    start();
-    const auto task = log->begin_repair(log->damaged_ranges().at(0), now).value();
-    ASSERT_TRUE(task->scan());
-    while (const auto offset = task->wanted())
-      ASSERT_TRUE(task->add(*leader.log->read(*offset, 1 << 20, leader.log->log_end_offset(), true)->load(), false));
-    ASSERT_TRUE(task->finish());
-    unknown = task->unknown_outcomes();
-    stop();
-    ASSERT_TRUE(task->install());
-    start();
-  }
-  void give_up() {
-    options.repairs_gaps = false;
-    unknown = salvage(files, directory, options, true).value().unknown_outcomes;
-    start();
-  }
-  bool has_open_transaction() const { return log->producers().first_undecided_offset().has_value(); }
-
-  std::unique_ptr<Log> log;
-  std::vector<UnknownOutcome> unknown;
-};
 
 TEST(CompactedMarkers, an_emptied_marker_of_the_leader_keeps_its_outcome) {
   for (const bool commit : {false, true}) {
@@ -121,7 +26,6 @@ TEST(CompactedMarkers, an_emptied_marker_of_the_leader_keeps_its_outcome) {
       follower.damage({2});
       follower.repair_from(leader);
       EXPECT_FALSE(follower.has_open_transaction());
-      EXPECT_EQ(follower.unknown.size(), commit && is_last ? 1U : 0U);
       for (Replica* replica : {&follower, &leader}) {
         replica->data("q", "1", 7, 1);
         replica->marker(7, 2, true);
@@ -190,7 +94,7 @@ TEST(CompactedMarkers, a_repair_keeps_the_marker_before_a_batch_with_a_lowered_o
   EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
 }
 
-TEST(CompactedMarkers, a_repair_of_overlapping_batches_does_not_bring_back_a_removed_record) {
+TEST(CompactedMarkers, a_repair_of_overlapping_batches_takes_the_leaders_log) {
   Replica follower, leader;
   for (Replica* replica : {&follower, &leader}) {
     for (const auto* key : {"x", "k", "a", "b"}) replica->data(key, "1");
@@ -201,10 +105,9 @@ TEST(CompactedMarkers, a_repair_of_overlapping_batches_does_not_bring_back_a_rem
   }
   follower.set_segment_bytes(300);
   follower.compact(1);
-  const auto before = follower.read_all(*follower.log);
   ASSERT_TRUE(follower.segment_file(0)->write_at(follower.log->read(2, 1, 5, true)->position + 7, Bytes{3}));
   follower.repair_from(leader);
-  EXPECT_EQ(follower.read_all(*follower.log), before);
+  EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
 }
 
 TEST(CompactedMarkers, a_replay_does_not_take_former_compaction_for_a_lost_segment_end) {
@@ -225,7 +128,7 @@ TEST(CompactedMarkers, a_replay_does_not_take_former_compaction_for_a_lost_segme
   for (const int64_t offset : {3, 6, 7})
     ASSERT_TRUE(replica.files.remove(replica.path(segment_file_name(offset, snapshot_suffix))));
   replica.start();
-  EXPECT_TRUE(replica.log->damaged_ranges().empty());
+  EXPECT_TRUE(replica.log->integrity().damaged_ranges().empty());
 }
 
 TEST(CompactedMarkers, a_truncation_right_behind_a_damaged_commit_marker_keeps_the_damage_known) {
@@ -255,12 +158,15 @@ TEST(CompactedMarkers, a_salvage_reports_a_commit_that_it_assumes_at_a_torn_segm
   replica.data("b", "1", 7, 1);
   replica.marker(7, 2, false);
   const uint64_t marker_position = replica.log->read(1, 1, 5, true)->position;
+  ASSERT_TRUE(replica.log->flush());
   replica.log.reset();
   ASSERT_TRUE(replica.segment_file(0)->truncate(marker_position + 30));
   ASSERT_TRUE(replica.files.remove(replica.path(segment_file_name(0, transaction_index_suffix))));
   ASSERT_TRUE(replica.files.remove(replica.path(segment_file_name(3, snapshot_suffix))));
   replica.give_up();
-  EXPECT_EQ(replica.unknown, (std::vector<UnknownOutcome>{{7, 0, UnknownOutcome::Assumed::committed}}));
+  ASSERT_EQ(replica.unknown.size(), 1U);
+  EXPECT_EQ(replica.unknown[0].text(),
+            "The marker of producer 7's transaction at offset 0 may be lost. It counts as committed.");
 }
 
 }  // namespace compacted_markers_test

@@ -1,119 +1,154 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A repair must not undo what compaction has done, nor lose an abort.
+// The repair of a compacted log copies the leader's whole log, so that the two states of compaction do not mix.
 
-#include "log/lost_files_testing.h"
-#include "log/repair.h"
-#include "protocol/record/builder.h"
-#include "protocol/record/control.h"
+#include "log/replica_testing.h"
 
 namespace castellan::log {
 namespace compacted_repair_test {
 
-class CompactedRepair : public LostFiles {
- protected:
-  CompactedRepair() {
-    bench_.config.cleanup_compact = true;
-    bench_.config.delete_retention_ms = 0;
-  }
-  static Bytes batch_at(int64_t offset, std::string_view value = "value", record::BatchOptions options = {}) {
-    options.base_offset = offset;
-    options.leader_epoch = 0;
-    record::BatchBuilder builder(options);
-    builder.append(1000, as_bytes("key"), as_bytes(value));
-    return builder.finish();
-  }
-  static Bytes joined(const std::vector<Bytes>& batches) {
-    Bytes all;
-    for (const Bytes& batch : batches) all.insert(all.end(), batch.begin(), batch.end());
-    return all;
-  }
-  // The first segment has offsets 0, 3 and 4, of which 3 is damaged.
-  std::unique_ptr<RepairTask> begin(bool file_ends_there = false) {
-    bench_.config.segment_bytes = 250;
-    log_ = bench_.open();
-    for (const int64_t offset : {0, 3, 4, 5}) EXPECT_TRUE(log_->append_as_follower(batch_at(offset), WallTime{1000}));
-    const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
-    EXPECT_TRUE(file->write_at(2 * batch_at(0).size() - 1, Bytes{0xff}));
-    if (file_ends_there) {
-      EXPECT_TRUE(file->truncate(2 * batch_at(0).size()));
+// Keys k and a to e in three sealed segments, and z in the active one. The second segment overwrites k.
+struct CompactedPair {
+  CompactedPair() {
+    for (Replica* replica : {&follower, &leader}) {
+      for (const auto* key : {"k", "a", "k", "b", "c", "d"}) {
+        replica->data(key, fmt::format("at {}", replica->log->log_end_offset()));
+        if (replica->log->log_end_offset() % 2 == 0) replica->roll();
+      }
+      replica->data("z", "1");
+      replica->set_segment_bytes(200);
     }
-    log_ = bench_.open();
-    auto task = *log_->begin_repair(log_->damaged_ranges().at(0), WallTime{INT64_MAX / 2});
-    EXPECT_TRUE(task->scan());
-    return task;
+  }
+  void expect_same_batches() {
+    EXPECT_TRUE(follower.log->integrity().damaged_ranges().empty());
+    EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
   }
 
-  std::unique_ptr<Log> log_;
+  Replica follower, leader;
 };
 
-TEST_F(CompactedRepair, takes_only_the_damaged_batch_from_a_leader_that_has_compacted_less) {
-  const auto task = begin();
-  ASSERT_TRUE(task->add(joined({batch_at(1), batch_at(2), batch_at(3)}), true) && task->finish() && task->install());
-  EXPECT_EQ(bench_.read_all(*bench_.open()), (std::vector{batch_at(0), batch_at(3), batch_at(4), batch_at(5)}));
-}
-
-TEST_F(CompactedRepair, takes_what_followed_a_damaged_batch_at_the_end_of_the_file) {
-  const auto task = begin(true);
-  ASSERT_TRUE(task->add(joined({batch_at(3), batch_at(4)}), true) && task->finish() && task->install());
-  EXPECT_EQ(bench_.read_all(*bench_.open()), (std::vector{batch_at(0), batch_at(3), batch_at(4), batch_at(5)}));
-}
-
-TEST_F(CompactedRepair, takes_a_batch_that_a_delete_horizon_has_made_larger) {
-  EXPECT_TRUE(begin()->add(batch_at(3, "value", {.delete_horizon = int64_t{1} << 40}), true));
-}
-
-TEST_F(CompactedRepair, waits_while_the_leaders_batches_are_larger_than_the_damage) {
-  EXPECT_EQ(begin()->add(batch_at(3, "a longer value"), true).error().code, ErrorCode::INVALID_RECORD);
-}
-
-TEST_F(CompactedRepair, of_a_lost_abort_marker_leaves_its_transaction_aborted) {
-  for (const bool index_is_lost : {false, true}) {
-    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->directory()));
-    bench_.options = {.now = WallTime{1000}};
-    Bytes marker = record::end_transaction_batch(1000, 7, 0, {false, 0});
-    record::set_base_offset(marker, 2);
-    record::set_leader_epoch(marker, 0);
-    log_ = bench_.open();
-    const record::BatchOptions of_producer{
-        .producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true};
-    for (const Bytes& batch : {batch_at(0), batch_at(1, "value", of_producer), marker, batch_at(3), batch_at(4)})
-      ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
-    ASSERT_TRUE(log_->close());
-    remove(2, {log_suffix});
-    if (index_is_lost) remove(2, {transaction_index_suffix});
-    bench_.options = {.clean_shutdown = true, .recovery_point = 5, .high_watermark = 5, .now = WallTime{1000}};
-    log_ = bench_.open();
-    const auto task = *log_->begin_repair(log_->damaged_ranges().at(0), WallTime{1000});
-    // The leader has compacted offset 3 away.
-    ASSERT_TRUE(task->scan() && task->add(joined({marker, batch_at(4)}), true) && task->finish() && task->install());
-    log_ = bench_.open();
-    EXPECT_EQ(log_->aborted_transactions(0, *log_->read(0, 1000, 5, true))->size(), 1U) << index_is_lost;
+TEST(CompactedRepair, takes_the_leaders_log_whichever_of_them_is_compacted) {
+  for (const bool leader_is_compacted : {false, true}) {
+    for (const int64_t damaged : {1, 2, 6}) {
+      CompactedPair pair;
+      (leader_is_compacted ? pair.leader : pair.follower).compact(1);
+      pair.follower.damage({damaged});
+      pair.follower.repair_from(pair.leader);
+      pair.expect_same_batches();
+    }
   }
 }
 
-TEST_F(CompactedRepair, of_the_first_batch_of_an_epoch_corrects_an_outdated_leader_epoch_cache) {
-  const auto in_epoch = [](int64_t offset, int32_t epoch, std::string_view value = "value") {
-    Bytes batch = batch_at(offset, value);
-    record::set_leader_epoch(batch, epoch);
-    return batch;
-  };
-  log_ = bench_.open();
-  for (const Bytes& batch : {in_epoch(0, 0), in_epoch(2, 1), in_epoch(3, 1), in_epoch(4, 4)})
-    ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
-  const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
-  ASSERT_TRUE(file->write_at(2 * batch_at(0).size() - 1, Bytes{0xff}));
-  ASSERT_TRUE(bench_.files.replace_file(bench_.path(leader_epochs_name), as_bytes("0\n1\n0 0\n"), ".tmp", true));
-  log_ = bench_.open();
-  ASSERT_EQ(log_->leader_epochs().epoch_for_offset(2), 0);
+TEST(CompactedRepair, goes_on_to_the_successors_of_the_batches_that_the_leader_has_removed) {
+  CompactedPair pair;
+  pair.leader.data("a", "behind the follower's end");
+  pair.leader.roll();
+  pair.leader.compact(1);
+  pair.follower.damage({3});
+  pair.follower.repair_from(pair.leader);
+  pair.expect_same_batches();
+  EXPECT_EQ(pair.follower.log->log_end_offset(), 8);
+}
 
-  const auto task = *log_->begin_repair(log_->damaged_ranges().at(0), WallTime{1000});
-  ASSERT_TRUE(task->scan() && task->add(joined({in_epoch(2, 1, "v"), in_epoch(3, 1)}), false));
-  ASSERT_TRUE(task->finish() && log_->close() && task->install());
-  bench_.options = {.clean_shutdown = true, .recovery_point = 5, .high_watermark = 5, .now = WallTime{1000}};
-  log_ = bench_.open();
-  EXPECT_EQ(log_->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 2}, {4, 4}}));
+TEST(CompactedRepair, takes_the_old_batch_where_the_leader_is_damaged) {
+  CompactedPair pair;
+  const auto intact = pair.leader.read_all(*pair.leader.log);
+  pair.leader.damage({1, 6});
+  pair.leader.stop();
+  pair.leader.start();
+  pair.follower.damage({0, 4});
+  pair.follower.repair_from(pair.leader);
+  EXPECT_EQ(pair.follower.read_all(*pair.follower.log), intact);
+}
+
+TEST(CompactedRepair, leaves_what_both_have_lost_as_damage_and_keeps_its_bytes) {
+  CompactedPair pair;
+  pair.leader.damage({3});
+  pair.leader.stop();
+  pair.leader.start();
+  pair.follower.damage({0, 3});
+  pair.follower.repair_from(pair.leader);
+  const auto& damage = pair.follower.log->integrity().damaged_ranges();
+  ASSERT_EQ(damage.size(), 1U);
+  EXPECT_EQ(std::pair(damage[0].first_offset, damage[0].end_offset), std::pair(int64_t{3}, int64_t{4}));
+  const auto names = pair.follower.files.list(pair.follower.directory).value();
+  EXPECT_EQ(std::ranges::count_if(names, [](const auto& one) { return one.name.starts_with("damaged-offset-3"); }), 1);
+}
+
+TEST(CompactedRepair, is_not_installed_after_an_append) {
+  CompactedPair pair;
+  pair.follower.damage({1});
+  pair.follower.stop();
+  pair.follower.start();
+  const auto task = pair.follower.copy_from(pair.leader);
+  pair.follower.data("y", "1");
+  EXPECT_FALSE(task->is_current(*pair.follower.log));
+}
+
+TEST(CompactedRepair, an_installation_that_fails_at_any_step_leaves_the_old_log_or_the_new_one) {
+  for (const bool loses_power : {false, true}) {
+    bool installed = false;
+    for (int failing = 0; !installed; ++failing) {
+      SCOPED_TRACE(fmt::format("operation {}, power failure {}", failing, loses_power));
+      CompactedPair pair;
+      Replica& follower = pair.follower;
+      pair.leader.compact(1);
+      follower.damage({3});
+      follower.stop();
+      follower.start();
+      const auto task = follower.copy_from(pair.leader);
+      follower.stop();
+      ASSERT_TRUE(follower.files.open(follower.path(segment_file_name(4, ".log.cleaned")), io::OpenMode::create));
+      follower.files.fail_when([=, operations = 0](auto /*operation*/, const std::string& /*path*/) mutable {
+        const int number = operations++;
+        return number == failing || (loses_power && number > failing) ? std::optional(EIO) : std::nullopt;
+      });
+      installed = task->install().has_value();
+      task->discard();
+      follower.files.fail_when(nullptr);
+      Prng random(failing);
+      if (loses_power) follower.files.crash(&random);
+      follower.options.clean_shutdown = false;
+      follower.start();
+      if (follower.log->read(0, 1, 7, true)->first_offset == 0) {
+        ASSERT_EQ(follower.log->integrity().damaged_ranges().size(), 1U);
+        EXPECT_EQ(follower.log->integrity().damaged_ranges()[0].first_offset, 3);
+      } else {
+        EXPECT_EQ(follower.read_all(*follower.log), pair.leader.read_all(*pair.leader.log));
+      }
+    }
+  }
+}
+
+TEST(CompactedRepair, of_a_lost_abort_marker_leaves_its_transaction_aborted) {
+  Replica follower, leader;
+  for (Replica* replica : {&follower, &leader}) {
+    replica->data("a", "aborted", 7);
+    replica->roll();
+    replica->marker(7, 0, false);
+    replica->roll();
+    replica->data("b", "1");
+  }
+  follower.stop();
+  for (const auto suffix : {log_suffix, transaction_index_suffix})
+    ASSERT_TRUE(follower.files.remove(follower.path(segment_file_name(1, suffix))));
+  follower.start();
+  follower.repair_from(leader);
+  EXPECT_EQ(follower.log->aborted_transactions(0, *follower.log->read(0, 1000, 3, true))->size(), 1U);
+}
+
+// The follower has copied a compacted log, and could not see where epoch 1 began.
+TEST(CompactedRepair, corrects_the_start_of_an_epoch) {
+  Replica follower, leader;
+  for (const auto& [offset, epoch] : {std::pair(0, 0), {1, 1}, {2, 1}, {3, 1}, {4, 4}}) {
+    const Bytes batch = leader.batch(1, {.base_offset = offset, .leader_epoch = epoch});
+    ASSERT_TRUE(leader.log->append_as_follower(batch, leader.now));
+    ASSERT_TRUE(offset == 1 || offset == 2 || follower.log->append_as_follower(batch, leader.now));
+  }
+  follower.damage({0});
+  follower.repair_from(leader);
+  EXPECT_EQ(follower.log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 1}, {4, 4}}));
 }
 
 }  // namespace compacted_repair_test

@@ -19,7 +19,7 @@ struct World {
     bench_.config.index_interval_bytes = 150;
     auto log = bench_.open();
     for (int i = 0; i < 30; ++i) bench_.append(*log, 2, {.producer_id = 6, .producer_epoch = 1, .base_sequence = i * 2});
-    EXPECT_TRUE(log->start_leader_epoch(3).has_value());
+    EXPECT_TRUE(log->epoch_file().assign(3, log->log_end_offset()).has_value());
     for (int i = 30; i < 35; ++i) {
       Bytes bytes = bench_.batch(2, {.producer_id = 6, .producer_epoch = 1, .base_sequence = i * 2});
       EXPECT_TRUE(log->append_as_leader(bytes, 3, WallTime{1}).has_value());
@@ -27,7 +27,7 @@ struct World {
     log->set_high_watermark(70);
     EXPECT_TRUE(log->close().has_value());
     before_ = bench_.read_all(*log);
-    segments_ = log->segments();
+    segments_ = log->segments().list();
     log.reset();
     clean();
   }
@@ -94,11 +94,11 @@ TEST_F(DamageTest, a_torn_tail_is_cut_with_a_line) {
     else unclean();
     auto log = bench_.open();
     EXPECT_EQ(bench_.read_all(*log), before_);
-    const std::string line = text(log->take_notices());
+    const std::string line = text(log->folder().take_notices());
     EXPECT_NE(line.find(file(segments_.size() - 1)), std::string::npos) << line;
     EXPECT_NE(line.find("offset 70"), std::string::npos) << line;
     EXPECT_NE(line.find("40 bytes"), std::string::npos) << line;
-    EXPECT_TRUE(log->damaged_ranges().empty());
+    EXPECT_TRUE(log->integrity().damaged_ranges().empty());
     ASSERT_TRUE(log->close().has_value());
   }
 }
@@ -152,13 +152,13 @@ TEST_F(DamageTest, a_flipped_byte_in_an_old_segment_costs_its_batch_and_nothing_
     const int64_t base = segments_[1].base_offset;
     EXPECT_EQ(unreadable(*log, read), (std::vector<int64_t>{base, base + 1}));
     EXPECT_EQ(read.size(), before_.size() - 1);
-    ASSERT_EQ(log->damaged_ranges().size(), 1u);
-    const DamagedRange& range = log->damaged_ranges()[0];
+    ASSERT_EQ(log->integrity().damaged_ranges().size(), 1u);
+    const DamagedRange& range = log->integrity().damaged_ranges()[0];
     EXPECT_EQ(range.file, file(1));
     EXPECT_EQ(range.position, 0u);
     EXPECT_EQ(range.first_offset, base);
     EXPECT_EQ(range.end_offset, base + 2);
-    EXPECT_NE(text(log->take_notices()).find(file(1)), std::string::npos);
+    EXPECT_NE(text(log->folder().take_notices()).find(file(1)), std::string::npos);
     EXPECT_EQ(bench_.append(*log, 1).first_offset, 70);
     ASSERT_TRUE(log->truncate_to(70).has_value());
     ASSERT_TRUE(log->close().has_value());
@@ -208,24 +208,24 @@ TEST_F(DamageTest, everything_is_checked_in_slices_before_anybody_asks) {
   flip(file(2), 75);
   auto log = bench_.open();
   int slices = 0;
-  while (auto task = log->begin_verify(300)) {
+  while (auto task = log->integrity().begin_verify(300)) {
     task->run();
-    ASSERT_TRUE(log->finish_verify(*task).has_value());
+    ASSERT_TRUE(log->integrity().finish_verify(*task).has_value());
     ++slices;
   }
   EXPECT_GT(slices, 5);
-  ASSERT_EQ(log->damaged_ranges().size(), 1u);
-  EXPECT_EQ(log->damaged_ranges()[0].file, file(2));
+  ASSERT_EQ(log->integrity().damaged_ranges().size(), 1u);
+  EXPECT_EQ(log->integrity().damaged_ranges()[0].file, file(2));
 }
 
 TEST_F(DamageTest, a_segment_that_goes_while_it_is_checked_is_none_of_the_checks_business) {
   auto log = bench_.open();
-  auto task = log->begin_verify(1 << 20);
+  auto task = log->integrity().begin_verify(1 << 20);
   ASSERT_TRUE(task.has_value());
   ASSERT_TRUE(log->truncate_fully_and_start_at(1000).has_value());
   task->run();
-  EXPECT_TRUE(log->finish_verify(*task).has_value());
-  EXPECT_FALSE(log->begin_verify(1 << 20).has_value());
+  EXPECT_TRUE(log->integrity().finish_verify(*task).has_value());
+  EXPECT_FALSE(log->integrity().begin_verify(1 << 20).has_value());
 }
 
 TEST_F(DamageTest, garbage_and_missing_indexes_are_made_anew) {
@@ -238,7 +238,7 @@ TEST_F(DamageTest, garbage_and_missing_indexes_are_made_anew) {
   auto log = bench_.open();
   EXPECT_EQ(bench_.read_all(*log), before_);
   for (int64_t offset = 0; offset < 70; ++offset) EXPECT_EQ(bench_.offsets(*log->read(offset, 10, 70, true)), (std::vector<int64_t>{offset / 2 * 2}));
-  EXPECT_EQ(log->offset_for_timestamp(1001)->value().offset, 1);
+  EXPECT_EQ(offset_for_timestamp(*log, 1001)->value().offset, 1);
 }
 
 TEST_F(DamageTest, preallocated_indexes_are_read) {
@@ -269,7 +269,7 @@ TEST_F(DamageTest, a_broken_producer_snapshot_falls_back_to_an_older_one) {
   flip(newest, 20);
   auto log = bench_.open();
   EXPECT_TRUE(bench_.append(*log, 2, {.producer_id = 6, .producer_epoch = 1, .base_sequence = 68}).duplicate);
-  EXPECT_NE(text(log->take_notices()).find(newest), std::string::npos);
+  EXPECT_NE(text(log->folder().take_notices()).find(newest), std::string::npos);
 }
 
 TEST_F(DamageTest, garbage_and_lost_epochs_come_from_the_batches) {
@@ -301,7 +301,7 @@ TEST_F(DamageTest, a_garbage_transaction_index_is_made_anew) {
   Bytes marker = record::end_transaction_batch(1000, 8, 0, {.commit = false, .coordinator_epoch = 1});
   ASSERT_TRUE(log->append_as_leader(marker, 3, WallTime{1000}, AppendOrigin::coordinator).has_value());
   ASSERT_TRUE(log->close().has_value());
-  const int64_t active = log->segments().back().base_offset;
+  const int64_t active = log->segments().list().back().base_offset;
   log.reset();
   write(bench_.path(segment_file_name(active, ".txnindex")), as_bytes("nonsense"));
   bench_.options.recovery_point = 72;
@@ -314,7 +314,7 @@ TEST_F(DamageTest, an_end_below_the_log_start_begins_anew_there) {
   auto log = bench_.open();
   EXPECT_EQ(log->log_start_offset(), 100);
   EXPECT_EQ(log->log_end_offset(), 100);
-  EXPECT_FALSE(log->take_notices().empty());
+  EXPECT_FALSE(log->folder().take_notices().empty());
   EXPECT_EQ(bench_.append(*log, 1).first_offset, 100);
 }
 

@@ -153,7 +153,7 @@ TEST_F(DamagedEpoch, a_read_for_a_follower_ends_with_its_first_epoch) {
   for (const int32_t epoch : {0, 0, 2, 4, 4}) copy(epoch);
   for (const auto& [offset, batches] : {std::pair(0, 2U), {1, 1}, {2, 1}, {3, 2}, {4, 1}}) {
     FetchData data = log_->read(offset, 1 << 20, 5, true).value();
-    EXPECT_EQ(log_->end_at_next_epoch(data).value(), offset < 3) << offset;
+    EXPECT_EQ(end_at_next_epoch(*log_, data).value(), offset < 3) << offset;
     EXPECT_EQ(data.length, batches * bench_.batch(1).size()) << offset;
   }
 }
@@ -176,7 +176,7 @@ std::vector<int32_t> synced_epochs_after_flip(const Layout& layout, int64_t dama
     record::set_base_offset(batch, offset);
     record::set_leader_epoch(batch, epoch);
     EXPECT_TRUE(log->append_as_follower(batch, WallTime{1000}));
-    if (offset == damaged) damaged_segment = log->active_segment_offset();
+    if (offset == damaged) damaged_segment = log->segments().active_offset();
     EXPECT_TRUE((layout.rolls >> offset & 1) == 0 || log->roll(WallTime{1000}));
     EXPECT_TRUE(offset + 1 != layout.synced || log->flush());
   }

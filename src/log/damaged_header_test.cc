@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "log/log_testing.h"
-#include "log/salvage.h"
 #include "log/segment.h"
 
 namespace castellan::log {
@@ -45,33 +44,30 @@ TEST_F(DamagedHeader, a_read_does_not_pass_over_a_lowered_offset_at_an_index_ent
 TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_a_lowered_timestamp) {
   restart();
   overwrite(5, record::header::max_timestamp + 6, 0);
-  std::ignore = log_->offset_for_timestamp(4096 + 5, 10);
-  ASSERT_EQ(log_->damaged_ranges().size(), 1U);
-  EXPECT_EQ(log_->damaged_ranges()[0].first_offset, 5);
+  std::ignore = offset_for_timestamp(*log_, 4096 + 5, 10);
+  ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->integrity().damaged_ranges()[0].first_offset, 5);
 }
 
 TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
   overwrite(9, 7, 11);
-  while (auto task = log_->begin_scrub(1 << 20)) {
+  while (auto task = log_->integrity().begin_scrub(1 << 20)) {
     task->run();
-    ASSERT_TRUE(log_->finish_verify(*task));
+    ASSERT_TRUE(log_->integrity().finish_verify(*task));
   }
-  ASSERT_EQ(log_->damaged_ranges().size(), 1U);
-  EXPECT_EQ(log_->damaged_ranges()[0].first_offset, 9);
+  ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->integrity().damaged_ranges()[0].first_offset, 9);
 }
 
-TEST_F(DamagedHeader, a_gap_before_the_last_batch_is_unconfirmed_at_every_start_and_no_damage) {
-  bench_.config.is_partition = bench_.config.cleanup_compact = true;
-  bench_.config.index_interval_bytes = 4096;
+TEST_F(DamagedHeader, a_last_batch_behind_a_gap_is_truncated_after_a_crash_unless_the_log_is_compacted) {
+  bench_.config.is_partition = true;
   overwrite(9, 7, 11);
-  for (int start = 0; start < 2; ++start) {
+  for (const bool is_compacted : {true, false}) {
+    bench_.config.cleanup_compact = is_compacted;
     log_ = bench_.open();
-    ASSERT_EQ(log_->unconfirmed_boundaries().size(), 1U);
-    EXPECT_EQ(log_->unconfirmed_boundaries()[0].end_offset, 9);
-    ASSERT_TRUE(log_->close());
-    bench_.options = {.clean_shutdown = true, .recovery_point = 12, .now = WallTime{1000}};
+    EXPECT_EQ(log_->log_end_offset(), is_compacted ? 12 : 9);
+    EXPECT_TRUE(log_->integrity().damaged_ranges().empty());
   }
-  EXPECT_TRUE(salvage(bench_.files, bench_.directory, {}, false).value().damage.empty());
 }
 
 TEST_F(DamagedHeader, an_old_recovery_point_alone_does_not_make_a_gap_in_a_compacted_log_damage) {
@@ -83,7 +79,7 @@ TEST_F(DamagedHeader, an_old_recovery_point_alone_does_not_make_a_gap_in_a_compa
   ASSERT_TRUE(log_->close());
   bench_.options = {.clean_shutdown = true, .recovery_point = 15, .now = WallTime{1000}};
   log_ = bench_.open();
-  EXPECT_TRUE(log_->damaged_ranges().empty());
+  EXPECT_TRUE(log_->integrity().damaged_ranges().empty());
   EXPECT_EQ(log_->log_end_offset(), 21);
 }
 

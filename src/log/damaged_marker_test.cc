@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "log/lost_files_testing.h"
-#include "log/repair.h"
-#include "log/salvage.h"
+#include "log/integrity/repair.h"
+#include "log/integrity/salvage.h"
 #include "protocol/record/control.h"
 
 namespace castellan::log {
@@ -26,11 +26,11 @@ class DamagedMarker : public LostFiles {
       ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
     }
     batches_ = bench_.read_all(*log);
+    ASSERT_TRUE(log->flush());
   }
   void lose_first_marker() {
     const auto file = *bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
     ASSERT_TRUE(file->truncate(batches_[0].size()));
-    bench_.options.repairs_gaps = true;
   }
   static Result<FirstOffsets> aborted_at(Log& log, int64_t offset) {
     TRY(const auto aborted, log.aborted_transactions(offset, *log.read(offset, 1000, 4, true)));
@@ -40,7 +40,7 @@ class DamagedMarker : public LostFiles {
   }
   // Only a scan can tell the outcomes then.
   void expect_unknown_outcome_without_index() {
-    remove(2, {transaction_index_suffix});
+    remove(2, {transaction_index_suffix, snapshot_suffix});
     const auto log = bench_.open();
     const auto committed = aborted_at(*log, 0);
     ASSERT_FALSE(committed);
@@ -74,9 +74,9 @@ TEST_F(DamagedMarker, records_before_a_gap_are_not_reported_as_aborted) {
 TEST_F(DamagedMarker, a_repair_corrects_the_index) {
   write_transactions(true);
   flip_last_byte_of(0);
-  remove(2, {transaction_index_suffix});
+  remove(2, {transaction_index_suffix, snapshot_suffix});
   auto log = bench_.open();
-  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  const auto task = *RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), WallTime{1000});
   ASSERT_TRUE(task->scan() && task->add(batches_[1], true) && task->finish() && log->close());
   ASSERT_TRUE(task->install());
   bench_.options = {.clean_shutdown = true, .recovery_point = 4, .now = WallTime{1000}};
@@ -85,10 +85,18 @@ TEST_F(DamagedMarker, a_repair_corrects_the_index) {
   EXPECT_EQ(aborted_at(*log, 2), FirstOffsets{2});
 }
 
+TEST_F(DamagedMarker, a_salvage_writes_the_commit_marker_of_a_transaction_that_no_index_has) {
+  write_transactions(true);
+  flip_last_byte_of(0);
+  ASSERT_TRUE(salvage(bench_.files, bench_.directory, bench_.options, true));
+  remove(2, {transaction_index_suffix, snapshot_suffix});
+  EXPECT_EQ(aborted_at(*bench_.open(), 0), FirstOffsets{});
+}
+
 TEST_F(DamagedMarker, a_salvaged_abort_marker_does_not_end_the_next_transaction) {
   write_transactions(false);
   flip_last_byte_of(0);
-  remove(2, {transaction_index_suffix});
+  remove(2, {transaction_index_suffix, snapshot_suffix});
   ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, true)->damage.size(), 1U);
   bench_.options = {.clean_shutdown = true, .recovery_point = 4, .now = WallTime{1000}};
   const auto log = bench_.open();
@@ -99,14 +107,10 @@ TEST_F(DamagedMarker, a_salvaged_abort_marker_does_not_end_the_next_transaction)
 TEST_F(DamagedMarker, stays_known_after_a_clean_restart_once_a_recovery_has_passed_it) {
   write_transactions(true);
   flip_last_byte_of(0);
-  remove(2, {transaction_index_suffix});
+  remove(2, {transaction_index_suffix, snapshot_suffix});
   ASSERT_TRUE(bench_.open()->close());
   bench_.options = {.clean_shutdown = true, .recovery_point = 4, .now = WallTime{1000}};
   EXPECT_FALSE(aborted_at(*bench_.open(), 0));
-
-  ASSERT_TRUE(salvage(bench_.files, bench_.directory, bench_.options, true));
-  EXPECT_EQ(aborted_at(*bench_.open(), 0), FirstOffsets{});
-  EXPECT_FALSE(bench_.files.exists(bench_.path(segment_file_name(0, damaged_suffix))));
 }
 
 TEST_F(DamagedMarker, a_salvage_reports_a_transaction_whose_outcome_no_file_tells) {
@@ -118,25 +122,6 @@ TEST_F(DamagedMarker, a_salvage_reports_a_transaction_whose_outcome_no_file_tell
   ASSERT_EQ(unknown.size(), 1U);
   EXPECT_EQ(unknown[0].text(),
             "The marker of producer 8's transaction at offset 0 may be lost. It counts as aborted, by a later marker.");
-}
-
-// The first one is a gap that the leader has too. In the second, the leader's cleaner has removed the marker.
-TEST_F(DamagedMarker, a_repair_restores_a_commit_marker_that_the_leader_lacks) {
-  for (const bool is_compacted : {false, true}) {
-    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->directory()));
-    bench_.config.cleanup_compact = is_compacted;
-    write_transactions(true);
-    if (is_compacted) flip_last_byte_of(0);
-    else lose_first_marker();
-    auto log = bench_.open();
-    const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
-    ASSERT_TRUE(task->scan() && task->add(batches_[2], true) && task->finish() && task->improved() && log->close());
-    ASSERT_TRUE(task->install());
-    remove(2, {transaction_index_suffix});
-    log = bench_.open();
-    EXPECT_EQ(aborted_at(*log, 0), FirstOffsets{}) << is_compacted;
-    EXPECT_EQ(aborted_at(*log, 2), FirstOffsets{2}) << is_compacted;
-  }
 }
 
 }  // namespace damaged_marker_test

@@ -32,7 +32,7 @@ TEST_F(DamagedSequence, is_found_by_the_replay_after_a_truncation) {
   bench_.append(*log_, 1);
   overwrite_sequence(4, 5);
   ASSERT_TRUE(log_->truncate_to(5));
-  EXPECT_EQ(log_->damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->integrity().damaged_ranges().size(), 1U);
   EXPECT_EQ(bench_.try_append(*log_, 1, sequence(5)).error().code, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
 }
 

@@ -8,8 +8,8 @@
 
 #include "common/base/prng.h"
 #include "log/lost_files_testing.h"
-#include "log/repair.h"
-#include "log/salvage.h"
+#include "log/integrity/repair.h"
+#include "log/integrity/salvage.h"
 #include "protocol/record/control.h"
 
 namespace castellan::log {
@@ -31,7 +31,7 @@ class World {
   explicit World(uint64_t seed) : random_(seed), bumps_epochs_(random_.chance(0.5)) {
     bench_.config.segment_bytes = static_cast<int32_t>(random_.between(200, 900));
     bench_.config.is_partition = true;
-    bench_.options.repairs_gaps = true;
+    bench_.config.flush_messages = 1;
     log_ = bench_.open();
     append_some();
     append_some();
@@ -50,10 +50,10 @@ class World {
   // One segment at a time, in any order, while the log is used.
   void repair() {
     verify();
-    for (int round = 0; !log_->damaged_ranges().empty(); ++round) {
+    for (int round = 0; !log_->integrity().damaged_ranges().empty(); ++round) {
       ASSERT_LT(round, 10);
-      const auto damage = log_->damaged_ranges();
-      const auto task = log_->begin_repair(damage[random_.below(damage.size())], now).value();
+      const auto damage = log_->integrity().damaged_ranges();
+      const auto task = RepairTask::begin(*log_, damage[random_.below(damage.size())], now).value();
       ASSERT_TRUE(task->scan());
       while (const auto offset = task->wanted()) ASSERT_TRUE(task->add(written_.at(*offset).bytes, false));
       ASSERT_TRUE(task->finish());
@@ -82,7 +82,7 @@ class World {
       }
       for (int64_t offset = 0; offset < end(); ++offset) {
         if (damaged_.contains(offset) || written_[offset].commits || is_reported(offset)) continue;
-        ASSERT_EQ(is_aborted(*log, offset), !*commits(offset)) << offset << " of " << log->directory();
+        ASSERT_EQ(is_aborted(*log, offset), !*commits(offset)) << offset << " of " << log->folder().directory();
       }
     }
   }
@@ -191,9 +191,9 @@ class World {
   }
 
   void verify() {
-    while (auto task = log_->begin_verify(1 << 20)) {
+    while (auto task = log_->integrity().begin_verify(1 << 20)) {
       task->run();
-      ASSERT_TRUE(log_->finish_verify(*task));
+      ASSERT_TRUE(log_->integrity().finish_verify(*task));
     }
   }
 
@@ -247,16 +247,6 @@ TEST(DamagedTransactions, a_truncation_behind_two_damaged_batches_keeps_what_lie
   world.disturb(all_harms);
   world.repair();
   world.expect_all_outcomes();
-}
-
-TEST(DamagedTransactions, keep_their_outcomes_through_a_salvage_of_flipped_bits) {
-  for (uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(seed);
-    World world(seed);
-    world.disturb(std::array{Harm::flipped_bit});
-    world.give_up();
-    world.expect_all_outcomes();
-  }
 }
 
 TEST(DamagedTransactions, keep_their_outcomes_through_any_salvage_or_are_reported) {

@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The part of a flush that waits for the disk. Log::begin_flush makes it, and finish_flush or fail_flush takes it back.
+// The part of a flush that waits for the disk. Log::begin_flush makes it, and Log::finish_flush takes it back.
 
 #pragma once
 
-#include <atomic>
-#include <memory>
 #include <optional>
-#include <vector>
 
-#include "system/io/file.h"
+#include "log/integrity/manifest.h"
+#include "log/log_folder.h"
 
 namespace castellan::log {
-
-// An empty file in a partition's folder (LogConfig::is_partition).
-inline constexpr std::string_view failed_sync_mark = "castellan.sync-failed";
 
 // Syncs what was written before it was made. run() may be called on any thread, once.
 class FlushTask {
@@ -30,14 +25,11 @@ class FlushTask {
  private:
   friend class Log;
   int64_t offset_ = 0;
-  std::vector<std::shared_ptr<io::File>> files_;
-  io::FileSystem* file_system_ = nullptr;
-  std::string directory_;
-  bool sync_directory_ = false;
   uint64_t truncations_ = 0;
-  std::optional<Error> failed_;
-  std::shared_ptr<std::atomic<bool>> sync_failed_;
-  bool marks_failure_ = false;
+  FolderSync sync_;
+  Manifest::Ticket manifest_ = 0;
+  std::optional<Error> failed_;  // Something could not be written or opened.
+  bool has_synced_segments_ = false;
 };
 
 }  // namespace castellan::log

@@ -209,8 +209,8 @@ TEST(Golden, a_folder_of_apache_kafka_opens_clean_and_unclean_with_the_same_cont
     auto log = clean.open();
     auto scanned = unclean.open();
     ASSERT_TRUE(log && scanned);
-    for (const Notice& notice : log->take_notices()) EXPECT_EQ(notice.text, "");
-    for (const Notice& notice : scanned->take_notices()) EXPECT_EQ(notice.text, "");
+    for (const Notice& notice : log->folder().take_notices()) EXPECT_EQ(notice.text, "");
+    for (const Notice& notice : scanned->folder().take_notices()) EXPECT_EQ(notice.text, "");
     if (recovery_point != recovery_points.end()) {
       EXPECT_EQ(log->log_end_offset(), recovery_point->second);
     }
@@ -228,11 +228,11 @@ TEST(Golden, a_folder_of_apache_kafka_opens_clean_and_unclean_with_the_same_cont
       EXPECT_EQ(told->last_offset(), state.last_offset());
       EXPECT_EQ(told->current_transaction_first_offset, state.current_transaction_first_offset);
     }
-    while (auto task = log->begin_verify(1 << 30)) {
+    while (auto task = log->integrity().begin_verify(1 << 30)) {
       task->run();
-      ASSERT_TRUE(log->finish_verify(*task).has_value());
+      ASSERT_TRUE(log->integrity().finish_verify(*task).has_value());
     }
-    EXPECT_TRUE(log->damaged_ranges().empty());
+    EXPECT_TRUE(log->integrity().damaged_ranges().empty());
     ASSERT_TRUE((*read_partition_metadata(clean.files, clean.directory)).has_value());
   }
 }
@@ -275,7 +275,7 @@ TEST(Golden, damaged_files_end_in_a_cut_or_a_known_range) {
     if (c.end_offset > 0) {
       EXPECT_EQ(log->log_end_offset(), c.end_offset);
     }
-    EXPECT_EQ(log->damaged_ranges().size(), c.damaged);
+    EXPECT_EQ(log->integrity().damaged_ranges().size(), c.damaged);
     if (c.damaged == 0) {
       EXPECT_GT(copy.read_all(*log).size(), 10u);
     }

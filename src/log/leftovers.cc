@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "log/integrity/manifest.h"
 #include "log/segment.h"
 
 namespace castellan::log {
@@ -39,7 +40,7 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
   std::set<std::string> names;
   std::vector<std::string> cleaned;
   for (const auto& entry : entries) {
-    if (entry.is_directory) continue;
+    if (entry.is_directory || entry.name.ends_with(manifest_suffix)) continue;
     if ((has_suffix(entry.name, deleted_suffix) || has_suffix(entry.name, ".tmp")) && parse_segment_file_name(entry.name)) {
       TRY_VOID(files.remove(io::join(directory, entry.name)));
     } else if (has_suffix(entry.name, cleaned_suffix)) {
@@ -71,20 +72,6 @@ Result<void> remove_leftovers(io::FileSystem& files, const std::string& director
     if (has_suffix(name, swap_suffix)) {
       const std::string final_name = name.substr(0, name.size() - swap_suffix.size());
       if (files.exists(io::join(directory, name))) TRY_VOID(files.rename(io::join(directory, name), io::join(directory, final_name)));
-    }
-  }
-  return {};
-}
-
-Result<void> remove_orphan_indexes(io::FileSystem& files, const std::string& directory, std::vector<Notice>& notices) {
-  TRY(const auto left, files.list(directory));
-  for (const auto& entry : left) {
-    const auto offset = parse_segment_file_name(entry.name);
-    if (!offset || entry.is_directory) continue;
-    const bool is_index = has_suffix(entry.name, index_suffix) || has_suffix(entry.name, time_index_suffix);
-    if (is_index && !files.exists(io::join(directory, segment_file_name(*offset, log_suffix)))) {
-      notices.push_back({Notice::Level::warning, fmt::format("{} has no segment and is removed", io::join(directory, entry.name))});
-      TRY_VOID(files.remove(io::join(directory, entry.name)));
     }
   }
   return {};

@@ -3,98 +3,78 @@
 
 // What is written gets to disk, in tasks that another thread may run; and the end of a log's use.
 
-#include "common/base/planted_fault.h"
 #include "log/log.h"
 #include "log/segment.h"
 
 namespace castellan::log {
 
 FlushTask Log::begin_flush() {
+  const SegmentSet& segments = parts_.segments;
   FlushTask task;
-  task.offset_ = log_end_offset_;
-  task.truncations_ = truncations_;
-  task.file_system_ = &files_;
-  task.directory_ = directory_;
-  task.sync_failed_ = sync_failed_;
-  task.marks_failure_ = config_.is_partition;
-  task.failed_ = failed_;
-  if (failed_) return task;
-  if (auto written = write_producer_snapshot(); !written) task.failed_ = written.error();
-  if (auto written = write_marks(); !written) task.failed_ = written.error();
-  task.sync_directory_ = std::exchange(directory_dirty_, false);
-  task.files_ = std::exchange(unsynced_snapshots_, {});
-  if (epochs_unwritten_) {
-    if (auto written = write_epochs_until_flush(leader_epochs_); !written) {
-      task.failed_ = written.error();
-      // Retention may have found neither a file descriptor nor space for the mark, and has freed space since.
-      if (io::is_shortage(written.error())) mark_epochs_stale();
-    }
+  task.offset_ = log_end_offset();
+  task.truncations_ = segments.truncations();
+  task.sync_ = folder().make_sync();
+  task.failed_ = parts_.failed;
+  if (parts_.failed) return task;
+  const auto note = [&task](const Result<void>& step) {
+    if (!step) task.failed_ = step.error();
+  };
+  note(parts_.snapshots.add_to(task.sync_));
+  note(parts_.epochs.add_to(task.sync_));
+  task.sync_.includes_folder |= folder().take_changed_names();
+  for (auto segment = segments.holding(recovery_point() - 1); segment != segments.end() && !parts_.is_unchanged_since_clean_stop; ++segment) {
+    // The active segment's indexes wait until it is sealed: a crash before that has them rebuilt anyway.
+    const bool sealed = segments.is_sealed(segment);
+    note(segment->second->files_to_sync(task.sync_.files, sealed));
+    task.sync_.includes_folder |= sealed;  // its indexes may be new files
   }
-  if (std::exchange(epochs_dirty_, false)) {
-    auto file = files_.open(path(leader_epochs_name), io::OpenMode::read_write);
-    if (!file) task.failed_ = file.error();
-    else task.files_.push_back(std::move(*file));
-    task.sync_directory_ = true;
-  }
-  for (auto segment = first_unsynced_segment(recovery_point_); segment != segments_.end() && !unchanged_since_clean_stop_; ++segment) {
-    // The active segment's indexes wait until it is sealed: a crash before that has them made anew anyway.
-    const bool sealed = std::next(segment) != segments_.end();
-    if (auto listed = segment->second->files_to_sync(task.files_, sealed); !listed) task.failed_ = listed.error();
-    task.sync_directory_ |= sealed;  // its indexes may be new files
-  }
+  if (!task.failed_) task.manifest_ = parts_.manifest.stage(segments.active_offset(), leader_epochs(), task.sync_);
   return task;
 }
 
 int FlushTask::native_handle() const {
-  for (const auto& file : files_)
+  for (const auto& file : sync_.files)
     if (file->native_handle() >= 0) return file->native_handle();
   return -1;
 }
 
 Result<void> FlushTask::run() {
   // Also when something could not be written: the log has handed these files over, and does not offer them again.
-  auto synced = [&]() -> Result<void> {
-    for (const auto& file : files_) TRY_VOID(file->sync());
-    return sync_directory_ ? file_system_->sync_directory(directory_) : Result<void>{};
-  }();
-  // Without a descriptor for the directory its sync has not begun.
-  if (!synced && !io::is_too_many_open_files(synced.error()) && !planted(Fault::failed_sync_trusted)) {
-    *sync_failed_ = true;
-    // Without the mark the next process would take the page cache for the disk, so the cache forgets what a broken disk lacks. Not so for a lack of
-    // space: this process can still save those records.
-    if (marks_failure_ && !file_system_->open(io::join(directory_, failed_sync_mark), io::OpenMode::create) && !io::is_no_space(synced.error()))
-      for (const auto& file : files_) file->forget_cached(0);
-  }
-  if (synced && failed_) return unexpected(*failed_);
-  return synced;
+  TRY_VOID(sync_.run());
+  has_synced_segments_ = !failed_ || io::is_no_space(*failed_);
+  return failed_ ? unexpected(*failed_) : Result<void>{};
 }
 
-void Log::finish_flush(const FlushTask& task) {
-  if (task.truncations_ != truncations_ || task.directory_ != directory_ || *sync_failed_) return;
-  recovery_point_ = std::max(recovery_point_, task.offset_);
+void Log::finish_flush(const FlushTask& task, const Result<void>& result) {
+  if (task.sync_.directory() != folder().directory()) return;
+  const bool is_current = task.truncations_ == parts_.segments.truncations() && !folder().sync_failed();
+  const bool is_synced = result && is_current;
+  parts_.manifest.finish(task.manifest_, is_synced && !parts_.failed);
+  if (is_synced) parts_.recovery_point = std::max(parts_.recovery_point, task.offset_);
+  // On a full disk the flush fails for a file that can be derived, and retention must still be able to roll.
+  if (is_synced || (is_current && task.has_synced_segments_)) parts_.has_unsynced_truncation = false;
+  if (result) return;
+  if (folder().sync_failed() && !parts_.failed) parts_.failed = result.error();
+  if (!task.sync_.includes_folder) return;
+  folder().note_changed_names();
+  parts_.epochs.mark_unwritten();
 }
 
-void Log::fail_flush(const FlushTask& task, const Error& error) {
-  if (*sync_failed_ && !failed_) failed_ = error;
-  directory_dirty_ |= task.sync_directory_;
-  epochs_unwritten_ |= task.sync_directory_;
-}
-
-Result<void> Log::flush() {
-  FlushTask task = begin_flush();
+Result<void> Log::run_flush(FlushTask task) {
   auto done = task.run();
-  if (done) finish_flush(task);
-  else fail_flush(task, done.error());
+  finish_flush(task, done);
   return done;
 }
 
+Result<void> Log::flush() { return run_flush(begin_flush()); }
+
 OpenOptions Log::recovery_options(WallTime now) const {
-  return {.recovery_point = recovery_point_, .log_start_offset = log_start_offset_, .high_watermark = high_watermark_, .now = now,
-          .repairs_gaps = repairs_gaps_ && !was_compacted_, .is_reopened = true, .rewrite_unsynced = *sync_failed_};
+  return {.recovery_point = recovery_point(), .log_start_offset = log_start_offset(), .high_watermark = high_watermark(), .now = now,
+          .was_compacted = parts_.integrity.was_compacted(), .is_reopened = true, .rewrite_unsynced = parts_.folder.sync_failed()};
 }
 
-FetchData Log::take_filled_piece() {
-  Segment& segment = active();
+FetchData take_filled_piece(Log& log) {
+  Segment& segment = log.segments().active();
   const auto position = segment.take_filled(filled_piece_bytes);
   if (!position) return {};
   // One that cannot be opened fails the next append.
@@ -102,47 +82,42 @@ FetchData Log::take_filled_piece() {
 }
 
 bool Log::flush_due(WallTime now, int64_t flushing) {
-  const int64_t unflushed = log_end_offset_ - std::max(recovery_point_, flushing);
+  const int64_t unflushed = log_end_offset() - std::max(recovery_point(), flushing);
   if (unflushed <= 0) {
     last_flush_ms_ = now.milliseconds;
     return false;
   }
-  if (unflushed < config_.flush_messages && now.milliseconds - last_flush_ms_ < config_.flush_ms) return false;
+  if (unflushed < config().flush_messages && now.milliseconds - last_flush_ms_ < config().flush_ms) return false;
   last_flush_ms_ = now.milliseconds;
   return true;
 }
 
 Result<FlushTask> Log::begin_close() {
-  TRY_VOID(usable());
-  if (*sync_failed_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "a sync of {} has failed", directory_);
-  TRY_VOID(finish_pending_swap());
-  if (!files_.exists(path(segment_file_name(log_end_offset_, snapshot_suffix)))) unchanged_since_clean_stop_ = false;
-  if (!unchanged_since_clean_stop_) {
-    TRY_VOID(active().seal());
-    TRY_VOID(take_producer_snapshot(log_end_offset_));
+  TRY_VOID(parts_.usable());
+  if (folder().sync_failed()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "a sync of {} has failed", folder().directory());
+  TRY_VOID(cleaner_.finish_pending_swap());
+  if (!parts_.snapshots.exists(log_end_offset())) parts_.is_unchanged_since_clean_stop = false;
+  if (parts_.is_unchanged_since_clean_stop) {
+    parts_.epochs.mark_written();  // An epoch without records is nothing that anybody asks for.
+    return begin_flush();
   }
-  // An epoch without records is nothing that anybody asks for.
-  if (unchanged_since_clean_stop_) epochs_unwritten_ = false;
+  Segment& active = parts_.segments.active();
+  TRY_VOID(active.seal());
+  TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
   FlushTask task = begin_flush();
-  if (!unchanged_since_clean_stop_) {
-    if (auto listed = active().files_to_sync(task.files_, true); !listed) task.failed_ = listed.error();
-    task.sync_directory_ = true;
-  }
+  if (auto listed = active.files_to_sync(task.sync_.files, true); !listed) task.failed_ = listed.error();
+  task.sync_.includes_folder = true;
   return task;
 }
 
 Result<void> Log::close() {
   TRY(FlushTask task, begin_close());
-  auto done = task.run();
-  if (done) finish_flush(task);
-  else fail_flush(task, done.error());
-  return done;
+  return run_flush(std::move(task));
 }
 
 void Log::let_go() {
-  end_known_ = false;
-  unsynced_snapshots_.clear();  // they have a checksum, and recovery does without a bad one
-  for (const auto& [base, segment] : segments_) segment->let_go();
+  parts_.snapshots.let_go();
+  parts_.segments.let_go();
 }
 
 }  // namespace castellan::log

@@ -41,7 +41,7 @@ TEST_F(LogTest, what_a_producer_sends_again_after_a_clean_stop_is_there_once) {
     first_offsets.push_back(bench_.append(*log, 2, batch(9, i * 2)).first_offset);
     bench_.append(*log, 1, batch(8, i));
   }
-  EXPECT_GT(log->segments().size(), 2u);
+  EXPECT_GT(log->segments().count(), 2u);
   ASSERT_TRUE(log->close().has_value());
   bench_.options = {.clean_shutdown = true, .recovery_point = log->log_end_offset(), .high_watermark = log->log_end_offset(), .now = WallTime{7000}};
   log = bench_.open();
@@ -65,8 +65,8 @@ TEST_F(LogTest, any_timestamp_of_a_client_has_an_age) {
     bench_.append(*log, 1, {}, other);
     log->expire_producers(WallTime{5000});
     log->set_high_watermark(end + 2);
-    EXPECT_TRUE(log->clean_candidate(std::nullopt, WallTime{5000}).has_value());
-    EXPECT_TRUE(log->offset_for_timestamp(INT64_MIN).has_value());
+    EXPECT_TRUE(log->cleaner().candidate(std::nullopt, WallTime{5000}).has_value());
+    EXPECT_TRUE(offset_for_timestamp(*log, INT64_MIN).has_value());
     EXPECT_EQ(log->log_end_offset(), end + 2);
     ASSERT_TRUE(log->close().has_value());
   }
@@ -92,7 +92,7 @@ TEST_F(LogTest, transactions_hold_the_last_stable_offset_and_aborted_ones_are_li
   EXPECT_EQ(log->last_stable_offset(), 0);  // the markers are not below the high watermark yet
   log->set_high_watermark(log->log_end_offset());
   EXPECT_EQ(log->last_stable_offset(), 5);
-  EXPECT_GT(log->segments().size(), 1u);
+  EXPECT_GT(log->segments().count(), 1u);
 
   const auto fetch = log->read(0, 1 << 20, 5, true);
   const auto aborted = log->aborted_transactions(0, *fetch);

@@ -78,10 +78,10 @@ TEST_F(LogTest, segments_roll_by_size_and_reads_go_on_in_the_next) {
   bench_.config.segment_bytes = 1000;
   auto log = bench_.open();
   for (int i = 0; i < 40; ++i) bench_.append(*log, 2);
-  EXPECT_GT(log->segments().size(), 3u);
-  for (const auto& segment : log->segments()) EXPECT_LE(segment.size, 1000u);
+  EXPECT_GT(log->segments().count(), 3u);
+  for (const auto& segment : log->segments().list()) EXPECT_LE(segment.size, 1000u);
   EXPECT_EQ(bench_.read_all(*log).size(), 40u);
-  EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(log->segments()[1].base_offset, ".snapshot"))));
+  EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(log->segments().list()[1].base_offset, ".snapshot"))));
 }
 
 TEST_F(LogTest, segments_roll_by_age_of_their_first_batch) {
@@ -89,9 +89,9 @@ TEST_F(LogTest, segments_roll_by_age_of_their_first_batch) {
   auto log = bench_.open();
   bench_.append(*log, 1, {}, 5000);
   bench_.append(*log, 1, {}, 6000);
-  EXPECT_EQ(log->segments().size(), 1u);
+  EXPECT_EQ(log->segments().count(), 1u);
   bench_.append(*log, 1, {}, 6001);
-  EXPECT_EQ(log->segments().size(), 2u);
+  EXPECT_EQ(log->segments().count(), 2u);
 }
 
 TEST_F(LogTest, segments_roll_when_an_index_is_full) {
@@ -99,7 +99,7 @@ TEST_F(LogTest, segments_roll_when_an_index_is_full) {
   bench_.config.index_interval_bytes = 0;
   auto log = bench_.open();
   for (int i = 0; i < 12; ++i) bench_.append(*log, 1);
-  EXPECT_GT(log->segments().size(), 2u);
+  EXPECT_GT(log->segments().count(), 2u);
   EXPECT_EQ(bench_.read_all(*log).size(), 12u);
 }
 
@@ -130,7 +130,7 @@ TEST_F(LogTest, a_stop_after_a_clean_stop_syncs_nothing_when_nothing_came) {
   bench_.files.crash();
   reopen();
   EXPECT_EQ(log->log_end_offset(), 2);
-  EXPECT_TRUE(log->take_notices().empty());
+  EXPECT_TRUE(log->folder().take_notices().empty());
 }
 
 TEST_F(LogTest, a_clean_stop_is_reopened_as_it_was) {
@@ -150,7 +150,7 @@ TEST_F(LogTest, a_clean_stop_is_reopened_as_it_was) {
   EXPECT_EQ(bench_.read_all(*log), before);
   ASSERT_EQ(log->producers().all().size(), 1u);
   EXPECT_EQ(log->producers().find(5)->last_sequence(), producers.at(5).last_sequence());
-  EXPECT_TRUE(log->take_notices().empty());
+  EXPECT_TRUE(log->folder().take_notices().empty());
   // A duplicate of the last batch is still one.
   EXPECT_TRUE(bench_.append(*log, 2, {.producer_id = 5, .producer_epoch = 0, .base_sequence = 58}).duplicate);
   EXPECT_EQ(bench_.append(*log, 2, {.producer_id = 5, .producer_epoch = 0, .base_sequence = 60}).first_offset, 60);
@@ -180,14 +180,14 @@ TEST_F(LogTest, times_lead_to_the_first_record_that_is_as_late) {
     std::optional<TimestampOffset> expected;
     for (const auto& [at, time] : bench_.records(*log))
       if (!expected && time >= timestamp) expected = TimestampOffset{time, at, 0};
-    EXPECT_EQ(*log->offset_for_timestamp(timestamp), expected) << timestamp;
+    EXPECT_EQ(*offset_for_timestamp(*log, timestamp), expected) << timestamp;
   }
-  const auto newest = log->offset_of_max_timestamp();
+  const auto newest = offset_of_max_timestamp(*log);
   EXPECT_EQ(newest->value(), (TimestampOffset{1192, 59, 0}));
-  EXPECT_EQ(bench_.open("empty")->offset_of_max_timestamp()->has_value(), false);
+  EXPECT_EQ(offset_of_max_timestamp(*bench_.open("empty"))->has_value(), false);
   auto timeless = bench_.open("timeless");
   for (int i = 0; i < 2; ++i) bench_.append(*timeless, 1, {}, -1);
-  EXPECT_EQ(timeless->offset_of_max_timestamp()->value().offset, 0);
+  EXPECT_EQ(offset_of_max_timestamp(*timeless)->value().offset, 0);
 }
 
 TEST_F(LogTest, a_full_disk_refuses_the_append_and_leaves_the_log_whole) {
@@ -234,9 +234,9 @@ TEST_F(LogTest, every_crash_leaves_a_prefix_with_what_was_flushed) {
     log = bench.open();
     ASSERT_GE(log->log_end_offset(), flushed);
     // A power cut may take the end of a segment that was not synced yet and leave the next one: what is whole stays, the hole is known.
-    for (const DamagedRange& range : log->damaged_ranges()) EXPECT_GE(range.first_offset, flushed);
-    const bool hole = std::ranges::any_of(log->take_notices(), [](const Notice& notice) { return notice.text.contains("are missing"); });
-    if (hole || !log->damaged_ranges().empty()) continue;
+    for (const DamagedRange& range : log->integrity().damaged_ranges()) EXPECT_GE(range.first_offset, flushed);
+    const bool hole = std::ranges::any_of(log->folder().take_notices(), [](const Notice& notice) { return notice.text.contains("are missing"); });
+    if (hole || !log->integrity().damaged_ranges().empty()) continue;
     const auto read = bench.read_all(*log);
     ASSERT_LE(read.size(), appended.size() + 1);
     for (size_t i = 0; i < std::min(read.size(), appended.size()); ++i) ASSERT_EQ(read[i], appended[i]);
@@ -258,7 +258,7 @@ TEST_F(LogTest, each_piece_that_appends_fill_is_given_once) {
     Bytes batch = builder.finish();
     EXPECT_TRUE(log->append_as_leader(batch, 0, WallTime{1000}));
     std::vector<uint64_t> numbers;
-    for (auto piece = log->take_filled_piece(); piece.file; piece = log->take_filled_piece()) numbers.push_back(piece.position / piece.length);
+    for (auto piece = take_filled_piece(*log); piece.file; piece = take_filled_piece(*log)) numbers.push_back(piece.position / piece.length);
     return numbers;
   };
   using Numbers = std::vector<uint64_t>;

@@ -1,120 +1,125 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What leaves a log at its end: truncation to an offset, starting anew, and the whole folder's way out.
+// What leaves a log at its end: truncation to an offset, and starting again at another one.
 
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "log/log.h"
+#include "log/recovery/producer_replay.h"
 #include "log/segment.h"
-#include "log/topic_partition.h"
+#include "log/truncation.h"
 
 namespace castellan::log {
 
-Result<bool> Log::truncate_to(int64_t offset) {
-  TRY_VOID(usable());
-  CHECK(offset >= 0, "{}: cannot truncate to {}", directory_, offset);
-  if (offset >= log_end_offset_) return false;
-  for (const DamagedRange& range : damaged_)
-    if (range.is_gap() && range.first_offset < offset && offset < range.end_offset) offset = std::max(range.first_offset, std::min(offset, log_start_offset_));
-  if (segments_.begin()->first > offset || offset < log_start_offset_) {
-    TRY_VOID(truncate_fully_and_start_at(offset));
+namespace {
+
+constexpr uint64_t max_fast_replay_bytes = 32 << 20;
+
+}  // namespace
+
+Result<bool> Log::truncate_to(int64_t offset, WallTime now) {
+  TRY_VOID(parts_.usable());
+  CHECK(offset >= 0, "{}: cannot truncate to {}", folder().directory(), offset);
+  if (offset >= log_end_offset()) return false;
+  const auto keeps_from = parts_.config.is_partition && offset < parts_.high_watermark ? std::optional(now) : std::nullopt;
+  for (const DamagedRange& range : integrity().damaged_ranges())
+    if (range.is_gap() && range.first_offset < offset && offset < range.end_offset) offset = std::max(range.first_offset, std::min(offset, log_start_offset()));
+  TRY_VOID(cleaner_.finish_pending_swap());
+  if (offset >= log_start_offset()) {
+    TRY_VOID(parts_.or_fail(truncate_files(offset, keeps_from)));
     return true;
   }
-  TRY_VOID(finish_pending_swap());
-  ++truncations_;
-  unchanged_since_clean_stop_ = false;
-  scrub_segment_.reset();
-  recovery_point_ = std::min(recovery_point_, offset);
-  int64_t end = offset;
-  const auto cut = [&]() -> Result<void> {
-    const auto holding = segment_holding(offset);
-    TRY_VOID(remove_segments(std::next(holding), segments_.end(), {}, true));
-    set_segment_limits();
-    std::vector<BadBytes> bad;
-    TRY(const auto place, holding->second->find(offset, bad));
-    uint64_t position = place ? place->position : holding->second->size();
-    // A batch goes whole, and the log ends where it began: what its first records held is to be written anew.
-    if (place) end = std::min(end, std::max(place->base_offset, log_start_offset_));
-    // Inside damage: all of it goes.
-    const int64_t end_outside_damage = end;
-    for (const BadBytes& range : bad) {
-      if (range.next_offset > offset || (range.good_follows && range.resumed_offset <= offset)) continue;
-      position = std::min(position, range.position);
-      end = std::min(end, std::max(range.next_offset, log_start_offset_));
-    }
-    recovery_point_ = std::min(recovery_point_, end);
-    if (position < holding->second->size()) TRY_VOID(holding->second->truncate(position, end));
-    // A scan that starts at the damage knows only the segment's base offset. The log must not end before the batches that it keeps.
-    if (end < end_outside_damage) {
-      TRY(const int64_t kept_end, holding->second->read_next_offset());
-      if (kept_end <= end_outside_damage) end = std::max(end, kept_end);
-    }
-    // The base offset of the batch that went may have been wrong. The batch before it tells where the log ends.
-    if (place && config_.is_partition) {
-      TRY(const int64_t kept_end, holding->second->read_next_offset());
-      end = std::min(end, std::max(kept_end, log_start_offset_));
-      recovery_point_ = std::min(recovery_point_, end);
-    }
-    std::vector<AbortedTransaction> kept;
-    TRY(const auto* aborted, holding->second->aborted());
-    std::ranges::copy_if(*aborted, std::back_inserter(kept), [end](const auto& entry) { return entry.last_offset < end; });
-    if (kept.size() != aborted->size()) TRY_VOID(holding->second->write_aborted(std::move(kept)));
-    log_end_offset_ = end;
-    if (leader_epochs_.truncate_from_end(end)) TRY_VOID(epochs_changed());
-    TRY_VOID(remove_producer_snapshots([end](int64_t at) { return at > end; }));
-    std::erase_if(damaged_, [end](const DamagedRange& range) { return range.first_offset >= end; });
-    return planted(Fault::sequences_survive_cut) ? Result<void>{} : load_producers({});
-  };
-  TRY_VOID(or_fail(cut()));
-  remove_stale_gap_marks();
-  for (; !unconfirmed_.empty() && unconfirmed_.back().next_base > end; unconfirmed_.pop_back()) remove_mark(unconfirmed_.back().next_base, unconfirmed_suffix);
-  set_high_watermark(high_watermark_);
+  if (keeps_from) TRY_VOID(parts_.or_fail(truncate_files(log_start_offset(), keeps_from)));
+  TRY_VOID(truncate_fully_and_start_at(offset));
   return true;
 }
 
-uint64_t Log::truncation_replay_bytes(int64_t offset) {
-  if (offset >= log_end_offset_ || offset < log_start_offset_) return 0;
+Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_from) {
+  parts_.segments.note_truncation();
+  parts_.is_unchanged_since_clean_stop = false;
+  parts_.recovery_point = std::min(parts_.recovery_point, offset);
+  Truncation cut{.segment = parts_.segments.holding(offset), .offset = offset, .keeps_from = keeps_from};
+  Segment& segment = *cut.segment->second;
+  const bool removes_segments = parts_.segments.is_sealed(cut.segment);
+  TRY_VOID(remove_later_segments(parts_, cut));
+  std::vector<BadBytes> bad;
+  TRY(const auto place, segment.find(offset, bad));
+  cut.position = place ? place->position : segment.size();
+  // A batch goes whole, and the log ends where it began: what its first records held is to be written again.
+  if (place) cut.offset = std::min(offset, std::max(place->base_offset, log_start_offset()));
+  // Inside damage: all of it goes.
+  const int64_t end_outside_damage = cut.offset;
+  for (const BadBytes& range : bad) {
+    if (range.next_offset > offset || (range.good_follows && range.resumed_offset <= offset)) continue;
+    cut.position = std::min(cut.position, range.position);
+    cut.offset = std::min(cut.offset, std::max(range.next_offset, log_start_offset()));
+  }
+  parts_.recovery_point = std::min(parts_.recovery_point, cut.offset);
+  TRY_VOID(truncate_segment(parts_, cut));
+  int64_t end = cut.offset;
+  // A scan that starts at the damage knows only the segment's base offset. The log must not end before the batches that it keeps.
+  if (end < end_outside_damage) {
+    TRY(const int64_t kept_end, segment.read_next_offset());
+    if (kept_end <= end_outside_damage) end = std::max(end, kept_end);
+  }
+  // The base offset of the batch that went may have been wrong. The batch before it tells where the log ends.
+  if (place && parts_.config.is_partition) {
+    TRY(const int64_t kept_end, segment.read_next_offset());
+    end = std::min(end, std::max(kept_end, log_start_offset()));
+    parts_.recovery_point = std::min(parts_.recovery_point, end);
+  }
+  std::vector<AbortedTransaction> kept;
+  TRY(const auto* aborted, segment.aborted());
+  std::ranges::copy_if(*aborted, std::back_inserter(kept), [end](const auto& entry) { return entry.last_offset < end; });
+  if (kept.size() != aborted->size()) TRY_VOID(segment.write_aborted(std::move(kept)));
+  parts_.segments.set_end_offset(end);
+  TRY_VOID(epoch_file().keep_between(log_start_offset(), end));
+  TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
+  // The active segment has no digest that a repair could check.
+  integrity().drop_if([&](const DamagedRange& range) { return range.first_offset >= end || (range.kind == DamagedRange::Kind::headers && range.file == segment.path()); });
+  // A power failure could bring the removed segments back behind what is appended next.
+  if (removes_segments) TRY_VOID(sync_truncation(parts_));
+  if (!planted(Fault::sequences_survive_cut)) TRY_VOID(ProducerReplay(parts_, {}, end).replay_all());
+  set_high_watermark(parts_.high_watermark);
+  return {};
+}
+
+TruncationCost Log::truncation_cost(int64_t offset) const {
+  if (offset >= log_end_offset()) return TruncationCost::low;
+  if (cleaner_.is_swapping() || offset < std::max(high_watermark(), parts_.segments.active_offset())) return TruncationCost::sync;
   uint64_t bytes = 0;
-  for (auto segment = segment_holding(offset);; --segment) {
+  for (auto segment = parts_.segments.last();; --segment) {
     bytes += segment->second->size();
-    if (segment == segments_.begin() || files_.exists(path(segment_file_name(segment->first, snapshot_suffix)))) return bytes;
+    if (segment == parts_.segments.begin() || parts_.snapshots.exists(segment->first)) return bytes > max_fast_replay_bytes ? TruncationCost::long_replay : TruncationCost::low;
   }
 }
 
 Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
-  TRY_VOID(usable());
-  TRY_VOID(finish_pending_swap());
-  recovery_point_ = std::min({recovery_point_, segments_.begin()->first, offset});
-  ++truncations_;
-  unchanged_since_clean_stop_ = false;
+  TRY_VOID(parts_.usable());
+  TRY_VOID(cleaner_.finish_pending_swap());
+  parts_.recovery_point = std::min({parts_.recovery_point, parts_.segments.first_offset(), offset});
+  parts_.segments.note_truncation();
+  parts_.is_unchanged_since_clean_stop = false;
   const auto cut = [&]() -> Result<void> {
-    TRY_VOID(remove_segments(segments_.begin(), segments_.end(), {}, true));
-    TRY(auto segment, Segment::open(files_, directory_, offset, true, 0));
-    if (segment->size() > 0) TRY_VOID(segment->truncate(0, offset));
-    segments_[offset] = std::move(segment);
-    directory_dirty_ = true;
-    leader_epochs_.clear();
-    TRY_VOID(epochs_changed());
-    TRY_VOID(write_epochs_if_possible());
-    return remove_producer_snapshots([](int64_t) { return true; });
+    TRY_VOID(offset >= parts_.segments.active_offset() ? parts_.manifest.void_below(offset) : parts_.manifest.clear());
+    PendingRemoval removal;
+    // The last segment goes first, so that a crash leaves no hole.
+    while (parts_.segments.count() > 0) TRY_VOID(parts_.segments.remove(parts_.segments.last(), parts_.config.is_partition ? &removal : nullptr));
+    folder().remove_later(std::move(removal));
+    TRY_VOID(parts_.segments.create(offset, {}));
+    epoch_file().replace({});
+    TRY_VOID(epoch_file().write_if_possible());
+    return parts_.snapshots.remove_if([](int64_t) { return true; });
   };
-  TRY_VOID(or_fail(cut()));
-  producers_.clear();
-  damaged_.clear();
-  confirm_boundaries();
-  remove_stale_gap_marks();
-  log_start_offset_ = log_end_offset_ = high_watermark_ = offset;
+  TRY_VOID(parts_.or_fail(cut()));
+  parts_.has_unsynced_truncation = false;
+  parts_.producers.clear();
+  integrity().drop_if([](const DamagedRange&) { return true; });
+  parts_.segments.set_start_offset(offset);
+  parts_.segments.set_end_offset(offset);
+  parts_.high_watermark = offset;
   return {};
-}
-
-Result<std::string> Log::rename_for_deletion(const Uuid& unique) {
-  const auto folder = parse_folder_name(io::base_name(directory_));
-  if (!folder) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} is no partition's folder", directory_);
-  const std::string renamed = io::join(io::parent(directory_), folder_name(folder->partition, FolderKind::deleted, unique));
-  TRY_VOID(files_.rename(directory_, renamed));
-  failed_ = Error{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} was renamed to {}", directory_, renamed)};
-  return renamed;
 }
 
 }  // namespace castellan::log

@@ -34,7 +34,7 @@ TEST_F(LogTest, an_epoch_that_may_wait_is_in_its_file_with_the_flush_and_before_
     ASSERT_TRUE(to.append_as_leader(bytes, epoch, WallTime{1000}).has_value());
   };
   auto log = bench_.open();
-  ASSERT_TRUE(log->start_leader_epoch(3).has_value());
+  ASSERT_TRUE(log->epoch_file().assign(3, log->log_end_offset()).has_value());
   EXPECT_FALSE(bench_.files.exists(bench_.path("leader-epoch-checkpoint")));
   append(*log, 3);
   ASSERT_TRUE(log->flush().has_value());
@@ -45,7 +45,7 @@ TEST_F(LogTest, an_epoch_that_may_wait_is_in_its_file_with_the_flush_and_before_
   log = bench_.open();
   EXPECT_EQ(log->leader_epochs().latest()->epoch, 5);
   EXPECT_EQ(log->leader_epochs().latest()->start_offset, 2);
-  ASSERT_TRUE(log->start_leader_epoch(6).has_value());
+  ASSERT_TRUE(log->epoch_file().assign(6, log->log_end_offset()).has_value());
   ASSERT_TRUE(log->close().has_value());
   bench_.files.crash();
   bench_.options = {.clean_shutdown = true, .recovery_point = 4, .high_watermark = 4, .now = WallTime{9000}};

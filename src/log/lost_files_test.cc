@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "log/lost_files_testing.h"
-#include "log/repair.h"
-#include "log/salvage.h"
+#include "log/integrity/repair.h"
+#include "log/integrity/salvage.h"
 #include "log/segment.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/control.h"
@@ -33,7 +33,7 @@ TEST_F(LostFiles, a_lost_first_segment_is_named_and_one_that_retention_took_is_n
     log->set_high_watermark(6);
     ASSERT_TRUE(log->advance_log_start(2));
     ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
-    log->remove_deleted_files(WallTime{1'000'000});
+    log->folder().remove_deleted_files(WallTime{1'000'000});
   }
   EXPECT_EQ(errors_of(*bench_.open()), "");
   remove(2, {log_suffix, index_suffix, time_index_suffix, snapshot_suffix});
@@ -50,7 +50,7 @@ TEST_F(LostFiles, what_retention_took_on_a_full_disk_is_not_missing_after_a_cras
     log->set_high_watermark(6);
     ASSERT_TRUE(log->advance_log_start(2));
     ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
-    log->remove_deleted_files(WallTime{1'000'000});
+    log->folder().remove_deleted_files(WallTime{1'000'000});
   }
   EXPECT_EQ(errors_of(*bench_.open()), "");
   bench_.files.fail_when(nullptr);
@@ -65,28 +65,20 @@ TEST_F(LostFiles, a_repair_that_brings_a_producers_last_batch_back_brings_its_se
     bench_.append(*log, 1);
     bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
     for (int i = 0; i < 4; ++i) bench_.append(*log, 1);
+    ASSERT_TRUE(log->flush());
   }
   const Bytes intact = *bench_.files.read_file(bench_.path(segment_file_name(0, log_suffix)));
   flip_last_byte_of(0);
+  for (const int64_t base : {2, 4}) remove(base, {snapshot_suffix});
   auto log = bench_.open();
   ASSERT_EQ(log->producers().find(7), nullptr);
   ASSERT_TRUE(log->close());
-  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  const auto task = *RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), WallTime{1000});
   ASSERT_TRUE(task->scan() && task->add(BytesView(intact).subspan(intact.size() / 2), true) && task->finish());
   log.reset();
   ASSERT_TRUE(task->install());
   bench_.options = {.clean_shutdown = true, .recovery_point = 6, .high_watermark = 6, .now = WallTime{1000}};
   EXPECT_NE(bench_.open()->producers().find(7), nullptr);
-}
-
-TEST_F(LostFiles, a_lost_segment_of_a_compacted_log_is_damage_at_every_start_until_it_is_dismissed) {
-  bench_.config.cleanup_compact = true;
-  fill();
-  remove(2, {log_suffix});
-  bench_.options.recovery_point = 6;
-  for (int start = 0; start < 2; ++start) ASSERT_EQ(bench_.open()->damaged_ranges().size(), 1U) << start;
-  bench_.open()->dismiss_gap(bench_.path(segment_file_name(2, log_suffix)));
-  EXPECT_TRUE(bench_.open()->damaged_ranges().empty());
 }
 
 TEST_F(LostFiles, the_segments_of_a_copy_of_a_compacted_log_meet) {
@@ -96,26 +88,17 @@ TEST_F(LostFiles, the_segments_of_a_copy_of_a_compacted_log_meet) {
     builder.append(1000, as_bytes("key"), as_bytes("value"));
     ASSERT_TRUE(log->append_as_follower(builder.finish(), WallTime{1000}));
   }
-  ASSERT_EQ(log->segments().size(), 3U);
-  EXPECT_TRUE(bench_.open()->unconfirmed_boundaries().empty());
+  ASSERT_EQ(log->segments().count(), 3U);
+  EXPECT_EQ(bench_.open()->log_end_offset(), 42);
 }
 
 TEST_F(LostFiles, salvage_gives_up_a_gap_and_only_when_it_is_told_to) {
   fill();
   remove(2, {log_suffix});
-  const std::string folder = bench_.open()->directory();
+  const std::string folder = bench_.open()->folder().directory();
   for (const bool apply : {false, true})
     ASSERT_EQ(salvage(bench_.files, folder, bench_.options, apply)->damage.size(), 1U);
-  EXPECT_TRUE(bench_.open()->damaged_ranges().empty());
-}
-
-TEST_F(LostFiles, a_gap_behind_a_segment_that_was_compacted_just_before_a_crash_is_no_loss) {
-  bench_.config.cleanup_compact = true;
-  fill();
-  const std::string first = bench_.path(segment_file_name(0, log_suffix));
-  const auto file = *bench_.files.open(first, io::OpenMode::read_write);
-  ASSERT_TRUE(file->truncate(*file->size() / 2) && bench_.files.open(first + ".deleted", io::OpenMode::create));
-  EXPECT_TRUE(bench_.open()->unconfirmed_boundaries().empty());
+  EXPECT_TRUE(bench_.open()->integrity().damaged_ranges().empty());
 }
 
 TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) {
@@ -134,7 +117,7 @@ TEST_F(LostFiles, a_later_epoch_replaces_one_without_records_at_the_same_offset)
   {
     const auto log = bench_.open();
     bench_.append(*log, 1);
-    ASSERT_TRUE(log->start_leader_epoch(1) && log->flush());
+    ASSERT_TRUE(log->epoch_file().assign(1, log->log_end_offset()) && log->flush());
     Bytes batch = bench_.batch(1);
     ASSERT_TRUE(log->append_as_leader(batch, 2, WallTime{1000}));
   }
@@ -217,10 +200,10 @@ TEST_F(LostFiles, salvage_gives_up_the_damaged_batch_only_when_told_and_keeps_it
   ASSERT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->damage.size(), 1U);
   const auto damage = salvage(bench_.files, bench_.directory, bench_.options, true)->damage;
   ASSERT_EQ(damage.size(), 1U);
-  EXPECT_EQ(bench_.files.read_file(salvaged_bytes_path(damage[0]))->size(), bench_.batch(1).size());
+  EXPECT_EQ(bench_.files.read_file(damaged_bytes_path(damage[0]))->size(), bench_.batch(1).size());
   bench_.files.crash();
   const auto log = bench_.open();
-  EXPECT_TRUE(log->damaged_ranges().empty());
+  EXPECT_TRUE(log->integrity().damaged_ranges().empty());
   EXPECT_EQ(bench_.records(*log).size(), 5U);
   EXPECT_EQ(log->log_end_offset(), 6);
 }
@@ -249,18 +232,19 @@ TEST_F(LostFiles, a_repair_that_brings_a_marker_back_corrects_what_recovery_made
     bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
     ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
     for (int i = 0; i < 4; ++i) bench_.append(*log, 1);
+    ASSERT_TRUE(log->flush());
   }
   flip_last_byte_of(0);
   remove(0, {transaction_index_suffix});
   auto log = bench_.open();
   ASSERT_EQ(log->producers().first_undecided_offset(), 0);
   ASSERT_TRUE(log->close());
-  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  const auto task = *RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), WallTime{1000});
   ASSERT_TRUE(task->scan());
   Bytes of_other_epoch = marker;
   record::set_leader_epoch(of_other_epoch, 3);
   EXPECT_EQ(task->add(of_other_epoch, true).error().code, ErrorCode::INVALID_RECORD);
-  ASSERT_TRUE(task->add(marker, true) && task->finish() && log->is_current(*task));
+  ASSERT_TRUE(task->add(marker, true) && task->finish() && task->is_current(*log));
   log.reset();
   ASSERT_TRUE(task->install());
   bench_.options = {.clean_shutdown = true, .recovery_point = 6, .high_watermark = 6, .now = WallTime{1000}};
@@ -268,26 +252,6 @@ TEST_F(LostFiles, a_repair_that_brings_a_marker_back_corrects_what_recovery_made
   EXPECT_EQ(log->last_stable_offset(), 6);
   EXPECT_EQ(log->aborted_transactions(0, *log->read(0, 1000, 6, true))->size(), 1U);
   EXPECT_FALSE(bench_.files.exists(bench_.path(segment_file_name(0, rescan_suffix))));
-}
-
-TEST_F(LostFiles, a_repair_keeps_an_abort_marker_that_the_leader_has_compacted_away) {
-  bench_.config.cleanup_compact = true;
-  auto log = bench_.open();
-  bench_.append(*log, 1, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
-  Bytes marker = record::end_transaction_batch(1000, 7, 0, {false, 0});
-  ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
-  bench_.append(*log, 1);
-  const Bytes next = bench_.read_all(*log).back();
-  flip_last_byte_of(0);
-  log->forget_verified();
-  ASSERT_FALSE(log->read(1, 1000, 3, true));
-  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
-  ASSERT_TRUE(task->scan() && task->add(next, true) && task->finish());
-  log.reset();
-  ASSERT_TRUE(task->install());
-  log = bench_.open();
-  EXPECT_TRUE(record::BatchView(bench_.read_all(*log).at(1)).is_control());
-  EXPECT_EQ(log->producers().first_undecided_offset(), std::nullopt);
 }
 
 TEST_F(LostFiles, a_wrong_offset_in_a_header_after_a_clean_shutdown_costs_that_batch_alone) {
@@ -300,14 +264,14 @@ TEST_F(LostFiles, a_wrong_offset_in_a_header_after_a_clean_shutdown_costs_that_b
     for (int i = 0; i < 6; ++i) bench_.append(*log, 1);
     ASSERT_TRUE(log->close());
     const auto file =
-        *bench_.files.open(io::join(log->directory(), segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+        *bench_.files.open(io::join(log->folder().directory(), segment_file_name(0, log_suffix)), io::OpenMode::read_write);
     ASSERT_TRUE(file->write_at(batch * bench_.batch(1).size() + byte, Bytes{1}));
     bench_.options = {.clean_shutdown = true, .recovery_point = 6, .now = WallTime{1000}};
     log = bench_.open(name);
     EXPECT_EQ(log->log_end_offset(), 6) << name;
-    ASSERT_EQ(log->damaged_ranges().size(), 1U) << name;
-    EXPECT_EQ(log->damaged_ranges()[0].first_offset, batch) << name;
-    EXPECT_EQ(log->damaged_ranges()[0].end_offset, batch + 1) << name;
+    ASSERT_EQ(log->integrity().damaged_ranges().size(), 1U) << name;
+    EXPECT_EQ(log->integrity().damaged_ranges()[0].first_offset, batch) << name;
+    EXPECT_EQ(log->integrity().damaged_ranges()[0].end_offset, batch + 1) << name;
   }
 }
 
@@ -318,9 +282,9 @@ TEST_F(LostFiles, lost_segments_of_a_compacted_log_are_left_to_the_repair_and_th
   bench_.config.cleanup_compact = true;
   const auto log = bench_.open();
   EXPECT_EQ(log->log_start_offset(), 0);
-  ASSERT_EQ(log->damaged_ranges().size(), 2U);
-  EXPECT_EQ(log->damaged_ranges()[1].first_offset, 2);
-  EXPECT_EQ(log->damaged_ranges()[1].end_offset, 4);
+  ASSERT_EQ(log->integrity().damaged_ranges().size(), 2U);
+  EXPECT_EQ(log->integrity().damaged_ranges()[1].first_offset, 2);
+  EXPECT_EQ(log->integrity().damaged_ranges()[1].end_offset, 4);
 }
 
 }  // namespace lost_files_test

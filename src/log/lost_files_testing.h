@@ -23,7 +23,7 @@ class LostFiles : public LogTest {
   void fill() {
     const auto log = bench_.open();
     for (int i = 0; i < 6; ++i) bench_.append(*log, 1);
-    ASSERT_EQ(log->segments().size(), 3U);
+    ASSERT_EQ(log->segments().count(), 3U);
     ASSERT_TRUE(log->flush());
   }
   void remove(int64_t base, std::initializer_list<std::string_view> suffixes) {
@@ -35,7 +35,7 @@ class LostFiles : public LogTest {
   }
   static std::string errors_of(Log& log) {
     std::string text;
-    for (const Notice& notice : log.take_notices()) text += notice.level == Notice::Level::error ? notice.text : "";
+    for (const Notice& notice : log.folder().take_notices()) text += notice.level == Notice::Level::error ? notice.text : "";
     return text;
   }
 };

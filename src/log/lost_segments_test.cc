@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "log/lost_files_testing.h"
-#include "log/salvage.h"
+#include "log/integrity/salvage.h"
 
 namespace castellan::log {
 namespace lost_segments_test {
@@ -25,7 +25,7 @@ class LostSegment : public LostFiles {
 TEST_F(LostSegment, is_found_after_an_open_that_failed_at_any_step) {
   for (int failing = 0, operations = 1; failing < operations; ++failing) {
     bench_.options = {.now = WallTime{1000}};
-    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->directory()));
+    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->folder().directory()));
     fill_and_close();
     remove(2, {log_suffix});
     operations = 0;
@@ -34,20 +34,9 @@ TEST_F(LostSegment, is_found_after_an_open_that_failed_at_any_step) {
     });
     const bool opened = Log::open(bench_.files, bench_.directory, bench_.config, bench_.options).has_value();
     bench_.files.fail_when(nullptr);
-    EXPECT_FALSE(bench_.open()->damaged_ranges().empty()) << "operation " << failing;
+    EXPECT_FALSE(bench_.open()->integrity().damaged_ranges().empty()) << "operation " << failing;
     if (!opened) ++operations;
   }
-}
-
-TEST_F(LostSegment, is_found_after_an_open_that_could_not_write_its_mark) {
-  fill_and_close();
-  remove(2, {log_suffix});
-  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
-    return path.ends_with(gap_suffix) ? std::optional(ENOSPC) : std::nullopt;
-  });
-  EXPECT_FALSE(Log::open(bench_.files, bench_.directory, bench_.config, bench_.options));
-  bench_.files.fail_when(nullptr);
-  EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
 }
 
 TEST_F(LostSegment, is_found_after_a_kill_whichever_file_the_open_before_could_not_open) {
@@ -67,31 +56,64 @@ TEST_F(LostSegment, is_found_after_a_kill_whichever_file_the_open_before_could_n
       bench_.options.clean_shutdown = false;
       const auto log = bench_.open();
       int64_t missing = 0;
-      for (const DamagedRange& range : log->damaged_ranges()) missing += range.end_offset - range.first_offset;
+      for (const DamagedRange& range : log->integrity().damaged_ranges()) missing += range.end_offset - range.first_offset;
       EXPECT_EQ(missing, keeps_indexes ? 4 : 2) << good_opens;
     }
   }
 }
 
-TEST_F(LostSegment, its_mark_is_written_by_a_later_flush) {
+TEST_F(LostSegment, is_found_without_any_other_trace_at_every_start) {
+  for (const bool is_compacted : {false, true}) {
+    ASSERT_TRUE(bench_.files.remove_all(bench_.directory));
+    bench_.options = {.now = WallTime{1000}};
+    fill_and_close();
+    bench_.config.cleanup_compact = is_compacted;
+    remove(2, {log_suffix, index_suffix, time_index_suffix, snapshot_suffix});
+    for (const bool is_clean : {true, false, true}) {
+      bench_.options.clean_shutdown = is_clean;
+      const auto log = bench_.open();
+      ASSERT_EQ(log->integrity().damaged_ranges().size(), 1U);
+      EXPECT_TRUE(log->integrity().damaged_ranges()[0].is_gap());
+      EXPECT_EQ(log->integrity().damaged_ranges()[0].first_offset, 2);
+      EXPECT_EQ(log->integrity().damaged_ranges()[0].end_offset, 4);
+      EXPECT_EQ(log->log_end_offset(), 6);
+    }
+  }
+}
+
+TEST_F(LostSegment, is_reported_once_by_the_only_replica) {
+  for (const bool keeps_file : {false, true}) {
+    ASSERT_TRUE(bench_.files.remove_all(bench_.directory));
+    bench_.options = {.now = WallTime{1000}};
+    fill_and_close();
+    remove(2, {log_suffix});
+    ASSERT_TRUE(!keeps_file || bench_.files.open(bench_.path(segment_file_name(2, log_suffix)), io::OpenMode::create));
+    bench_.options.only_replica = true;
+    auto log = bench_.open();
+    EXPECT_TRUE(errors_of(*log).contains("offsets 2 to 3 are missing"));
+    EXPECT_TRUE(log->integrity().damaged_ranges().empty());
+    EXPECT_EQ(bench_.records(*log).size(), 4U);
+    EXPECT_EQ(errors_of(*bench_.open()), "");
+  }
+}
+
+TEST_F(LostSegment, is_no_longer_damage_when_the_operator_brings_the_file_back) {
   fill_and_close();
-  remove(2, {log_suffix, index_suffix, time_index_suffix});
+  const std::string path = bench_.path(segment_file_name(2, log_suffix));
+  const Bytes intact = bench_.files.read_file(path).value();
+  remove(2, {log_suffix});
+  ASSERT_TRUE(bench_.open()->close());
+  ASSERT_TRUE(bench_.files.replace_file(path, intact));
   const auto log = bench_.open();
-  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
-    return path.ends_with(gap_suffix) ? std::optional(EMFILE) : std::nullopt;
-  });
-  log->check_boundary({2, 4}, true);
-  EXPECT_FALSE(log->flush());
-  bench_.files.fail_when(nullptr);
-  ASSERT_TRUE(log->close());
-  EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
+  EXPECT_TRUE(log->integrity().damaged_ranges().empty());
+  EXPECT_EQ(bench_.records(*log).size(), 6U);
 }
 
 TEST_F(LostSegment, is_listed_by_salvage_and_found_afterwards) {
   fill_and_close();
   remove(2, {log_suffix});
   EXPECT_EQ(salvage(bench_.files, bench_.directory, bench_.options, false)->damage.size(), 1U);
-  EXPECT_EQ(bench_.open()->damaged_ranges().size(), 1U);
+  EXPECT_EQ(bench_.open()->integrity().damaged_ranges().size(), 1U);
 }
 
 TEST_F(LostSegment, is_found_beside_deleted_files_that_a_clean_shutdown_has_left) {
@@ -100,7 +122,7 @@ TEST_F(LostSegment, is_found_beside_deleted_files_that_a_clean_shutdown_has_left
   ASSERT_TRUE(bench_.files.open(bench_.path(segment_file_name(3, ".log.deleted")), io::OpenMode::create));
   const auto log = bench_.open();
   EXPECT_EQ(log->log_start_offset(), 0);
-  EXPECT_EQ(log->damaged_ranges().size(), 1U);
+  EXPECT_EQ(log->integrity().damaged_ranges().size(), 1U);
 }
 
 TEST_F(LostSegment, a_read_from_a_compaction_gap_does_not_skip_the_damage_behind_it) {
@@ -114,57 +136,17 @@ TEST_F(LostSegment, a_read_from_a_compaction_gap_does_not_skip_the_damage_behind
   EXPECT_EQ(read.error().code, ErrorCode::CORRUPT_MESSAGE);
 }
 
-TEST_F(LostSegment, a_gap_is_no_loss_after_the_policy_has_changed_from_compact_to_delete) {
-  fill_and_close();
-  remove(2, {log_suffix, index_suffix, time_index_suffix});
-  bench_.options.repairs_gaps = true;
-  const auto log = bench_.open();
-  bench_.config.cleanup_compact = false;
-  log->set_config(bench_.config);
-  log->check_boundary({2, 4});
-  EXPECT_TRUE(log->damaged_ranges().empty());
-}
-
-// A consumer reads all from that offset on before the verification begins.
-size_t damage_after_read_and_verification(Log& log, int64_t offset) {
-  for (; offset < log.log_end_offset(); ++offset) EXPECT_TRUE(log.read(offset, 1000, log.log_end_offset(), true));
-  while (auto task = log.begin_verify(1000)) {
-    task->run();
-    EXPECT_TRUE(log.finish_verify(*task));
-  }
-  return log.damaged_ranges().size();
-}
-
-TEST_F(LostSegment, a_read_does_not_hide_it_from_the_verification) {
-  fill_and_close();
-  remove(2, {log_suffix, index_suffix, time_index_suffix});
-  bench_.config.cleanup_compact = false;
-  bench_.options.repairs_gaps = true;
-  EXPECT_EQ(damage_after_read_and_verification(*bench_.open(), 0), 1U);
-}
-
-TEST_F(LostSegment, a_read_does_not_hide_that_the_log_was_compacted) {
-  auto log = bench_.open();
-  for (const int64_t offset : {0, 2, 3, 4, 5})
-    ASSERT_TRUE(log->append_as_follower(bench_.batch(1, {.base_offset = offset, .leader_epoch = 0}), WallTime{1000}));
-  ASSERT_TRUE(log->close());
-  log.reset();
-  remove(3, {log_suffix, index_suffix, time_index_suffix});  // as compaction does
-  bench_.options = {.clean_shutdown = true, .recovery_point = 6, .now = WallTime{1000}, .repairs_gaps = true};
-  EXPECT_EQ(damage_after_read_and_verification(*bench_.open(), 0), 0U);
-}
-
 TEST_F(LostSegment, an_index_whose_rebuild_fails_or_is_cancelled_is_rebuilt_on_its_first_use) {
   fill_and_close();
   for (const bool cancelled : {false, true}) {
     remove(2, {time_index_suffix});
     const auto log = bench_.open();
-    ASSERT_TRUE(log->lacks_indexes());
+    ASSERT_TRUE(log->integrity().lacks_indexes());
     bench_.files.fail_when([&](auto /*operation*/, const std::string& /*path*/) {
       EXPECT_FALSE(cancelled);
       return std::optional(EMFILE);
     });
-    log->rebuild_missing_indexes(cancelled);
+    log->integrity().rebuild_missing_indexes(4096, cancelled);
     bench_.files.fail_when(nullptr);
     EXPECT_EQ(log->read(3, 1000, 6, true)->position, bench_.batch(1).size());
     EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(2, time_index_suffix))));

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "log/lost_files_testing.h"
-#include "log/repair.h"
+#include "log/integrity/repair.h"
 
 namespace castellan::log {
 namespace nested_batch_test {
@@ -14,15 +14,16 @@ namespace nested_batch_test {
 // Offsets 0 to 5, one in each batch. The values of 2 and 3 hold a batch with offset 5000.
 class NestedBatch : public LostFiles {
  protected:
+  NestedBatch() { bench_.config.flush_messages = 1; }  // The batches behind damage then stay.
   void fill_with_nested_batches() {
     bench_.config.segment_bytes = 1 << 20;
-    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->directory()));
+    ASSERT_TRUE(bench_.files.remove_all(bench_.open()->folder().directory()));
     const auto log = bench_.open();
     Bytes value = bench_.batch(1, {.base_offset = 5000});
     value.resize(value.size() + padding);
     positions_.clear();
     for (int offset = 0; offset < 6; ++offset) {
-      positions_.push_back(log->size());
+      positions_.push_back(log->segments().bytes());
       record::BatchBuilder builder({});
       builder.append(1000, std::nullopt, offset == 2 || offset == 3 ? BytesView(value) : as_bytes("plain"));
       Bytes batch = builder.finish();
@@ -47,9 +48,9 @@ class NestedBatch : public LostFiles {
   void expect_damage(int64_t first_offset, int64_t end_offset) {
     const auto log = bench_.open();
     EXPECT_EQ(log->log_end_offset(), 6);
-    ASSERT_EQ(log->damaged_ranges().size(), 1U);
-    EXPECT_EQ(log->damaged_ranges()[0].first_offset, first_offset);
-    EXPECT_EQ(log->damaged_ranges()[0].end_offset, end_offset);
+    ASSERT_EQ(log->integrity().damaged_ranges().size(), 1U);
+    EXPECT_EQ(log->integrity().damaged_ranges()[0].first_offset, first_offset);
+    EXPECT_EQ(log->integrity().damaged_ranges()[0].end_offset, end_offset);
   }
 
   static constexpr size_t padding = 100;
@@ -61,7 +62,7 @@ TEST_F(NestedBatch, in_a_torn_write_is_truncated_with_it) {
   ASSERT_TRUE(file()->truncate(positions_[3] - (padding / 2)));
   const auto log = bench_.open();
   EXPECT_EQ(log->log_end_offset(), 2);
-  EXPECT_TRUE(log->damaged_ranges().empty());
+  EXPECT_TRUE(log->integrity().damaged_ranges().empty());
 }
 
 TEST_F(NestedBatch, is_skipped_whichever_field_of_the_outer_batch_is_damaged) {
@@ -82,7 +83,7 @@ TEST_F(NestedBatch, is_skipped_in_a_header_that_ends_with_the_outer_batch) {
       fill_with_nested_batches();
       auto log = bench_.open();
       ASSERT_TRUE(log->truncate_to(is_last ? 5 : 4));
-      const uint64_t position = log->size();
+      const uint64_t position = log->segments().bytes();
       append_batch_in_header(*log, nested_offset);
       if (!is_last) bench_.append(*log, 1);
       ASSERT_TRUE(log->close());
@@ -100,7 +101,7 @@ TEST_F(NestedBatch, that_ends_with_the_outer_batch_is_skipped_whichever_bit_of_i
     fill_with_nested_batches();
     auto log = bench_.open();
     ASSERT_TRUE(log->truncate_to(4));
-    const uint64_t position = log->size();
+    const uint64_t position = log->segments().bytes();
     append_batch_in_header(*log, 5000);
     bench_.append(*log, 1);
     flip(position + record::header::length + bit / 8, 1U << bit % 8);
@@ -135,7 +136,7 @@ TEST_F(NestedBatch, a_truncated_batch_that_a_repair_keeps_hides_no_repaired_batc
   ASSERT_TRUE(log->roll(WallTime{1000}) && log->close());
   ASSERT_TRUE(file()->truncate(positions_[3] + record::batch_header_size + 1));
   log = bench_.open();
-  const auto task = *log->begin_repair(log->damaged_ranges().at(0), WallTime{1000});
+  const auto task = *RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), WallTime{1000});
   ASSERT_TRUE(task->scan() && task->keep() && task->add(batches[4], true) && task->add(batches[5], true));
   ASSERT_TRUE(task->finish() && task->install());
   expect_damage(3, 4);

@@ -56,7 +56,7 @@ class OldFormatTest : public ::testing::Test {
 TEST_F(OldFormatTest, is_served_byte_for_byte_and_the_log_goes_on_behind_it) {
   auto log = bench_.open();
   EXPECT_EQ(log->log_end_offset(), 8);
-  EXPECT_TRUE(log->damaged_ranges().empty());
+  EXPECT_TRUE(log->integrity().damaged_ranges().empty());
   EXPECT_EQ(read(*log, 0), piece(0));
   EXPECT_EQ(read(*log, 1), piece(1));
   EXPECT_EQ(read(*log, 2), piece(2));
@@ -84,7 +84,7 @@ TEST_F(OldFormatTest, is_copied_by_a_follower_unless_it_is_damaged) {
   for (const bool restarted : {false, true}) {
     EXPECT_EQ(copy->log_end_offset(), 8) << restarted;
     EXPECT_FALSE(copy->leader_epochs().latest());
-    EXPECT_TRUE(copy->damaged_ranges().empty());
+    EXPECT_TRUE(copy->integrity().damaged_ranges().empty());
     for (int64_t offset = 3; offset <= 6; ++offset) EXPECT_EQ(read(*copy, offset), piece(3)) << offset;
     EXPECT_EQ(read(*copy, 7), piece(4));
     copy.reset();
@@ -94,11 +94,11 @@ TEST_F(OldFormatTest, is_copied_by_a_follower_unless_it_is_damaged) {
 
 TEST_F(OldFormatTest, is_found_by_timestamp_record_by_record) {
   auto log = bench_.open();
-  EXPECT_EQ(log->offset_for_timestamp(4000)->value().offset, 2);
-  EXPECT_EQ(log->offset_for_timestamp(5001)->value(), (TimestampOffset{5900, 3, -1}));
-  EXPECT_EQ(log->offset_for_timestamp(5901)->value(), (TimestampOffset{6000, 4, -1}));
-  EXPECT_EQ(log->offset_of_max_timestamp()->value().offset, 7);
-  EXPECT_EQ(log->offset_for_timestamp(7001)->has_value(), false);
+  EXPECT_EQ(offset_for_timestamp(*log, 4000)->value().offset, 2);
+  EXPECT_EQ(offset_for_timestamp(*log, 5001)->value(), (TimestampOffset{5900, 3, -1}));
+  EXPECT_EQ(offset_for_timestamp(*log, 5901)->value(), (TimestampOffset{6000, 4, -1}));
+  EXPECT_EQ(offset_of_max_timestamp(*log)->value().offset, 7);
+  EXPECT_EQ(offset_for_timestamp(*log, 7001)->has_value(), false);
 }
 
 TEST_F(OldFormatTest, damage_is_found_by_its_checksum_and_what_follows_is_served) {
@@ -106,13 +106,13 @@ TEST_F(OldFormatTest, damage_is_found_by_its_checksum_and_what_follows_is_served
   write();
   bench_.options = {.clean_shutdown = true, .recovery_point = 8, .high_watermark = 8, .now = WallTime{7000}};
   auto log = bench_.open();
-  while (auto task = log->begin_verify(100)) {
+  while (auto task = log->integrity().begin_verify(100)) {
     task->run();
-    ASSERT_TRUE(log->finish_verify(*task).has_value());
+    ASSERT_TRUE(log->integrity().finish_verify(*task).has_value());
   }
-  ASSERT_EQ(log->damaged_ranges().size(), 1u);
-  EXPECT_EQ(log->damaged_ranges()[0].position, positions_[2]);
-  EXPECT_EQ(log->damaged_ranges()[0].length, positions_[3] - positions_[2]);
+  ASSERT_EQ(log->integrity().damaged_ranges().size(), 1u);
+  EXPECT_EQ(log->integrity().damaged_ranges()[0].position, positions_[2]);
+  EXPECT_EQ(log->integrity().damaged_ranges()[0].length, positions_[3] - positions_[2]);
   EXPECT_EQ(read(*log, 1), piece(1));
   EXPECT_EQ(log->read(2, 100, 8, true).error().code, ErrorCode::CORRUPT_MESSAGE);
   EXPECT_EQ(read(*log, 7), piece(4));
@@ -132,9 +132,9 @@ TEST_F(OldFormatTest, is_not_compacted_and_says_why) {
   auto log = bench_.open();
   for (int i = 0; i < 100; ++i) bench_.append(*log, 2);
   log->set_high_watermark(log->log_end_offset());
-  auto candidate = log->clean_candidate(std::nullopt, WallTime{100'000});
+  auto candidate = log->cleaner().candidate(std::nullopt, WallTime{100'000});
   ASSERT_TRUE(candidate.has_value());
-  auto task = log->begin_clean(*candidate, WallTime{100'000});
+  auto task = log->cleaner().begin(*candidate, WallTime{100'000});
   ASSERT_TRUE(task.has_value());
   OffsetMap map(1 << 20);
   const auto result = (*task)->run(map);

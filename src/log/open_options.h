@@ -11,31 +11,9 @@
 #include <vector>
 
 #include "common/base/time.h"
+#include "log/integrity/damaged_range.h"
 
 namespace castellan::log {
-
-// Offsets that cannot be read any more, and where the bad bytes lie.
-struct DamagedRange {
-  int64_t first_offset = 0;
-  int64_t end_offset = 0;
-  std::string file;
-  uint64_t position = 0;
-  uint64_t length = 0;
-  std::string reason;
-
-  // No bytes are wrong: the segment ends before the next one begins. Readers pass over it.
-  bool is_gap() const { return length == 0; }
-  std::string text() const;
-};
-
-// Where two segments meet that were not synced when the last process ended. After a power loss the first one may lack
-// its end, or have records again that were truncated. Compaction and a change of leader look the same.
-struct SegmentBoundary {
-  int64_t end_offset = 0;  // of the first segment's batches
-  int64_t next_base = 0;
-  // Set for a gap before the log's last batch, which is then at next_base.
-  std::optional<uint32_t> last_batch_crc;
-};
 
 struct OpenOptions {
   // The clean marker was present: nothing is scanned but the end of the last segment.
@@ -52,11 +30,12 @@ struct OpenOptions {
   // Of cleaner-offset-checkpoint; 0 when unknown. The cleaner has synced the segments below.
   int64_t compacted_end = 0;
   WallTime now;
-  // No other replica has the records: known_end is raised to the end that any file in the folder still tells.
+  // No other replica has the records: known_end is raised to the end that any file in the folder still tells, and a
+  // lost segment is reported but not left to a repair.
   bool only_replica = false;
-  // Other replicas may have what is missing between two segments, so that counts as damage unless the log is compacted.
-  bool repairs_gaps = false;
-  // This process has had the log open, so no power loss has occurred between its segments.
+  // The log had gaps that compaction has left, whatever its cleanup policy is now.
+  bool was_compacted = false;
+  // This process has had the log open, so no power failure has occurred since.
   bool is_reopened = false;
   // The folder is known to have held records.
   bool had_records = false;

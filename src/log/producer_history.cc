@@ -18,32 +18,32 @@ constexpr uint64_t look_back_bytes = 16 << 20;
 }  // namespace
 
 Result<std::optional<BatchMetadata>> Log::find_duplicate(const record::BatchView& batch) {
-  if (auto known = producers_.duplicate_of(batch); known || !producers_.wants_history(batch)) return known;
-  auto segment = std::prev(segments_.end());
+  if (auto known = parts_.producers.duplicate_of(batch); known || !parts_.producers.wants_history(batch)) return known;
+  auto segment = std::prev(parts_.segments.end());
   uint64_t left = look_back_bytes;
-  for (; segment != segments_.begin() && segment->second->size() < left; --segment) left -= segment->second->size();
+  for (; segment != parts_.segments.begin() && segment->second->size() < left; --segment) left -= segment->second->size();
   uint64_t from = 0;
   if (segment->second->size() > left) {
     TRY(from, segment->second->position_before(segment->second->size() - left));
   }
   std::map<int64_t, std::vector<BatchMetadata>> older;
-  for (; segment != segments_.end(); ++segment, from = 0) {
+  for (; segment != parts_.segments.end(); ++segment, from = 0) {
     TRY(const auto file, segment->second->file());
     SegmentScanner scanner = segment->second->scan(*file, from, ScanDepth::headers);
     for (;;) {
       TRY(const auto found, scanner.next());
       if (!found) break;
-      if (!found->has_producer_id() || found->is_control() || !producers_.lacks_history(found->producer_id())) continue;
-      const ProducerState* state = producers_.find(found->producer_id());
+      if (!found->has_producer_id() || found->is_control() || !parts_.producers.lacks_history(found->producer_id())) continue;
+      const ProducerState* state = parts_.producers.find(found->producer_id());
       if (!state || state->batches.empty() || found->producer_epoch() != state->epoch || found->base_offset() >= state->batches.front().first_offset()) continue;
       auto& batches = older[found->producer_id()];
       if (batches.size() == ProducerState::batches_kept) batches.erase(batches.begin());
       batches.push_back({found->last_sequence(), found->last_offset(), found->last_offset_delta(), found->max_timestamp()});
     }
   }
-  for (auto& [producer_id, batches] : older) producers_.add_history(producer_id, std::move(batches));
-  producers_.complete_history();
-  return producers_.duplicate_of(batch);
+  for (auto& [producer_id, batches] : older) parts_.producers.add_history(producer_id, std::move(batches));
+  parts_.producers.complete_history();
+  return parts_.producers.duplicate_of(batch);
 }
 
 }  // namespace castellan::log

@@ -31,13 +31,12 @@ TEST_F(RetentionAfterFailure, segments_deleted_without_file_descriptors_are_not_
     });
     delete_before(*log, 2);
     ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
-    log->remove_deleted_files(WallTime{1'000'000});
+    log->folder().remove_deleted_files(WallTime{1'000'000});
   }
   bench_.files.fail_when(nullptr);
   const auto log = bench_.open();
   EXPECT_EQ(errors_of(*log), "");
   EXPECT_EQ(log->log_start_offset(), 2);
-  EXPECT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
 }
 
 TEST_F(RetentionAfterFailure, nor_are_they_if_the_disk_was_also_full_until_they_were_removed) {
@@ -48,12 +47,11 @@ TEST_F(RetentionAfterFailure, nor_are_they_if_the_disk_was_also_full_until_they_
     bool is_full = true;
     bench_.files.fail_when([&is_full](Operation operation, const std::string& path) -> std::optional<int> {
       if (operation == Operation::open) return EMFILE;
-      return is_full && path.ends_with("stale-epochs") ? std::optional(ENOSPC) : std::nullopt;
+      return is_full && path.ends_with(manifest_suffix) && operation == Operation::rename ? std::optional(ENOSPC) : std::nullopt;
     });
     delete_before(*log, 2);
     ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);
-    ASSERT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
-    log->remove_deleted_files(WallTime{1'000'000});
+    log->folder().remove_deleted_files(WallTime{1'000'000});
     is_full = false;
     ASSERT_FALSE(log->flush());
     bench_.files.fail_when(nullptr);
@@ -90,7 +88,7 @@ TEST_F(RetentionAfterFailure, a_truncation_does_not_believe_a_damaged_timestamp)
   const auto log = bench_.open();
   for (int i = 0; i < 2; ++i) bench_.append(*log, 1);
   raise_max_timestamp(0, 0);
-  ASSERT_TRUE(log->truncate_to(1));
+  ASSERT_TRUE(log->truncate_to(1) && log->flush());
   log->set_high_watermark(1);
   EXPECT_EQ(log->delete_old_segments(WallTime{1'000'000'000}), 1);
 }
@@ -109,7 +107,6 @@ TEST_F(RetentionAfterFailure, an_open_that_fails_does_not_make_deleted_segments_
   ASSERT_FALSE(Log::open(bench_.files, bench_.directory, bench_.config, bench_.options));
   bench_.files.fail_when(nullptr);
   EXPECT_EQ(errors_of(*bench_.open()), "");
-  EXPECT_FALSE(bench_.files.exists(bench_.path("castellan.stale-epochs")));
 }
 
 }  // namespace retention_damage_test

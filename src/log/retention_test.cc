@@ -14,18 +14,18 @@ TEST_F(LogTest, retention_deletes_whole_segments_below_the_high_watermark_only) 
   bench_.config.retention_ms = 1000;
   auto log = bench_.open();
   for (int i = 0; i < 20; ++i) bench_.append(*log, 2, {}, 10'000 + i * 100);
-  const size_t count = log->segments().size();
+  const size_t count = log->segments().count();
   EXPECT_EQ(*log->delete_old_segments(WallTime{1'000'000}), 0);
   log->set_high_watermark(20);
   const int deleted = *log->delete_old_segments(WallTime{1'000'000});
   EXPECT_GT(deleted, 0);
   EXPECT_LE(log->log_start_offset(), 20);
-  EXPECT_EQ(log->segments().size(), count - static_cast<size_t>(deleted));
+  EXPECT_EQ(log->segments().count(), count - static_cast<size_t>(deleted));
   EXPECT_EQ(log->read(0, 10, 40, true).error().code, ErrorCode::OFFSET_OUT_OF_RANGE);
   // Files wait for the delay.
-  log->remove_deleted_files(WallTime{1'000'000 + 59'999});
+  log->folder().remove_deleted_files(WallTime{1'000'000 + 59'999});
   EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(0, ".log.deleted"))));
-  log->remove_deleted_files(WallTime{1'000'000 + 60'000});
+  log->folder().remove_deleted_files(WallTime{1'000'000 + 60'000});
   EXPECT_FALSE(bench_.files.exists(bench_.path(segment_file_name(0, ".log.deleted"))));
   // All of it: the active segment is rolled first.
   log->set_high_watermark(40);
@@ -43,8 +43,8 @@ TEST_F(LogTest, retention_by_size_keeps_at_least_that_much) {
   for (int i = 0; i < 40; ++i) bench_.append(*log, 2);
   log->set_high_watermark(80);
   EXPECT_GT(*log->delete_old_segments(WallTime{1}), 0);
-  EXPECT_GE(log->size(), 1500u);
-  EXPECT_LT(log->size(), 2000u);
+  EXPECT_GE(log->segments().bytes(), 1500u);
+  EXPECT_LT(log->segments().bytes(), 2000u);
 }
 
 TEST_F(LogTest, the_log_start_moves_forward_and_hides_what_is_below) {

@@ -4,8 +4,10 @@
 #include "log/segment.h"
 
 #include "common/base/check.h"
+#include "common/base/crc32c.h"
 #include "common/base/parse_number.h"
 #include "common/base/planted_fault.h"
+#include "protocol/record/old_format.h"
 
 namespace castellan::log {
 namespace {
@@ -21,6 +23,11 @@ std::optional<int64_t> parse_segment_file_name(std::string_view name) {
   if (dot != 20) return std::nullopt;
   const auto offset = parse_number<int64_t>(name.substr(0, dot));
   return offset && *offset >= 0 ? offset : std::nullopt;
+}
+
+uint32_t extend_digest(uint32_t digest, const record::BatchView& batch) {
+  // A scan makes up the header of an old message, except for its offset and length.
+  return crc32c({batch.bytes().data(), record::is_old(batch) ? record::batch_prefix_size : record::batch_header_size}, digest);
 }
 
 // --- open
@@ -40,6 +47,8 @@ Result<std::shared_ptr<Segment>> Segment::open(io::FileSystem& files, std::strin
   TRY(const auto file, files.open(segment->path_, create ? io::OpenMode::create : io::OpenMode::read_write));
   TRY(segment->size_, file->size());
   segment->taken_ = segment->size_;
+  segment->needs_verification_ = segment->size_ > 0;
+  if (segment->size_ == 0) segment->digest_ = 0;
   if (segment->size_ == 0) segment->largest_known_ = segment->indexes_checked_ = true;
   return segment;
 }
@@ -71,7 +80,9 @@ Result<void> Segment::append(BytesView bytes, std::span<const BatchPlace> batche
     else if (!log->truncate(size_)) broken_ = true;
     return indexed;
   }
+  const uint64_t begin = size_;
   for (BatchPlace batch : batches) {
+    if (digest_) digest_ = extend_digest(*digest_, record::BatchView(bytes.subspan(size_ - begin)));
     batch.position = size_;
     size_ += batch.size;
     if (recent_.size() < recent_kept) recent_.push_back(batch);
@@ -219,6 +230,7 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   truncated_ = true;
   TRY_VOID(log->truncate(position));
   size_ = position;
+  digest_ = position == 0 ? std::optional(0U) : std::nullopt;
   taken_ = std::min(taken_, position);
   verified_.truncate(position);
   recent_.clear();

@@ -34,13 +34,12 @@ inline constexpr std::string_view snapshot_suffix = ".snapshot";
 inline constexpr std::string_view deleted_suffix = ".deleted";
 inline constexpr std::string_view cleaned_suffix = ".cleaned";
 inline constexpr std::string_view swap_suffix = ".swap";
-// Ours: an empty file that tells the next open to rebuild transaction indexes and producer state from this segment on (log/repair.h).
+// Ours: an empty file that tells the next open to rebuild transaction indexes and producer state from this segment on (log/integrity/repair.h).
 inline constexpr std::string_view rescan_suffix = ".rescan";
-// Ours, empty: producer state was rebuilt past damage in this segment, so each open looks for that damage.
-inline constexpr std::string_view damaged_suffix = ".damaged";
-// Empty files about the boundary before a segment (log/log_boundaries.cc).
-inline constexpr std::string_view unconfirmed_suffix = ".unconfirmed";
-inline constexpr std::string_view gap_suffix = ".gap";
+
+// A segment's digest is the CRC-32C of its batch headers, in order. Each header has the batch's offset, length, leader epoch and checksum, so the
+// digest covers every byte, and an append computes it without reading the records again. That of an empty segment is 0.
+uint32_t extend_digest(uint32_t digest, const record::BatchView& batch);
 
 // Where a batch lies and what it says.
 struct BatchPlace {
@@ -127,6 +126,12 @@ class Segment {
     return {file, position, size_, base_offset_, base_offset_, limit_offset_, depth};
   }
 
+  // Known if this process has written or read all batches, and has not truncated them since.
+  std::optional<uint32_t> digest() const { return digest_; }
+  void set_digest(uint32_t digest) { digest_ = digest; }
+  // Another process has written it, and this one has not read it from start to end yet.
+  bool needs_verification() const { return needs_verification_; }
+  void set_needs_verification(bool needs) { needs_verification_ = needs; }
   ByteRanges& verified() { return verified_; }
   void set_size(uint64_t size) { size_ = size; }
   OffsetIndex& offset_index() { return offset_index_; }
@@ -170,6 +175,8 @@ class Segment {
   std::array<BatchPlace, 8> found_;  // of size 0: none
   size_t found_next_ = 0;
   ByteRanges verified_;
+  std::optional<uint32_t> digest_;
+  bool needs_verification_ = false;
 };
 
 }  // namespace castellan::log

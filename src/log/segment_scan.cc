@@ -117,19 +117,17 @@ record::BatchView SegmentScanner::take_old(BytesView front, size_t size) {
 Result<std::optional<record::BatchView>> SegmentScanner::next() {
   while (at_ < end_) {
     size_t size = 0;
-    uint64_t skipped_bytes = 0;
     TRY(std::string reason, examine(at_, depth_, size));
     if (reason.empty()) {
       TRY(const BytesView front, load(at_, record::old_prefix_wanted));
       if (record::is_old_magic(static_cast<int8_t>(front[record::header::magic]))) return take_old(front, size);
       TRY(const bool liar, contradicted(at_, size));
-      if (liar) reason = overlap_reason;
-      if (liar && distrusts_both_) skipped_bytes = size;
+      if (liar) reason = "its offsets run into those of the batch behind it";
       // Looking ahead may have moved the window.
       TRY_VOID(load(at_, depth_ == ScanDepth::checksums ? size : record::batch_header_size));
     }
     if (!reason.empty()) {
-      TRY_VOID(resync(std::move(reason), skipped_bytes));
+      TRY_VOID(resync(std::move(reason)));
       continue;
     }
     batch_position_ = at_;
@@ -144,7 +142,7 @@ Result<std::optional<record::BatchView>> SegmentScanner::next() {
 
 // Looks for the next place that holds a whole batch with the right checksum. Each byte could be the first of one; a look at the
 // magic alone rules out nearly all.
-Result<void> SegmentScanner::resync(std::string reason, uint64_t skipped_bytes) {
+Result<void> SegmentScanner::resync(std::string reason) {
   BadBytes bad{.position = at_, .end = end_, .next_offset = next_offset_, .reason = std::move(reason)};
   TRY(const BytesView here, load(at_, record::old_prefix_wanted));
   saw_old_ |= here.size() > record::header::magic && record::is_old_magic(static_cast<int8_t>(here[record::header::magic]));
@@ -158,7 +156,7 @@ Result<void> SegmentScanner::resync(std::string reason, uint64_t skipped_bytes) 
     return length >= static_cast<int32_t>(record::old_message_size_min - record::batch_prefix_size) && static_cast<uint64_t>(length) <= end_ - at_;
   };
   DamagedBatches damaged(file_, at_, end_, next_offset_, saturating_add(base_offset_, int64_t{INT32_MAX}));
-  for (uint64_t candidate = at_ + skipped_bytes + 1; candidate + smallest <= end_;) {
+  for (uint64_t candidate = at_ + 1; candidate + smallest <= end_;) {
     TRY(const BytesView bytes, load(candidate, smallest));
     if (bytes.size() < smallest) break;
     const size_t last = bytes.size() - smallest;

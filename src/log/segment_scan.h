@@ -19,8 +19,6 @@
 
 namespace castellan::log {
 
-inline constexpr std::string_view overlap_reason = "its offsets run into those of the batch behind it";
-
 struct BadBytes {
   uint64_t position = 0;
   uint64_t end = 0;             // where the next good batch begins, or the file ends
@@ -44,8 +42,6 @@ class SegmentScanner {
 
   // The next good batch, whole when it was checked (or is a control batch), else at least its header; valid until the next call.
   Result<std::optional<record::BatchView>> next();
-  // Where gaps are normal, either of two batches that overlap may have the wrong base offset. Both count as bad then.
-  void distrust_both_of_an_overlap() { distrusts_both_ = true; }
   uint64_t position() const { return batch_position_; }  // of that batch
   uint64_t end_position() const { return at_; }          // behind it
   int64_t next_offset() const { return next_offset_; }
@@ -59,7 +55,7 @@ class SegmentScanner {
   Result<std::string> examine_old(uint64_t position, ScanDepth depth, size_t& size);
   // A base offset lies outside the checksum. One that is too high is found by the batch behind it, which does not follow.
   Result<bool> contradicted(uint64_t position, size_t size);
-  Result<void> resync(std::string reason, uint64_t skipped_bytes);
+  Result<void> resync(std::string reason);
   record::BatchView take_old(BytesView front, size_t size);
 
   const io::File& file_;
@@ -74,7 +70,6 @@ class SegmentScanner {
   size_t next_window_ = 4 << 10;
   Bytes window_;
   std::vector<BadBytes> bad_;
-  bool distrusts_both_ = false;
   bool saw_old_ = false;  // then old messages are looked for behind damage, too
   std::array<uint8_t, record::batch_header_size> old_header_{};  // of the last one
 };

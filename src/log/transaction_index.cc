@@ -3,6 +3,8 @@
 
 #include "log/transaction_index.h"
 
+#include "common/base/crc32c.h"
+
 namespace castellan::log {
 namespace {
 
@@ -38,6 +40,16 @@ Result<std::vector<AbortedTransaction>> TransactionIndex::read(const io::FileSys
     entries.push_back(entry);
   }
   return entries;
+}
+
+uint32_t TransactionIndex::checksum(std::span<const AbortedTransaction> entries) {
+  uint32_t sum = 0;
+  for (const AbortedTransaction& entry : entries) {
+    uint8_t bytes[aborted_transaction_size];
+    encode(bytes, entry);
+    sum = crc32c(bytes, sum);
+  }
+  return sum;
 }
 
 Result<void> TransactionIndex::append(io::FileSystem& files, const std::string& path, const AbortedTransaction& entry) {

@@ -25,6 +25,8 @@ class TransactionIndex {
  public:
   // All entries; an absent file has none. A size or version that cannot be is CORRUPT_MESSAGE.
   static Result<std::vector<AbortedTransaction>> read(const io::FileSystem& files, const std::string& path);
+  // Of the file that has these entries. Without entries it is 0.
+  static uint32_t checksum(std::span<const AbortedTransaction> entries);
   static Result<void> append(io::FileSystem& files, const std::string& path, const AbortedTransaction& entry);
   // Replaces the whole file; without entries it is removed.
   static Result<void> write(io::FileSystem& files, const std::string& path, std::span<const AbortedTransaction> entries, bool sync = false);

@@ -1,14 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Looks for damage before anybody reads: a segment that this process did not write is checked once, piece by piece, on a thread that
-// may wait for the disk. What was found good is remembered, so that it is not checked again when it is read; what
-// was not is looked at by the log itself, which names file and position.
-//
-//   while (auto task = log.begin_verify(4 << 20)) {
-//     task->run();                  // any thread
-//     TRY_VOID(log.finish_verify(*task));
-//   }
+// One piece of a check of a segment's bytes, for a thread that may wait for the disk (log/integrity/integrity.h).
 
 #pragma once
 
@@ -19,38 +12,41 @@
 #include "common/base/result.h"
 #include "log/segment_scan.h"
 
-namespace castellan::io {
-class FileSystem;
-}
-
 namespace castellan::log {
 
 class Segment;
 
-// One piece. run() is called once.
+// What the valid batches of a segment add up to, from its start to `position`.
+struct SegmentReading {
+  uint64_t position = 0;
+  int64_t next_offset = 0;
+  uint32_t digest = 0;
+  int64_t largest_timestamp = -1;
+
+  void add(const record::BatchView& batch);
+};
+
 class VerifyTask {
  public:
-  // Never fails: a file that cannot be read (any more) is left to whoever reads it next.
+  // Any thread, once. Never fails: a file that cannot be read (any more) is left to its next reader.
   void run();
-  uint64_t bytes() const { return bytes_; }
+  uint64_t bytes() const { return reading_.position - begin_; }
 
  private:
-  friend class Log;
+  friend class Integrity;
   io::FileSystem* files_ = nullptr;
   std::shared_ptr<Segment> segment_;  // not touched by run()
   std::string path_;
   uint64_t begin_ = 0;
-  uint64_t end_ = 0;
   uint64_t most_ = 0;
   int64_t base_offset_ = 0;
-  uint64_t bytes_ = 0;
-  std::vector<std::pair<uint64_t, uint64_t>> good_;
-  uint64_t size_ = 0;        // of the segment when the task was made
-  int64_t end_offset_ = 0;   // likewise
+  uint64_t size_ = 0;       // of the segment when the task was made
+  int64_t end_offset_ = 0;  // likewise
   uint64_t truncations_ = 0;
   bool scrub_ = false;
-  bool has_gaps_ = false;    // between its batches
-  int64_t next_offset_ = 0;  // behind its last batch
+
+  SegmentReading reading_;
+  bool has_gaps_ = false;  // between its batches
   std::vector<BadBytes> bad_;
   std::optional<Error> unreadable_;
 };

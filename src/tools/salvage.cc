@@ -2,9 +2,9 @@
 // Castellan authors
 
 // `castellan salvage [--yes] FOLDER...`: gives up the damaged batches of partitions while their node is down
-// (log/salvage.h, doc/operations/recovery.md).
+// (log/integrity/salvage.h, doc/operations/recovery.md).
 
-#include "log/salvage.h"
+#include "log/integrity/salvage.h"
 
 #include <filesystem>
 
@@ -62,7 +62,7 @@ int run_salvage(std::span<const std::string> arguments, Environment& environment
     for (const log::DamagedRange& range : report->damage) {
       environment.out << range.text() << "\n";
       if (apply)
-        environment.out << fmt::format("  Given up. The bytes are kept in {}.\n", log::salvaged_bytes_path(range));
+        environment.out << fmt::format("  Given up. The bytes are kept in {}.\n", log::damaged_bytes_path(range));
     }
     for (const log::UnknownOutcome& outcome : report->unknown_outcomes) environment.out << outcome.text() << "\n";
     damage_left |= !apply && !report->damage.empty();

@@ -59,12 +59,12 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
       for (auto* partition : partitions) {
         auto& described = topic.partitions.emplace_back();
         described.partition_index = partition->index();
-        described.partition_size = static_cast<int64_t>(partition->log()->size());
+        described.partition_size = static_cast<int64_t>(partition->log()->segments().bytes());
         described.offset_lag = std::max<int64_t>(0, partition->high_watermark() - partition->log()->log_end_offset());
       }
       for (const auto& [partition, copy] : moving[name]) {
         topic.partitions.push_back({.partition_index = partition->index(),
-                                    .partition_size = static_cast<int64_t>(copy->size()),
+                                    .partition_size = static_cast<int64_t>(copy->segments().bytes()),
                                     .offset_lag = std::max<int64_t>(0, partition->log()->log_end_offset() - copy->log_end_offset()),
                                     .is_future_key = true});
       }

@@ -81,7 +81,7 @@ ErrorCode answer(Partition& partition, int64_t timestamp, int32_t replica_id, in
       fill(response, {});
       return ErrorCode::NONE;
     default: {
-      auto found = timestamp == max_timestamp ? log.offset_of_max_timestamp() : log.offset_for_timestamp(timestamp, end);
+      auto found = timestamp == max_timestamp ? offset_of_max_timestamp(log) : offset_for_timestamp(log, timestamp, end);
       if (!found) return found.error().code;
       if (*found && (*found)->offset >= end) found->reset();
       if (unsure && !*found) return not_available;

@@ -60,7 +60,7 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
     std::ranges::sort(aborted);
   }
   TRY_VOID(find_batches(partition, offset, partition.allowance(limits.records), aborted, stretch));
-  stretch.is_final = log.is_in_earlier_segment(offset, end);
+  stretch.is_final = log.segments().is_in_earlier_segment(offset, end);
 
   const io::File& file = *stretch.data.file;
   const auto bytes = static_cast<uint64_t>(stretch.bytes());

@@ -69,7 +69,7 @@ Result<int64_t> SharePartitionLeader::reset_offset() const {
   if (settings_.reset == share::Settings::Reset::earliest) return log.log_start_offset();
   if (settings_.reset == share::Settings::Reset::latest) return log.high_watermark();
   const int64_t since = surroundings_.context.now().wall.milliseconds - settings_.reset_duration.count();
-  TRY(const auto found, log.offset_for_timestamp(std::max<int64_t>(since, 0), log.high_watermark()));
+  TRY(const auto found, offset_for_timestamp(log, std::max<int64_t>(since, 0), log.high_watermark()));
   return found ? found->offset : log.high_watermark();
 }
 

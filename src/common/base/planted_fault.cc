@@ -172,6 +172,8 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {refused_batch_overtaken, "refused-batch-overtaken", "After a retriable error, the log judges the producer's next batch although the refused one has not returned."},
     {logs_not_compared, "logs-not-compared", "When no replica is known to be complete, the last known leader is elected whatever its log holds."},
     {lease_without_metadata, "lease-without-metadata", "Heartbeats renew the lease of a broker that receives no metadata."},
+    {unsynced_bytes_taken_for_damage, "unsynced-bytes-taken-for-damage", "Recovery keeps torn unsynced bytes as damage when anything valid follows them."},
+    {compaction_gap_taken_for_loss, "compaction-gap-taken-for-loss", "After a crash, the manifest still describes the segments that a compaction has replaced."},
     {waiter_registered_late, "waiter-registered-late", "A Fetch that begins to wait misses a change that came after it read the partition."},
     {leader_checked_early, "leader-checked-early", "Produce checks the leadership under one hold of the partition's lock, and appends under the next."},
     {transaction_checked_early, "transaction-checked-early", "Produce finds the transaction open under one hold of the partition's lock, and appends under the next."},

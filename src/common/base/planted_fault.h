@@ -184,6 +184,8 @@ enum class Fault : uint8_t {
   refused_batch_overtaken,
   logs_not_compared,
   lease_without_metadata,
+  unsynced_bytes_taken_for_damage,
+  compaction_gap_taken_for_loss,
   // Several reactors
   waiter_registered_late,
   leader_checked_early,

@@ -152,6 +152,8 @@ COUNTER(castellan_scrubbed_bytes_total, "", "",
     "Bytes that the scrub has checked.")
 COUNTER(castellan_segments_repaired_total, "", "",
     "Corrupt segments that were repaired from another replica.")
+COUNTER(castellan_committed_truncations_total, "", "",
+    "Truncations that removed records which this replica knew as committed. Healthy: 0.")
 
 SECTION("Log cleaner", "")
 GAUGE(kafka_log_logcleanermanager_time_since_last_run_ms, "",

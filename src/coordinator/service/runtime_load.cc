@@ -21,9 +21,9 @@ constexpr uint32_t load_slice_bytes = 1 << 20;
 constexpr std::chrono::milliseconds load_retry_backoff{200};
 
 Result<Bytes> read_slice(log::Log& log, int64_t offset) {
-  log.read_end();  // what the shard writes next goes there
+  log.segments().prepare_append();  // what the shard writes next goes there
   TRY(auto data, log.read(offset, load_slice_bytes, log.log_end_offset(), true));
-  return log.load_confirmed(data);
+  return load_confirmed(log, data);
 }
 
 Result<void> take_in(const Result<Bytes>& slice, int64_t end, WallTime now, int64_t& next_offset,
@@ -103,7 +103,7 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
       partitions_.on_storage_error(*partition, slice.error());
       return retry();
     }
-    if (partition->log()->is_swapping()) return retry();  // the swap may replace the damaged segment
+    if (partition->log()->cleaner().is_swapping()) return retry();  // the swap may replace the damaged segment
     if (!slice && slice.error().code == ErrorCode::CORRUPT_MESSAGE && damage.empty()) {
       // The check either confirms the damage, or finds that a compaction has just replaced that segment.
       // Each suspicion starts it again, so there is one per offset.

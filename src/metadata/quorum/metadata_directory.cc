@@ -129,7 +129,7 @@ class Opening {
     auto opened = log::Log::open(files_, result_.folder, options_.log, {.now = options_.now});
     if (!opened) return unexpected(opened.error());
     result_.log = std::move(*opened);
-    for (Notice& line : result_.log->take_notices()) result_.notices.push_back(std::move(line));
+    for (Notice& line : result_.log->folder().take_notices()) result_.notices.push_back(std::move(line));
     return {};
   }
 
@@ -156,7 +156,7 @@ class Opening {
     TRY(const auto acknowledged, AcknowledgedFile(files_, options_.directory).read());
     const int64_t known = acknowledged && acknowledged->directory == options_.self.directory ? acknowledged->position.offset.value : 0;
     bool differs = false;
-    for (const log::SegmentInfo& segment : result_.log->segments()) {
+    for (const log::SegmentInfo& segment : result_.log->segments().list()) {
       if (segment.end_offset <= known || segment.size == 0) continue;
       uint64_t position = 0;
       if (segment.base_offset < known) {
@@ -304,7 +304,7 @@ class Opening {
   Result<void> check_damage() {
     if (planted(Fault::damage_ignored)) return {};
     const Offset covered = result_.snapshot ? result_.snapshot->offset : Offset{0};
-    const std::vector<log::DamagedRange> damaged = result_.log->damaged_ranges();  // a copy: cutting the log changes its own
+    const std::vector<log::DamagedRange> damaged = result_.log->integrity().damaged_ranges();  // a copy: cutting the log changes its own
     for (const log::DamagedRange& range : damaged) {
       if (range.end_offset <= covered.value) {
         TRY_VOID(begin_behind(range));
@@ -334,7 +334,7 @@ class Opening {
 
   // What is cut is kept for whoever wants to know what happened. The leader has the records, so a copy that fails stops nothing.
   void keep_aside(const log::DamagedRange& range) {
-    for (const log::SegmentInfo& segment : result_.log->segments()) {
+    for (const log::SegmentInfo& segment : result_.log->segments().list()) {
       if (segment.end_offset <= range.first_offset) continue;
       const std::string path = io::join(result_.folder, fmt::format("{:020}.log", segment.base_offset));
       if (const auto kept = copy_file(files_, path, path + ".damaged"); !kept) {

@@ -61,7 +61,7 @@ void RaftLoop::continue_downgrade() {
 void RaftLoop::roll_after_downgrade() {
   if (!downgrade_ || downgrade_->waits_for_cleaning) return;
   const int64_t end = downgrade_->end.value;
-  if (log_->active_segment_offset() >= end || log_->log_end_offset() < end) return;
+  if (log_->segments().active_offset() >= end || log_->log_end_offset() < end) return;
   // A power loss must not leave a hole in a log that votes. Such a log is synced before each append.
   if (core_config_.can_become_voter && log_->recovery_point() < log_->log_end_offset()) return;
   const auto rolled = log_->roll(now().wall);
@@ -75,9 +75,9 @@ void RaftLoop::delete_segments_before_downgrade() {
   if (!core_ || failed_ || shut_down_) return;
   roll_after_downgrade();
   const Offset end = downgrade_->end;
-  if (failed_ || downgrade_->waits_for_cleaning || log_->active_segment_offset() < end.value) return;
+  if (failed_ || downgrade_->waits_for_cleaning || log_->segments().active_offset() < end.value) return;
 
-  const auto segments = log_->segments();
+  const auto segments = log_->segments().list();
   const Offset needed{std::ranges::lower_bound(segments, end.value, {}, &log::SegmentInfo::base_offset)->base_offset};
   const auto newest = core_->log().latest_snapshot();
   if (!newest || newest->offset < needed) {
@@ -88,7 +88,7 @@ void RaftLoop::delete_segments_before_downgrade() {
 
   const Offset start = newest->offset;
   if (!core_->may_clean_to(start) || !delete_log_before(start)) return;
-  if (log_->first_segment_offset() < end.value) {
+  if (log_->segments().first_offset() < end.value) {
     downgrade_->waits_for_cleaning = true;  // the disk is full
   } else {
     downgrade_.reset();

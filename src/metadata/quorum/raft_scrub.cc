@@ -41,7 +41,7 @@ void RaftLoop::scrub() {
   next_scrub_ = now().monotonic + clean_period;
   if (scrub_.running || stopped_ || replaced_end_) return;
   scrub_snapshot();
-  const auto segments = log_->segments();
+  const auto segments = log_->segments().list();
   auto segment = std::ranges::find_if(segments, [&](const log::SegmentInfo& each) {
     return each.size > 0 &&
            (each.base_offset > scrub_.segment || (each.base_offset == scrub_.segment && each.size > scrub_.position));
@@ -92,7 +92,7 @@ void RaftLoop::scrub_snapshot() {
 
 // Nothing more is appended to that segment, so that a snapshot can cover all of it.
 void RaftLoop::replace_segment_of(int64_t offset) {
-  for (const log::SegmentInfo& segment : log_->segments()) {
+  for (const log::SegmentInfo& segment : log_->segments().list()) {
     if (offset < segment.base_offset || offset >= segment.end_offset) continue;
     if (const auto rolled = segment.active ? log_->roll(now().wall) : Result<void>(); !rolled) {
       if (!io::is_shortage(rolled.error())) return fail_node(rolled.error().message);
@@ -107,7 +107,7 @@ void RaftLoop::replace_segment_of(int64_t offset) {
 void RaftLoop::replace_by_snapshot() {
   if (!core_ || failed_ || shut_down_) return;
   // What the start or a read has found.
-  for (const log::DamagedRange& range : log_->damaged_ranges())
+  for (const log::DamagedRange& range : log_->integrity().damaged_ranges())
     damaged_offset_ = std::max(damaged_offset_.value_or(0), range.first_offset);
   if (damaged_offset_) replace_segment_of(*damaged_offset_);
   if (!replaced_end_ || failed_) return;

@@ -21,8 +21,8 @@ void RaftLoop::watch_space(size_t appended_bytes) {
   bytes_until_space_check_ -= std::min<uint64_t>(bytes_until_space_check_, appended_bytes);
   if (bytes_until_space_check_ > 0) return;
   bytes_until_space_check_ = space_check_bytes;
-  if (replaced_end_ || log_->size() < min_replaced_bytes) return;
-  surroundings_.workers.post([this, log_bytes = log_->size()] {
+  if (replaced_end_ || log_->segments().bytes() < min_replaced_bytes) return;
+  surroundings_.workers.post([this, log_bytes = log_->segments().bytes()] {
     const auto space = surroundings_.files.disk_space(folder_);
     // Partitions stop at the reserve, so half of it is used before this begins.
     if (!space || space->usable_bytes >= io::reserve_bytes(*space) / 2 || log_bytes < space->usable_bytes / 4) return;
@@ -41,7 +41,7 @@ void RaftLoop::roll_for_space() {
 }
 
 void RaftLoop::remove_deleted_files_now() {
-  surroundings_.workers.post([this, removals = log_->take_removals()] {
+  surroundings_.workers.post([this, removals = log_->folder().take_removals()] {
     for (const log::PendingRemoval& removal : removals) {
       for (const std::string& path : removal.paths) {
         if (const auto removed = surroundings_.files.remove(path); !removed) print(2, removed.error().message);

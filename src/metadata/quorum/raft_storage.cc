@@ -275,7 +275,7 @@ void RaftLoop::feed_reader() {
 // snapshot goes, and with it the oldest one. The newest stays, and so does everything after it (KIP-630).
 void RaftLoop::clean() {
   next_clean_ = now().monotonic + clean_period;
-  log_->remove_deleted_files(now().wall);
+  log_->folder().remove_deleted_files(now().wall);
   replace_by_snapshot();
   if (!core_ || cleaning_ || core_->log().snapshots.size() < 2) return;
   std::vector<raft::SnapshotId> ids(core_->log().snapshots.begin(), core_->log().snapshots.end());
@@ -306,7 +306,7 @@ void RaftLoop::clean_before(const std::vector<OldSnapshot>& snapshots) {
   for (size_t i = 0; i + 1 < snapshots.size(); ++i) {
     const OldSnapshot& oldest = snapshots[i];
     // Asked again each time: segments go with the snapshots, and may be what was too much.
-    const bool too_large = bytes_max >= 0 && static_cast<int64_t>(log_->size()) + snapshot_bytes > bytes_max;
+    const bool too_large = bytes_max >= 0 && static_cast<int64_t>(log_->segments().bytes()) + snapshot_bytes > bytes_max;
     const bool too_old = age_max >= 0 && oldest.timestamp && saturating_subtract(now().wall.milliseconds, *oldest.timestamp) > age_max;
     const Offset next = planted(Fault::cleaned_beyond_snapshot) ? Offset{std::min(committed_, core_->log().synced_end)} : snapshots[i + 1].id.offset;
     if ((!too_large && !too_old) || !core_->may_clean_to(next)) break;

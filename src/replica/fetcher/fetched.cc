@@ -36,7 +36,7 @@ bool is_stale_metadata(ErrorCode error) {
 // records from that start on has to start with the batch.
 Result<void> make_room_for_first_batch(log::Log& log, BytesView records, int64_t leader_log_start) {
   if (log.log_end_offset() > std::max(log.log_start_offset(), leader_log_start)) return {};
-  if (log.is_swapping() || records.size() < record::batch_header_size) return {};
+  if (log.cleaner().is_swapping() || records.size() < record::batch_header_size) return {};
   const record::BatchView first(records);
   if (first.base_offset() >= log.log_end_offset() || first.last_offset() < log.log_end_offset()) return {};
   return log.truncate_fully_and_start_at(first.base_offset());
@@ -165,11 +165,18 @@ Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
   const int64_t to = truncation_offset(log.leader_epochs(), end, leader);
   spdlog::info("{}: the log diverges from leader {} after epoch {}. Truncating to offset {} removes {} offsets",
                partition.name(), leader_, leader.epoch, to, std::max<int64_t>(end - to, 0));
-  if (to < log.high_watermark()) {
-    context_.lines.complain(fmt::format("{}: offsets {} to {} were committed here and are not in the log of leader {}",
-                                        partition.name(), to, log.high_watermark() - 1, leader_));
+  return truncate(partition, to);
+}
+
+Result<void> Fetcher::truncate(Partition& partition, int64_t offset) {
+  if (const int64_t committed_end = partition.log()->high_watermark(); offset < committed_end) {
+    spdlog::error(
+        "{}: offsets {} to {} were committed here and are not in the log of leader {}. They are kept for three days "
+        "in the .truncated files of {}",
+        partition.name(), offset, committed_end - 1, leader_, partition.log()->folder().directory());
+    metrics_.committed_truncations.add();
   }
-  return partitions_.truncate(partition, to);
+  return partitions_.truncate(partition, offset);
 }
 
 void Fetcher::pause(const TopicIdPartition& id, Followed& followed, const Error& error) {
@@ -213,7 +220,7 @@ void Fetcher::find_place(const TopicIdPartition& id) {
     if (leader_end >= log.log_end_offset()) return begin_at_leaders_start(id);
     spdlog::warn("{}: the log of leader {} ends at {}, before ours at {}: truncated to that offset", there.name(),
                  leader_, leader_end, log.log_end_offset());
-    if (auto done = partitions_.truncate(there, leader_end); !done) partitions_.on_storage_error(there, done.error());
+    if (auto done = truncate(there, leader_end); !done) partitions_.on_storage_error(there, done.error());
     fetch_again(there);
   });
 }
@@ -236,7 +243,7 @@ void Fetcher::begin_at_leaders_start(const TopicIdPartition& id) {
         // The same fetch may get the same response.
         if (leader_start <= log.log_end_offset())
           return pause(id, *followed(id), {ErrorCode::OFFSET_OUT_OF_RANGE, "it refuses an offset that its log has"});
-        if (log.is_swapping()) return pause_for(id, *followed(id), partition_pause_first);
+        if (log.cleaner().is_swapping()) return pause_for(id, *followed(id), partition_pause_first);
         spdlog::info("{}: the log of leader {} begins at {}, behind the end of ours at {}: it begins anew there",
                      there.name(), leader_, leader_start, log.log_end_offset());
         if (auto done = log.truncate_fully_and_start_at(leader_start); !done)

@@ -98,6 +98,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void take(Partition& partition, Followed& followed, const PartitionData& data, bool is_appended);
   Result<void> append(Partition& partition, const PartitionData& data, bool is_appended);
   Result<void> cut(Partition& partition, log::EpochEndOffset leader);
+  // Raises an alert if that removes committed records.
+  Result<void> truncate(Partition& partition, int64_t offset);
   Result<void> advance_log_start(Partition& partition, int64_t leader_log_start);
   // Its log end is not to be told yet, or it is not to be appended to.
   static bool waits_for_disk(const Partition& partition);

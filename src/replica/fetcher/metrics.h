@@ -19,6 +19,7 @@ struct Metrics {
   metrics::Counter& failed_isr_updates;
   metrics::Counter& bytes_in;   // copied from leaders
   metrics::Counter& bytes_out;  // given to followers
+  metrics::Counter& committed_truncations;
   metrics::Gauge& lag_max;
   metrics::Gauge& failed_partitions;
 };

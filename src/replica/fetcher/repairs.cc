@@ -5,7 +5,8 @@
 
 #include <spdlog/spdlog.h>
 
-#include "log/repair.h"
+#include "log/confirmed_batches.h"
+#include "log/integrity/repair.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
@@ -31,8 +32,10 @@ bool Repairs::start(store::Partition& partition) {
   const auto* range = partition.repairs().repairable_from(partition.leader(), partition.damage());
   if (stopped_ || !range || context_.now().monotonic < partition.repairs().next_repair_at) return false;
   const std::string text = range->text();
-  auto task = partition.log()->is_swapping() ? fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "it is being compacted")
-                                             : partition.log()->begin_repair(*range, context_.now().wall);
+  log::Log& log = *partition.log();
+  auto task = log.has_unsynced_change()
+                  ? fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "a compaction or a truncation is not synced yet")
+                  : log::RepairTask::begin(log, *range, context_.now().wall);
   if (!task) {
     postpone(partition, task.error());
     return false;
@@ -76,32 +79,18 @@ void Repairs::after_step(const RepairPtr& repair, Next next, const Result<void>&
 }
 
 void Repairs::go_on(const RepairPtr& repair, store::Partition& partition) {
-  const log::RepairTask& task = *repair->task;
-  if (task.wanted() && task.needs_batches()) return fetch(repair, partition);
-  if (task.wanted()) return on_worker(repair, [](auto& same) { return same.add({}, false); }, &Repairs::go_on);
+  if (repair->task->wanted()) return fetch(repair, partition);
   on_worker(repair, [](auto& same) { return same.finish(); }, &Repairs::on_finished);
 }
 
 void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) {
   const log::RepairTask& task = *repair->task;
-  for (const log::UnknownOutcome& outcome : task.unknown_outcomes()) {
-    // Compaction leaves offsets missing inside most transactions.
-    if (outcome.assumed != log::UnknownOutcome::Assumed::aborted || !partition.log()->config().cleanup_compact)
-      spdlog::warn("{}: {}", partition.name(), outcome.text());
-  }
   if (task.improved()) {
     // The leader may not have compacted what it sent. Below the checkpoint those records would outlive their
     // tombstones.
     const auto stored = std::bind_front(&Repairs::after_step, this, repair, &Repairs::install);
     if (!partitions_.logs().lower_cleaner_checkpoint(partition, task.base_offset(), stored)) install(repair, partition);
     return;
-  }
-  if (task.gap_confirmed()) {
-    spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task.file(), repair->leader);
-    partition.log()->dismiss_gap(task.file());
-    cancel(partition.id());
-    partitions_.note_damage(partition);
-    return on_ended(partition);
   }
   context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
                                       task.file(), repair->leader));
@@ -112,10 +101,8 @@ void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) 
 }
 
 void Repairs::fetch(const RepairPtr& repair, store::Partition& partition) {
-  const int64_t offset = *repair->task->wanted();
   // The leader takes the offset for this replica's log end, so it must be able to compare the logs up to there.
-  const auto epoch_before = partition.log()->leader_epochs().epoch_for_offset(offset - 1);
-  leaders_.fetch_at(partition, offset, epoch_before.value_or(-1),
+  leaders_.fetch_at(partition, *repair->task->wanted(), repair->task->last_epoch(),
                     [this, weak = std::weak_ptr(repair)](const Result<LeaderClient::PartitionData>& data) {
                       const auto same = weak.lock();
                       if (auto* damaged = same ? running(same) : nullptr) on_response(same, *damaged, data);
@@ -129,9 +116,9 @@ void Repairs::on_response(const RepairPtr& repair, store::Partition& partition,
     repair->failed_requests = 0;
     // Once the leader has compared the logs, their batches are the same. The epochs of damaged ones may be unknown.
     const bool compare_epochs = !partition.replica().matches_leader_in(partition.leader_epoch());
-    const auto add = [batches = to_bytes(*records), compare_epochs](log::RepairTask& task) {
-      auto added = task.add(batches, compare_epochs);
-      return !added && added.error().code == ErrorCode::CORRUPT_MESSAGE ? task.keep() : added;
+    const auto add = [batches = to_bytes(log::confirmed_batches_of_one_epoch(*records)), compare_epochs,
+                      committed_end = data->high_watermark](log::RepairTask& task) {
+      return task.add(batches, compare_epochs, committed_end);
     };
     return on_worker(repair, add, &Repairs::go_on);
   }
@@ -149,19 +136,20 @@ void Repairs::on_response(const RepairPtr& repair, store::Partition& partition,
 }
 
 void Repairs::install(const RepairPtr& repair, store::Partition& partition) {
-  if (!partition.log()->is_current(*repair->task)) {
+  if (!repair->task->is_current(*partition.log())) {
     cancel(partition.id());
     return on_ended(partition);
   }
   auto task = std::move(repair->task);
   repairs_.erase(partition.id());
-  const bool is_partial = !task->remaining().empty() && task->source_lacked_offsets();
+  const bool is_partial = !task->remaining().empty();
+  if (task->accepted_gap())
+    spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task->file(), repair->leader);
   spdlog::info("{} is repaired from broker {}{}", task->file(), repair->leader,
                is_partial ? ", except where that broker is damaged too" : "");
   context_.metrics.segments_repaired.add();
   if (is_partial) note_tried(partition, repair->leader, task->end_offset());
-  if (is_partial || task->remaining().empty()) partition.repairs().repairs_postponed = 0;
-  else postpone(partition, {ErrorCode::OPERATION_NOT_ATTEMPTED, "its segment was damaged again during the repair"});
+  partition.repairs().repairs_postponed = 0;
   partitions_.install_repair(partition, std::move(task));
 }
 

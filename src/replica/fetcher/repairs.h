@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Repairs the damaged segments of followers: fetches what the damaged ranges held from the leader, and has a
-// log::RepairTask put it in their place. Nothing is truncated, so the intact batches of this replica stay available to
+// Repairs the damaged segments of followers: fetches the batches that a log::RepairTask asks for from the
+// leader, and installs its copy. Nothing is truncated, so the intact batches of this replica stay available to
 // a leader that is damaged elsewhere.
 //
 //   if (!repairs.start(partition)) fetcher.add(partition.id());   // on_ended, or a reopened log, comes back here

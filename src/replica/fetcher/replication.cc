@@ -20,10 +20,8 @@ Replication::Replication(store::Context& context, store::ReplicaManager& partiti
       as_leader_(context, Throttle::Side::leader),
       as_follower_(context, Throttle::Side::follower),
       isr_changes_(context, partitions, metrics_),
-      repairs_(context, partitions, leaders_),
-      boundary_checks_(context, partitions, leaders_) {
+      repairs_(context, partitions, leaders_) {
   repairs_.on_ended = [this](Partition& partition) { follow(partition); };
-  boundary_checks_.on_ended = repairs_.on_ended;
 }
 
 void Replication::on_flushed(Partition& partition) {
@@ -36,7 +34,6 @@ void Replication::start() { look_for_laggards(); }
 void Replication::stop() {
   stopped_ = true;
   repairs_.stop();
-  boundary_checks_.stop();
   for (auto& [leader, fetcher] : fetchers_) fetcher->stop();
 }
 
@@ -48,11 +45,6 @@ void Replication::on_new_leader(Partition& partition) {
   const TopicIdPartition id = partition.id();
   unfollow(id);
   repairs_.cancel(id);
-  boundary_checks_.cancel(id);
-  if (!partition.offline() && partition.leads()) {
-    partition.has_served = true;  // its log is the measure now
-    boundary_checks_.keep_log(partition);
-  }
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
   if (planted(Fault::replica_cut_to_high_watermark)) {
     // NOLINTNEXTLINE(bugprone-unused-return-value): a planted fault need not succeed
@@ -66,7 +58,6 @@ void Replication::on_new_leader(Partition& partition) {
 void Replication::follow(Partition& partition) {
   const TopicIdPartition id = partition.id();
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
-  if (boundary_checks_.start(partition)) return;
   const bool in_isr = image::contains(partition.metadata().isr(), context_.node_id);
   if (planted(Fault::repair_truncates_first) && !partition.damage().empty() && !in_isr) {
     if (!partitions_.truncate(partition, partition.damage().front().first_offset)) return;
@@ -75,7 +66,6 @@ void Replication::follow(Partition& partition) {
   const bool may_repair = !planted(Fault::repair_truncates_first) && !(planted(Fault::damaged_replica_leads) && in_isr);
   if (may_repair && !partition.offline() && repairs_.start(partition)) return unfollow(id);
   if (partition.offline() || followed_.contains(id)) return;
-  partition.has_served = true;
   add_to_fetcher(id, partition.leader());
 }
 
@@ -114,7 +104,6 @@ void Replication::on_settings_changed() {
 void Replication::on_removed(const TopicIdPartition& id) {
   isr_changes_.forget(id);
   repairs_.cancel(id);
-  boundary_checks_.cancel(id);
   unfollow(id);
 }
 

@@ -15,7 +15,6 @@
 #include <map>
 #include <memory>
 
-#include "replica/fetcher/boundary_checks.h"
 #include "replica/fetcher/fetcher.h"
 #include "replica/fetcher/isr_changes.h"
 #include "replica/fetcher/metrics.h"
@@ -69,7 +68,6 @@ class Replication {
   Throttle as_follower_;
   IsrChanges isr_changes_;
   Repairs repairs_;
-  BoundaryChecks boundary_checks_;
   using FetcherId = std::pair<NodeId, size_t>;  // its leader, and its number
   std::map<FetcherId, std::shared_ptr<Fetcher>> fetchers_;
   std::map<TopicIdPartition, FetcherId> followed_;  // whom each is copied from

@@ -80,7 +80,7 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   // A tombstone that went during a move would never reach the copy, which has the key already.
   if (partition.replica().is_moving() || partition.is_being_repaired()) return std::nullopt;
   // Damage may hide a commit marker, and the transaction's records would then be removed as aborted.
-  if (partition.may_have_gap() || !partition.damage().empty()) return std::nullopt;
+  if (!partition.damage().empty()) return std::nullopt;
   if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
     return std::nullopt;
   if (running_.contains(partition.topic_partition())) return std::nullopt;
@@ -88,7 +88,7 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   if (!directory || !directory->online()) return std::nullopt;
   const auto& cleaned = directory->state->cleaned;
   const auto checkpoint = cleaned.find(partition.topic_partition());
-  auto found = log->clean_candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
+  auto found = log->cleaner().candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
                                     context_.now().wall);
   // A replica that has a transaction's records and never gets its marker ends them with the producer's next marker.
   if (found) found->keeps_markers = partition.state().isr().size() < partition.metadata().replicas().size();
@@ -142,7 +142,7 @@ bool Compaction::backs_off(const Partition& partition) const {
   const auto& too_few = failure->second.usable_bytes;
   if (!too_few || now >= failure->second.retry_at + max_wait_for_space) return false;
   const auto room = room_for(partition);
-  return room && *room <= *too_few && *room < partition.log()->size();
+  return room && *room <= *too_few && *room < partition.log()->segments().bytes();
 }
 
 std::optional<uint64_t> Compaction::room_for(const Partition& partition) const {
@@ -188,7 +188,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
   const log::TopicPartition name = partition.topic_partition();
   const auto cancelled =
       running_.emplace(name, Running{partition.id(), context_.now().monotonic}).first->second.cancelled;
-  auto begun = partition.log()->begin_clean(candidate, context_.now().wall);
+  auto begun = partition.log()->cleaner().begin(candidate, context_.now().wall);
   if (!begun) {
     on_failed(partition, begun.error());
     return context_.loop.post([this, name] { end(name); });
@@ -218,7 +218,7 @@ void Compaction::clean(Partition& partition, const log::CleanCandidate& candidat
 bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTask>& task) {
   auto* partition = partitions_.still_with(log);
   if (!partition || partition->replica().is_moving() || partition->is_being_repaired()) return false;
-  if (const auto begun = partition->log()->begin_swap(*task); !begun) {
+  if (const auto begun = partition->log()->cleaner().begin_swap(*task); !begun) {
     if (begun.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
       spdlog::info("{}", begun.error().message);
       cleaned_any_ = true;  // it may be due again at once
@@ -236,7 +236,7 @@ bool Compaction::begin_swap(const LogId& log, const std::shared_ptr<log::CleanTa
 // It ends the compaction if the log is gone meanwhile. Otherwise `then` has to.
 void Compaction::sync_folder(Partition& partition, std::function<void(Partition&, const Result<void>&)> then) {
   context_.cleaners.run([this, &loop = context_.loop, &files = context_.files, log = partition.log_id(),
-                         name = partition.topic_partition(), folder = partition.log()->directory(),
+                         name = partition.topic_partition(), folder = partition.log()->folder().directory(),
                          then = std::move(then)] {
     loop.post([this, log, name, then, synced = files.sync_directory(folder)] {
       if (auto* same = partitions_.still_with(log)) then(*same, synced);
@@ -246,12 +246,13 @@ void Compaction::sync_folder(Partition& partition, std::function<void(Partition&
 }
 
 void Compaction::finish_swap(Partition& partition, const log::CleanStats& stats, const Result<void>& synced) {
-  if (const auto swapped = partition.log()->finish_swap(synced, context_.now().wall); !swapped) {
+  if (const auto swapped = partition.log()->cleaner().finish_swap(synced, context_.now().wall); !swapped) {
     on_failed(partition, swapped.error());
     return end(partition.topic_partition());
   }
   partitions_.collect_removals(partition);
   partitions_.note_damage(partition);
+  partitions_.flusher().flush_manifest(partition);
   // A power loss can bring back a replaced segment. Below the checkpoint it would never be compacted again, and its
   // records would outlive their tombstones.
   sync_folder(partition, [this, stats](Partition& same, const Result<void>& durable) {
@@ -279,10 +280,10 @@ void Compaction::on_swap_durable(Partition& partition, const log::CleanStats& st
   for (int round = 0;
        round < 2 && planted(Fault::markers_dropped_at_once) && partition.log()->config().delete_retention_ms == 0;
        ++round) {
-    auto task = partition.log()->begin_clean(
+    auto task = partition.log()->cleaner().begin(
         {.first_dirty_offset = stats.end_offset, .first_uncleanable_offset = stats.end_offset}, context_.now().wall);
     log::OffsetMap map(1 << 16, 0.9);
-    if (!task || !(*task)->run(map) || !partition.log()->finish_clean(**task, context_.now().wall)) break;
+    if (!task || !(*task)->run(map) || !partition.log()->cleaner().finish(**task, context_.now().wall)) break;
   }
 }
 

@@ -106,7 +106,7 @@ Result<void> DirectoryMoves::copy(Partition& partition, Move& move) {
                   "offsets are missing that no replica has supplied; run castellan salvage on it first");
     }
     if (!std::exchange(move.waits_for_repair, true))
-      spdlog::warn("{} moves when it has been compared with another replica", partition.name());
+      spdlog::warn("{} moves when it has been repaired from another replica", partition.name());
   }
   if (partition.may_have_gap() || is_throttled(move)) {
     context_.deadlines.add(context_.now().monotonic + pace, again);
@@ -144,12 +144,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
     TRY_VOID(move.log->truncate_fully_and_start_at(from.log_start_offset()));
   if (move.log->log_end_offset() >= from.log_end_offset()) return false;
   TRY(const auto data, from.read(move.log->log_end_offset(), slice_bytes, from.log_end_offset(), true));
-  if (data.segment_base_offset > move.log->log_end_offset()) {
-    from.check_boundary({move.log->log_end_offset(), data.segment_base_offset});
-    partitions_.note_damage(partition);
-    if (partition.may_have_gap()) return true;
-  }
-  TRY(const Bytes bytes, from.load_confirmed(data));
+  TRY(const Bytes bytes, load_confirmed(from, data));
   if (const record::BatchView first(bytes);
       bytes.size() >= record::batch_header_size && first.base_offset() < move.log->log_end_offset()) {
     // The log may start in the middle of a batch. Any other overlap is a damaged base offset.
@@ -159,7 +154,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
     TRY_VOID(move.log->truncate_fully_and_start_at(first.base_offset()));
   }
   TRY(const auto appended, move.log->append_as_follower(bytes, context_.now().wall));
-  move.log->copy_epochs_from(from);
+  move.log->epoch_file().copy_from(from.leader_epochs(), move.log->log_end_offset());
   partitions_.logs().write_back().after_append(*move.log);
   rate_.add(context_.now().monotonic, appended.bytes);
   if (appended.bytes == 0)
@@ -176,13 +171,21 @@ void DirectoryMoves::fail_move(TopicIdPartition id, const Error& error) {
   end(id);
 }
 
+// A truncation that removes segments would wait for the disk, so the copy begins again.
+Result<void> DirectoryMoves::truncate_copy(log::Log& copy, int64_t offset) {
+  if (copy.truncation_cost(offset) == log::TruncationCost::sync)
+    return copy.truncate_fully_and_start_at(std::min(offset, copy.log_start_offset()));
+  TRY_VOID(copy.truncate_to(offset));
+  return {};
+}
+
 void DirectoryMoves::on_truncated(Partition& partition) {
   auto* move = find(partition.id());
   if (!move) return;
   const int64_t end = partition.log()->log_end_offset();
   if (move->stage == Move::Stage::closed || move->stage == Move::Stage::opening)
     move->truncated_to = std::min(move->truncated_to, end);
-  else if (auto truncated = move->log->truncate_to(end); !truncated) fail_move(partition.id(), truncated.error());
+  else if (auto truncated = truncate_copy(*move->log, end); !truncated) fail_move(partition.id(), truncated.error());
 }
 
 void DirectoryMoves::on_removed(const TopicIdPartition& id) {

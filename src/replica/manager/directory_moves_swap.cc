@@ -24,7 +24,7 @@ void DirectoryMoves::run_flush(Move& move, log::FlushTask task, Continuation don
   io::Workers& workers = context_.workers_for(
       move.directory, move.stage == Move::Stage::renamed ? DiskWork::required_sync : DiskWork::background_sync);
   workers.run([&loop = context_.loop, &files = context_.files, weak = std::weak_ptr(moves_.at(move.id)),
-               task = std::make_shared<log::FlushTask>(std::move(task)), folder = move.log->directory(),
+               task = std::make_shared<log::FlushTask>(std::move(task)), folder = move.log->folder().directory(),
                done = std::move(done)]() mutable {
     auto flushed = task->run();
     if (flushed) flushed = log::sync_partition_folder(files, folder);
@@ -78,9 +78,9 @@ Result<void> DirectoryMoves::open_copy(Partition& partition, Move& move) {
   const WallTime now = context_.now().wall;
   log::OpenOptions options = move.log->recovery_options(now);
   options.clean_shutdown = true;
-  options.repairs_gaps = partition.log()->recovery_options(now).repairs_gaps;
+  options.was_compacted = partition.log()->integrity().was_compacted();
   TRY(auto opened, log::Log::open(context_.files, folder, partition.log()->config(), options));
-  TRY_VOID(opened->truncate_to(move.truncated_to));
+  TRY_VOID(truncate_copy(*opened, move.truncated_to));
   move.log = std::move(opened);
   move.stage = Move::Stage::renamed;
   partitions_.logs().checkpoints().store(move.directory, Checkpoints::folders, then(move, &DirectoryMoves::copy));
@@ -110,7 +110,7 @@ Result<void> DirectoryMoves::swap_when_ready(Partition& partition, Move& move) {
 Result<void> DirectoryMoves::swap(Partition& partition, Move& move) {
   auto& to = *partitions_.directories().by_path(move.directory);
   const std::string from = partition.directory();
-  const std::string folder = move.log->directory();
+  const std::string folder = move.log->folder().directory();
   move.log->set_config(partition.log()->config());
   move.log->set_high_watermark(partition.high_watermark());
   TRY_VOID(move.log->advance_log_start(partition.log()->log_start_offset()));

@@ -44,7 +44,7 @@ void Flusher::pass_to_reactor_0(Partition& partition) {
   partitions_.post(partition, [this](Partition& same) {
     same.flush_.posted = false;
     if (same.awaits_flush()) start(same);
-    else if (same.log()->has_unsynced_sealed_segment() && same.flush_.in_flight != same.log_id().number) flush(same);
+    else if (needs_background_flush(*same.log()) && same.flush_.in_flight != same.log_id().number) flush(same);
   });
 }
 
@@ -57,6 +57,10 @@ void Flusher::flush(Partition& partition) {
   Queues& queues = queues_[partition.directory()];
   queues.background.push_back(partition.id());
   start_next_in_background(queues);
+}
+
+void Flusher::flush_manifest(Partition& partition) {
+  if (partition.log()->integrity().has_unwritten_manifest()) flush(partition);
 }
 
 void Flusher::start_next_required(Queues& queues) {
@@ -95,7 +99,7 @@ void Flusher::release(const TopicIdPartition& id) {
     partitions_.update_resignation(*partition);
   }
   if (partition->awaits_flush()) return start(*partition);
-  if (!partition->flush_.again && !partition->log()->has_unsynced_sealed_segment()) return;
+  if (!partition->flush_.again && !needs_background_flush(*partition->log())) return;
   partition->flush_.failed = false;
   flush(*partition);
 }
@@ -122,7 +126,7 @@ void Flusher::start(Partition& partition, bool in_background) {
   io::Workers& workers =
       context_.workers_for(partition.directory(), in_background ? DiskWork::background_sync : DiskWork::required_sync);
   workers.run([this, &loop = context_.loop, &files = context_.files, &queues, id, task, new_folder, in_background,
-               folder = partition.log()->directory(), lease = partition.lease_folder()]() mutable {
+               folder = partition.log()->folder().directory(), lease = partition.lease_folder()]() mutable {
     const MonotonicTime begun = context_.clock.monotonic();
     auto result = task->run();
     if (result && new_folder) result = log::sync_partition_folder(files, folder);
@@ -147,11 +151,12 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     partition->log()->finish_flush(task);
     partition->flush_.backoff = {};
     limit_high_watermark(*partition);
+    const bool has_rolled = partition->log()->recovery_point() < partition->log()->segments().active_offset();
     if (partition->awaits_flush()) start(*partition);
-    else if (std::exchange(partition->flush_.again, false)) flush(*partition);
+    else if (std::exchange(partition->flush_.again, false) || has_rolled) flush(*partition);
     if (partition->replica().has_resigned()) partitions_.update_resignation(*partition);  // its disk may have hung
   } else {
-    partition->log()->fail_flush(task, result.error());
+    partition->log()->finish_flush(task, result);
     partition->flush_.failed = true;
     if (partition->awaits_flush()) partitions_.on_append_error(*partition, result.error());
     else partitions_.on_storage_error(*partition, result.error());

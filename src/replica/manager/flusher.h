@@ -31,6 +31,8 @@ class Flusher {
   // All that the log has. Nobody waits for it, so such flushes of a directory take turns, and only one holds
   // descriptors.
   void flush(Partition& partition);
+  // The same, if the manifest on disk lacks what the log knows.
+  void flush_manifest(Partition& partition);
   // The log was truncated.
   void on_truncated(Partition& partition);
   // Records that wait for a flush are not committed.

@@ -15,6 +15,19 @@ bool is_down_and_being_removed(const image::Partition& metadata, const image::Cl
   return image::contains(metadata.removing(), replica) && (!broker || broker->fenced);
 }
 
+const log::DamagedRange* passed_gap(const Partition& partition, int64_t offset, const log::FetchData& data) {
+  const auto damage = partition.damage();
+  const int64_t skipped_end = std::max(offset + 1, data.segment_base_offset);
+  const auto gap = std::ranges::find_if(damage, [&](const log::DamagedRange& range) {
+    return range.is_gap() && range.first_offset < skipped_end && offset < range.end_offset;
+  });
+  return gap == damage.end() ? nullptr : &*gap;
+}
+
+std::string missing_text(const log::DamagedRange& gap) {
+  return fmt::format("offsets {} to {} are missing", gap.first_offset, gap.end_offset - 1);
+}
+
 }  // namespace
 
 void note_follower_end(Partition& partition, NodeId follower, int64_t offset) {
@@ -23,19 +36,15 @@ void note_follower_end(Partition& partition, NodeId follower, int64_t offset) {
   lowest = std::min(lowest, offset);
 }
 
+Result<void> check_gap_repair(Partition& partition, int64_t offset, const log::FetchData& data) {
+  const auto* gap = partition.log()->integrity().was_compacted() ? passed_gap(partition, offset, data) : nullptr;
+  return gap ? fail(ErrorCode::CORRUPT_MESSAGE, "{}", missing_text(*gap)) : Result<void>{};
+}
+
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data) {
-  const size_t known_ranges = partition.damage().size();
-  // The verification after a start may not have come so far.
-  if (data.segment_base_offset > offset) partition.log()->check_boundary({offset, data.segment_base_offset});
-  const auto damage = partition.damage();
-  const int64_t skipped_end = std::max(offset + 1, data.segment_base_offset);
-  const auto gap = std::ranges::find_if(damage, [&](const log::DamagedRange& range) {
-    return range.is_gap() && range.first_offset < skipped_end && offset < range.end_offset;
-  });
-  if (gap == damage.end()) return {};
-  const std::string missing = fmt::format("offsets {} to {} are missing", gap->first_offset, gap->end_offset - 1);
-  if (damage.size() > known_ranges) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", missing);
+  const auto* gap = passed_gap(partition, offset, data);
+  if (!gap) return {};
 
   // Such a leader resigns only when all replicas are in the ISR, so the follower would wait forever.
   if (partition.config().unclean_leader_election_enable) return {};
@@ -51,7 +60,7 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
                               ? "If this broker does not resign, restart it"
                               : "If that broker cannot return, reassign the partition without it";
     return fail(ErrorCode::CORRUPT_MESSAGE,
-                "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
+                "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing_text(*gap), follower, other,
                 way_out);
   }
   return {};

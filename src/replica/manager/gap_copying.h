@@ -18,8 +18,12 @@ namespace castellan::store {
 void note_follower_end(Partition& partition, NodeId follower, int64_t offset);
 
 // For a follower whose log ends at `offset`, and whose Fetch has read `data`. CORRUPT_MESSAGE when the follower must
-// wait. The caller passes that error to ReplicaManager::on_read_error, since the gap may be a new one.
+// wait.
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data);
+
+// For a follower's repair. It would take a gap in a compacted log for the cleaner's work, and drop its own batches of
+// those offsets. CORRUPT_MESSAGE makes it keep them.
+Result<void> check_gap_repair(Partition& partition, int64_t offset, const log::FetchData& data);
 
 }  // namespace castellan::store

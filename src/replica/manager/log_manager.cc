@@ -50,7 +50,7 @@ unsigned LogManager::lower_checkpoints(const Partition& partition) {
   if (lower(state.recovery_points, partition, log.recovery_point())) files |= Checkpoints::recovery_points;
   if (lower(state.log_starts, partition, log.log_start_offset())) files |= Checkpoints::log_starts;
   if (lower(state.high_watermarks, partition, log.log_end_offset())) files |= Checkpoints::high_watermarks;
-  if (lower(state.cleaned, partition, log.active_segment_offset())) files |= Checkpoints::cleaned;
+  if (lower(state.cleaned, partition, log.segments().active_offset())) files |= Checkpoints::cleaned;
   return files;
 }
 

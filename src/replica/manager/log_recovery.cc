@@ -69,7 +69,7 @@ void LogRecovery::start(Partition& partition) {
   const auto* directory = partitions_.directories().by_path(partition.directory());
   if (!directory->online()) return;
   reopening->options.now = context_.now().wall;
-  if (const auto& before = reopening->log; before && before->sync_failed()) {
+  if (const auto& before = reopening->log; before && before->folder().sync_failed()) {
     // Where nobody else has what the disk may have lost, its offsets are not given out again.
     const auto isr = partition.metadata().isr();
     const bool alone = partition.metadata().replicas().size() < 2 || (isr.size() == 1 && isr[0] == context_.node_id);
@@ -81,7 +81,7 @@ void LogRecovery::start(Partition& partition) {
                             folder = directory->state->folder_path(partition.topic_partition()),
                             config = partitions_.log_config_of(partition)]() mutable {
     auto opened = std::make_shared<OpenedLog>(attempt_to_open(*held, files, folder, config));
-    if (*opened) (**opened)->rebuild_missing_indexes(held->cancelled);
+    if (*opened) (**opened)->integrity().rebuild_missing_indexes(config.index_interval_bytes, held->cancelled);
     loop.post(
         [this, id, held = std::move(held), opened = std::move(opened)] { finish(id, *held, std::move(*opened)); });
   });

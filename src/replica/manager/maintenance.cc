@@ -15,11 +15,11 @@ namespace castellan::store {
 namespace {
 
 // The first record of an epoch, or the checkpoint that names it, is not on disk yet.
-bool has_unsynced_epoch_start(const log::Log& log) {
+bool has_unsynced_epoch_start(log::Log& log) {
   if (log.recovery_point() >= log.log_end_offset()) return false;
   const auto& epochs = log.leader_epochs().entries();
   const auto first = std::ranges::lower_bound(epochs, log.recovery_point(), {}, &log::EpochEntry::start_offset);
-  return log.has_unwritten_epochs() || (first != epochs.end() && first->start_offset < log.log_end_offset());
+  return log.epoch_file().is_unwritten() || (first != epochs.end() && first->start_offset < log.log_end_offset());
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ void Maintenance::delete_old_segments(Partition& partition) {
   const auto* directory = partitions_.directories().by_path(partition.directory());
   // Only a log whose records are all deleted depends on it, and asking the disk costs a system call.
   const bool disk_full = partition.log()->log_start_offset() == partition.log()->log_end_offset() &&
-                         partition.log()->active_segment_offset() < partition.log()->log_end_offset() &&
+                         partition.log()->segments().active_offset() < partition.log()->log_end_offset() &&
                          partitions_.directories().is_full(*directory);
   const auto deleted = partition.log()->delete_old_segments(context_.now().wall, disk_full);
   partitions_.collect_removals(partition);
@@ -87,7 +87,7 @@ void Maintenance::delete_old_segments(Partition& partition) {
                  partition.log()->log_start_offset());
     partition.waiting.look();
     // What found no space is written as soon as there is some.
-    if (partition.log()->has_unwritten_epochs() || partitions_.directories().is_full(*directory))
+    if (partition.log()->epoch_file().is_unwritten() || partitions_.directories().is_full(*directory))
       partitions_.flusher().flush(partition);
   }
   partitions_.note_damage(partition);
@@ -122,10 +122,11 @@ void Maintenance::write_offset_checkpoints() {
   // New leader epochs are synced too: after a crash, only their checkpoint exposes a damaged epoch in a batch.
   const auto flush_if_needed = [this](Partition& partition) {
     if (partition.offline()) return;
-    const log::Log& log = *partition.log();
+    log::Log& log = *partition.log();
     const bool is_replicated = partition.metadata().replicas().size() > 1;
-    if (log.has_unsynced_sealed_segment() || (is_replicated && has_unsynced_epoch_start(log)))
+    if (needs_background_flush(log) || (is_replicated && has_unsynced_epoch_start(log)))
       partitions_.flusher().flush(partition);
+    else partitions_.flusher().flush_manifest(partition);
   };
   partitions_.for_each_in_slices(flush_if_needed, [] {});
   for (auto& directory : partitions_.directories().all()) {

@@ -32,7 +32,7 @@ Result<Made> sync_folders(io::FileSystem& files, const std::string& directory,
 
 void NewFolders::add(const Partition& partition) {
   auto& directory = all_[partition.directory()];
-  directory.waiting.emplace(partition.id(), partition.log()->directory());
+  directory.waiting.emplace(partition.id(), partition.log()->folder().directory());
   if (!directory.in_flight) sync(partition.directory());
 }
 

@@ -47,7 +47,7 @@ Partition::EpochEnd Partition::end_offset_for_epoch(int32_t epoch) const {
 
 std::span<const log::DamagedRange> Partition::damage() const {
   if (!log_) return {};
-  std::span ranges(log_->damaged_ranges());
+  std::span ranges(log_->integrity().damaged_ranges());
   while (!ranges.empty() && ranges.front().end_offset <= log_->log_start_offset()) ranges = ranges.subspan(1);
   return ranges;
 }
@@ -74,7 +74,7 @@ partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<
 }
 
 bool Partition::may_have_gap() const {
-  return log_ && (!log_->unconfirmed_boundaries().empty() || std::ranges::any_of(damage(), &log::DamagedRange::is_gap));
+  return std::ranges::any_of(damage(), &log::DamagedRange::is_gap);
 }
 
 std::unique_ptr<log::Log> Partition::set_offline(const Replica::Event& event, std::string reason) {

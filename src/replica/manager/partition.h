@@ -33,6 +33,10 @@ struct Cluster;
 struct Image;
 }  // namespace castellan::image
 
+namespace castellan::log {
+class RepairTask;
+}  // namespace castellan::log
+
 namespace castellan::store {
 
 // One of the logs that a partition has had here. It gets another when it moves to another log directory, and when it is
@@ -92,7 +96,7 @@ class Partition {
   int32_t leader_epoch() const { return state_.leader_epoch(); }
   // The log's start as it is on disk: what lies before will not come back.
   int64_t stored_log_start() const {
-    return std::min(log_->log_start_offset(), std::max(stored_log_start_, log_->first_segment_offset()));
+    return std::min(log_->log_start_offset(), std::max(stored_log_start_, log_->segments().first_offset()));
   }
   void set_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
   void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }
@@ -189,8 +193,6 @@ class Partition {
   PartitionMutex mutex;
   WaitingList waiting;
 
-  // This process has led it, or fetched it.
-  bool has_served = false;
 
  private:
   friend class Flusher;         // flush_

@@ -274,7 +274,7 @@ void ReplicaManager::start_leader_epoch(Partition& partition) {
   auto* log = partition.log();
   if (!log || !partition.leads()) return;
   if (const auto latest = log->leader_epochs().latest(); latest && latest->epoch >= partition.leader_epoch()) return;
-  if (auto started = log->start_leader_epoch(partition.leader_epoch()); !started)
+  if (auto started = log->epoch_file().assign(partition.leader_epoch(), log->log_end_offset()); !started)
     on_storage_error(partition, started.error());
 }
 

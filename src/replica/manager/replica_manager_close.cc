@@ -40,7 +40,7 @@ void ReplicaManager::note_offsets(LogDirectories::Directory& directory) {
     const auto name = partition->topic_partition();
     directory.state->recovery_points[name] = log->recovery_point();
     directory.state->high_watermarks[name] = log->high_watermark();
-    const auto segments = log->segments();
+    const auto segments = log->segments().list();
     if (!segments.empty() && log->log_start_offset() > segments.front().base_offset) {
       directory.state->log_starts[name] = log->log_start_offset();
     } else {

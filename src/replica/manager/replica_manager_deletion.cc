@@ -10,7 +10,7 @@
 namespace castellan::store {
 
 void ReplicaManager::collect_removals(Partition& partition) {
-  for (auto& removal : partition.log()->take_removals()) {
+  for (auto& removal : partition.log()->folder().take_removals()) {
     logs_.remove_later(*directories().by_path(partition.directory()), std::move(removal.paths),
                        removal.due.milliseconds - context_.now().wall.milliseconds);
   }

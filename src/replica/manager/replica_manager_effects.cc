@@ -68,7 +68,7 @@ void ReplicaManager::write_out(Partition& partition) {
   logs_.write_back().after_append(*partition.log());
   flusher_.flush_if_due(partition);
   // A segment that was rolled is synced now, so that a recovery need not read it.
-  if (partition.log()->has_unsynced_sealed_segment() && !partition.is_flushing()) flusher_.flush(partition);
+  if (needs_background_flush(*partition.log()) && !partition.is_flushing()) flusher_.flush(partition);
 }
 
 void ReplicaManager::after_append(Partition& partition) {
@@ -92,8 +92,9 @@ void ReplicaManager::after_truncation(Partition& partition) {
   collect_removals(partition);
   lower_checkpoints(partition);
   flusher_.on_truncated(partition);
+  flusher_.flush(partition);  // The log does not roll before that.
   partition.repairs().damage_noted =
-      std::min(partition.repairs().damage_noted, partition.log()->damaged_ranges().size());
+      std::min(partition.repairs().damage_noted, partition.log()->integrity().damaged_ranges().size());
   if (partition.replica().has_resigned()) update_resignation(partition);  // its damage may be gone
   listener_.on_truncated(partition);
   act(partition, partition.state().on_log_end(context_.clock.monotonic(), partition.log()->log_end_offset()));
@@ -127,8 +128,8 @@ void ReplicaManager::on_read_error(Partition& partition, const Error& error) {
 
 void ReplicaManager::note_damage(Partition& partition) {
   if (partition.offline()) return;
-  context_.lines.print(partition.log()->take_notices());
-  const size_t found = partition.log()->damaged_ranges().size();
+  context_.lines.print(partition.log()->folder().take_notices());
+  const size_t found = partition.log()->integrity().damaged_ranges().size();
   const size_t noted = std::exchange(partition.repairs().damage_noted, found);
   if (found > noted) {
     context_.metrics.damage_found.add(found - noted);
@@ -139,13 +140,14 @@ void ReplicaManager::note_damage(Partition& partition) {
   context_.loop.post([this, id = partition.log_id()] {
     auto* damaged = still_with(id);
     if (!damaged) return;
+    flusher_.flush_manifest(*damaged);
     update_resignation(*damaged);
     listener_.on_damaged(*damaged);
   });
 }
 
 void ReplicaManager::suspect_damage(Partition& partition) {
-  partition.log()->forget_verified();
+  partition.log()->integrity().forget_verified();
   note_damage(partition);
   listener_.on_unverified(partition);
 }

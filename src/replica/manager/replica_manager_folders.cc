@@ -18,7 +18,6 @@ log::OpenOptions ReplicaManager::open_options(const LogDirectories::Directory& d
   // leader.
   if (metadata.replicas().size() <= 1) options.known_end = std::max(options.recovery_point, options.high_watermark);
   options.only_replica = metadata.replicas().size() <= 1;
-  options.repairs_gaps = !options.only_replica && !directory.state->cleaned.contains(partition.topic_partition());
   options.had_records = directory.state->made(partition.id().topic, partition.index());
   return options;
 }
@@ -56,7 +55,7 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
     TRY(opened, log::Log::open(context_.files, directory.state->folder_path(partition.topic_partition()),
                                log_config_of(partition), options));
     note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
-    if (!opened->lacks_indexes()) {
+    if (!opened->integrity().lacks_indexes()) {
       serve(partition, std::move(opened), directory);
       return {};
     }

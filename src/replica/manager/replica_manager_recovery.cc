@@ -6,7 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "common/base/planted_fault.h"
-#include "log/repair.h"
+#include "log/integrity/repair.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
 
@@ -14,12 +14,9 @@ namespace castellan::store {
 
 namespace {
 
-// A truncation that would read more to rebuild the producers' states does not run on the loop.
-constexpr uint64_t max_replay_bytes_on_loop = 32 << 20;
-
-Result<void> truncate_with_epochs(log::Log& log, int64_t offset) {
-  TRY_VOID(log.truncate_to(offset));
-  return planted(Fault::replica_epochs_survive_cut) ? Result<void>{} : log.forget_epochs_from(offset);
+Result<void> truncate_with_epochs(log::Log& log, int64_t offset, WallTime now) {
+  TRY_VOID(log.truncate_to(offset, now));
+  return planted(Fault::replica_epochs_survive_cut) ? Result<void>{} : log.epoch_file().forget_from(offset);
 }
 
 }  // namespace
@@ -59,24 +56,26 @@ void ReplicaManager::recover(Partition& partition) {
 
 Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   log::Log& log = *partition.log();
-  const bool syncs = log.is_swapping() && offset < log.log_end_offset();
-  if (!syncs && (partition.replica().is_moving() || log.truncation_replay_bytes(offset) <= max_replay_bytes_on_loop)) {
-    TRY_VOID(truncate_with_epochs(log, offset));
+  const log::TruncationCost cost = log.truncation_cost(offset);
+  const WallTime now = context_.now().wall;
+  // A move would begin again.
+  if (cost == log::TruncationCost::low || (cost == log::TruncationCost::long_replay && partition.replica().is_moving())) {
+    TRY_VOID(truncate_with_epochs(log, offset, now));
     after_truncation(partition);
     return {};
   }
   take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned,
-                         [offset](Reopening& reopening) {
-                           const auto truncated = truncate_with_epochs(*reopening.log, offset);
+                         [offset, now](Reopening& reopening) {
+                           const auto truncated = truncate_with_epochs(*reopening.log, offset, now);
                            if (!truncated) spdlog::error("{}", truncated.error().message);
-                           return truncated && !reopening.log->is_swapping();  // an open completes the swap
+                           return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
                          });
   return {};
 }
 
 void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
-  std::vector<log::DamagedRange> elsewhere = partition.log()->damaged_ranges();
-  std::erase_if(elsewhere, [&](const log::DamagedRange& range) { return range.file == task->file(); });
+  std::vector<log::DamagedRange> elsewhere = partition.log()->integrity().damaged_ranges();
+  std::erase_if(elsewhere, [&](const log::DamagedRange& range) { return task->replaces(range); });
   const auto install = [task, elsewhere](Reopening& reopening) {
     auto& known = reopening.options.known_damage;
     known = elsewhere;
@@ -118,7 +117,7 @@ bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log>
   auto* directory = directories().by_path(partition.directory());
   if (!directory->online() || why_not_served(partition)) return false;
   const Reopening& reopening = *partition.reopening();
-  if (reopening.log && reopening.log->sync_failed() && log->log_end_offset() < reopening.log->log_end_offset()) {
+  if (reopening.log && reopening.log->folder().sync_failed() && log->log_end_offset() < reopening.log->log_end_offset()) {
     const Error lost{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} has lost the offsets from {} on in a failed sync",
                                                                  partition.name(), log->log_end_offset())};
     if (!can_resign()) {

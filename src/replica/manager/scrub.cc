@@ -30,7 +30,7 @@ void Scrub::next() {
   if (stopped_) return;
   for (; Partition* next = partitions_.unstalled_from(at_); at_ = {next->id().topic, next->index() + 1}) {
     Partition& partition = *next;
-    auto begun = partition.offline() ? std::nullopt : partition.log()->begin_scrub(scrub_piece_bytes);
+    auto begun = partition.offline() ? std::nullopt : partition.log()->integrity().begin_scrub(scrub_piece_bytes);
     if (!begun) continue;
     at_ = partition.id();
     auto task = std::make_shared<log::VerifyTask>(std::move(*begun));
@@ -48,7 +48,7 @@ void Scrub::finish(const LogId& log, log::VerifyTask& task) {
   if (stopped_) return;
   context_.metrics.scrubbed_bytes.add(task.bytes());
   if (auto* partition = partitions_.still_with(log)) {
-    const auto finished = partition->log()->finish_verify(task);
+    const auto finished = partition->log()->integrity().finish_verify(task);
     if (!finished && !io::is_shortage(finished.error()))
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
     partitions_.note_damage(*partition);

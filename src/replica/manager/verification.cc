@@ -37,8 +37,9 @@ void Verification::next() {
   while (running_ && !waiting_.empty()) {
     const TopicIdPartition id = *waiting_.begin();
     auto* partition = partitions_.hosted(id);
-    auto begun = partition && !partition->offline() ? partition->log()->begin_verify(checked_at_once) : std::nullopt;
+    auto begun = partition && !partition->offline() ? partition->log()->integrity().begin_verify(checked_at_once) : std::nullopt;
     if (!begun) {
+      if (partition && !partition->offline()) partitions_.flusher().flush_manifest(*partition);
       waiting_.erase(id);
       continue;
     }
@@ -57,7 +58,7 @@ void Verification::next() {
 void Verification::finish(const LogId& log, log::VerifyTask& task, Duration took) {
   if (!running_) return;
   if (auto* partition = partitions_.still_with(log)) {
-    if (auto finished = partition->log()->finish_verify(task); !finished)
+    if (auto finished = partition->log()->integrity().finish_verify(task); !finished)
       context_.lines.complain(fmt::format("{}: {}", partition->name(), finished.error().message));
     partitions_.note_damage(*partition);
   }

@@ -14,7 +14,7 @@ WriteBack::WriteBack(Context& context)
       }) {}
 
 void WriteBack::after_append(log::Log& log) {
-  for (auto piece = log.take_filled_piece(); piece.file; piece = log.take_filled_piece())
+  for (auto piece = take_filled_piece(log); piece.file; piece = take_filled_piece(log))
     loop_.post([this, piece] { add(piece.file, piece.position, piece.length); });
 }
 

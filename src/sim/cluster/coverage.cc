@@ -29,6 +29,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(FileKind::count_)> ki
                                                                                          "partition.metadata",
                                                                                          ".cleaned/.swap",
                                                                                          ".deleted",
+"manifest",
                                                                                          "partition folder",
                                                                                          "file of a log directory",
                                                                                          "log directory",
@@ -48,6 +49,7 @@ FileKind kind_of_file(std::string_view path) {
   if (name.ends_with(".log")) return FileKind::segment;
   if (name.ends_with(".index")) return FileKind::offset_index;
   if (name.ends_with(".timeindex")) return FileKind::time_index;
+  if (name.contains(".manifest")) return FileKind::manifest;
   if (name.ends_with(".deleted")) return FileKind::deleted_segment;
   if (name.ends_with(".cleaned") || name.ends_with(".swap")) return FileKind::compaction_output;
   if (name.contains(".txnindex")) return FileKind::transaction_index;

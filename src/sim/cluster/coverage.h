@@ -51,6 +51,7 @@ enum class FileKind : uint8_t {
   partition_metadata,
   compaction_output,
   deleted_segment,
+  manifest,
   partition_folder,
   log_directory_file,
   log_directory,

@@ -54,13 +54,13 @@ TEST_F(IdlePartition, a_follower_whose_empty_log_has_moved_fetches_the_next_reco
   workloads.clients.idle_until = environment.schedule.now() + seconds(8);
   environment.run_for(seconds(4));
   const int follower = cluster.metadata(name).replicas()[1].value;
-  ASSERT_EQ(cluster.log_of(follower, name)->size(), 0U);
-  const std::string folder = cluster.log_of(follower, name)->directory();
+  ASSERT_EQ(cluster.log_of(follower, name)->segments().bytes(), 0U);
+  const std::string folder = cluster.log_of(follower, name)->folder().directory();
   ASSERT_TRUE(environment.run_until(
       [&] {
         if (workloads.admin.idle()) workloads.admin.move(follower, name.topic, name.index);
         environment.run_for(std::chrono::milliseconds(200));
-        return cluster.log_of(follower, name)->directory() != folder;
+        return cluster.log_of(follower, name)->folder().directory() != folder;
       },
       seconds(3)));
   expect_progress();

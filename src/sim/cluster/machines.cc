@@ -144,7 +144,8 @@ void BrokerMachine::kill() {
 void BrokerMachine::lose_power() {
   end_process();
   node_.crash(&environment_.random);
-  disk_.memory().crash(&environment_.random);
+  // Where every append is synced, a hole in the last one counts as damage (doc/internals/protocols/repair.md).
+  disk_.memory().crash(&environment_.random, environment_.plan.flushes ? 0 : environment_.plan.page_bytes);
 }
 
 void BrokerMachine::stop(std::function<void()> ended) {

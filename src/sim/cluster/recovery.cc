@@ -144,15 +144,15 @@ class Recovery {
 
   std::string pending_retention(const log::Log& log, const TopicPartition& name) {
     const Plan& plan = environment_.plan;
-    const auto segments = log.segments();
+    const auto segments = log.segments().list();
     const int64_t deleted = workloads_.ledger(name.topic, name.index).deleted_up_to();
     if (log.log_start_offset() < deleted)
       return fmt::format("it starts at {}, and DeleteRecords was acknowledged for {}", log.log_start_offset(), deleted);
-    if (plan.retention_ms >= 0 && log.size() > 0) return "retention.ms has not deleted its records";
+    if (plan.retention_ms >= 0 && log.segments().bytes() > 0) return "retention.ms has not deleted its records";
     if (segments.size() < 2) return {};
     if (segments.front().end_offset <= log.log_start_offset()) return "a segment before its start is not deleted";
     const bool too_large =
-        plan.retention_bytes >= 0 && static_cast<int64_t>(log.size() - segments.front().size) >= plan.retention_bytes;
+        plan.retention_bytes >= 0 && static_cast<int64_t>(log.segments().bytes() - segments.front().size) >= plan.retention_bytes;
     return too_large ? "retention.bytes has not deleted its oldest segment" : "";
   }
 
@@ -169,7 +169,7 @@ class Recovery {
   std::string leftover(BrokerMachine& broker) {
     std::set<std::string> assigned;
     for (const TopicPartition& name : cluster_.partitions()) {
-      if (const log::Log* log = cluster_.log_of(broker.id(), name)) assigned.insert(log->directory());
+      if (const log::Log* log = cluster_.log_of(broker.id(), name)) assigned.insert(log->folder().directory());
     }
     io::FileSystem& files = broker.disk().memory();
     for (const std::string& directory : environment_.plan.directories()) {

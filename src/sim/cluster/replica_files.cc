@@ -41,9 +41,9 @@ class ReplicaReader {
   ReplicaReader(io::FileSystem& files, const FlippedHeaders& flipped, log::Log& log) : log_(log) {
     replica_.start_offset = log.log_start_offset();
     replica_.end_offset = log.log_end_offset();
-    replica_.active_segment = log.segments().back().base_offset;
+    replica_.active_segment = log.segments().list().back().base_offset;
     read_aborted(log);
-    walk_segments(files, flipped, log.directory(), std::bind_front(&ReplicaReader::on_batch, this));
+    walk_segments(files, flipped, log.folder().directory(), std::bind_front(&ReplicaReader::on_batch, this));
     end_damage(replica_.end_offset);
     for (const auto& [producer, offsets] : open_) replica_.invisible.insert(offsets.begin(), offsets.end());
   }
@@ -53,7 +53,7 @@ class ReplicaReader {
  private:
   // As a fetch of each segment gets them. Entries that found no space are in memory only.
   void read_aborted(log::Log& log) {
-    for (const log::SegmentInfo& segment : log.segments()) {
+    for (const log::SegmentInfo& segment : log.segments().list()) {
       const log::FetchData whole{.length = static_cast<uint32_t>(segment.size),
                                  .segment_base_offset = segment.base_offset};
       const auto aborted = log.aborted_transactions(segment.base_offset, whole);

@@ -3,7 +3,9 @@
 
 // The disturbances of the brokers' disks.
 
+#include "log/integrity/manifest.h"
 #include "protocol/record/batch.h"
+#include "replica/manager/topic_names.h"
 #include "sim/cluster/replica_files.h"
 #include "sim/cluster/storm.h"
 
@@ -16,6 +18,21 @@ bool is_inside_epoch(std::span<const BatchPosition> batches, size_t index) {
   return index >= 2 && std::ranges::all_of(batches.subspan(index - 2, 4), [&](const BatchPosition& other) {
            return other.intact && other.path == batches[index].path && other.epoch == batches[index].epoch;
          });
+}
+
+// After a crash, a recovery truncates at a flipped bit behind this offset.
+int64_t recorded_end(io::FileSystem& files, const std::string& directory) {
+  log::LogFolder folder(files, directory, true);
+  log::Manifest manifest(folder);
+  if (const auto names = files.list(directory)) CHECK(manifest.load(*names).has_value());
+  return manifest.content().synced_end;
+}
+
+bool may_end_uncleanly(const Plan& plan) {
+  using enum Disturbance;
+  return plan.ending == Ending::kill || plan.ending == Ending::power ||
+         std::ranges::any_of(std::array{kill, kill_in_write, power, failed_sync, disk_error, full_disk, descriptor_limit},
+                             [&](Disturbance disturbance) { return plan.has(disturbance); });
 }
 
 }  // namespace
@@ -43,7 +60,7 @@ bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const T
   const auto directories = environment_.plan.directories();
   const log::Log* log = cluster_.log_of(victim.id(), partition);
   const std::string directory =
-      log && random_.chance(0.7) ? io::parent(log->directory()) : directories[random_.below(directories.size())];
+      log && random_.chance(0.7) ? io::parent(log->folder().directory()) : directories[random_.below(directories.size())];
   DataDisk& disk = victim.disk();
   DataDisk::Faults& faults = disk.faults(directory);
   switch (disturbance) {
@@ -130,7 +147,7 @@ bool Storm::flip_bits(const TopicPartition& partition, bool while_running) {
       continue;
     }
     victim.while_down = [this, &victim, partition, committed_end] { flip_bit(victim, partition, committed_end); };
-    restart(victim, random_.chance(0.6));
+    restart(victim, !may_end_uncleanly(plan) || random_.chance(0.6));
   }
   return true;
 }
@@ -143,8 +160,12 @@ void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int
   std::set<int64_t>& damaged = damaged_[partition];
   for (const std::string& directory : environment_.plan.directories()) {
     auto batches = find_batches(files, environment_.flipped_headers, io::join(directory, partition.text()));
+    const bool syncs_every_append = environment_.plan.flushes && !store::is_internal_topic(partition.topic);
+    const int64_t end = syncs_every_append || !may_end_uncleanly(environment_.plan)
+                            ? committed_end
+                            : std::min(committed_end, recorded_end(files, io::join(directory, partition.text())));
     std::erase_if(batches, [&](const BatchPosition& batch) {
-      return batch.base_offset < 0 || batch.base_offset >= committed_end || damaged.contains(batch.base_offset);
+      return batch.base_offset < 0 || batch.base_offset >= end || damaged.contains(batch.base_offset);
     });
     if (batches.size() < 2) continue;
     const size_t index = random_.below(batches.size() - 1);

@@ -78,7 +78,7 @@ void Watchdog::check_retention(BrokerMachine& broker) {
     const TopicPartition name{std::string(events_topic), index};
     const log::Log* log = cluster_.log_of(broker.id(), name);
     Expired& expired = expired_[{broker.id(), index}];
-    const auto oldest = log ? log->segments().front() : log::SegmentInfo{.active = true};
+    const auto oldest = log ? log->segments().list().front() : log::SegmentInfo{.active = true};
     const bool is_due = retention_ms >= 0 && !oldest.active && oldest.end_offset <= log->high_watermark() &&
                         oldest.largest_timestamp >= 0 &&
                         oldest.largest_timestamp + retention_ms < environment_.wall_ms();
@@ -97,17 +97,13 @@ void Watchdog::check_retention(BrokerMachine& broker) {
 // A repair would hide that a broker has damaged its own log, or takes an intact one for damaged.
 void Watchdog::check_reported_damage(BrokerMachine& broker) {
   const Plan& plan = environment_.plan;
-  if (plan.has(Disturbance::power) || plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error)) return;
-  if (plan.has(Disturbance::outage) || plan.has(Disturbance::new_disk)) return;
-  if (plan.ending == Ending::power && environment_.calm) return;
+  // A failed sync leaves holes, which count as damage where every append is synced.
+  if (plan.flushes && (plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error))) return;
   for (const TopicPartition& name : cluster_.partitions()) {
     const log::Log* log = cluster_.log_of(broker.id(), name);
     if (!log || storm_.was_damaged(name)) continue;
-    for (const log::DamagedRange& range : log->damaged_ranges()) {
-      // After a kill, a gap of compaction beyond the checkpoints looks like a loss until the leader is asked.
-      if (range.is_gap() && log->config().cleanup_compact) continue;
+    for (const log::DamagedRange& range : log->integrity().damaged_ranges())
       environment_.report.violate("no damage without cause", "broker {}: {}", broker.id(), range.text());
-    }
   }
 }
 

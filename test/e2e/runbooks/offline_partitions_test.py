@@ -77,8 +77,11 @@ class OfflinePartitions(unittest.TestCase):
         self.records.write(1)
         self.first.start()
         self.records.assert_all_served()
-        dump = UNCLEAN.run("--print-data-log", {"COPY.log": copy})
-        self.assertEqual([value for value in lost if value.decode() not in dump], [])
+        (truncated,) = segment(self.first).parent.glob("*.truncated")
+        for file in (copy, shutil.copy(truncated, self.first.folder / f"{15:020}.log")):
+            dump = UNCLEAN.run("--print-data-log", {"COPY.log": file})
+            self.assertEqual([value for value in lost if value.decode() not in dump], [])
+        self.assertIn("were committed here", self.first.log_text())
 
     def test_an_empty_replica_is_elected_and_reported_when_every_disk_is_new(self):
         self.begin(min_isr=2)

@@ -18,6 +18,7 @@ from lib.group_members import COORDINATOR_ERRORS, call  # noqa: E402
 from lib.node import Node, produce_by, wait_until  # noqa: E402
 from lib.offers import apis_and_metrics, flags, keys  # noqa: E402
 from lib.paths import ROOT, skip, system_under_test  # noqa: E402
+from lib.sealed_segments import alarms, append, stored_keys  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 EARLIER = ROOT / "test" / "golden" / "earlier"
@@ -59,6 +60,20 @@ class Directories(unittest.TestCase):
                     node.produce("codecs", 0, wire.record_batch(last)), before["topics"]["codecs"]["ends"][0][1]
                 )
                 self.assertEqual(node.create_topic("gone"), "gone")
+
+    def test_a_gap_that_storage_format_3_has_marked_stays_known_and_a_compacted_log_raises_no_alarm(self):
+        with Node(start=False) as node:
+            unpack("marked", node)
+            for _ in range(2):
+                before = len(node.log_text()) if node.log_path.exists() else 0
+                node.start()
+                append(node, "lost", "z")
+                self.assertEqual(stored_keys(node, "lost").rstrip("z"), "abcdij")
+                self.assertEqual(stored_keys(node, "compacted"), "abcdefgxh")
+                (alarm,) = alarms(node.log_text()[before:])
+                self.assertRegex(alarm, "offsets 4 to 7 are missing .*lost-0")
+                self.assertEqual(list(node.data.glob("*/*.gap")), [])
+                node.stop()
 
     def test_a_quorums_directories_open_whole(self):
         def prepare(node):

@@ -63,18 +63,32 @@ struct MemoryFileSystem::Node {
     if (on_disk.size() > content.size()) content.insert(content.end(), on_disk.begin() + static_cast<ptrdiff_t>(content.size()), on_disk.end());
   }
 
-  void crash(Prng* random) {
+  // No write passes a truncation.
+  void keep_some_pages(std::span<const Change> writes, Prng& random, size_t page_bytes) {
+    const uint64_t pattern = random.next();
+    for (const Change& write : writes) {
+      if (write.truncation) return;
+      for (size_t done = 0, count = 0; done < write.bytes.size(); done += count) {
+        const uint64_t position = write.position + done;
+        count = std::min(write.bytes.size() - done, page_bytes - position % page_bytes);
+        if (pattern >> (position / page_bytes % 64) & 1) apply_to_durable({.position = position, .bytes = to_bytes(BytesView(write.bytes).subspan(done, count))}, count);
+      }
+    }
+  }
+
+  void crash(Prng* random, size_t page_bytes) {
     if (random && !changes.empty()) {
       const size_t kept = random->below(changes.size() + 1);
       for (size_t i = 0; i < kept; ++i) {
         const bool last = i + 1 == kept;
         apply_to_durable(changes[i], last && !changes[i].bytes.empty() ? random->below(changes[i].bytes.size() + 1) : changes[i].bytes.size());
       }
+      if (page_bytes > 0 && !directory && random->chance(0.5)) keep_some_pages(std::span(changes).subspan(kept), *random, page_bytes);
     }
     changes.clear();
     content = durable_content;
     names = durable_names;
-    for (const auto& [name, node] : names) node->crash(random);
+    for (const auto& [name, node] : names) node->crash(random, page_bytes);
   }
 
   void drop_cache() {
@@ -221,9 +235,9 @@ void MemoryFileSystem::drop_cache() {
   root_->drop_cache();
 }
 
-void MemoryFileSystem::crash(Prng* random) {
+void MemoryFileSystem::crash(Prng* random, size_t page_bytes) {
   const std::lock_guard guard(mutex_);
-  root_->crash(random);
+  root_->crash(random, page_bytes);
   used_ = root_->total_size();
   locked_.clear();
 }

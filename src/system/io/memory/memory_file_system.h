@@ -49,7 +49,8 @@ class MemoryFileSystem final : public FileSystem {
 
   // Power cut. Without `random` everything that was not synced is gone. With it, of the unsynced writes and names any prefix in
   // time survives, and the last write perhaps in part.
-  void crash(Prng* random = nullptr);
+  // With `page_bytes` the later writes to a file survive too, in any subset of their pages, as write-back in any order leaves them.
+  void crash(Prng* random = nullptr, size_t page_bytes = 0);
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   bool exists(const std::string& path) const override;

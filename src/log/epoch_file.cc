@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/epoch_file.h"
+
+namespace castellan::log {
+
+Result<void> EpochFile::write(const LeaderEpochCache& epochs, bool sync) {
+  TRY_VOID(epochs.write(folder_.files(), folder_.path(leader_epochs_name), sync));
+  is_unsynced_ |= !sync;
+  is_unwritten_ = false;
+  return {};
+}
+
+Result<void> EpochFile::change(LeaderEpochCache changed) {
+  if (folder_.is_partition()) is_unwritten_ = true;
+  else TRY_VOID(write(changed, false));
+  cache_ = std::move(changed);
+  return {};
+}
+
+Result<void> EpochFile::assign(int32_t epoch, int64_t start_offset) {
+  const auto latest = cache_.latest();
+  if (latest && latest->epoch == epoch && latest->start_offset <= start_offset) return {};
+  LeaderEpochCache changed = cache_;
+  return changed.assign(epoch, start_offset) ? change(std::move(changed)) : Result<void>{};
+}
+
+Result<void> EpochFile::forget_from(int64_t offset) {
+  LeaderEpochCache changed = cache_;
+  return changed.truncate_from_end(offset) ? change(std::move(changed)) : Result<void>{};
+}
+
+Result<void> EpochFile::keep_between(int64_t start_offset, int64_t end_offset) {
+  const bool end_changed = cache_.truncate_from_end(end_offset);
+  if (!cache_.truncate_from_start(start_offset) && !end_changed) return {};
+  is_unwritten_ = true;
+  return folder_.is_partition() ? Result<void>{} : write(cache_, true);
+}
+
+void EpochFile::replace(LeaderEpochCache epochs, bool is_written) {
+  cache_ = std::move(epochs);
+  is_unwritten_ = !is_written;
+}
+
+void EpochFile::copy_from(LeaderEpochCache original, int64_t end_offset) {
+  original.truncate_from_end(end_offset);
+  if (original.entries() != cache_.entries()) replace(std::move(original));
+}
+
+Result<void> EpochFile::write_if_possible() {
+  auto written = is_unwritten_ ? write(cache_, false) : Result<void>{};
+  return written || io::is_shortage(written.error()) ? Result<void>{} : written;
+}
+
+Result<void> EpochFile::add_to(FolderSync& sync) {
+  if (is_unwritten_) TRY_VOID(write(cache_, false));
+  if (!is_unsynced_) return {};
+  TRY(std::shared_ptr<io::File> file, folder_.files().open(folder_.path(leader_epochs_name), io::OpenMode::read_write));
+  is_unsynced_ = false;
+  sync.files.push_back(std::move(file));
+  sync.includes_folder = true;
+  return {};
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Opening a log: the steps of its recovery (log/recovery/plan.h), and those that need an open log.
+
+#include <tuple>
+
+#include "log/leftovers.h"
+#include "log/log.h"
+#include "log/recovery/recovery.h"
+#include "log/recovery/survey.h"
+#include "protocol/record/builder.h"
+
+namespace castellan::log {
+
+Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string directory, const LogConfig& config,
+                                       const OpenOptions& options) {
+  TRY_VOID(files.make_directories(directory));
+  TRY_VOID(remove_leftovers(files, directory));
+  std::unique_ptr<Log> log(new Log(files, std::move(directory), config));
+  TRY_VOID(log->recover(options));
+  log->let_go();
+  return log;
+}
+
+Result<void> Log::recover(const OpenOptions& options) {
+  TRY(const Findings findings, survey(parts_, options.now));
+  const Plan plan = decide(findings, options, config());
+  Recovery recovery(parts_, options, findings, plan);
+  TRY_VOID(recovery.restore());
+  last_flush_ms_ = options.now.milliseconds;
+  if (log_end_offset() < log_start_offset()) {
+    folder().notice(Notice::Level::warning,
+                    fmt::format("{} ends at offset {}, before its start offset {}: it begins again there", folder().directory(),
+                                log_end_offset(), log_start_offset()));
+    TRY_VOID(truncate_fully_and_start_at(log_start_offset()));
+  }
+  const bool has_lost_end = log_end_offset() < recovery.known_end();
+  if (has_lost_end) {
+    TRY_VOID(recovery.load_producers());  // A roll writes their snapshot.
+    TRY_VOID(continue_at(recovery.known_end(), options.now));
+  }
+  TRY_VOID(recovery.finish());
+  // If the flush fails, the marks stay, and the next open does the same work again.
+  if ((has_lost_end || plan.rebuild_from || !findings.old_marks.empty()) && flush()) {
+    for (const int64_t base : findings.rescans)
+      TRY_VOID(folder().files().remove(folder().path(segment_file_name(base, rescan_suffix))));
+    for (const std::string& name : findings.old_marks) {
+      if (!parts_.manifest.is_unwritten()) TRY_VOID(folder().files().remove(folder().path(name)));
+    }
+  }
+  return parts_.usable();
+}
+
+// Files went while the node was down, or were never synced when the machine stopped. Offsets that readers have seen are
+// not used again.
+Result<void> Log::continue_at(int64_t known_end, WallTime now) {
+  folder().notice(Notice::Level::error,
+                  fmt::format("{}: the records from offset {} to {} are gone, their files are not there any more; it "
+                              "goes on at offset {}",
+                              folder().directory(), log_end_offset(), known_end - 1, known_end));
+  if (log_end_offset() == log_start_offset()) return truncate_fully_and_start_at(known_end);
+  // Consumers and new replicas learn from an empty batch, as compaction leaves them, that nothing comes before the
+  // log's end.
+  const int64_t last = known_end - 1;
+  const int32_t epoch = leader_epochs().epoch_for_offset(last).value_or(record::no_leader_epoch);
+  const Bytes empty = record::BatchBuilder({.base_offset = last, .leader_epoch = epoch}).finish(last);
+  auto filled = append_as_follower(empty, now);
+  if (filled) return {};
+  if (parts_.failed || !io::is_no_space(filled.error())) return unexpected(std::move(filled).error());
+  TRY_VOID(roll_at(known_end, now));
+  parts_.segments.set_end_offset(known_end);
+  return {};
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Looking records up by their timestamps.
+
+#include "log/log.h"
+#include "log/segment.h"
+#include "protocol/record/log_reader.h"
+
+namespace castellan::log {
+
+namespace {
+
+Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, const BatchPlace& place) {
+  TRY(const uint64_t end, integrity.sendable_end(segment, place, place.position + place.size));
+  if (end < place.position + place.size) {
+    if (const DamagedRange* range = integrity.bad_bytes_in(place.base_offset, place.base_offset + 1)) return range->refuse(place.base_offset);
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
+  }
+  TRY(const auto file, segment->second->file());
+  Bytes bytes(place.size);
+  TRY(const size_t got, file->read_at(place.position, bytes));
+  if (got < bytes.size()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", segment->second->path());
+  return bytes;
+}
+
+}  // namespace
+
+Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t timestamp, int64_t limit) {
+  for (auto segment = log.segments().holding(log.log_start_offset()); segment != log.segments().end(); ++segment) {
+    TRY(const int64_t largest, segment->second->load_largest_timestamp());
+    if (largest < timestamp) continue;
+    int64_t from = log.log_start_offset();
+    for (;;) {
+      std::vector<BadBytes> bad;
+      TRY(const auto place, segment->second->find_timestamp(timestamp, from, bad));
+      for (const BadBytes& range : bad) log.integrity().add(segment, range);
+      if (!place) break;
+      if (place->base_offset >= limit) return std::nullopt;
+      TRY(const Bytes bytes, load_batch(log.integrity(), segment, *place));
+      record::LogReader reader(bytes, record::Detail::sizes);
+      TRY_VOID(reader.next_batch());
+      record::Record record;
+      for (;;) {
+        TRY(const bool more, reader.next(record));
+        if (!more) break;
+        if (record.timestamp < timestamp || record.offset < log.log_start_offset()) continue;
+        if (record.offset >= limit) return std::nullopt;
+        return TimestampOffset{record.timestamp, record.offset, reader.batch().leader_epoch()};
+      }
+      from = place->last_offset + 1;
+    }
+  }
+  return std::nullopt;
+}
+
+Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
+  TimeIndex::Entry best{.timestamp = INT64_MIN, .offset = 0};  // records without a time have -1, and the first of them counts when there are no others
+  SegmentSet::Iterator holding = log.segments().end();
+  for (auto segment = log.segments().holding(log.log_start_offset()); segment != log.segments().end(); ++segment) {
+    TRY(const TimeIndex::Entry entry, segment->second->largest());
+    if (entry.timestamp <= best.timestamp) continue;
+    best = entry;
+    holding = segment;
+  }
+  if (holding == log.segments().end()) return std::nullopt;
+  std::vector<BadBytes> bad;
+  TRY(const auto place, holding->second->find(std::max(best.offset, holding->first), bad));
+  for (const BadBytes& range : bad) log.integrity().add(holding, range);
+  if (!place) return std::nullopt;
+  TRY(const Bytes bytes, load_batch(log.integrity(), holding, *place));
+  record::LogReader reader(bytes, record::Detail::sizes);
+  TRY_VOID(reader.next_batch());
+  const auto batch = reader.batch();
+  record::Record record;
+  for (;;) {
+    TRY(const bool more, reader.next(record));
+    if (!more) return std::nullopt;
+    if (record.timestamp == batch.max_timestamp()) return TimestampOffset{record.timestamp, record.offset, batch.leader_epoch()};
+  }
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The OFFSET.snapshot files of an open log (doc/internals/formats/producer-snapshot.md). They can be derived from the
+// batches, so a lack of space or descriptors only postpones a write until the next flush.
+//
+// Owner: LogParts, on the log's thread. Errors are the disk's.
+
+#pragma once
+
+#include <functional>
+
+#include "log/log_folder.h"
+#include "log/producer_states.h"
+
+namespace castellan::log {
+
+class ProducerSnapshots {
+ public:
+  explicit ProducerSnapshots(LogFolder& folder) : folder_(folder) {}
+
+  Result<void> take(int64_t offset, const ProducerStates& producers);
+  bool exists(int64_t offset) const;
+  Result<void> remove_if(const std::function<bool(int64_t offset)>& which);
+  // Writes a postponed snapshot, and hands over the files that are not synced yet.
+  Result<void> add_to(FolderSync& sync);
+  // Closes those files without a sync. They have a checksum, and a recovery does without a bad one.
+  void let_go() { unsynced_.clear(); }
+
+ private:
+  Result<void> write();
+
+  LogFolder& folder_;
+  std::optional<std::pair<int64_t, Bytes>> unwritten_;
+  std::vector<std::shared_ptr<io::File>> unsynced_;
+};
+
+}  // namespace castellan::log

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/recovery/epoch_recovery.h"
+
+#include <ranges>
+
+#include "common/base/planted_fault.h"
+#include "log/segment.h"
+
+namespace castellan::log {
+
+Result<void> EpochRecovery::load() {
+  auto stored = LeaderEpochCache::read(log_.folder.files(), log_.folder.path(leader_epochs_name));
+  if (!stored && stored.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(std::move(stored).error());
+  const bool has_records = log_.segments.count() > 1 || log_.segments.active().size() > 0;
+  if (stored && !(stored->entries().empty() && has_records)) {
+    cache_ = std::move(*stored);
+    return {};
+  }
+  has_changed_ = true;
+  if (!stored) log_.folder.notice(Notice::Level::warning, stored.error().message + "; the epochs are read from the log");
+  const ManifestContent& manifest = log_.manifest.content();
+  for (const EpochEntry& entry : manifest.epochs) cache_.assign(entry.epoch, entry.start_offset);
+  return read_from_batches(manifest.epochs.empty() ? 0 : manifest.synced_end);
+}
+
+Result<void> EpochRecovery::read_from_batches(int64_t from_offset) {
+  for (auto at = log_.segments.holding(from_offset); at != log_.segments.end(); ++at) {
+    // A crash of Apache Kafka or of an earlier release can bring back the truncated end of the segment before.
+    if (plan_.survived != Survived::everything && at->first >= plan_.recovery_point) note_scanned(std::nullopt);
+    Segment& segment = *at->second;
+    TRY(const auto file, segment.file());
+    SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::headers);
+    for (;;) {
+      TRY(const auto batch, scanner.next());
+      if (!batch) break;
+      note_scanned(batch);
+    }
+    segment.let_go();
+  }
+  note_scanned(std::nullopt);
+  return {};
+}
+
+void EpochRecovery::note(EpochEntry batch) {
+  drop_epochs_that_are_not_there(batch);
+  if (batch.epoch <= cache_.epoch_for_offset(batch.start_offset).value_or(-1)) return;
+  // The file begins at the log start, which may lie inside the first segment.
+  if (const auto& entries = cache_.entries();
+      !entries.empty() && batch.start_offset < entries.front().start_offset && batch.epoch <= entries.front().epoch)
+    return;
+  const auto latest = cache_.latest();
+  if (planted(Fault::empty_epoch_kept) && latest && latest->start_offset == batch.start_offset) return;
+  // The file is older than the batch. What it says from here on goes, and the batches that follow say it again.
+  has_changed_ |= cache_.assign(batch.epoch, batch.start_offset);
+}
+
+// The file may know epochs that the log never got to disk: after a truncation and a power cut the old records can be
+// back, where the file has the epochs of those that were written over them.
+void EpochRecovery::drop_epochs_that_are_not_there(EpochEntry batch) {
+  for (;;) {
+    const auto& entries = cache_.entries();
+    const auto after = std::ranges::upper_bound(entries, batch.start_offset, {}, &EpochEntry::start_offset);
+    if (batch.epoch < 0 || after == entries.begin() || std::prev(after)->epoch <= batch.epoch) return;
+    has_changed_ |= cache_.truncate_from_end(std::prev(after)->start_offset);
+  }
+}
+
+Result<void> EpochRecovery::note_tail(std::span<const EpochEntry> batches, bool trusts_checkpoint) {
+  if (has_changed_) return {};  // load() has read these batches too.
+  const LeaderEpochCache stored = cache_;
+  for (const EpochEntry& batch : batches) note(batch);
+  return trusts_checkpoint && has_changed_ ? restore_if_one_batch_differs(stored) : Result<void>{};
+}
+
+// A clean shutdown has synced the checkpoint. Not every checkpoint has a checksum, so two batches overrule it.
+Result<void> EpochRecovery::restore_if_one_batch_differs(const LeaderEpochCache& stored) {
+  std::optional<EpochEntry> differing;
+  // The last segment may have only one batch.
+  for (const auto& [base, segment] : log_.segments | std::views::reverse | std::views::take(2)) {
+    TRY(const auto file, segment->file());
+    SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
+    for (;;) {
+      TRY(const auto batch, scanner.next());
+      if (!batch) break;
+      const int32_t epoch = batch->leader_epoch();
+      // The checkpoint begins at the log start offset, which may lie inside a batch.
+      if (epoch < 0 || stored.epoch_for_offset(batch->last_offset()).value_or(epoch) == epoch) continue;
+      if (differing) return {};
+      differing = {epoch, batch->base_offset()};
+    }
+  }
+  if (!differing) return {};
+  report_damaged(*differing);
+  cache_ = stored;
+  has_changed_ = false;
+  return {};
+}
+
+void EpochRecovery::note_scanned(const std::optional<record::BatchView>& next) {
+  const auto upcoming = next ? std::optional(EpochEntry{next->leader_epoch(), next->base_offset()}) : std::nullopt;
+  const auto batch = std::exchange(pending_, upcoming);
+  if (!batch) return;
+  const auto known = cache_.epoch_for_offset(batch->start_offset);
+  if (known == batch->epoch) confirmed_ = known;
+  const bool was_confirmed = confirmed_ == known;
+  if (!next) confirmed_.reset();
+  if (!known || known == batch->epoch || batch->epoch == record::no_leader_epoch) return note(*batch);
+  // Two logs that have the same epoch at one offset agree before it.
+  const bool next_agrees = next && cache_.epoch_for_offset(next->base_offset()) == next->leader_epoch();
+  const bool falls_alone = was_confirmed && batch->epoch < known && (!next || next->leader_epoch() >= known);
+  if (next_agrees || falls_alone || falls_below_synced_epoch(*batch, upcoming)) report_damaged(*batch);
+  else note(*batch);
+}
+
+// Epochs never fall after a synced batch. The checkpoint is no evidence for the batch's own offset, even below the
+// recovery point: both files may be older than a truncation.
+bool EpochRecovery::falls_below_synced_epoch(EpochEntry batch, std::optional<EpochEntry> next) const {
+  if (!log_.config.is_partition) return false;
+  const auto before = cache_.epoch_for_offset(std::min(batch.start_offset, plan_.recovery_point) - 1);
+  return before && batch.epoch < *before && (!next || next->epoch >= *before);
+}
+
+void EpochRecovery::report_damaged(EpochEntry batch) {
+  log_.folder.notice(Notice::Level::warning,
+                     fmt::format("{}: the batch at offset {} has leader epoch {}, which the rest of the log "
+                                 "contradicts. That epoch is ignored",
+                                 log_.folder.directory(), batch.start_offset, batch.epoch));
+}
+
+Result<bool> EpochRecovery::finish(int64_t start_offset, int64_t end_offset) {
+  if (cache_.truncate_from_end(end_offset)) {
+    has_changed_ = true;
+    // The file may be newer than the checkpoint of the log start offset, and then omits the epochs before its own start.
+    if (cache_.entries().empty() && start_offset < end_offset) TRY_VOID(read_from_batches(0));
+  }
+  has_changed_ |= cache_.truncate_from_start(start_offset);
+  log_.epochs.replace(cache_, !has_changed_);
+  TRY_VOID(log_.epochs.write_if_possible());
+  return has_changed_;
+}
+
+}  // namespace castellan::log

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/recovery/plan.h"
+
+#include "common/base/planted_fault.h"
+
+namespace castellan::log {
+
+namespace {
+
+Survived what_survived(const Findings& findings, const OpenOptions& options, const LogConfig& config) {
+  const bool sync_failed = findings.has_failed_sync || options.rewrite_unsynced;
+  if ((options.clean_shutdown || options.is_reopened) && !sync_failed) return Survived::everything;
+  return !config.is_partition || config.flush_messages == 1 ? Survived::every_append : Survived::synced_bytes;
+}
+
+void compare_segments(const Findings& findings, const OpenOptions& options, Plan& plan) {
+  const int64_t active = findings.segments.empty() ? -1 : findings.segments.rbegin()->first;
+  for (const auto& [base, entry] : findings.manifest->segments) {
+    if (base >= active || entry.end_offset <= options.log_start_offset) continue;
+    const auto file = findings.segments.find(base);
+    if (file == findings.segments.end()) {
+      plan.lost.push_back(entry);
+    } else if (file->second == entry.size) {
+      const auto index = findings.transaction_indexes.find(base);
+      const auto checksum = index == findings.transaction_indexes.end() ? std::optional(0U) : index->second;
+      if (checksum != entry.transaction_index_checksum) plan.rebuild_from = plan.rebuild_from.value_or(base);
+    }
+  }
+  plan.suspects.insert(findings.manifest->damaged.begin(), findings.manifest->damaged.end());
+}
+
+}  // namespace
+
+Plan decide(const Findings& findings, const OpenOptions& options, const LogConfig& config) {
+  const int64_t manifest_end = findings.manifest ? findings.manifest->synced_end : 0;
+  Plan plan{.survived = what_survived(findings, options, config),
+            .has_manifest = findings.manifest.has_value(),
+            .recovery_point = std::max(options.recovery_point, manifest_end),
+            .rewrites_unsynced = findings.has_failed_sync || options.rewrite_unsynced,
+            .suspects = findings.marked_damaged};
+  plan.synced_end = std::max(plan.recovery_point, options.compacted_end);
+  if (findings.manifest) compare_segments(findings, options, plan);
+  const auto rebuild_from = [&plan](int64_t base) { plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base)); };
+  for (const auto& [base, checksum] : findings.transaction_indexes) {
+    if (!checksum && findings.segments.contains(base)) rebuild_from(base);
+  }
+  if (!findings.rescans.empty()) rebuild_from(*findings.rescans.begin());
+  if (options.clean_shutdown && !plan.rewrites_unsynced && !plan.rebuild_from) return plan;
+  // The checkpoint alone does not prove that the indexes of the segment before it were synced. The manifest does.
+  const int64_t first_unsynced = std::max(options.recovery_point - 1, manifest_end);
+  plan.scan_from = std::min(first_unsynced, plan.rebuild_from.value_or(first_unsynced));
+  return plan;
+}
+
+// The first row that fits decides.
+//
+//   flaw             synced   survived       also                                        verdict
+//   missing offsets  yes                                                                 keep
+//                    no       everything                                                 keep
+//                    no                      no manifest: the cleaner may have left it   keep
+//                    no                                                                  truncate
+//   invalid bytes    yes                                                                 damage
+//                    no       everything     a batch or a segment follows                damage
+//                    no       every append   a batch follows                             damage
+//                    no       every append   a segment follows, and no manifest          damage
+//                    no                                                                  truncate
+//
+// With a manifest, a later segment proves nothing: the flush that had synced any of it would have recorded this one.
+Verdict decide(const Flaw& flaw, const Plan& plan) {
+  const bool is_synced = flaw.offset < plan.synced_end;
+  if (flaw.kind == Flaw::Kind::missing_offsets)
+    return is_synced || plan.survived == Survived::everything || !plan.has_manifest ? Verdict::keep : Verdict::truncate;
+  if (is_synced) return Verdict::damage;
+  const bool anything_follows = flaw.batch_follows || flaw.segment_follows;
+  if (planted(Fault::unsynced_bytes_taken_for_damage) && anything_follows) return Verdict::damage;
+  switch (plan.survived) {
+    case Survived::everything: return anything_follows ? Verdict::damage : Verdict::truncate;
+    case Survived::every_append:
+      return flaw.batch_follows || (flaw.segment_follows && !plan.has_manifest) ? Verdict::damage : Verdict::truncate;
+    case Survived::synced_bytes: break;
+  }
+  return Verdict::truncate;
+}
+
+}  // namespace castellan::log
