@@ -104,9 +104,19 @@ TEST_F(Strays, that_of_a_replica_that_was_reassigned_is_removed) {
   EXPECT_FALSE(is_kept_after_the_delay());
 }
 
+TEST_F(Strays, one_is_kept_if_its_partition_loses_its_leader_before_the_removal) {
+  log(partition_on(1));
+  log_reassignment_to(2);
+  start_with_partition_on_broker_2();
+  test_->apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = -1}, 0);
+  test_->publish();
+  EXPECT_TRUE(is_kept_after_the_delay());
+}
+
 TEST_F(Strays, one_is_removed_at_once_from_a_full_disk) {
   log(wire::RemoveTopicRecord{.topic_id = topic_});
   start();
+  test_->delete_topic(test_->create_topic("with-the-same-id", 1));
   test_->create_topic("u", 1);
   disk_->set_capacity(1);
   test_->create_topic("v", 1);

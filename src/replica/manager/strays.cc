@@ -25,10 +25,10 @@ void Strays::add(const LogDirectories::Directory& directory, const log::TopicPar
   unexamined_.push_back(path);
 }
 
-// While a partition has no replica in sync, this folder may be what is left of it.
+// While a partition has no leader, this folder may be what is left of it.
 bool Strays::may_be_deleted(const TopicIdPartition& id) const {
   const auto* metadata = context_.image().topics.partition({id.topic, id.index});
-  return !metadata || (!image::contains(metadata->replicas(), context_.node_id) && !metadata->isr().empty());
+  return !metadata || (!image::contains(metadata->replicas(), context_.node_id) && metadata->leader() != no_node);
 }
 
 void Strays::examine() {
@@ -37,6 +37,7 @@ void Strays::examine() {
   for (const std::string& path : std::exchange(unexamined_, {})) {
     const auto topic = log::read_partition_metadata(context_.files, path).value_or(std::nullopt);
     const TopicIdPartition id{topic.value_or(TopicId{}), strays_.at(path).name.partition};
+    strays_.at(path).topic = id.topic;
     if (topic && may_be_deleted(id)) candidates.insert(ids[path] = id);
     else on_examined(path, false);
   }
@@ -71,9 +72,15 @@ void Strays::remove_now(const std::string& directory) {
 }
 
 void Strays::remove(const std::string& path) {
-  const auto stray = strays_.extract(path);
-  if (!stray || !directories_.by_path(stray.mapped().directory)->online()) return;
-  const auto& [directory, name, is_deleted] = stray.mapped();
+  const auto found = strays_.find(path);
+  if (found == strays_.end()) return;
+  // A dead leader may have been fenced since.
+  if (!may_be_deleted({found->second.topic, found->second.name.partition})) {
+    found->second.is_deleted = false;
+    return spdlog::warn("{} is kept, because its partition has no leader, or has this broker as a replica again", path);
+  }
+  const auto [directory, name, topic, is_deleted] = strays_.extract(found).mapped();
+  if (!directories_.by_path(directory)->online()) return;
   // Under this name the next start finishes a removal that was interrupted, also without the folder's topic id.
   const auto deleted = io::join(directory, log::folder_name(name, log::FolderKind::deleted, context_.prng.uuid()));
   remover_.remove_later(directory, {context_.files.rename(path, deleted) ? deleted : path}, {});

@@ -38,6 +38,7 @@ class Strays {
   struct Stray {
     std::string directory;
     log::TopicPartition name;
+    TopicId topic;
     bool is_deleted = false;
   };
   bool may_be_deleted(const TopicIdPartition& id) const;
