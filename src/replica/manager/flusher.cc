@@ -17,6 +17,13 @@ constexpr std::chrono::seconds hang_check_interval{1};
 constexpr std::chrono::milliseconds first_flush_backoff{100};
 constexpr std::chrono::milliseconds max_flush_backoff{2000};
 
+// An append has rolled the log. The sealed segment may be synced already, but its indexes and its entry are not.
+bool has_rolled_since_flush(const log::Log& log) {
+  const int64_t active = log.segments().active_offset();
+  return log.recovery_point() < active ||
+         (log.recovery_point() == active && log.log_end_offset() > active && log.integrity().has_unwritten_manifest());
+}
+
 }  // namespace
 
 // After a move, the rename of the old folder must be done too, or the next start would use that folder.
@@ -36,6 +43,8 @@ void Flusher::flush_if_due(Partition& partition) {
     start(partition);
   } else if (partition.flush_.failed && partition.awaits_flush() && !planted(Fault::failed_flush_not_retried)) {
     start(partition);  // a producer's retry does not sit out the backoff
+  } else if (has_rolled_since_flush(log) && !partition.is_flushing()) {
+    flush(partition);
   }
 }
 
@@ -44,7 +53,8 @@ void Flusher::pass_to_reactor_0(Partition& partition) {
   partitions_.post(partition, [this](Partition& same) {
     same.flush_.posted = false;
     if (same.awaits_flush()) start(same);
-    else if (needs_background_flush(*same.log()) && same.flush_.in_flight != same.log_id().number) flush(same);
+    else if ((needs_background_flush(*same.log()) || has_rolled_since_flush(*same.log())) && !same.is_flushing())
+      flush(same);
   });
 }
 
@@ -151,7 +161,7 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     partition->log()->finish_flush(task);
     partition->flush_.backoff = {};
     limit_high_watermark(*partition);
-    const bool has_rolled = partition->log()->recovery_point() < partition->log()->segments().active_offset();
+    const bool has_rolled = has_rolled_since_flush(*partition->log());
     if (partition->awaits_flush()) start(*partition);
     else if (std::exchange(partition->flush_.again, false) || has_rolled) flush(*partition);
     if (partition->replica().has_resigned()) partitions_.update_resignation(*partition);  // its disk may have hung
