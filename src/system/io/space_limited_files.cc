@@ -56,7 +56,8 @@ SpaceLimitedFiles::SpaceLimitedFiles(FileSystem& below, const Clock& clock, std:
 Result<std::unique_ptr<File>> SpaceLimitedFiles::open(const std::string& path, OpenMode mode) {
   TRY(auto file, below().open(path, mode));
   const auto directory = find_directory(directories_, path);
-  if (!directory || path.find(".log", path.rfind('/')) == std::string::npos) return file;
+  const bool holds_records = path.find(".log", path.rfind('/')) != std::string::npos || path.ends_with(".truncated");
+  if (!directory || !holds_records) return file;
   return std::make_unique<LimitedFile>(*this, *directory, std::move(file));
 }
 

@@ -47,6 +47,12 @@ struct SpaceLimitedFilesTest : testing::Test {
   SpaceLimitedFiles files{counting, clock, {"/a", "/b/"}};
 };
 
+TEST_F(SpaceLimitedFilesTest, the_copy_of_truncated_records_stops_at_the_reserve_too) {
+  const auto refused = append("/b/t-1/00000000000000000007.1000.truncated", volume_bytes - 1);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(is_no_space(refused.error()));
+}
+
 TEST_F(SpaceLimitedFilesTest, segments_of_two_directories_on_one_volume_stop_at_the_reserve) {
   while (append("/a/t.log-0/0.log", 5000) && append("/b/t-1/0.log.cleaned", 5000)) {
   }
