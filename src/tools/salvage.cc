@@ -58,6 +58,7 @@ int run_salvage(std::span<const std::string> arguments, Environment& environment
   for (const std::string& folder : parsed.positionals) {
     const auto report = salvage_folder(folder, apply, environment);
     if (!report) return end_with(1, fmt::format("castellan salvage: {}\n", report.error().message), environment);
+    for (const std::string& warning : report->warnings) environment.err << warning << "\n";
     if (report->damage.empty()) environment.out << fmt::format("{} is not damaged.\n", folder);
     for (const log::DamagedRange& range : report->damage) {
       environment.out << range.text() << "\n";

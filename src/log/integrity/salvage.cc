@@ -34,6 +34,9 @@ Result<void> give_up(RepairTask& task, const StandIns& stand_ins) {
 Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options, bool apply) {
   TRY(auto log, open_and_verify(files, folder, options));
   SalvageReport report{.damage = log->integrity().damaged_ranges()};
+  for (Notice& notice : log->folder().take_notices()) {
+    if (notice.level == Notice::Level::warning) report.warnings.push_back(std::move(notice.text));
+  }
   std::vector<std::unique_ptr<RepairTask>> tasks;
   std::vector<DamagedRange> damage;
   for (const DamagedRange& range : apply ? std::span(report.damage) : std::span<DamagedRange>()) {

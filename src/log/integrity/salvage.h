@@ -17,6 +17,7 @@ namespace castellan::log {
 
 struct SalvageReport {
   std::vector<DamagedRange> damage;
+  std::vector<std::string> warnings;  // about what the open has changed, such as a torn tail that it has truncated
   std::vector<UnknownOutcome> unknown_outcomes;  // only with `apply`
 };
 

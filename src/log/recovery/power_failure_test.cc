@@ -71,6 +71,14 @@ TEST(PowerFailure, where_every_append_is_synced_a_batch_behind_invalid_bytes_is_
   EXPECT_EQ(replica.log->integrity().damaged_ranges().size(), 1U);
 }
 
+TEST(PowerFailure, a_salvage_reports_the_torn_tail_that_its_open_has_truncated) {
+  Unsynced replica;
+  ASSERT_TRUE(replica.segment_file(4)->truncate(30));
+  const auto report = salvage(replica.files, replica.directory, replica.options, false).value();
+  ASSERT_EQ(report.warnings.size(), 1U);
+  EXPECT_TRUE(report.warnings[0].contains("has a torn tail"));
+}
+
 TEST(Truncation, keeps_what_lay_below_the_high_watermark_and_nothing_else) {
   for (const int64_t offset : {0, 1, 4}) {
     Unsynced replica;
