@@ -79,8 +79,9 @@ Result<void> Manifest::remove_file() {
 Result<void> Manifest::void_below(int64_t offset) {
   if (has_file() && *valid_from_ < offset) {
     const auto renamed = folder_.files().rename(path(*valid_from_), path(offset));
+    // An operator may have removed all .deleted files.
     if (renamed) valid_from_ = offset;
-    else TRY_VOID(io::is_no_space(renamed.error()) ? remove_file() : renamed);
+    else TRY_VOID(io::is_no_space(renamed.error()) || io::is_not_found(renamed.error()) ? remove_file() : renamed);
   }
   if (staged_) staged_->valid_from = std::max(staged_->valid_from, offset);
   content_.segments.erase(content_.segments.begin(), content_.segments.lower_bound(offset));

@@ -115,11 +115,32 @@ TEST(Manifest, a_log_without_one_is_taken_as_it_is_and_gets_one) {
     ASSERT_TRUE(replica.files.remove(replica.manifest()));
     ASSERT_TRUE(replica.segment_file(0)->truncate(before.segments.at(0).size / 2));
     if (!is_clean) replica.kill();
+    replica.config.cleanup_compact = !is_clean;
     replica.start();
     EXPECT_EQ(replica.alarms(), "");
     EXPECT_EQ(replica.read_all(*replica.log).size(), 6U);
     replica.stop();
     EXPECT_EQ(replica.stored().segments.at(2), before.segments.at(2));
+  }
+}
+
+TEST(Manifest, without_one_a_log_that_is_not_compacted_ends_at_an_unsynced_gap) {
+  Sealed replica;
+  replica.kill();
+  ASSERT_TRUE(replica.files.remove(replica.manifest()) && replica.segment_file(2)->truncate(0));
+  replica.start();
+  EXPECT_EQ(replica.log->log_end_offset(), 2);
+}
+
+// Operators remove *.deleted to free a disk.
+TEST(Manifest, may_be_removed_while_the_log_is_open) {
+  for (const bool is_compacted : {false, true}) {
+    Sealed replica(is_compacted);
+    ASSERT_TRUE(replica.log->flush() && replica.files.remove(replica.manifest()));
+    if (is_compacted) replica.compact(1);
+    else ASSERT_TRUE(replica.log->advance_log_start(2) && replica.log->delete_old_segments(replica.now));
+    ASSERT_TRUE(replica.log->flush());
+    EXPECT_EQ(replica.stored().synced_end, 6);
   }
 }
 

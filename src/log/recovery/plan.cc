@@ -41,6 +41,8 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
             .rewrites_unsynced = findings.has_failed_sync || options.rewrite_unsynced,
             .suspects = findings.marked_damaged};
   plan.synced_end = std::max(plan.recovery_point, options.compacted_end);
+  const bool may_be_compacted = config.cleanup_compact || options.compacted_end > 0 || options.was_compacted;
+  plan.keeps_gaps = !findings.manifest && (may_be_compacted || options.only_replica || !config.is_partition);
   if (findings.manifest) compare_segments(findings, options, plan);
   const auto rebuild_from = [&plan](int64_t base) { plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base)); };
   for (const auto& [base, checksum] : findings.transaction_indexes) {
@@ -59,7 +61,7 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
 //   flaw             synced   survived       also                                        verdict
 //   missing offsets  yes                                                                 keep
 //                    no       everything                                                 keep
-//                    no                      no manifest: the cleaner may have left it   keep
+//                    no                      Plan::keeps_gaps                            keep
 //                    no                                                                  truncate
 //   invalid bytes    yes                                                                 damage
 //                    no       everything     a batch or a segment follows                damage
@@ -71,7 +73,7 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
 Verdict decide(const Flaw& flaw, const Plan& plan) {
   const bool is_synced = flaw.offset < plan.synced_end;
   if (flaw.kind == Flaw::Kind::missing_offsets)
-    return is_synced || plan.survived == Survived::everything || !plan.has_manifest ? Verdict::keep : Verdict::truncate;
+    return is_synced || plan.survived == Survived::everything || plan.keeps_gaps ? Verdict::keep : Verdict::truncate;
   if (is_synced) return Verdict::damage;
   const bool anything_follows = flaw.batch_follows || flaw.segment_follows;
   if (planted(Fault::unsynced_bytes_taken_for_damage) && anything_follows) return Verdict::damage;

@@ -46,6 +46,8 @@ enum class Survived : uint8_t {
 struct Plan {
   Survived survived = Survived::synced_bytes;
   bool has_manifest = false;
+  // Without a manifest, a gap above the recovery point may be the cleaner's. Or no replica could fill it.
+  bool keeps_gaps = false;
   int64_t recovery_point = 0;
   int64_t synced_end = 0;  // The cleaner's checkpoint may prove more than the recovery point does.
   // The segments from the one that holds this offset on are read whole. Without it only the log's tail is read.

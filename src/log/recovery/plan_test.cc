@@ -61,6 +61,17 @@ TEST(RecoveryPlan, what_survived_follows_from_the_stop_and_the_flush_setting) {
   EXPECT_EQ(survived({.is_reopened = true, .rewrite_unsynced = true}, partition), Survived::synced_bytes);
 }
 
+TEST(RecoveryPlan, without_a_manifest_an_unsynced_gap_stays_only_if_the_log_is_compacted_or_has_no_other_replica) {
+  Findings findings = four_segments();
+  EXPECT_FALSE(decide(findings, {.only_replica = true}, {.cleanup_compact = true, .is_partition = true}).keeps_gaps);
+  findings.manifest.reset();
+  EXPECT_FALSE(decide(findings, {}, partition).keeps_gaps);
+  EXPECT_TRUE(decide(findings, {}, {.cleanup_compact = true, .is_partition = true}).keeps_gaps);
+  EXPECT_TRUE(decide(findings, {.compacted_end = 10}, partition).keeps_gaps);
+  EXPECT_TRUE(decide(findings, {.only_replica = true}, partition).keeps_gaps);
+  EXPECT_TRUE(decide(findings, {}, {}).keeps_gaps);
+}
+
 TEST(RecoveryPlan, each_flaw_has_its_verdict) {
   using enum Flaw::Kind;
   using enum Survived;
@@ -89,7 +100,8 @@ TEST(RecoveryPlan, each_flaw_has_its_verdict) {
       {{invalid_bytes, 10, false, false}, everything, true, truncate},
   };
   for (const Row& row : rows) {
-    const Plan plan{.survived = row.survived, .has_manifest = row.has_manifest, .synced_end = 10};
+    const Plan plan{
+        .survived = row.survived, .has_manifest = row.has_manifest, .keeps_gaps = !row.has_manifest, .synced_end = 10};
     EXPECT_EQ(decide(row.flaw, plan), row.verdict) << "row " << &row - rows;
   }
 }
