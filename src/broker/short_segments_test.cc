@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/test_cluster.h"
+#include "log/cleaner.h"
 #include "log/segment.h"
 
 namespace castellan::broker {
@@ -128,6 +129,35 @@ TEST(ShortSegments, a_compacted_replica_that_stays_in_the_isr_has_its_gap_repair
   cluster.restart(2, [&] { cluster.lose_second_batch_of(2); });
   cluster.expect_whole();
   EXPECT_EQ(cluster.at(2).context().metrics.segments_repaired.value(), 1U);
+}
+
+// Its cleaner has emptied the segment that the follower has lost.
+void compact_leader(CrashedFollower& cluster) {
+  record::BatchBuilder builder({});
+  for (const char* key : {"02", "03"}) builder.append(cluster.at(1).now().wall.milliseconds, as_bytes(key), as_bytes(key));
+  const Bytes batch = builder.finish();
+  ASSERT_EQ(error_of(cluster.call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, -1), 9)), ErrorCode::NONE);
+  std::rotate(cluster.sent.begin() + 2, cluster.sent.begin() + 4, cluster.sent.end());
+  log::Log& log = *cluster.partition(1, "t").log();
+  const WallTime now = cluster.at(1).now().wall;
+  ASSERT_TRUE(log.roll(now) && log.flush());
+  const auto task = log.cleaner().begin(log.cleaner().candidate({}, now).value(), now).value();
+  log::OffsetMap map(1 << 16, 0.9);
+  ASSERT_TRUE(task->run(map) && log.cleaner().finish(*task, now));
+}
+
+TEST(ShortSegments, a_compacted_replica_copies_the_whole_log_when_it_has_the_space_for_that) {
+  CrashedFollower cluster("compact");
+  compact_leader(cluster);
+  cluster.crash_follower([&] {
+    cluster.lose_second_batch_of(2);
+    const auto space = cluster.disk(2).disk_space("/data").value();
+    cluster.disk(2).set_capacity(space.total_bytes - space.usable_bytes + 600);
+  });
+  cluster.run_for(milliseconds(5000));
+  EXPECT_FALSE(cluster.partition(2, "t").damage().empty());
+  cluster.disk(2).set_capacity(1 << 30);
+  cluster.expect_whole();
 }
 
 }  // namespace short_segments_test

@@ -81,23 +81,25 @@ struct Replica : CleanerBench {
     }
   }
   // Everything up to the installation. The leader sends one batch at a time.
-  std::unique_ptr<RepairTask> copy_from(Replica& leader) {
-    auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now).value();
+  std::unique_ptr<RepairTask> copy_from(Replica& leader, std::optional<RepairTask::Scope> scope = std::nullopt) {
+    auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now, scope).value();
     EXPECT_TRUE(task->scan());
     while (const auto offset = task->wanted()) {
       const auto data = leader.log->read(*offset, 1, leader.log->log_end_offset(), true);
       const auto step = data ? task->add(*data->load(), false, leader.log->high_watermark()) : task->keep();
       if (step) continue;
-      ADD_FAILURE() << step.error().message;
+      EXPECT_TRUE(task->may_widen()) << step.error().message;
       break;
     }
     EXPECT_TRUE(task->finish());
-    return task;
+    if (task->improved() || !task->may_widen()) return task;
+    task->discard();
+    return copy_from(leader, RepairTask::Scope::log);
   }
-  void repair_from(Replica& leader) {
+  void repair_from(Replica& leader, std::optional<RepairTask::Scope> scope = std::nullopt) {
     stop();
     start();
-    const auto task = copy_from(leader);
+    const auto task = copy_from(leader, scope);
     ASSERT_TRUE(task->improved() && task->is_current(*log));
     stop();
     ASSERT_TRUE(task->install());

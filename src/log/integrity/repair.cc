@@ -37,15 +37,17 @@ Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, const DamagedRan
                                                       std::optional<Scope> scope) {
   if (log.failed()) return unexpected(*log.failed());
   const std::string file = range.file;
-  scope = scope.value_or(log.integrity().was_compacted()              ? Scope::log
-                         : range.kind == DamagedRange::Kind::headers ? Scope::segment
-                                                                     : Scope::damage);
   TRY_VOID(log.cleaner().finish_pending_swap());
   const SegmentSet& segments = log.segments();
   const auto damaged = std::ranges::find_if(segments, [&](const auto& one) { return one.second->path() == file; });
   if (damaged == segments.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", file);
   if (log.log_end_offset() == damaged->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", file);
-  if (scope == Scope::log || !segments.is_sealed(damaged)) TRY_VOID(log.roll(now));
+  const Scope narrow = range.kind == DamagedRange::Kind::headers ? Scope::segment : Scope::damage;
+  if (!segments.is_sealed(damaged)) TRY_VOID(log.roll(now));
+  const auto digest = log.integrity().recorded_digest(damaged->first);
+  const bool may_widen = !scope && log.integrity().was_compacted();
+  scope = scope.value_or(may_widen && !digest ? Scope::log : narrow);
+  if (scope == Scope::log) TRY_VOID(log.roll(now));
   const auto first = scope == Scope::log ? segments.begin() : damaged;
   std::unique_ptr<RepairTask> task(new RepairTask(log, *scope, first->first));
   for (auto at = first; at != (scope == Scope::log ? segments.last() : std::next(damaged)); ++at) {
@@ -56,11 +58,18 @@ Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, const DamagedRan
   task->end_offset_ = task->sources_.back().end_offset;
   task->file_ = file;
   task->segment_ = damaged->second;
-  task->digest_ = log.integrity().recorded_digest(damaged->first);
+  task->digest_ = digest;
+  task->may_widen_ = may_widen && scope != Scope::log;
   TRY(task->modified_ms_, task->files_.modified_ms(file));
   for (const auto& [id, state] : log.producers().all()) task->last_offsets_[id] = state.last_offset();
   task->producers_expire_before_ = now.milliseconds - log.config().producer_id_expiration_ms;
   return task;
+}
+
+uint64_t RepairTask::bytes() const {
+  uint64_t total = 0;
+  for (const Source& source : sources_) total += source.size;
+  return total;
 }
 
 bool RepairTask::is_current(const Log& log) const {
@@ -191,10 +200,10 @@ Result<void> RepairTask::pass(int64_t end_offset, const record::BatchView& next)
   const DamagedRange* range = scope_ == Scope::damage ? next_damage() : nullptr;
   // What a salvage puts in the place of lost offsets has no records of a client.
   const bool is_salvaged = next.records_count() == 0 || next.is_control();
-  if (range && !is_salvaged && !range->is_gap()) {
+  if (range && !is_salvaged && !range->is_gap() && !may_widen_) {
     TRY_VOID(copy_.append_placeholder());
   } else if (range) {
-    accepted_gap_ |= !is_salvaged;
+    accepted_gap_ |= !is_salvaged && !may_widen_;
     improved_ = true;
   }
   next_offset_ = end_offset;
@@ -239,10 +248,9 @@ Result<void> RepairTask::keep() {
 Result<void> RepairTask::finish() {
   old_scanner_.reset();
   old_file_.reset();
+  if ((scope_ == Scope::segment || may_widen_) && copy_.digest() != digest_) improved_ = false;
   if (!improved_) return {};
   TRY(remaining_, copy_.finish(end_offset_));
-  if (scope_ == Scope::segment && copy_.digest() != digest_) improved_ = false;
-  if (!improved_) return {};
   for (const DamagedRange& range : damage_) {
     const auto overlaps = [&](const DamagedRange& left) {
       return left.first_offset < range.end_offset && range.first_offset < left.end_offset;

@@ -24,7 +24,7 @@ class RepairTask {
  public:
   // What it asks the other replica for.
   enum class Scope : uint8_t {
-    damage,   // The damaged offsets of one segment. Replicas that were never compacted have the same batches.
+    damage,   // The damaged offsets of one segment. In a compacted log the copy must have the recorded digest.
     segment,  // All offsets of one segment, whose digest is all that shows the damage. The copy must have that digest.
     log,      // All offsets. Replicas are compacted differently, and a mix would bring back deleted records.
   };
@@ -56,10 +56,14 @@ class RepairTask {
   void discard() { copy_.discard(); }
 
   bool improved() const { return improved_; }
+  // The log is compacted, and this task can only bring the original bytes back. If it fails, Scope::log is left.
+  bool may_widen() const { return may_widen_; }
   // Offsets behind the end of a segment are missing on the other replica too. They no longer count as damage.
   bool accepted_gap() const { return accepted_gap_; }
   const std::string& file() const { return file_; }
   bool replaces(const DamagedRange& range) const { return scope_ == Scope::log || range.file == file_; }
+  // About as many bytes as the copy needs.
+  uint64_t bytes() const;
   int64_t base_offset() const { return sources_.front().base_offset; }
   int64_t end_offset() const { return end_offset_; }
   // After finish(): the damage that the copy still has.
@@ -110,6 +114,7 @@ class RepairTask {
   int64_t end_offset_ = 0;
   int64_t skipped_ = 0;  // offsets in a row that the other replica could not supply
   int32_t last_epoch_ = -1;
+  bool may_widen_ = false;
   bool improved_ = false;
   bool accepted_gap_ = false;
   bool needs_rescan_ = false;  // A replay that passed over the damage has missed what the producers' states need.

@@ -28,8 +28,8 @@ class RepairCopy {
   Result<void> append_placeholder();
   // Builds the indexes and syncs. Returns the damage that the copy has, under the files' final names.
   Result<std::vector<DamagedRange>> finish(int64_t end_offset);
-  // Of its first segment, after finish().
-  std::optional<uint32_t> digest() const { return segments_.front()->digest(); }
+  // Of its first segment.
+  std::optional<uint32_t> digest() const { return segments_.empty() ? std::optional(0U) : segments_.front()->digest(); }
 
   // No Log may have the folder open during these two. A crash leaves the old segments or the new ones.
   // One rename replaces the segment. Its transaction index stays.

@@ -28,19 +28,40 @@ Result<BytesView> records_in(const Result<LeaderClient::PartitionData>& data) {
 }  // namespace
 
 bool Repairs::start(store::Partition& partition) {
-  if (repairs_.contains(partition.id())) return true;
+  return repairs_.contains(partition.id()) || begin(partition, false);
+}
+
+// A copy that fills the disk would have the producers of other partitions refused.
+Result<void> Repairs::check_space(const store::Partition& partition, const log::RepairTask& task) const {
+  auto& directories = partitions_.directories();
+  const uint64_t room = directories.room(*directories.by_path(partition.directory())).value_or(UINT64_MAX);
+  if (task.bytes() <= room) return {};
+  return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
+              "its copy needs {} bytes, and {} has {} free. Free more space, or reassign the replica away and back",
+              task.bytes(), partition.directory(), room);
+}
+
+void Repairs::widen(store::Partition& partition) {
+  cancel(partition.id());
+  if (!begin(partition, true) && !partition.offline()) on_ended(partition);
+}
+
+bool Repairs::begin(store::Partition& partition, bool copies_log) {
   const auto* range = partition.repairs().repairable_from(partition.leader(), partition.damage());
   if (stopped_ || !range || context_.now().monotonic < partition.repairs().next_repair_at) return false;
   const std::string text = range->text();
   log::Log& log = *partition.log();
   auto task = log.has_unsynced_change()
                   ? fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "a compaction or a truncation is not synced yet")
-                  : log::RepairTask::begin(log, *range, context_.now().wall);
+                  : log::RepairTask::begin(log, *range, context_.now().wall,
+                                           copies_log ? std::optional(log::RepairTask::Scope::log) : std::nullopt);
+  if (const auto fits = task ? check_space(partition, **task) : Result<void>{}; !fits) task = unexpected(fits.error());
   if (!task) {
     postpone(partition, task.error());
     return false;
   }
-  spdlog::warn("{}; it is repaired from broker {}", text, partition.leader());
+  spdlog::warn("{}; it is repaired from broker {}{}", text, partition.leader(),
+               copies_log ? ", by a copy of the whole log" : "");
   const auto repair = std::make_shared<Repair>(Repair{partition.log_id(), partition.leader(), std::move(*task)});
   partition.set_repair(repair->task);
   repairs_[partition.id()] = repair;
@@ -74,6 +95,7 @@ void Repairs::after_step(const RepairPtr& repair, Next next, const Result<void>&
   auto* partition = running(repair);
   if (!partition) return;
   if (result) return (this->*next)(repair, *partition);
+  if (result.error().code == ErrorCode::INVALID_RECORD && repair->task->may_widen()) return widen(*partition);
   postpone(*partition, result.error());
   if (!partition->offline()) on_ended(*partition);
 }
@@ -92,6 +114,7 @@ void Repairs::on_finished(const RepairPtr& repair, store::Partition& partition) 
     if (!partitions_.logs().lower_cleaner_checkpoint(partition, task.base_offset(), stored)) install(repair, partition);
     return;
   }
+  if (task.may_widen()) return widen(partition);
   context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
                                       task.file(), repair->leader));
   note_tried(partition, repair->leader, task.end_offset());

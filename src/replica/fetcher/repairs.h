@@ -49,6 +49,9 @@ class Repairs {
   using RepairPtr = std::shared_ptr<Repair>;
   using Next = void (Repairs::*)(const RepairPtr&, store::Partition&);
 
+  bool begin(store::Partition& partition, bool copies_log);
+  Result<void> check_space(const store::Partition& partition, const log::RepairTask& task) const;
+  void widen(store::Partition& partition);
   // Null when the repair was cancelled.
   store::Partition* running(const RepairPtr& repair);
   void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next);
