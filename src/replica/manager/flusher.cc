@@ -7,13 +7,11 @@
 #include "log/partition_metadata.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
-#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
 namespace {
 
-constexpr std::chrono::seconds hang_check_interval{1};
 constexpr std::chrono::milliseconds first_flush_backoff{100};
 constexpr std::chrono::milliseconds max_flush_backoff{2000};
 
@@ -106,7 +104,6 @@ void Flusher::release(const TopicIdPartition& id) {
     limit_high_watermark(*partition);
     partition->waiting.look();
     listener_.on_flushed(*partition);
-    partitions_.update_resignation(*partition);
   }
   if (partition->awaits_flush()) return start(*partition);
   if (!partition->flush_.again && !needs_background_flush(*partition->log())) return;
@@ -117,7 +114,6 @@ void Flusher::release(const TopicIdPartition& id) {
 void Flusher::start(Partition& partition, bool in_background) {
   if (partition.mutex.held_elsewhere()) return pass_to_reactor_0(partition);
   if (stopped_) return;
-  watch_for_hang(partition.directory());
   const LogId id = partition.log_id();
   partition.flush_.again = partition.flush_.in_flight == id.number || partition.flush_.holds > 0;
   if (partition.flush_.again) return;
@@ -164,7 +160,6 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
     const bool has_rolled = has_rolled_since_flush(*partition->log());
     if (partition->awaits_flush()) start(*partition);
     else if (std::exchange(partition->flush_.again, false) || has_rolled) flush(*partition);
-    if (partition->replica().has_resigned()) partitions_.update_resignation(*partition);  // its disk may have hung
   } else {
     partition->log()->finish_flush(task, result);
     partition->flush_.failed = true;
@@ -181,23 +176,6 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
   }
   partition->waiting.look();
   listener_.on_flushed(*partition);
-}
-
-// The broker's heartbeats go on, so only a resignation lets other replicas take over.
-void Flusher::watch_for_hang(const std::string& directory) {
-  if (!partitions_.directories().is_behind(directory) || std::exchange(queues_[directory].is_watched, true)) return;
-  context_.deadlines.add(context_.now().monotonic + hang_check_interval, [this, directory] {
-    queues_[directory].is_watched = false;
-    if (!partitions_.directories().by_path(directory)->online()) return;
-    const auto delay = std::chrono::floor<std::chrono::seconds>(context_.write_behind->delay(directory));
-    if (delay.count() > 0)
-      context_.lines.warn(fmt::format("log directory {} is slow: a change has waited {} s", directory, delay.count()));
-    watch_for_hang(directory);
-    if (!partitions_.directories().hangs(directory)) return;
-    for (Partition* partition : partitions_.unstalled()) {
-      if (partition->directory() == directory) partitions_.update_resignation(*partition);
-    }
-  });
 }
 
 void Flusher::retry_later(Partition& partition) {

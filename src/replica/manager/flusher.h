@@ -50,14 +50,12 @@ class Flusher {
     std::deque<TopicIdPartition> required;  // beyond those that may hold descriptors at a time
     size_t background_in_flight = 0;
     size_t required_in_flight = 0;
-    bool is_watched = false;
   };
 
   void pass_to_reactor_0(Partition& partition);
   void start_next_required(Queues& queues);
   void start_next_in_background(Queues& queues);
   bool has_deferred_writes(const Partition& partition) const;
-  void watch_for_hang(const std::string& directory);
   void start(Partition& partition, bool in_background = false);
   void finish(const LogId& log, const log::FlushTask& task, const Result<void>& result);
   void retry_later(Partition& partition);

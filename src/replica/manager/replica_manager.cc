@@ -11,7 +11,6 @@
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/throttled_replicas.h"
-#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
@@ -80,10 +79,7 @@ void ReplicaManager::on_image(ImagePtr before, ImagePtr after, std::function<voi
     work_.push_back([this] {
       logs_.forget_departed([this](const TopicIdPartition& id) { return hosted(id) != nullptr; });
       all_opened_ = true;
-      if (!context_.write_behind) return;
-      context_.write_behind->start([this](const std::string& path, const Error& error) {
-        context_.loop.post([this, path, error] { fail_directory(*directories().by_path(path), error); });
-      });
+      if (context_.write_behind) start_write_behind();
     });
     return work_on();
   }

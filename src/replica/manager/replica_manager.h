@@ -20,6 +20,7 @@
 #pragma once
 
 #include <deque>
+#include <set>
 
 #include "replica/manager/directory_assignments.h"
 #include "replica/manager/flusher.h"
@@ -208,6 +209,9 @@ class ReplicaManager {
   // update_resignation, by the health as it is.
   void decide_resignation(Partition& partition);
   void make_room_if_full();
+  void start_write_behind();
+  // Until the directory has caught up.
+  void watch_slow_directory(const std::string& path);
   void offer_what_is_left(Partition& partition);
   void refuse(Partition& partition, std::string reason);
   // It is offline: the controller is to let another replica lead.
@@ -237,6 +241,7 @@ class ReplicaManager {
   std::function<void()> work_done_;
   std::function<bool()> work_waits_for_;  // the next piece does not begin before this holds
   bool work_paused_ = false;
+  std::set<std::string> slow_directories_;  // that are watched
   uint64_t last_checkpoint_ticket_ = 0;
   bool all_opened_ = false;  // those that the first image gave
   bool eligible_in_error_ = false;

@@ -38,7 +38,7 @@ partition::ReplicaView ReplicaManager::view_of(const Partition& partition) const
                               .is_lost = is_lost(context_.node_id),
                               .all_are_lost = std::ranges::all_of(metadata.replicas(), is_lost),
                               .unclean_election = partition.config().unclean_leader_election_enable,
-                              .disk_hangs = partition.awaits_flush() && directories().hangs(partition.directory())};
+                              .disk_hangs = directories().hangs(partition.directory())};
   const RepairProgress& repairs = partition.repairs();
   if (planted(Fault::damaged_replica_leads)) return view;
   if (view.leader != view.self && repairs.repairs_postponed >= max_repairs_postponed) return view;

@@ -40,7 +40,7 @@ struct ReplicaView {
   bool is_lost = false;       // the metadata has this replica's directory as lost
   bool all_are_lost = false;  // and those of the others
   bool unclean_election = false;
-  bool disk_hangs = false;             // and records of this replica wait for it
+  bool disk_hangs = false;
   std::vector<NodeId> repair_sources;  // replicas that may have what is damaged here
 };
 

@@ -65,7 +65,9 @@ Result<void> ChangeQueue::submit(Change change) {
   if (failure_) return unexpected(*failure_);
   entry->is_deferred = true;
   last_deferred_ = std::max(last_deferred_, entry->number);
-  is_behind_ = true;
+  const bool was_behind = is_behind_.exchange(true);
+  lock.unlock();
+  if (!was_behind) disk_.on_behind();
   return {};
 }
 

@@ -62,6 +62,8 @@ class ChangeQueue {
     std::function<uint64_t()> free_bytes;
     // On the queue's thread, before a deferred change is repeated.
     std::function<void(const Error&)> on_shortage;
+    // On a loop, when its change is the first one that is deferred.
+    std::function<void()> on_behind;
   };
   ChangeQueue(std::string thread_name, Limits limits, Disk disk)
       : thread_name_(std::move(thread_name)), limits_(limits), disk_(std::move(disk)), patience_(limits.patience) {}

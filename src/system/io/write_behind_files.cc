@@ -67,9 +67,10 @@ WriteBehindFiles::WriteBehindFiles(FileSystem& below, Options options)
       const auto space = below.disk_space(directory);
       return space && space->total_bytes > 0 ? space->usable_bytes : UINT64_MAX;
     };
-    const auto on_shortage = [this, &directory](const Error& error) { on_shortage_(directory, error); };
+    const auto on_shortage = [this, &directory](const Error& error) { listener_.on_shortage(directory, error); };
+    const auto on_behind = [this, &directory] { listener_.on_behind(directory); };
     queues_.emplace_back(fmt::format("writer{}", queues_.size()), options_.limits,
-                         ChangeQueue::Disk{free_bytes, on_shortage});
+                         ChangeQueue::Disk{free_bytes, on_shortage, on_behind});
   }
 }
 

@@ -33,11 +33,14 @@ class WriteBehindFiles final : public ForwardingFiles {
 
   // Whether the calling thread is an event loop, for all instances.
   static void set_event_loop(bool is_event_loop);
+  // See ChangeQueue::Disk.
+  struct Listener {
+    std::function<void(const std::string& directory, const Error& error)> on_shortage;
+    std::function<void(const std::string& directory)> on_behind;
+  };
   // Before start and after stop, the loops wait like other threads. `stop` waits for the queues.
-  // `on_shortage` is called on a queue's thread when a deferred change waits for space or for a descriptor.
-  using OnShortage = std::function<void(const std::string& directory, const Error& error)>;
-  void start(OnShortage on_shortage) {
-    on_shortage_ = std::move(on_shortage);
+  void start(Listener listener) {
+    listener_ = std::move(listener);
     is_started_ = true;
   }
   void stop();
@@ -71,7 +74,7 @@ class WriteBehindFiles final : public ForwardingFiles {
   Result<void> queue_open(ChangeQueue& queue, const std::shared_ptr<QueuedFile>& file, OpenMode mode);
 
   const Options options_;
-  OnShortage on_shortage_;
+  Listener listener_;
   mutable std::deque<ChangeQueue> queues_;  // by directory
   std::atomic<bool> is_started_ = false;
 };

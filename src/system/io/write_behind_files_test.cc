@@ -63,7 +63,9 @@ struct Bench {
     for (const auto* path : {"/a", "/b"}) EXPECT_TRUE(memory.make_directories(path));
     EXPECT_TRUE(memory.replace_file("/a/old", as_bytes("old")));
     WriteBehindFiles::set_event_loop(true);
-    files.start([this](const std::string& directory, const Error& /*error*/) { shortages += directory; });
+    files.start(
+        {.on_shortage = [this](const std::string& directory, const Error& /*error*/) { shortages += directory; },
+         .on_behind = [](const std::string& /*directory*/) {}});
   }
   ~Bench() { WriteBehindFiles::set_event_loop(false); }
 

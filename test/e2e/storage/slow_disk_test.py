@@ -226,9 +226,9 @@ class Replicated(unittest.TestCase):
             cluster.ask(lambda c, t=topic, r=replicas: c.create_topic(t, replicas=[r, r]) == 0)
             cluster.wait_in_sync(topic, 2)
         slow = {topic: partition_in(node, "slow", topic) for topic in ("led", "followed")}
-        with hanging(node, "write") as wait_for_hang, node.connect() as own, cluster.node(2).connect() as other:
-            own.send_produce("led", slow["led"], batch(b"late"))
-            other.send_produce("followed", slow["followed"], batch(b"late"))
+        node.produce("led", slow["led"], batch(b"first"))
+        with hanging(node, "write") as wait_for_hang, node.connect() as own:
+            own.send_produce("led", slow["led"], batch(b"late"))  # the followed partition stays idle
             wait_for_hang()
             until = time.monotonic() + 40
             while cluster.leader("led", slow["led"]) is node or 1 in cluster.in_sync("followed", slow["followed"]):
