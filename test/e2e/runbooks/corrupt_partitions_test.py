@@ -26,8 +26,7 @@ class OnlyReplica(unittest.TestCase):
         self.node.start()
         with self.assertRaisesRegex(ValueError, "at 5: error 2$"):
             stored_keys(self.node, "t")
-        with self.assertRaisesRegex(AssertionError, "-> 1"):
-            RUNBOOK.run("kafka-dump-log.sh", {"SEGMENT.log": self.segment, "    # exit code 1 means corruption": ""})
+        self.assertRegex(RUNBOOK.run("kafka-dump-log.sh", {"SEGMENT.log": self.segment}), r"\AbaseOffset: 5 .*\n\Z")
 
     def start_and_expect(self, keys):
         before = len(self.node.log_text())
