@@ -11,20 +11,23 @@ namespace castellan::log {
 
 namespace {
 
+// Earlier releases remove only files whose name begins with an offset. No segment has this one, so an operator who
+// removes all files of a segment leaves the manifest.
+constexpr std::string_view manifest_prefix = "09223372036854775807.";
 // Each open removes this file, as it removes all that end in .deleted.
-constexpr std::string_view staged_manifest_name = "00000000000000000000.manifest-new.deleted";
+constexpr std::string_view staged_manifest_name = "09223372036854775807.manifest-new.deleted";
 
 }  // namespace
 
 std::string Manifest::path(int64_t valid_from) const {
-  return folder_.path(segment_file_name(valid_from, manifest_suffix));
+  return folder_.path(std::string(manifest_prefix) + segment_file_name(valid_from, manifest_suffix));
 }
 
 Result<void> Manifest::load(std::span<const io::DirectoryEntry> names) {
   std::vector<int64_t> found;
   for (const auto& entry : names) {
-    const auto offset = entry.name.ends_with(manifest_suffix) ? parse_segment_file_name(entry.name) : std::nullopt;
-    if (offset) found.push_back(*offset);
+    if (!entry.name.starts_with(manifest_prefix) || !entry.name.ends_with(manifest_suffix)) continue;
+    if (const auto offset = parse_segment_file_name(entry.name.substr(manifest_prefix.size()))) found.push_back(*offset);
   }
   if (found.empty()) return {};
   TRY(const Bytes bytes, folder_.files().read_file(path(found.front()), uint64_t{1} << 30));

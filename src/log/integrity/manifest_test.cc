@@ -15,7 +15,10 @@ struct Sealed : Replica {
     set_segment_bytes(150);
     for (const auto* key : {"a", "a", "b", "a", "a", "c", "d"}) data(key, "1");
   }
-  std::string manifest() const { return path(segment_file_name(0, manifest_suffix)); }
+  static std::string manifest_name(int64_t offset) {
+    return "09223372036854775807." + segment_file_name(offset, manifest_suffix);
+  }
+  std::string manifest() const { return path(manifest_name(0)); }
   ManifestContent stored() { return decode_manifest(files.read_file(manifest()).value()).value(); }
   void remove(const std::string& name) { ASSERT_TRUE(files.remove(path(name))); }
   void touch(const std::string& name) { ASSERT_TRUE(files.open(path(name), io::OpenMode::create)); }
@@ -149,7 +152,7 @@ TEST(Manifest, a_damaged_one_or_a_second_one_is_reported_and_ignored) {
     Sealed replica(true);
     replica.compact(1);
     replica.stop();
-    if (is_doubled) replica.touch(segment_file_name(4, manifest_suffix));
+    if (is_doubled) replica.touch(Sealed::manifest_name(4));
     else flip_bits(replica.files, replica.manifest(), 20, 1);
     replica.kill();
     replica.start();
