@@ -19,9 +19,7 @@ struct CrashedFollower : TestCluster {
   explicit CrashedFollower(const std::string& cleanup_policy = "delete", const std::vector<int32_t>& brokers = {1, 2})
       : TestCluster(static_cast<int>(brokers.size()), {{"log.cleaner.enable", "false"}}) {
     enable_directory_assignment();
-    create_topic("t", brokers,
-                 {{"internal.segment.bytes", "200"},
-                  {"cleanup.policy", cleanup_policy}});
+    create_topic("t", brokers, {{"internal.segment.bytes", "200"}, {"cleanup.policy", cleanup_policy}});
     for (int i = 0; i < 10; ++i) put();
     EXPECT_EQ(partition(2, "t").log()->segments().count(), 5U);
   }
@@ -134,7 +132,8 @@ TEST(ShortSegments, a_compacted_replica_that_stays_in_the_isr_has_its_gap_repair
 // Its cleaner has emptied the segment that the follower has lost.
 void compact_leader(CrashedFollower& cluster) {
   record::BatchBuilder builder({});
-  for (const char* key : {"02", "03"}) builder.append(cluster.at(1).now().wall.milliseconds, as_bytes(key), as_bytes(key));
+  for (const char* key : {"02", "03"})
+    builder.append(cluster.at(1).now().wall.milliseconds, as_bytes(key), as_bytes(key));
   const Bytes batch = builder.finish();
   ASSERT_EQ(error_of(cluster.call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, -1), 9)), ErrorCode::NONE);
   std::rotate(cluster.sent.begin() + 2, cluster.sent.begin() + 4, cluster.sent.end());

@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
-#include "log/lost_files_testing.h"
 #include "log/integrity/repair.h"
 #include "log/integrity/salvage.h"
+#include "log/lost_files_testing.h"
 #include "protocol/record/control.h"
 
 namespace castellan::log {

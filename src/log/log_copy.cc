@@ -29,11 +29,12 @@ Result<void> check_first_batch(Log& log, FetchData& data) {
   const auto segment = log.segments().find(data.segment_base_offset);
   const uint64_t end = data.position + data.first_size;
   log.integrity().add(segment, {.position = data.position,
-                       .end = end,
-                       .good_follows = !is_beyond_end && end < segment->second->size(),
-                       .next_offset = is_beyond_end ? segment->first : data.first_offset,
-                       .resumed_offset = data.first_end_offset,
-                       .reason = fmt::format("a batch cannot have offset {} and {} bytes here", batch.base_offset(), batch.size())});
+                                .end = end,
+                                .good_follows = !is_beyond_end && end < segment->second->size(),
+                                .next_offset = is_beyond_end ? segment->first : data.first_offset,
+                                .resumed_offset = data.first_end_offset,
+                                .reason = fmt::format("a batch cannot have offset {} and {} bytes here",
+                                                      batch.base_offset(), batch.size())});
   return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", segment->second->path(), data.position);
 }
 

@@ -31,8 +31,8 @@ Result<void> Log::recover(const OpenOptions& options) {
   last_flush_ms_ = options.now.milliseconds;
   if (log_end_offset() < log_start_offset()) {
     folder().notice(Notice::Level::warning,
-                    fmt::format("{} ends at offset {}, before its start offset {}: it begins again there", folder().directory(),
-                                log_end_offset(), log_start_offset()));
+                    fmt::format("{} ends at offset {}, before its start offset {}: it begins again there",
+                                folder().directory(), log_end_offset(), log_start_offset()));
     TRY_VOID(truncate_fully_and_start_at(log_start_offset()));
   }
   const bool has_lost_end = log_end_offset() < recovery.known_end();

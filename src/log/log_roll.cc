@@ -39,7 +39,8 @@ Result<void> Log::maybe_roll(size_t incoming, int64_t first_offset, int64_t last
   // The owner flushes after a truncation. The segment grows until then, as far as a segment can.
   const bool must_roll = segment.size() + incoming > INT32_MAX || last_offset - segment.base_offset() > INT32_MAX;
   if (parts_.has_unsynced_truncation && !must_roll) return {};
-  // Also where the batches begin after a gap that compaction has left: a recovery truncates at a gap between unsynced segments.
+  // Also where the batches begin after a gap that compaction has left: a recovery truncates at a gap between unsynced
+  // segments.
   const bool fits = last_offset - log_end_offset() <= INT32_MAX;
   return roll_at(fits ? log_end_offset() : std::max(first_offset, log_end_offset()), now);
 }
@@ -51,7 +52,8 @@ Result<void> Log::roll(WallTime now) {
 
 Result<void> Log::roll_at(int64_t base_offset, WallTime now) {
   if (base_offset == parts_.segments.active().base_offset()) {
-    CHECK(parts_.segments.active().size() == 0, "{}: a second segment cannot begin at {}", folder().directory(), base_offset);
+    CHECK(parts_.segments.active().size() == 0, "{}: a second segment cannot begin at {}", folder().directory(),
+          base_offset);
     return {};
   }
   parts_.is_unchanged_since_clean_stop = false;
@@ -60,12 +62,14 @@ Result<void> Log::roll_at(int64_t base_offset, WallTime now) {
   if (parts_.segments.count() == 1) TRY_VOID(parts_.manifest.create());
   const auto sealed = parts_.segments.last();
   TRY_VOID(parts_.segments.active().seal());
-  if (parts_.config.is_partition) TRY_VOID(parts_.segments.active().aborted());  // It is read now, while a failure changes nothing.
+  if (parts_.config.is_partition)
+    TRY_VOID(parts_.segments.active().aborted());  // It is read now, while a failure changes nothing.
   TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
   if (auto created = parts_.segments.create(base_offset, now); !created) {
     // The file may exist all the same. The next start would take it for the end of the active segment, and what is
     // appended there for damage.
-    if (const std::string file = folder().path(segment_file_name(base_offset, log_suffix)); folder().files().exists(file))
+    if (const std::string file = folder().path(segment_file_name(base_offset, log_suffix));
+        folder().files().exists(file))
       TRY_VOID(parts_.or_fail(folder().files().remove(file)));
     return created;
   }

@@ -14,13 +14,15 @@ namespace {
 Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, const BatchPlace& place) {
   TRY(const uint64_t end, integrity.sendable_end(segment, place, place.position + place.size));
   if (end < place.position + place.size) {
-    if (const DamagedRange* range = integrity.bad_bytes_in(place.base_offset, place.base_offset + 1)) return range->refuse(place.base_offset);
+    if (const DamagedRange* range = integrity.bad_bytes_in(place.base_offset, place.base_offset + 1))
+      return range->refuse(place.base_offset);
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
   }
   TRY(const auto file, segment->second->file());
   Bytes bytes(place.size);
   TRY(const size_t got, file->read_at(place.position, bytes));
-  if (got < bytes.size()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", segment->second->path());
+  if (got < bytes.size())
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", segment->second->path());
   return bytes;
 }
 
@@ -55,7 +57,9 @@ Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t ti
 }
 
 Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
-  TimeIndex::Entry best{.timestamp = INT64_MIN, .offset = 0};  // records without a time have -1, and the first of them counts when there are no others
+  TimeIndex::Entry best{
+      .timestamp = INT64_MIN,
+      .offset = 0};  // records without a time have -1, and the first of them counts when there are no others
   SegmentSet::Iterator holding = log.segments().end();
   for (auto segment = log.segments().holding(log.log_start_offset()); segment != log.segments().end(); ++segment) {
     TRY(const TimeIndex::Entry entry, segment->second->largest());
@@ -76,7 +80,8 @@ Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
   for (;;) {
     TRY(const bool more, reader.next(record));
     if (!more) return std::nullopt;
-    if (record.timestamp == batch.max_timestamp()) return TimestampOffset{record.timestamp, record.offset, batch.leader_epoch()};
+    if (record.timestamp == batch.max_timestamp())
+      return TimestampOffset{record.timestamp, record.offset, batch.leader_epoch()};
   }
 }
 

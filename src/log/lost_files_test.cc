@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
-#include "log/lost_files_testing.h"
 #include "log/integrity/repair.h"
 #include "log/integrity/salvage.h"
+#include "log/lost_files_testing.h"
 #include "log/segment.h"
 #include "protocol/record/builder.h"
 #include "protocol/record/control.h"
@@ -263,8 +263,8 @@ TEST_F(LostFiles, a_wrong_offset_in_a_header_after_a_clean_shutdown_costs_that_b
     auto log = bench_.open(name);
     for (int i = 0; i < 6; ++i) bench_.append(*log, 1);
     ASSERT_TRUE(log->close());
-    const auto file =
-        *bench_.files.open(io::join(log->folder().directory(), segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+    const auto file = *bench_.files.open(io::join(log->folder().directory(), segment_file_name(0, log_suffix)),
+                                         io::OpenMode::read_write);
     ASSERT_TRUE(file->write_at(batch * bench_.batch(1).size() + byte, Bytes{1}));
     bench_.options = {.clean_shutdown = true, .recovery_point = 6, .now = WallTime{1000}};
     log = bench_.open(name);

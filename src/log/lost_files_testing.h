@@ -35,7 +35,8 @@ class LostFiles : public LogTest {
   }
   static std::string errors_of(Log& log) {
     std::string text;
-    for (const Notice& notice : log.folder().take_notices()) text += notice.level == Notice::Level::error ? notice.text : "";
+    for (const Notice& notice : log.folder().take_notices())
+      text += notice.level == Notice::Level::error ? notice.text : "";
     return text;
   }
 };

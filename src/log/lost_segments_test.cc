@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "log/lost_files_testing.h"
 #include "log/integrity/salvage.h"
+#include "log/lost_files_testing.h"
 
 namespace castellan::log {
 namespace lost_segments_test {
@@ -56,7 +56,8 @@ TEST_F(LostSegment, is_found_after_a_kill_whichever_file_the_open_before_could_n
       bench_.options.clean_shutdown = false;
       const auto log = bench_.open();
       int64_t missing = 0;
-      for (const DamagedRange& range : log->integrity().damaged_ranges()) missing += range.end_offset - range.first_offset;
+      for (const DamagedRange& range : log->integrity().damaged_ranges())
+        missing += range.end_offset - range.first_offset;
       EXPECT_EQ(missing, keeps_indexes ? 4 : 2) << good_opens;
     }
   }

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "log/lost_files_testing.h"
 #include "log/integrity/repair.h"
+#include "log/lost_files_testing.h"
 
 namespace castellan::log {
 namespace nested_batch_test {

@@ -47,7 +47,8 @@ TEST_F(RetentionAfterFailure, nor_are_they_if_the_disk_was_also_full_until_they_
     bool is_full = true;
     bench_.files.fail_when([&is_full](Operation operation, const std::string& path) -> std::optional<int> {
       if (operation == Operation::open) return EMFILE;
-      return is_full && path.ends_with(manifest_suffix) && operation == Operation::rename ? std::optional(ENOSPC) : std::nullopt;
+      return is_full && path.ends_with(manifest_suffix) && operation == Operation::rename ? std::optional(ENOSPC)
+                                                                                          : std::nullopt;
     });
     delete_before(*log, 2);
     ASSERT_EQ(log->delete_old_segments(WallTime{1000}), 1);

@@ -41,8 +41,8 @@ Result<bool> copy_tail(Segment& segment, uint64_t position, io::FileSystem& file
 void report_kept(LogFolder& folder, const Segment& segment, const std::string& name, const Result<void>& kept) {
   if (!kept) {
     std::ignore = folder.files().remove(folder.path(name));
-    return folder.notice(Notice::Level::warning,
-                         fmt::format("the truncated bytes of {} are not kept: {}", segment.path(), kept.error().message));
+    return folder.notice(Notice::Level::warning, fmt::format("the truncated bytes of {} are not kept: {}",
+                                                             segment.path(), kept.error().message));
   }
   folder.notice(Notice::Level::info, fmt::format("the truncated bytes of {} are kept in {} for {} hours",
                                                  segment.path(), name, truncated_files_kept_for.count()));
@@ -54,7 +54,8 @@ void report_kept(LogFolder& folder, const Segment& segment, const std::string& n
 void remove_truncated_file_later(LogFolder& folder, const std::string& name) {
   const size_t time_begin = name.find('.') + 1;
   const auto time = parse_number<int64_t>(name.substr(time_begin, name.find('.', time_begin) - time_begin));
-  if (time && *time < INT64_MAX / 2) folder.remove_later({WallTime{*time} + truncated_files_kept_for, {folder.path(name)}});
+  if (time && *time < INT64_MAX / 2)
+    folder.remove_later({WallTime{*time} + truncated_files_kept_for, {folder.path(name)}});
 }
 
 Result<void> remove_later_segments(LogParts& log, const Truncation& truncation) {

@@ -47,9 +47,10 @@ void Integrity::drop_if(const std::function<bool(const DamagedRange&)>& which) {
 void Integrity::report(DamagedRange range, bool is_accepted) {
   const auto is_same = [&](const DamagedRange& known) { return known.file == range.file && known.kind == range.kind; };
   if (range.kind != DamagedRange::Kind::bytes && std::ranges::any_of(damaged_, is_same)) return;
-  folder_.notice(Notice::Level::error, range.is_gap() ? fmt::format("offsets {} to {} are missing behind the end of {}",
-                                                                    range.first_offset, range.end_offset - 1, range.file)
-                                                      : range.text() + "; the records before and behind it are served");
+  folder_.notice(Notice::Level::error, range.is_gap()
+                                           ? fmt::format("offsets {} to {} are missing behind the end of {}",
+                                                         range.first_offset, range.end_offset - 1, range.file)
+                                           : range.text() + "; the records before and behind it are served");
   if (!is_accepted) add_known(std::move(range));
 }
 

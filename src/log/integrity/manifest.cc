@@ -27,7 +27,8 @@ Result<void> Manifest::load(std::span<const io::DirectoryEntry> names) {
   std::vector<int64_t> found;
   for (const auto& entry : names) {
     if (!entry.name.starts_with(manifest_prefix) || !entry.name.ends_with(manifest_suffix)) continue;
-    if (const auto offset = parse_segment_file_name(entry.name.substr(manifest_prefix.size()))) found.push_back(*offset);
+    if (const auto offset = parse_segment_file_name(entry.name.substr(manifest_prefix.size())))
+      found.push_back(*offset);
   }
   if (found.empty()) return {};
   TRY(const Bytes bytes, folder_.files().read_file(path(found.front()), uint64_t{1} << 30));

@@ -166,7 +166,9 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
 
 Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epochs) {
   const int64_t old_end = sources_.back().end_offset;
-  const int64_t limit = scope_ == Scope::log ? INT64_MAX : scope_ == Scope::segment ? old_end : next_damage()->end_offset;
+  const int64_t limit = scope_ == Scope::log       ? INT64_MAX
+                        : scope_ == Scope::segment ? old_end
+                                                   : next_damage()->end_offset;
   // The same epoch at the same offset is the same batch on every replica.
   const int64_t first_offset = std::max(batch.base_offset(), log_start_offset_);
   const auto epoch = epochs_.epoch_for_offset(first_offset);

@@ -19,7 +19,8 @@ Result<void> EpochRecovery::load() {
     return {};
   }
   has_changed_ = true;
-  if (!stored) log_.folder.notice(Notice::Level::warning, stored.error().message + "; the epochs are read from the log");
+  if (!stored)
+    log_.folder.notice(Notice::Level::warning, stored.error().message + "; the epochs are read from the log");
   const ManifestContent& manifest = log_.manifest.content();
   for (const EpochEntry& entry : manifest.epochs) cache_.assign(entry.epoch, entry.start_offset);
   return read_from_batches(manifest.epochs.empty() ? 0 : manifest.synced_end);
@@ -132,7 +133,8 @@ void EpochRecovery::report_damaged(EpochEntry batch) {
 Result<bool> EpochRecovery::finish(int64_t start_offset, int64_t end_offset) {
   if (cache_.truncate_from_end(end_offset)) {
     has_changed_ = true;
-    // The file may be newer than the checkpoint of the log start offset, and then omits the epochs before its own start.
+    // The file may be newer than the checkpoint of the log start offset, and then omits the epochs before its own
+    // start.
     if (cache_.entries().empty() && start_offset < end_offset) TRY_VOID(read_from_batches(0));
   }
   has_changed_ |= cache_.truncate_from_start(start_offset);

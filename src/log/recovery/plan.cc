@@ -44,7 +44,9 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
   const bool may_be_compacted = config.cleanup_compact || options.compacted_end > 0 || options.was_compacted;
   plan.keeps_gaps = !findings.manifest && (may_be_compacted || options.only_replica || !config.is_partition);
   if (findings.manifest) compare_segments(findings, options, plan);
-  const auto rebuild_from = [&plan](int64_t base) { plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base)); };
+  const auto rebuild_from = [&plan](int64_t base) {
+    plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base));
+  };
   for (const auto& [base, checksum] : findings.transaction_indexes) {
     if (!checksum && findings.segments.contains(base)) rebuild_from(base);
   }

@@ -116,7 +116,8 @@ class RandomWork {
 
   void expect_synced_prefix() {
     Log& log = *replica_.log;
-    for (const Notice& notice : log.folder().take_notices()) EXPECT_NE(notice.level, Notice::Level::error) << notice.text;
+    for (const Notice& notice : log.folder().take_notices())
+      EXPECT_NE(notice.level, Notice::Level::error) << notice.text;
     ASSERT_TRUE(log.integrity().damaged_ranges().empty());
     EXPECT_GE(log.log_end_offset(), synced_end_);
     const auto batches = replica_.read_all(log);
@@ -131,7 +132,8 @@ class RandomWork {
       before = batch;
     }
     ids_.erase(ids_.lower_bound(log.log_end_offset()), ids_.end());
-    for (const Bytes& bytes : batches) ids_[record::BatchView(bytes).base_offset()] = record::BatchView(bytes).max_timestamp();
+    for (const Bytes& bytes : batches)
+      ids_[record::BatchView(bytes).base_offset()] = record::BatchView(bytes).max_timestamp();
     synced_end_ = std::min(synced_end_, log.log_end_offset());
     log.set_high_watermark(std::max(log.high_watermark(), compacted_end_));
   }

@@ -60,7 +60,8 @@ Result<int64_t> ProducerReplay::load_snapshot(int64_t limit) {
     if (!segments.contains(*offset) && *offset < segments.holding(limit)->first) continue;
     const std::string path = folder.path(entry->name);
     TRY(const Bytes bytes, folder.files().read_file(path, uint64_t{1} << 30));
-    const auto decoded = log_.producers.decode_snapshot(bytes, now_.milliseconds, log_.config.producer_id_expiration_ms);
+    const auto decoded =
+        log_.producers.decode_snapshot(bytes, now_.milliseconds, log_.config.producer_id_expiration_ms);
     if (decoded) return *offset;
     log_.producers.clear();
     folder.notice(Notice::Level::warning, fmt::format("{}: {}; it is removed, the producers' states come from the log",

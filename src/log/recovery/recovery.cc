@@ -25,9 +25,9 @@ Result<void> Recovery::restore() {
   log_.is_unchanged_since_clean_stop = !plan_.scan_from;
   TRY_VOID(plan_.scan_from ? scan_segments() : walk_tail());
   // What a scan has found may be in the page cache only.
-  log_.recovery_point = plan_.scan_from ? std::min({plan_.recovery_point, plan_.rebuild_from.value_or(INT64_MAX),
-                                                    segments.end_offset()})
-                                        : segments.end_offset();
+  log_.recovery_point =
+      plan_.scan_from ? std::min({plan_.recovery_point, plan_.rebuild_from.value_or(INT64_MAX), segments.end_offset()})
+                      : segments.end_offset();
   TRY(const bool epochs_changed, epochs_.finish(segments.start_offset(), std::max(segments.end_offset(), known_end_)));
   if (epochs_changed) log_.is_unchanged_since_clean_stop = false;
   // The process that ended may have left the file in the page cache only.
@@ -48,8 +48,9 @@ Result<void> Recovery::restore_segments() {
       TRY(const int64_t end_before, before->second->read_next_offset());
       if (end_before > lost.base_offset && end_before != INT64_MAX) continue;
     }
-    log_.folder.notice(Notice::Level::error, fmt::format("{}: the segment files of offsets {} to {} are missing",
-                                                         log_.folder.directory(), lost.base_offset, lost.end_offset - 1));
+    log_.folder.notice(Notice::Level::error,
+                       fmt::format("{}: the segment files of offsets {} to {} are missing", log_.folder.directory(),
+                                   lost.base_offset, lost.end_offset - 1));
     if (!options_.only_replica) to_repair.push_back(lost.base_offset);
   }
   TRY_VOID(remove_orphan_indexes());
@@ -63,9 +64,9 @@ Result<void> Recovery::restore_segments() {
   }
   if (segments.count() > 0) return {};
   if (options_.had_records) {
-    log_.folder.notice(Notice::Level::error,
-                       fmt::format("{} has held records, but none of its segment files is there any more",
-                                   log_.folder.directory()));
+    log_.folder.notice(
+        Notice::Level::error,
+        fmt::format("{} has held records, but none of its segment files is there any more", log_.folder.directory()));
   }
   return segments.create(options_.log_start_offset, options_.now);
 }

@@ -59,7 +59,7 @@ class Recovery {
   EpochRecovery epochs_;
   ProducerReplay producers_;
   int64_t known_end_ = 0;
-  std::map<int64_t, SegmentReading> scanned_;       // by base offset
+  std::map<int64_t, SegmentReading> scanned_;      // by base offset
   std::vector<std::pair<int64_t, BadBytes>> bad_;  // with the base offset. They are added when the log's end is known.
 };
 

@@ -153,10 +153,12 @@ std::optional<BadBytes> Recovery::find_cut(SegmentSet::Iterator at, const Segmen
   const bool is_sealed = log_.segments.is_sealed(at);
   const uint64_t size = at->second->size();
   const auto cut_here = [&](std::string reason) {
-    return BadBytes{.position = before.position, .end = size, .next_offset = before.next_offset, .reason = std::move(reason)};
+    return BadBytes{
+        .position = before.position, .end = size, .next_offset = before.next_offset, .reason = std::move(reason)};
   };
   if (!batch && is_sealed && before.next_offset < log_.segments.end_of(at)) {
-    const Flaw gap{.kind = Flaw::Kind::missing_offsets, .offset = log_.segments.end_of(at) - 1, .segment_follows = true};
+    const Flaw gap{
+        .kind = Flaw::Kind::missing_offsets, .offset = log_.segments.end_of(at) - 1, .segment_follows = true};
     if (decide(gap, plan_) == Verdict::truncate) return cut_here("the file ends before the next segment begins");
     if (!log_.config.is_partition && !log_.config.cleanup_compact) {
       log_.folder.notice(Notice::Level::warning, fmt::format("offsets {} to {} are missing behind the end of {}",
@@ -173,9 +175,8 @@ std::optional<BadBytes> Recovery::find_cut(SegmentSet::Iterator at, const Segmen
 }
 
 Verdict Recovery::judge(SegmentSet::Iterator at, const BadBytes& bad) {
-  const Flaw flaw{.offset = bad.next_offset,
-                  .batch_follows = bad.good_follows,
-                  .segment_follows = log_.segments.is_sealed(at)};
+  const Flaw flaw{
+      .offset = bad.next_offset, .batch_follows = bad.good_follows, .segment_follows = log_.segments.is_sealed(at)};
   const Verdict verdict = decide(flaw, plan_);
   if (verdict == Verdict::damage) bad_.emplace_back(at->first, bad);
   return verdict;
@@ -183,11 +184,11 @@ Verdict Recovery::judge(SegmentSet::Iterator at, const BadBytes& bad) {
 
 Result<void> Recovery::truncate(SegmentSet::Iterator at, const BadBytes& cut) {
   const auto later_segments = std::distance(at, log_.segments.last());
-  log_.folder.notice(Notice::Level::warning,
-                     fmt::format("{} has a torn tail: truncated at byte {} from offset {} on, {} bytes{} ({})",
-                                 at->second->path(), cut.position, cut.next_offset, at->second->size() - cut.position,
-                                 later_segments > 0 ? fmt::format(" and {} later segments", later_segments) : "",
-                                 cut.reason));
+  log_.folder.notice(
+      Notice::Level::warning,
+      fmt::format("{} has a torn tail: truncated at byte {} from offset {} on, {} bytes{} ({})", at->second->path(),
+                  cut.position, cut.next_offset, at->second->size() - cut.position,
+                  later_segments > 0 ? fmt::format(" and {} later segments", later_segments) : "", cut.reason));
   log_.is_unchanged_since_clean_stop = false;
   if (planted(Fault::torn_tail_kept)) return {};
   const Truncation truncation{at, cut.position, cut.next_offset,

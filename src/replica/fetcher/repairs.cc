@@ -167,7 +167,8 @@ void Repairs::install(const RepairPtr& repair, store::Partition& partition) {
   repairs_.erase(partition.id());
   const bool is_partial = !task->remaining().empty();
   if (task->accepted_gap())
-    spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task->file(), repair->leader);
+    spdlog::warn("the gap behind {} is accepted, because the log of broker {} has it too", task->file(),
+                 repair->leader);
   spdlog::info("{} is repaired from broker {}{}", task->file(), repair->leader,
                is_partial ? ", except where that broker is damaged too" : "");
   context_.metrics.segments_repaired.add();

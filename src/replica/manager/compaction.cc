@@ -89,7 +89,7 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   const auto& cleaned = directory->state->cleaned;
   const auto checkpoint = cleaned.find(partition.topic_partition());
   auto found = log->cleaner().candidate(checkpoint == cleaned.end() ? std::nullopt : std::optional(checkpoint->second),
-                                    context_.now().wall);
+                                        context_.now().wall);
   // A replica that has a transaction's records and never gets its marker ends them with the producer's next marker.
   if (found) found->keeps_markers = partition.state().isr().size() < partition.metadata().replicas().size();
   return found;

@@ -60,8 +60,8 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
                               ? "If this broker does not resign, restart it"
                               : "If that broker cannot return, reassign the partition without it";
     return fail(ErrorCode::CORRUPT_MESSAGE,
-                "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing_text(*gap), follower, other,
-                way_out);
+                "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing_text(*gap),
+                follower, other, way_out);
   }
   return {};
 }

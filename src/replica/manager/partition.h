@@ -193,7 +193,6 @@ class Partition {
   PartitionMutex mutex;
   WaitingList waiting;
 
-
  private:
   friend class Flusher;         // flush_
   friend class PartitionTable;  // is_in_table_

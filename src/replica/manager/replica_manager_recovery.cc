@@ -59,7 +59,8 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   const log::TruncationCost cost = log.truncation_cost(offset);
   const WallTime now = context_.now().wall;
   // A move would begin again.
-  if (cost == log::TruncationCost::low || (cost == log::TruncationCost::long_replay && partition.replica().is_moving())) {
+  if (cost == log::TruncationCost::low ||
+      (cost == log::TruncationCost::long_replay && partition.replica().is_moving())) {
     TRY_VOID(truncate_with_epochs(log, offset, now));
     after_truncation(partition);
     return {};
@@ -117,7 +118,8 @@ bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log>
   auto* directory = directories().by_path(partition.directory());
   if (!directory->online() || why_not_served(partition)) return false;
   const Reopening& reopening = *partition.reopening();
-  if (reopening.log && reopening.log->folder().sync_failed() && log->log_end_offset() < reopening.log->log_end_offset()) {
+  if (reopening.log && reopening.log->folder().sync_failed() &&
+      log->log_end_offset() < reopening.log->log_end_offset()) {
     const Error lost{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} has lost the offsets from {} on in a failed sync",
                                                                  partition.name(), log->log_end_offset())};
     if (!can_resign()) {

@@ -37,7 +37,8 @@ void Verification::next() {
   while (running_ && !waiting_.empty()) {
     const TopicIdPartition id = *waiting_.begin();
     auto* partition = partitions_.hosted(id);
-    auto begun = partition && !partition->offline() ? partition->log()->integrity().begin_verify(checked_at_once) : std::nullopt;
+    auto begun =
+        partition && !partition->offline() ? partition->log()->integrity().begin_verify(checked_at_once) : std::nullopt;
     if (!begun) {
       if (partition && !partition->offline()) partitions_.flusher().flush_manifest(*partition);
       waiting_.erase(id);

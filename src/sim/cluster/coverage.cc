@@ -29,7 +29,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(FileKind::count_)> ki
                                                                                          "partition.metadata",
                                                                                          ".cleaned/.swap",
                                                                                          ".deleted",
-"manifest",
+                                                                                         "manifest",
                                                                                          "partition folder",
                                                                                          "file of a log directory",
                                                                                          "log directory",

@@ -15,7 +15,8 @@ void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachi
   for (const TopicPartition& name : cluster.partitions()) {
     const log::Log* log = cluster.log_of(broker.id(), name);
     if (!log || log->failed() || log->config().cleanup_compact) continue;
-    auto& batches = synced[log->folder().directory()] = find_batches(files, environment.flipped_headers, log->folder().directory());
+    auto& batches = synced[log->folder().directory()] =
+        find_batches(files, environment.flipped_headers, log->folder().directory());
     std::erase_if(batches, [&](const BatchPosition& batch) {
       return !batch.intact || batch.base_offset < log->log_start_offset() || batch.base_offset >= log->recovery_point();
     });

@@ -151,8 +151,8 @@ class Recovery {
     if (plan.retention_ms >= 0 && log.segments().bytes() > 0) return "retention.ms has not deleted its records";
     if (segments.size() < 2) return {};
     if (segments.front().end_offset <= log.log_start_offset()) return "a segment before its start is not deleted";
-    const bool too_large =
-        plan.retention_bytes >= 0 && static_cast<int64_t>(log.segments().bytes() - segments.front().size) >= plan.retention_bytes;
+    const bool too_large = plan.retention_bytes >= 0 &&
+                           static_cast<int64_t>(log.segments().bytes() - segments.front().size) >= plan.retention_bytes;
     return too_large ? "retention.bytes has not deleted its oldest segment" : "";
   }
 

@@ -31,8 +31,9 @@ int64_t recorded_end(io::FileSystem& files, const std::string& directory) {
 bool may_end_uncleanly(const Plan& plan) {
   using enum Disturbance;
   return plan.ending == Ending::kill || plan.ending == Ending::power ||
-         std::ranges::any_of(std::array{kill, kill_in_write, power, failed_sync, disk_error, full_disk, descriptor_limit},
-                             [&](Disturbance disturbance) { return plan.has(disturbance); });
+         std::ranges::any_of(
+             std::array{kill, kill_in_write, power, failed_sync, disk_error, full_disk, descriptor_limit},
+             [&](Disturbance disturbance) { return plan.has(disturbance); });
 }
 
 }  // namespace
@@ -59,8 +60,8 @@ bool Storm::risk_unsynced_records(BrokerMachine& victim) {
 bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition) {
   const auto directories = environment_.plan.directories();
   const log::Log* log = cluster_.log_of(victim.id(), partition);
-  const std::string directory =
-      log && random_.chance(0.7) ? io::parent(log->folder().directory()) : directories[random_.below(directories.size())];
+  const std::string directory = log && random_.chance(0.7) ? io::parent(log->folder().directory())
+                                                           : directories[random_.below(directories.size())];
   DataDisk& disk = victim.disk();
   DataDisk::Faults& faults = disk.faults(directory);
   switch (disturbance) {
