@@ -38,6 +38,7 @@ ALARMS = {
     "castellan_segments_repaired_total": "repair",
     "castellan_log_directory_failures_total": "offline log directory",
     "castellan_replica_resignations_total": "resignation",
+    "castellan_committed_truncations_total": "truncation of committed records",
     "castellan_empty_replica_elections_total": "election of an empty replica",
     "kafka_controller_controllerstats_uncleanleaderelections_total": "unclean election",
 }

@@ -30,11 +30,11 @@ RECOVERY_SECONDS = 120  # after which a partition counts as stuck
 
 
 class Run:
-    def __init__(self, seed, kinds, producers=ALL_PRODUCERS, file_system="ext4", verbose=False):
+    def __init__(self, seed, kinds, producers=ALL_PRODUCERS, file_system="ext4", verbose=False, follows=True):
         self.seed, self.random, self.verbose = seed, random.Random(seed), verbose
         self.folder = Path(tempfile.mkdtemp(prefix=f"castellan-soak-{seed}-"))
         try:
-            self.workload = Workload(self.folder, producers)
+            self.workload = Workload(self.folder, producers, follows)
             self.cluster = SoakCluster(self.folder, kinds, file_system)
         except BaseException:
             shutil.rmtree(self.folder, ignore_errors=True)
@@ -136,6 +136,8 @@ class Run:
             # An election from outside the ISR and the ELR counts as unclean, also one that loses nothing.
             if crashed and (len(crashed) > 1 or len(chosen) > 1):
                 del node.alarms["unclean election"]
+            if faults.may_leave_holes(chosen) or faults.may_lose_unsynced(chosen, self.cluster.is_mixed):
+                del node.alarms["truncation of committed records"]
             assert not node.alarms, f"node {node.node_id} has alarms without a cause: {dict(node.alarms)}"
 
     def _unreplicated(self):

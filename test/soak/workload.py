@@ -86,7 +86,8 @@ def librdkafka_command(*arguments):
 
 
 class Workload:
-    def __init__(self, folder, producers):
+    def __init__(self, folder, producers, follows):
+        """follows: a consumer reads during the faults."""
         self.folder, self.producers = folder, producers
         self.topics = list(dict.fromkeys(topic for producer in producers for topic in producer.topics))
         self.partitions = [partition for topic in self.topics for partition in topic.partitions]
@@ -97,12 +98,14 @@ class Workload:
         }
         # In the other topics, a running consumer may miss records that expire, or read records that are lost later.
         self._followed = [p for topic in self.topics if topic.synced and not topic.expires for p in topic.partitions]
+        self._follows = follows
         self._processes, self._consumers = {}, {}
         self._read_bytes = dict.fromkeys(self._commands, 0)
         self._last_sent = {}  # (producer, partition): when its newest delivered record was sent
 
     def start(self, bootstrap, seed):
-        self._start_consumer("follow", bootstrap, self._followed)
+        if self._follows:
+            self._start_consumer("follow", bootstrap, self._followed)
         for client, command in self._commands.items():
             journal = self.folder / f"{client}.journal"
             journal.touch()
@@ -162,7 +165,7 @@ class Workload:
         self._start_consumer("consume", bootstrap, self.partitions)
         records = self._finish_consumer("consume")
         last_offsets = {partition: offset for partition, offset, *_ in records if partition in self._followed}
-        followed = self._finish_consumer("follow", json.dumps(last_offsets).encode())
+        followed = self._finish_consumer("follow", json.dumps(last_offsets).encode()) if self._follows else []
         return {"the last consumer": records, "the running consumer": followed}
 
     def close(self):

@@ -108,6 +108,7 @@ def read(bootstrap, partitions):
     Yields (partition, offset) after each record, (partition, None) at a partition's end, and None while idle."""
     config = {"group.id": "soak", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
     config |= {"auto.offset.reset": "earliest", "socket.timeout.ms": 6000, "fetch.min.bytes": 20_000}
+    config["metadata.recovery.strategy"] = "none"  # no address changes, so it need not bootstrap again
     consumer = Consumer({**COMMON, **config, "bootstrap.servers": bootstrap})
     names = (partition.rsplit("-", 1) for partition in partitions)
     consumer.assign([TopicPartition(topic, int(index), OFFSET_BEGINNING) for topic, index in names])
@@ -118,6 +119,7 @@ def read(bootstrap, partitions):
         partition = f"{message.topic()}-{message.partition()}"
         if not message.error():
             print(json.dumps([partition, message.offset(), message.key().decode(), message.value()[:60].decode()]))
+            sys.stdout.flush()
             yield partition, message.offset()
         elif message.error().code() == KafkaError._PARTITION_EOF:
             yield partition, None

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""No delivered record is lost or duplicated when disks fill up, lose power and are replaced. It needs root."""
+
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib.effort import effort
+from soak import faults
+from soak.faults import Fault
+from soak.run import Run
+from soak.workload import SYNCED, Producer
+
+
+class Durability(unittest.TestCase):
+    def test_a_full_disk_a_power_failure_of_all_nodes_and_a_new_disk(self):
+        with Run(1, ["castellan"] * 3, [Producer("librdkafka", "synced", "idempotent", SYNCED)], follows=False) as run:
+            run.round([Fault("fill", [run.cluster.leader("synced")])], seconds=3)
+            leader = run.cluster.leader("synced")
+            run.round([Fault("power-all", run.cluster.nodes), Fault("replace", [leader])], seconds=0)
+            run.check()
+
+    def test_a_short_soak(self):
+        with Run(2, ["castellan"] * 4, follows=False) as run:
+            while run.rounds < effort(6, 30):
+                run.round(faults.choose(run.random, run.cluster, list(faults.KINDS)))
+            run.check()
+            self.assertGreater(run.cluster.power_failures, 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
