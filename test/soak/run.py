@@ -49,7 +49,8 @@ class Run:
             self.cluster.start()
             for topic in self.workload.topics:
                 self.cluster.create_topic(topic, self.random)
-            self.workload.start(self.cluster.bootstrap, self.seed)
+            # A leader of Apache Kafka lets a batch overtake a refused one.
+            self.workload.start(self.cluster.bootstrap, self.seed, in_flight=1 if self.cluster.is_mixed else 5)
             self._recover()
         except BaseException as error:
             self.__exit__(type(error), error, None)

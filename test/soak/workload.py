@@ -103,7 +103,7 @@ class Workload:
         self._read_bytes = dict.fromkeys(self._commands, 0)
         self._last_sent = {}  # (producer, partition): when its newest delivered record was sent
 
-    def start(self, bootstrap, seed):
+    def start(self, bootstrap, seed, in_flight):
         if self._follows:
             self._start_consumer("follow", bootstrap, self._followed)
         for client, command in self._commands.items():
@@ -111,7 +111,8 @@ class Workload:
             journal.touch()
             own = [f"{p.name}:{p.mode}:{','.join(p.partitions)}" for p in self.producers if p.client == client]
             with open(self.folder / f"{client}.log", "wb") as log:
-                arguments = [*command, "produce", bootstrap, journal, str(seed), *own]
+                arguments = [*command, "produce", bootstrap, journal, str(seed)]
+                arguments += [f"{description}:{in_flight}" for description in own]
                 self._processes[client] = subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=log, stderr=log)
 
     def _read_journals(self):

@@ -39,6 +39,7 @@ public class SoakProducers extends Thread {
         random = new Random((seed + name).hashCode());
         config.putAll(Map.of("bootstrap.servers", bootstrap, "client.id", name, "linger.ms", 0, "batch.size", 400,
             "request.timeout.ms", 5000, "metadata.max.age.ms", 2000, "enable.metrics.push", false));
+        config.put("max.in.flight.requests.per.connection", words[3]);
         if (mode.equals("transactional")) {
             config.putAll(Map.of("transactional.id", name, "transaction.timeout.ms", 15000, "max.block.ms", 30000));
         } else {

@@ -19,13 +19,14 @@ stopping = threading.Event()
 
 class Writer:
     def __init__(self, bootstrap, journal, seed, description):
-        self.name, self.mode, partitions = description.split(":")
+        self.name, self.mode, partitions, in_flight = description.split(":")
         self.partitions = partitions.split(",")
         self.journal = journal
         self.random = random.Random(f"{seed}:{self.name}")
         self.numbers, self.transactions = itertools.count(), itertools.count()
         self.config = {**COMMON, "bootstrap.servers": bootstrap, "client.id": self.name, "linger.ms": 0}
         self.config |= {"batch.num.messages": 3, "socket.timeout.ms": 6000, "request.timeout.ms": 4000}
+        self.config["max.in.flight.requests.per.connection"] = in_flight
         if self.mode == "transactional":
             self.config |= {"transactional.id": self.name, "transaction.timeout.ms": 15000}
         else:
