@@ -159,5 +159,21 @@ TEST(ShortSegments, a_compacted_replica_copies_the_whole_log_when_it_has_the_spa
   cluster.expect_whole();
 }
 
+TEST(ShortSegments, a_compacted_replica_needs_space_only_for_the_leaders_smaller_log) {
+  CrashedFollower cluster("compact");
+  record::BatchBuilder builder({});
+  builder.append(cluster.at(1).now().wall.milliseconds, as_bytes("09"), as_bytes("09"));
+  const Bytes batch = builder.finish();
+  for (int i = 0; i < 200; ++i)
+    ASSERT_EQ(error_of(cluster.call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, -1), 9)), ErrorCode::NONE);
+  compact_leader(cluster);
+  cluster.crash_follower([&] {
+    cluster.lose_second_batch_of(2);
+    const auto space = cluster.disk(2).disk_space("/data").value();
+    cluster.disk(2).set_capacity(space.total_bytes - space.usable_bytes + 150 * batch.size());
+  });
+  cluster.expect_whole();
+}
+
 }  // namespace short_segments_test
 }  // namespace castellan::broker

@@ -66,12 +66,6 @@ Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, const DamagedRan
   return task;
 }
 
-uint64_t RepairTask::bytes() const {
-  uint64_t total = 0;
-  for (const Source& source : sources_) total += source.size;
-  return total;
-}
-
 bool RepairTask::is_current(const Log& log) const {
   const SegmentSet& segments = log.segments();
   if (log.failed() || truncations_ != segments.truncations()) return false;

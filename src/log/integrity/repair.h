@@ -62,8 +62,9 @@ class RepairTask {
   bool accepted_gap() const { return accepted_gap_; }
   const std::string& file() const { return file_; }
   bool replaces(const DamagedRange& range) const { return scope_ == Scope::log || range.file == file_; }
-  // About as many bytes as the copy needs.
-  uint64_t bytes() const;
+  // The size of the one segment that it replaces. 0 for the whole log, whose copy has the other replica's size.
+  uint64_t known_size() const { return scope_ == Scope::log ? 0 : sources_.front().size; }
+  uint64_t copied_bytes() const { return copy_.size(); }
   int64_t base_offset() const { return sources_.front().base_offset; }
   int64_t end_offset() const { return end_offset_; }
   // After finish(): the damage that the copy still has.

@@ -46,6 +46,12 @@ Result<void> RepairCopy::write(BytesView bytes) {
   return {};
 }
 
+uint64_t RepairCopy::size() const {
+  uint64_t total = 0;
+  for (const auto& segment : segments_) total += segment->size();
+  return total;
+}
+
 Result<void> RepairCopy::append(BytesView bytes, int64_t next_offset) {
   const auto fits_offsets = [&] { return next_offset - 1 - segments_.back()->base_offset() <= INT32_MAX; };
   if (segments_.empty()) TRY_VOID(roll());

@@ -22,6 +22,7 @@ class RepairCopy {
 
   // Behind the last batch.
   int64_t end_offset() const { return end_offset_; }
+  uint64_t size() const;
   // `bytes` are one batch that ends before `next_offset`.
   Result<void> append(BytesView bytes, int64_t next_offset);
   // Invalid bytes stand for offsets that no replica has, or a reader would pass over them without an error.

@@ -18,6 +18,14 @@ namespace {
 constexpr std::chrono::milliseconds repair_request_backoff{200};
 constexpr int max_failed_repair_requests = 25;
 constexpr int max_postponement_doublings = 6;
+constexpr std::chrono::minutes space_retry_interval{30};
+
+Error no_space_error(const store::Partition& partition, uint64_t budget) {
+  return {ErrorCode::OPERATION_NOT_ATTEMPTED,
+          fmt::format("its copy needs more than the {} bytes that it may use in {}. Free more space, or reassign the "
+                      "replica away and back",
+                      budget, partition.directory())};
+}
 
 Result<BytesView> records_in(const Result<LeaderClient::PartitionData>& data) {
   if (!data) return unexpected(data.error());
@@ -31,14 +39,22 @@ bool Repairs::start(store::Partition& partition) {
   return repairs_.contains(partition.id()) || begin(partition, false);
 }
 
-// A copy that fills the disk would have the producers of other partitions refused.
-Result<void> Repairs::check_space(const store::Partition& partition, const log::RepairTask& task) const {
+// A copy that fills the disk would have the producers of other partitions refused, so a tenth of the room stays free.
+uint64_t Repairs::space_budget(const store::Partition& partition) const {
   auto& directories = partitions_.directories();
-  const uint64_t room = directories.room(*directories.by_path(partition.directory())).value_or(UINT64_MAX);
-  if (task.bytes() <= room) return {};
-  return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
-              "its copy needs {} bytes, and {} has {} free. Free more space, or reassign the replica away and back",
-              task.bytes(), partition.directory(), room);
+  return directories.room(*directories.by_path(partition.directory())).value_or(UINT64_MAX) / 10 * 9;
+}
+
+// Each attempt may roll the log and copy as much as fits, so the same budget is tried only rarely.
+bool Repairs::waits_for_space(const store::Partition& partition) {
+  std::erase_if(shortages_, [this](const auto& one) { return one.second.retry_at <= context_.now().monotonic; });
+  const auto shortage = shortages_.find(partition.id());
+  return shortage != shortages_.end() && space_budget(partition) <= shortage->second.budget;
+}
+
+void Repairs::postpone_for_space(store::Partition& partition, uint64_t budget) {
+  shortages_[partition.id()] = {budget, context_.now().monotonic + space_retry_interval};
+  postpone(partition, no_space_error(partition, budget));
 }
 
 void Repairs::widen(store::Partition& partition) {
@@ -49,20 +65,31 @@ void Repairs::widen(store::Partition& partition) {
 bool Repairs::begin(store::Partition& partition, bool copies_log) {
   const auto* range = partition.repairs().repairable_from(partition.leader(), partition.damage());
   if (stopped_ || !range || context_.now().monotonic < partition.repairs().next_repair_at) return false;
+  if (waits_for_space(partition)) {
+    postpone(partition, no_space_error(partition, space_budget(partition)));
+    return false;
+  }
   const std::string text = range->text();
   log::Log& log = *partition.log();
   auto task = log.has_unsynced_change()
                   ? fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "a compaction or a truncation is not synced yet")
                   : log::RepairTask::begin(log, *range, context_.now().wall,
                                            copies_log ? std::optional(log::RepairTask::Scope::log) : std::nullopt);
-  if (const auto fits = task ? check_space(partition, **task) : Result<void>{}; !fits) task = unexpected(fits.error());
   if (!task) {
     postpone(partition, task.error());
     return false;
   }
+  const uint64_t budget = space_budget(partition);
+  if ((*task)->known_size() > budget) {
+    // The leader's compacted log may be smaller than this one segment.
+    if ((*task)->may_widen()) return begin(partition, true);
+    postpone_for_space(partition, budget);
+    return false;
+  }
   spdlog::warn("{}; it is repaired from broker {}{}", text, partition.leader(),
                copies_log ? ", by a copy of the whole log" : "");
-  const auto repair = std::make_shared<Repair>(Repair{partition.log_id(), partition.leader(), std::move(*task)});
+  const auto repair =
+      std::make_shared<Repair>(Repair{partition.log_id(), partition.leader(), std::move(*task), budget});
   partition.set_repair(repair->task);
   repairs_[partition.id()] = repair;
   on_worker(repair, [](log::RepairTask& same) { return same.scan(); }, &Repairs::go_on);
@@ -139,10 +166,13 @@ void Repairs::on_response(const RepairPtr& repair, store::Partition& partition,
     repair->failed_requests = 0;
     // Once the leader has compared the logs, their batches are the same. The epochs of damaged ones may be unknown.
     const bool compare_epochs = !partition.replica().matches_leader_in(partition.leader_epoch());
-    const auto add = [batches = to_bytes(log::confirmed_batches_of_one_epoch(*records)), compare_epochs,
-                      committed_end = data->high_watermark](log::RepairTask& task) {
-      return task.add(batches, compare_epochs, committed_end);
-    };
+    const BytesView confirmed = log::confirmed_batches_of_one_epoch(*records);
+    if (repair->task->copied_bytes() + confirmed.size() > repair->budget) {
+      postpone_for_space(partition, repair->budget);
+      return on_ended(partition);
+    }
+    const auto add = [batches = to_bytes(confirmed), compare_epochs, committed_end = data->high_watermark](
+                         log::RepairTask& task) { return task.add(batches, compare_epochs, committed_end); };
     return on_worker(repair, add, &Repairs::go_on);
   }
   const ErrorCode error = records.error().code;

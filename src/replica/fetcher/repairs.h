@@ -44,13 +44,21 @@ class Repairs {
     store::LogId log;
     NodeId leader;
     std::shared_ptr<log::RepairTask> task;
+    uint64_t budget = 0;      // bytes that the copy may take
     int failed_requests = 0;  // in a row
+  };
+  // A copy did not fit into `budget`.
+  struct Shortage {
+    uint64_t budget = 0;
+    MonotonicTime retry_at;
   };
   using RepairPtr = std::shared_ptr<Repair>;
   using Next = void (Repairs::*)(const RepairPtr&, store::Partition&);
 
   bool begin(store::Partition& partition, bool copies_log);
-  Result<void> check_space(const store::Partition& partition, const log::RepairTask& task) const;
+  uint64_t space_budget(const store::Partition& partition) const;
+  bool waits_for_space(const store::Partition& partition);
+  void postpone_for_space(store::Partition& partition, uint64_t budget);
   void widen(store::Partition& partition);
   // Null when the repair was cancelled.
   store::Partition* running(const RepairPtr& repair);
@@ -69,6 +77,7 @@ class Repairs {
   store::ReplicaManager& partitions_;
   LeaderClient& leaders_;
   std::map<TopicIdPartition, RepairPtr> repairs_;
+  std::map<TopicIdPartition, Shortage> shortages_;
   bool stopped_ = false;
 };
 
