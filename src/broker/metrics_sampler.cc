@@ -83,7 +83,7 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
     replica.end_offset = log->log_end_offset();
     replica.unstable_records = std::max<int64_t>(0, log->high_watermark() - log->last_stable_offset());
     bytes_ += replica.bytes;
-    damaged_ += !log->integrity().damaged_ranges().empty();
+    damaged_ += !partition.damage().empty();
     late_ += partition.leads() && std::ranges::any_of(log->producers().all(), [&](const auto& producer) {
                return producer.second.current_transaction_first_offset >= 0 &&
                       producer.second.last_timestamp < now.wall.milliseconds - late_after_ms_;

@@ -26,6 +26,27 @@ TEST_F(LostFiles, offsets_go_on_where_the_other_files_tell_the_end) {
   EXPECT_TRUE(errors_of(*log).contains("none of its segment files"));
 }
 
+TEST_F(LostFiles, an_only_replica_keeps_the_aborts_of_a_lost_segment) {
+  bench_.options.only_replica = true;
+  {
+    const auto log = bench_.open();
+    bench_.append(*log, 1);
+    Bytes first = bench_.batch(1, {.producer_id = 7, .producer_epoch = 0, .transactional = true});
+    Bytes marker = record::end_transaction_batch(1000, 7, 0, {.commit = false});
+    for (Bytes* batch : {&first, &marker}) {
+      record::set_base_offset(*batch, log->log_end_offset());
+      record::set_leader_epoch(*batch, 0);
+      ASSERT_TRUE(log->append_as_follower(*batch, WallTime{1000}));
+    }
+    for (int i = 0; i < 3; ++i) bench_.append(*log, 1);
+    ASSERT_TRUE(log->flush());
+  }
+  remove(2, {log_suffix});
+  const auto log = bench_.open();
+  EXPECT_EQ(log->integrity().damaged_ranges().size(), 1U);
+  EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(2, transaction_index_suffix))));
+}
+
 TEST_F(LostFiles, a_lost_first_segment_is_named_and_one_that_retention_took_is_not) {
   fill();
   {

@@ -22,7 +22,7 @@ CommandLine salvage_command_line() {
           "The node must be stopped.",
           {{.name = "",
             .help = "",
-            .options = {{.name = "--yes", .help = "Changes the files. Without it the damage is only listed."}},
+            .options = {{.name = "--yes", .help = "Gives up the damaged batches. Without it they are only listed."}},
             .positional = "FOLDER",
             .positional_help = "A partition's folder, such as /var/lib/kafka/__consumer_offsets-7."}}};
 }

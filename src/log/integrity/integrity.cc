@@ -119,7 +119,8 @@ void Integrity::compare_with_manifest(SegmentSet::Iterator at, const SegmentRead
   }
   DamagedRange range{.first_offset = at->first, .end_offset = segments_.end_of(at), .file = segment.path()};
   const bool is_marked = entry->size == SealedSegment::unknown_size;
-  const bool accepts = accepts_losses_ && !is_marked;
+  const bool has_lost_aborts = segment.size() == 0 && entry->transaction_index_checksum != 0;
+  const bool accepts = accepts_losses_ && !is_marked && !has_lost_aborts;
   const bool ends_early = !ends_in_bad_bytes && reading.next_offset < range.end_offset;
   if (segment.size() < entry->size && ends_early) {
     if (range.end_offset <= segments_.start_offset()) return;

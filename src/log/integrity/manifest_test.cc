@@ -118,7 +118,7 @@ TEST(Manifest, a_log_without_one_is_taken_as_it_is_and_gets_one) {
     ASSERT_TRUE(replica.files.remove(replica.manifest()));
     ASSERT_TRUE(replica.segment_file(0)->truncate(before.segments.at(0).size / 2));
     if (!is_clean) replica.kill();
-    replica.config.cleanup_compact = !is_clean;
+    replica.options.compacted_end = is_clean ? 0 : 2;
     replica.start();
     EXPECT_EQ(replica.alarms(), "");
     EXPECT_EQ(replica.read_all(*replica.log).size(), 6U);
@@ -127,12 +127,14 @@ TEST(Manifest, a_log_without_one_is_taken_as_it_is_and_gets_one) {
   }
 }
 
-TEST(Manifest, without_one_a_log_that_is_not_compacted_ends_at_an_unsynced_gap) {
-  Sealed replica;
-  replica.kill();
-  ASSERT_TRUE(replica.files.remove(replica.manifest()) && replica.segment_file(2)->truncate(0));
-  replica.start();
-  EXPECT_EQ(replica.log->log_end_offset(), 2);
+TEST(Manifest, without_one_a_log_ends_at_an_unsynced_gap) {
+  for (const bool is_compacted : {false, true}) {
+    Sealed replica(is_compacted);
+    replica.kill();
+    ASSERT_TRUE(replica.files.remove(replica.manifest()) && replica.segment_file(2)->truncate(0));
+    replica.start();
+    EXPECT_EQ(replica.log->log_end_offset(), 2);
+  }
 }
 
 // Operators remove *.deleted to free a disk.
@@ -155,6 +157,7 @@ TEST(Manifest, a_damaged_one_or_a_second_one_is_reported_and_ignored) {
     if (is_doubled) replica.touch(Sealed::manifest_name(4));
     else flip_bits(replica.files, replica.manifest(), 20, 1);
     replica.kill();
+    replica.options.compacted_end = 6;
     replica.start();
     EXPECT_TRUE(replica.alarms().contains("manifest.deleted is ignored"));
     EXPECT_EQ(replica.read_all(*replica.log).size(), 4U);

@@ -42,7 +42,9 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
             .suspects = findings.marked_damaged};
   plan.synced_end = std::max(plan.recovery_point, options.compacted_end);
   const bool may_be_compacted = config.cleanup_compact || options.compacted_end > 0 || options.was_compacted;
-  plan.keeps_gaps = !findings.manifest && (may_be_compacted || options.only_replica || !config.is_partition);
+  // After a power failure a gap above the cleaner's checkpoint is more likely a loss, which another replica can fill.
+  const bool is_cleaners = may_be_compacted && plan.survived == Survived::every_append;
+  plan.keeps_gaps = !findings.manifest && (is_cleaners || options.only_replica || !config.is_partition);
   if (findings.manifest) compare_segments(findings, options, plan);
   const auto rebuild_from = [&plan](int64_t base) {
     plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base));

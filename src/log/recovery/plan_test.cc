@@ -61,13 +61,17 @@ TEST(RecoveryPlan, what_survived_follows_from_the_stop_and_the_flush_setting) {
   EXPECT_EQ(survived({.is_reopened = true, .rewrite_unsynced = true}, partition), Survived::synced_bytes);
 }
 
-TEST(RecoveryPlan, without_a_manifest_an_unsynced_gap_stays_only_if_the_log_is_compacted_or_has_no_other_replica) {
+TEST(RecoveryPlan, without_a_manifest_an_unsynced_gap_stays_only_if_it_is_the_cleaners_or_no_replica_can_fill_it) {
   Findings findings = four_segments();
   EXPECT_FALSE(decide(findings, {.only_replica = true}, {.cleanup_compact = true, .is_partition = true}).keeps_gaps);
   findings.manifest.reset();
   EXPECT_FALSE(decide(findings, {}, partition).keeps_gaps);
-  EXPECT_TRUE(decide(findings, {}, {.cleanup_compact = true, .is_partition = true}).keeps_gaps);
-  EXPECT_TRUE(decide(findings, {.compacted_end = 10}, partition).keeps_gaps);
+  LogConfig compacted{.cleanup_compact = true, .is_partition = true};
+  const Plan plan = decide(findings, {.compacted_end = 10}, compacted);
+  EXPECT_EQ(decide({.kind = Flaw::Kind::missing_offsets, .offset = 9}, plan), Verdict::keep);
+  EXPECT_EQ(decide({.kind = Flaw::Kind::missing_offsets, .offset = 10}, plan), Verdict::truncate);
+  compacted.flush_messages = 1;
+  EXPECT_TRUE(decide(findings, {}, compacted).keeps_gaps);
   EXPECT_TRUE(decide(findings, {.only_replica = true}, partition).keeps_gaps);
   EXPECT_TRUE(decide(findings, {}, {}).keeps_gaps);
 }

@@ -51,7 +51,8 @@ Result<void> Recovery::restore_segments() {
     log_.folder.notice(Notice::Level::error,
                        fmt::format("{}: the segment files of offsets {} to {} are missing", log_.folder.directory(),
                                    lost.base_offset, lost.end_offset - 1));
-    if (!options_.only_replica) to_repair.push_back(lost.base_offset);
+    // Without its abort markers, read_committed consumers would get aborted records. A salvage writes them again.
+    if (!options_.only_replica || lost.transaction_index_checksum != 0) to_repair.push_back(lost.base_offset);
   }
   TRY_VOID(remove_orphan_indexes());
   for (const int64_t base : to_repair) TRY_VOID(segments.create(base, options_.now));

@@ -80,7 +80,8 @@ std::optional<Result<log::CleanCandidate>> Compaction::candidate(Partition& part
   // A tombstone that went during a move would never reach the copy, which has the key already.
   if (partition.replica().is_moving() || partition.is_being_repaired()) return std::nullopt;
   // Damage may hide a commit marker, and the transaction's records would then be removed as aborted.
-  if (!partition.damage().empty()) return std::nullopt;
+  // The cleaner also reads the part of the first segment that lies below the log start.
+  if (log && !log->integrity().damaged_ranges().empty()) return std::nullopt;
   if (!log || !log->config().cleanup_compact || uncleanable_.contains(partition.id()) || backs_off(partition))
     return std::nullopt;
   if (running_.contains(partition.topic_partition())) return std::nullopt;
