@@ -66,8 +66,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     }
     CHECK(offset > asked, "no progress at {}", asked);
   }
-  offset_for_timestamp((void)opened, 500);
-  offset_of_max_timestamp((void)opened);
+  (void)offset_for_timestamp(opened, 500);
+  (void)offset_of_max_timestamp(opened);
   while (auto task = opened.integrity().begin_verify(1 << 20)) {
     task->run();
     (void)opened.integrity().finish_verify(*task);
