@@ -34,8 +34,9 @@ Result<void> EpochFile::forget_from(int64_t offset) {
 Result<void> EpochFile::keep_between(int64_t start_offset, int64_t end_offset) {
   const bool end_changed = cache_.truncate_from_end(end_offset);
   if (!cache_.truncate_from_start(start_offset) && !end_changed) return {};
+  if (!folder_.is_partition()) return write(cache_, true);
   is_unwritten_ = true;
-  return folder_.is_partition() ? Result<void>{} : write(cache_, true);
+  return {};
 }
 
 void EpochFile::replace(LeaderEpochCache epochs, bool is_written) {

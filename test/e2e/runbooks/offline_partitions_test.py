@@ -9,6 +9,7 @@ import shutil
 import unittest
 
 from lib.effort import effort
+from lib.node import wait_until
 from lib.runbook import TOPIC, Records, Runbook, SeparateRoles, node_id, start
 
 OFFLINE = Runbook("offline-partitions")
@@ -63,6 +64,12 @@ class OfflinePartitions(unittest.TestCase):
         for broker in (self.second, self.third):
             broker.stop()
             self.records.write(5)
+        checkpoint = self.first.data / "replication-offset-checkpoint"
+        wait_until(
+            lambda: checkpoint.exists() and f"{TOPIC} 0 20" in checkpoint.read_text(),
+            30,
+            "the high watermark is stored",
+        )
         self.cluster.kill(self.first)
         start(self.second, self.third)
         self.assertEqual(self.column(self.second, "LastKnownElr"), str(node_id(self.first)))
