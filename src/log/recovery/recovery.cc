@@ -5,6 +5,15 @@
 
 namespace castellan::log {
 
+namespace {
+
+Result<void> remove_orphan(LogFolder& folder, const std::string& path) {
+  folder.notice(Notice::Level::warning, fmt::format("{} has no segment and is removed", path));
+  return folder.files().remove(path);
+}
+
+}  // namespace
+
 Result<void> Recovery::restore() {
   SegmentSet& segments = log_.segments;
   if (options_.only_replica) log_.integrity.accept_losses();
@@ -59,9 +68,7 @@ Result<void> Recovery::restore_segments() {
   // The repair of a lost segment needs its transaction index.
   for (const auto& [base, checksum] : findings_.transaction_indexes) {
     if (findings_.segments.contains(base) || (segments.contains(base) && checksum)) continue;
-    const std::string path = log_.folder.path(segment_file_name(base, transaction_index_suffix));
-    log_.folder.notice(Notice::Level::warning, fmt::format("{} has no segment and is removed", path));
-    TRY_VOID(log_.folder.files().remove(path));
+    TRY_VOID(remove_orphan(log_.folder, log_.folder.path(segment_file_name(base, transaction_index_suffix))));
   }
   if (segments.count() > 0) return {};
   if (options_.had_records) {
@@ -77,9 +84,7 @@ Result<void> Recovery::remove_orphan_indexes() {
     if (findings_.segments.contains(base)) continue;
     for (const std::string_view suffix : {index_suffix, time_index_suffix}) {
       const std::string path = log_.folder.path(segment_file_name(base, suffix));
-      if (!log_.folder.files().exists(path)) continue;
-      log_.folder.notice(Notice::Level::warning, fmt::format("{} has no segment and is removed", path));
-      TRY_VOID(log_.folder.files().remove(path));
+      if (log_.folder.files().exists(path)) TRY_VOID(remove_orphan(log_.folder, path));
     }
   }
   return {};

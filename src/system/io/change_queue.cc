@@ -73,14 +73,15 @@ Result<void> ChangeQueue::submit(Change change) {
 
 void ChangeQueue::wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& entry) {
   const Clock::time_point begun = entry.queued_at;
-  if (begun > patience_counted_at_)
-    patience_ = std::min(limits_.patience, patience_ + (begun - std::exchange(patience_counted_at_, begun)) / 10);
-  const auto deadline = begun + limits_.usual_wait + patience_;
+  if (begun > wait_budget_counted_at_)
+    wait_budget_ =
+        std::min(limits_.wait_budget, wait_budget_ + (begun - std::exchange(wait_budget_counted_at_, begun)) / 10);
+  const auto deadline = begun + limits_.usual_wait + wait_budget_;
   lock.unlock();
   has_work_.notify_one();
   lock.lock();
   has_progressed_.wait_until(lock, deadline, [&] { return entry.result || failure_; });
-  patience_ -= std::clamp<Duration>(Clock::now() - begun - limits_.usual_wait, {}, patience_);
+  wait_budget_ -= std::clamp<Duration>(Clock::now() - begun - limits_.usual_wait, {}, wait_budget_);
 }
 
 // Its caller can handle a full disk. In the queue it would hold up the deletions that free space.

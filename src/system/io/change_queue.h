@@ -49,9 +49,9 @@ using ChangePtr = std::shared_ptr<const Change>;
 class ChangeQueue {
  public:
   struct Limits {
-    // A loop waits this long for each change, and up to `patience` more. Patience returns at a tenth of real time.
+    // A loop waits this long for each change, and longer out of a budget that refills at a tenth of real time.
     Duration usual_wait = std::chrono::milliseconds(5);
-    Duration patience = std::chrono::milliseconds(100);
+    Duration wait_budget = std::chrono::milliseconds(100);
     // Beyond these, writes and new files are refused with an error that io::is_shortage knows.
     uint64_t bytes = 64 << 20;
     size_t changes = 10'000;
@@ -66,7 +66,10 @@ class ChangeQueue {
     std::function<void()> on_behind;
   };
   ChangeQueue(std::string thread_name, Limits limits, Disk disk)
-      : thread_name_(std::move(thread_name)), limits_(limits), disk_(std::move(disk)), patience_(limits.patience) {}
+      : thread_name_(std::move(thread_name)),
+        limits_(limits),
+        disk_(std::move(disk)),
+        wait_budget_(limits.wait_budget) {}
   // It carries out the remaining changes first.
   ~ChangeQueue();
 
@@ -109,8 +112,8 @@ class ChangeQueue {
   uint64_t last_done_ = 0;
   std::atomic<bool> is_behind_ = false;
   std::optional<Error> failure_;
-  Duration patience_;
-  Clock::time_point patience_counted_at_;
+  Duration wait_budget_;
+  Clock::time_point wait_budget_counted_at_;
   bool is_stopping_ = false;
   std::thread thread_;
 };

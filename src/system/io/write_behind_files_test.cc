@@ -53,7 +53,7 @@ class HangingDisk final : public ForwardingFiles {
 };
 
 struct Bench {
-  explicit Bench(ChangeQueue::Limits limits = {.usual_wait = {}, .patience = {}})
+  explicit Bench(ChangeQueue::Limits limits = {.usual_wait = {}, .wait_budget = {}})
       : files(disk, {.directories = {"/a", "/b"},
                      .size_of = [this](const std::string& path) -> Result<uint64_t> {
                        TRY(const auto file, memory.open(path, OpenMode::read_only));
@@ -120,7 +120,7 @@ TEST(WriteBehindFiles, a_read_of_a_file_that_is_not_open_yet_is_a_cold_read) {
 }
 
 TEST(WriteBehindFiles, refuses_writes_beyond_its_memory_limit_and_still_truncates) {
-  Bench bench({.usual_wait = {}, .patience = {}, .bytes = 100});
+  Bench bench({.usual_wait = {}, .wait_budget = {}, .bytes = 100});
   bench.disk.hang();
   const auto file = bench.open("/a/log");
   EXPECT_TRUE(file->write_at(0, Bytes(100)));
@@ -131,7 +131,7 @@ TEST(WriteBehindFiles, refuses_writes_beyond_its_memory_limit_and_still_truncate
 
 TEST(WriteBehindFiles, after_a_deferred_change_has_failed_nothing_later_reaches_the_disk) {
   for (const int error_number : {EIO, ENOSPC}) {
-    Bench bench({.usual_wait = {}, .patience = {}, .shortage_timeout = {}});
+    Bench bench({.usual_wait = {}, .wait_budget = {}, .shortage_timeout = {}});
     bench.disk.hang();
     const auto file = bench.open("/a/log");
     EXPECT_TRUE(file->write_at(0, as_bytes("lost")));
