@@ -80,6 +80,10 @@ class LoopDisk:
     def remount(self):
         """Drops the page cache and replays the journal. No process may have a file open."""
         self._unmount()
+        # A mount namespace that another test has made since keeps the file system alive, and it would be mounted again
+        # as it is. The removal of the mount point unmounts it in every namespace.
+        self.path.rmdir()
+        self.path.mkdir()
         self._mount()
 
     def replace(self):
