@@ -33,7 +33,6 @@
 #include "replica/manager/maintenance.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/scrub.h"
-#include "replica/manager/verification.h"
 #include "broker/client_metrics/client_metrics.h"
 
 namespace castellan::broker {
@@ -113,7 +112,6 @@ Broker::Broker(Surroundings surroundings, Options options)
       lease_(std::make_unique<Lease>(*this)),
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
-      verification_(std::make_unique<store::Verification>(context_, *partitions_)),
       scrub_(std::make_unique<store::Scrub>(context_, *partitions_)),
       quotas_(std::make_unique<Quotas>(context_.clock, *options_.server,
                                        options_.metrics ? *options_.metrics : *own_registry_)),
@@ -217,7 +215,6 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
       replication_->on_settings_changed();  // they may have changed before this broker registered
       maintenance_->start();
       compaction_->start();
-      verification_->start();
       scrub_->start();
       replication_->start();
       for (const auto& [partition, directory] : partitions_->logs().unfinished_moves()) {
@@ -334,7 +331,6 @@ void Broker::begin_shutdown(std::function<void()> done) {
         replication_->stop();
         moves_->stop();
         compaction_->stop();
-        verification_->stop();
         scrub_->stop();
         partitions_->stop();
         // What the workers were given is done before the logs are closed under it.

@@ -51,7 +51,6 @@ class Partition;
 class ReplicaManager;
 class ReplicaListener;
 class Scrub;
-class Verification;
 }
 namespace castellan::telemetry {
 class ClientMetrics;
@@ -267,7 +266,6 @@ class Broker {
   std::unique_ptr<Lease> lease_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<TopicCreation> topic_creation_;
-  std::unique_ptr<store::Verification> verification_;
   std::unique_ptr<store::Scrub> scrub_;
   std::unique_ptr<Quotas> quotas_;
   security::AuthorizerPtr authorizer_;

@@ -12,7 +12,7 @@
 #include "replica/manager/directory_moves.h"
 #include "replica/manager/maintenance.h"
 #include "replica/manager/replica_manager.h"
-#include "replica/manager/verification.h"
+#include "replica/manager/scrub.h"
 
 namespace castellan::broker {
 
@@ -47,7 +47,7 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
   }
   void on_flushed(Partition& partition) override { broker_.replication_->on_flushed(partition); }
   void on_damaged(Partition& partition) override { broker_.replication_->on_damaged(partition); }
-  void on_unverified(Partition& partition) override { broker_.verification_->add(partition.id()); }
+  void on_unverified(Partition& partition) override { broker_.scrub_->verify(partition.id()); }
 
   void on_disk_full() override { broker_.maintenance_->make_room(); }
   void on_directory_failed(const std::string& path) override { broker_.lifecycle_->on_directory_failed(path); }

@@ -7,7 +7,6 @@
 
 #include "log/cleaner_testing.h"
 #include "log/damage_testing.h"
-#include "log/verify.h"
 
 namespace castellan::log {
 namespace cleaner_test {

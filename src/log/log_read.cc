@@ -52,7 +52,7 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     for (const BadBytes& range : bad) integrity().add(segment, range);
     // From a gap that compaction has left, the read must not pass over damage either.
     const int64_t passed_end = std::max(offset + 1, place ? place->base_offset : parts_.segments.end_of(segment));
-    if (const DamagedRange* range = integrity().bad_bytes_in(offset, passed_end)) return range->refuse(offset);
+    TRY_VOID(integrity().check_readable(offset, passed_end));
     if (!place) continue;  // compacted away: the next segment has what follows
     if (place->base_offset >= limit) return data;
 
@@ -72,7 +72,7 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     end = std::min(end, place->position + most);
     TRY(end, integrity().sendable_end(segment, *place, end));
     if (end == place->position) {
-      if (const DamagedRange* range = integrity().bad_bytes_in(offset, std::max(offset, place->base_offset) + 1)) return range->refuse(offset);
+      TRY_VOID(integrity().check_readable(offset, std::max(offset, place->base_offset) + 1));
       return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", bytes.path(), place->position);
     }
     TRY(data.file, bytes.file());

@@ -14,8 +14,7 @@ namespace {
 Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, const BatchPlace& place) {
   TRY(const uint64_t end, integrity.sendable_end(segment, place, place.position + place.size));
   if (end < place.position + place.size) {
-    if (const DamagedRange* range = integrity.bad_bytes_in(place.base_offset, place.base_offset + 1))
-      return range->refuse(place.base_offset);
+    TRY_VOID(integrity.check_readable(place.base_offset, place.base_offset + 1));
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
   }
   TRY(const auto file, segment->second->file());

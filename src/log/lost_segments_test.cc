@@ -142,12 +142,12 @@ TEST_F(LostSegment, an_index_whose_rebuild_fails_or_is_cancelled_is_rebuilt_on_i
   for (const bool cancelled : {false, true}) {
     remove(2, {time_index_suffix});
     const auto log = bench_.open();
-    ASSERT_TRUE(log->integrity().lacks_indexes());
+    ASSERT_TRUE(log->segments().lacks_indexes());
     bench_.files.fail_when([&](auto /*operation*/, const std::string& /*path*/) {
       EXPECT_FALSE(cancelled);
       return std::optional(EMFILE);
     });
-    log->integrity().rebuild_missing_indexes(4096, cancelled);
+    log->segments().rebuild_missing_indexes(4096, cancelled);
     bench_.files.fail_when(nullptr);
     EXPECT_EQ(log->read(3, 1000, 6, true)->position, bench_.batch(1).size());
     EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(2, time_index_suffix))));

@@ -47,7 +47,7 @@ Result<std::shared_ptr<Segment>> Segment::open(io::FileSystem& files, std::strin
   TRY(const auto file, files.open(segment->path_, create ? io::OpenMode::create : io::OpenMode::read_write));
   TRY(segment->size_, file->size());
   segment->taken_ = segment->size_;
-  segment->needs_verification_ = segment->size_ > 0;
+  segment->forget_verified();
   if (segment->size_ == 0) segment->digest_ = 0;
   if (segment->size_ == 0) segment->largest_known_ = segment->indexes_checked_ = true;
   return segment;
@@ -89,7 +89,6 @@ Result<void> Segment::append(BytesView bytes, std::span<const BatchPlace> batche
     else recent_[recent_next_] = batch;
     recent_next_ = (recent_next_ + 1) % recent_kept;
   }
-  verified_.add(size_ - bytes.size(), size_);
   return {};
 }
 
@@ -209,6 +208,23 @@ Result<const std::vector<AbortedTransaction>*> Segment::aborted() {
   return &*aborted_;
 }
 
+bool Segment::is_verified(uint64_t begin, uint64_t end) const {
+  return std::ranges::none_of(unverified_, [&](const auto& range) { return range.first < end && begin < range.second; });
+}
+
+void Segment::note_verified(uint64_t begin, uint64_t end) {
+  if (begin == end) return;
+  for (const auto& [from, to] : std::exchange(unverified_, {})) {
+    if (from < begin) unverified_.emplace_back(from, std::min(to, begin));
+    if (end < to) unverified_.emplace_back(std::max(from, end), to);
+  }
+}
+
+void Segment::forget_verified() {
+  needs_verification_ = size_ > 0;
+  unverified_.assign(needs_verification_ ? 1 : 0, {0, size_});
+}
+
 // --- shape
 
 Result<std::optional<OffsetIndex::Entry>> Segment::trusted_index_end() {
@@ -232,7 +248,7 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   size_ = position;
   digest_ = position == 0 ? std::optional(0U) : std::nullopt;
   taken_ = std::min(taken_, position);
-  verified_.truncate(position);
+  note_verified(position, UINT64_MAX);
   recent_.clear();
   recent_next_ = 0;
   found_.fill({});

@@ -67,6 +67,17 @@ void SegmentSet::prepare_append() const {
   is_ready_for_append_ = read || read.error().code != ErrorCode::OPERATION_NOT_ATTEMPTED;
 }
 
+void SegmentSet::rebuild_missing_indexes(int32_t index_interval_bytes, const std::atomic<bool>& cancelled) const {
+  for (const auto& unindexed : std::exchange(unindexed_, {})) {
+    const auto segment = unindexed.lock();
+    if (!segment || cancelled) continue;
+    const auto rebuilt = segment->rebuild_indexes(index_interval_bytes, ScanDepth::timestamps);
+    folder_.notice(Notice::Level::warning, fmt::format("an index of {} was missing: {}", segment->path(),
+                                                       rebuilt ? "it is rebuilt" : rebuilt.error().message));
+    segment->let_go();
+  }
+}
+
 void SegmentSet::let_go() {
   is_ready_for_append_ = false;
   for (const auto& [base, segment] : segments_) segment->let_go();

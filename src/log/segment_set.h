@@ -10,6 +10,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 
@@ -72,6 +73,11 @@ class SegmentSet {
   // are in the files only. A caller that must not wait for the disk reads them first (system/io/cached_reads.h).
   bool is_ready_for_append() const { return is_ready_for_append_; }
   void prepare_append() const;
+  // The open has found sealed segments that lack an index file. A rebuild reads all headers of a segment, so the owner
+  // runs it on a thread that may wait. What is left after an error or a cancellation is rebuilt on its first use.
+  void note_unindexed(Iterator segment) { unindexed_.push_back(segment->second); }
+  bool lacks_indexes() const { return !unindexed_.empty(); }
+  void rebuild_missing_indexes(int32_t index_interval_bytes, const std::atomic<bool>& cancelled) const;
   // Closes all files until they are needed again.
   void let_go();
 
@@ -80,6 +86,7 @@ class SegmentSet {
 
   LogFolder& folder_;
   Map segments_;
+  mutable std::vector<std::weak_ptr<Segment>> unindexed_;
   int64_t start_offset_ = 0;
   int64_t end_offset_ = 0;
   uint64_t truncations_ = 0;

@@ -5,10 +5,7 @@
 
 #pragma once
 
-#include <cstdint>
-#include <string>
-
-#include "common/base/result.h"
+#include "log/segment_scan.h"
 
 namespace castellan::log {
 
@@ -27,10 +24,10 @@ struct DamagedRange {
   std::string reason;
   Kind kind = Kind::bytes;
 
+  static DamagedRange of(const BadBytes& bad, std::string file, int64_t segment_end_offset);
   bool is_gap() const { return kind == Kind::gap; }
+  bool overlaps(int64_t first, int64_t end) const { return std::max(first_offset, first) < std::min(end_offset, end); }
   std::string text() const;
-  // The error of a read at that offset.
-  std::unexpected<Error> refuse(int64_t offset) const;
 };
 
 }  // namespace castellan::log

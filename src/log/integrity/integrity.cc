@@ -8,21 +8,22 @@
 
 namespace castellan::log {
 
+DamagedRange DamagedRange::of(const BadBytes& bad, std::string file, int64_t segment_end_offset) {
+  const int64_t end = bad.good_follows ? bad.resumed_offset : segment_end_offset;
+  return {bad.next_offset, end, std::move(file), bad.position, bad.end - bad.position, bad.reason};
+}
+
 std::string DamagedRange::text() const {
   return fmt::format("{} is damaged at byte {} ({} bytes, offsets {} to {}): {}", file, position, length, first_offset,
                      end_offset - 1, reason);
 }
 
-std::unexpected<Error> DamagedRange::refuse(int64_t offset) const {
-  return fail(ErrorCode::CORRUPT_MESSAGE, "offset {} cannot be read: {}", offset, text());
-}
-
-const DamagedRange* Integrity::bad_bytes_in(int64_t first_offset, int64_t end_offset) const {
-  const auto found = std::ranges::find_if(damaged_, [&](const DamagedRange& range) {
-    return range.kind == DamagedRange::Kind::bytes &&
-           std::max(range.first_offset, first_offset) < std::min(range.end_offset, end_offset);
-  });
-  return found == damaged_.end() ? nullptr : &*found;
+Result<void> Integrity::check_readable(int64_t offset, int64_t end_offset) const {
+  for (const DamagedRange& range : damaged_) {
+    if (range.kind == DamagedRange::Kind::bytes && range.overlaps(offset, end_offset))
+      return fail(ErrorCode::CORRUPT_MESSAGE, "offset {} cannot be read: {}", offset, range.text());
+  }
+  return {};
 }
 
 // A replay that has passed over damage may have missed a transaction marker. Readers and the cleaner distrust its
@@ -60,95 +61,64 @@ void Integrity::add(SegmentSet::Iterator at, const BadBytes& bad) {
     if (known.file == segment.path() && known.position <= bad.position && bad.position < known.position + known.length)
       return;
   }
-  // A scan that began right at the damage does not know which offset came before it. One from the index entry before
-  // it does.
+  DamagedRange range = DamagedRange::of(bad, segment.path(), segments_.end_of(at));
+  // A scan that began right at the damage does not know which offset came before it.
   const io::WaitingReads whole;
-  int64_t first_offset = bad.next_offset;
   if (const auto file = segment.file()) {
     SegmentScanner scanner(**file, segment.position_before(bad.position).value_or(0), bad.position, at->first,
                            at->first, segments_.end_of(at), ScanDepth::headers);
-    for (auto batch = scanner.next(); batch && *batch; batch = scanner.next())
-      first_offset = std::max(first_offset, scanner.next_offset());
+    while (scanner.next().value_or(std::nullopt)) range.first_offset = std::max(bad.next_offset, scanner.next_offset());
   }
-  segment.verified().add(bad.position, bad.end);  // The bytes are known, though not good.
-  report({.first_offset = first_offset,
-          .end_offset = bad.good_follows ? bad.resumed_offset : segments_.end_of(at),
-          .file = segment.path(),
-          .position = bad.position,
-          .length = bad.end - bad.position,
-          .reason = bad.reason});
-}
-
-void Integrity::rebuild_missing_indexes(int32_t index_interval_bytes, const std::atomic<bool>& cancelled) {
-  for (const auto& unindexed : std::exchange(unindexed_, {})) {
-    const auto segment = unindexed.lock();
-    if (!segment || cancelled) continue;
-    const auto rebuilt = segment->rebuild_indexes(index_interval_bytes, ScanDepth::timestamps);
-    folder_.notice(Notice::Level::warning, fmt::format("an index of {} was missing: {}", segment->path(),
-                                                       rebuilt ? "it is rebuilt" : rebuilt.error().message));
-    segment->let_go();
-  }
+  report(std::move(range), false);
 }
 
 Result<void> Integrity::record(SegmentSet::Iterator at) {
   if (!folder_.is_partition()) return {};
   Segment& segment = *at->second;
   TRY(const auto* aborted, segment.aborted());
-  manifest_.record({.base_offset = at->first,
-                    .end_offset = segments_.end_of(at),
-                    .size = segment.size(),
-                    .digest = segment.digest(),
-                    .largest_timestamp = segment.largest_timestamp(),
-                    .transaction_index_checksum = TransactionIndex::checksum(*aborted)});
+  manifest_.record({at->first, segments_.end_of(at), segment.size(), segment.digest(), segment.largest_timestamp(),
+                    TransactionIndex::checksum(*aborted)});
   return {};
+}
+
+// Without the abort markers of a lost segment, read_committed consumers would get aborted records. A salvage writes
+// them again.
+bool Integrity::accepts_loss_of(const SealedSegment& entry, uint64_t remaining_bytes) const {
+  const bool has_lost_aborts = remaining_bytes == 0 && entry.transaction_index_checksum != 0;
+  return accepts_losses_ && entry.size != SealedSegment::unknown_size && !has_lost_aborts;
 }
 
 void Integrity::compare_with_manifest(SegmentSet::Iterator at, const SegmentReading& reading) {
   Segment& segment = *at->second;
-  bool has_bad_bytes = false;
-  bool ends_in_bad_bytes = false;
+  uint64_t bad_end = 0;
   for (const DamagedRange& range : damaged_) {
-    if (range.file != segment.path() || range.kind != DamagedRange::Kind::bytes) continue;
-    has_bad_bytes = true;
-    ends_in_bad_bytes |= range.position + range.length >= segment.size();
+    if (range.file == segment.path() && range.length > 0) bad_end = std::max(bad_end, range.position + range.length);
   }
+  const auto digest = bad_end == 0 ? std::optional(reading.digest) : std::nullopt;
   const SealedSegment* entry = manifest_.find(at->first);
-  if (!entry) {
-    if (!has_bad_bytes && !segment.digest()) segment.set_digest(reading.digest);
-    return;
-  }
-  DamagedRange range{.first_offset = at->first, .end_offset = segments_.end_of(at), .file = segment.path()};
-  const bool is_marked = entry->size == SealedSegment::unknown_size;
-  const bool has_lost_aborts = segment.size() == 0 && entry->transaction_index_checksum != 0;
-  const bool accepts = accepts_losses_ && !is_marked && !has_lost_aborts;
-  const bool ends_early = !ends_in_bad_bytes && reading.next_offset < range.end_offset;
-  if (segment.size() < entry->size && ends_early) {
-    if (range.end_offset <= segments_.start_offset()) return;
-    range.first_offset = reading.next_offset;
-    range.position = segment.size();
-    range.reason = "the file ends before them";
-    range.kind = DamagedRange::Kind::gap;
-    report(range, accepts);
+  if (!entry && digest && !segment.digest()) segment.set_digest(*digest);
+  if (!entry) return;
+  const int64_t end = segments_.end_of(at);
+  const bool accepts = accepts_loss_of(*entry, segment.size());
+  if (segment.size() < entry->size && reading.next_offset < end && (digest || bad_end < segment.size())) {
+    if (end <= segments_.start_offset()) return;
+    const char* reason = "the file ends before them";
+    report({reading.next_offset, end, segment.path(), segment.size(), 0, reason, DamagedRange::Kind::gap}, accepts);
     if (!accepts) return;
-  } else if (has_bad_bytes) {
+  } else if (!digest) {
     return;
-  } else if (segment.size() != entry->size && !is_marked) {
+  } else if (segment.size() != entry->size && entry->size != SealedSegment::unknown_size) {
     folder_.notice(Notice::Level::warning,
                    fmt::format("{} has {} bytes, not the {} of the manifest. Its batches are valid, and it is taken as "
                                "it is",
                                segment.path(), segment.size(), entry->size));
-  } else if (entry->digest && *entry->digest != reading.digest) {
-    range.reason = "the offset or the leader epoch of a batch has changed since the segment was sealed";
-    range.kind = DamagedRange::Kind::headers;
-    report(range, accepts);
+  } else if (entry->digest && entry->digest != digest) {
+    const char* reason = "the offset or the leader epoch of a batch has changed since the segment was sealed";
+    report({at->first, end, segment.path(), 0, 0, reason, DamagedRange::Kind::headers}, accepts);
     if (!accepts) return;
   }
-  SealedSegment accepted = *entry;
-  accepted.end_offset = range.end_offset;
-  accepted.size = segment.size();
-  accepted.digest = has_bad_bytes ? std::nullopt : std::optional(reading.digest);
-  accepted.largest_timestamp = reading.largest_timestamp;
-  manifest_.record(accepted);
+  manifest_.record(
+      {at->first, end, segment.size(), digest, reading.largest_timestamp, entry->transaction_index_checksum});
 }
 
 }  // namespace castellan::log

@@ -5,7 +5,10 @@
 
 #include <tuple>
 
+#include "common/base/crc32c.h"
 #include "log/segment.h"
+#include "protocol/wire/reader.h"
+#include "protocol/wire/writer.h"
 
 namespace castellan::log {
 
@@ -16,8 +19,53 @@ namespace {
 constexpr std::string_view manifest_prefix = "09223372036854775807.";
 // Each open removes this file, as it removes all that end in .deleted.
 constexpr std::string_view staged_manifest_name = "09223372036854775807.manifest-new.deleted";
+constexpr int16_t manifest_version = 0;
 
 }  // namespace
+
+Bytes encode_manifest(const ManifestContent& content) {
+  wire::Writer writer;
+  const auto put = [&writer](auto... fields) { (writer.put(fields), ...); };
+  put(uint32_t{0}, manifest_version, content.synced_end, static_cast<uint32_t>(content.segments.size()),
+      static_cast<uint32_t>(content.epochs.size()), static_cast<uint32_t>(content.damaged.size()));
+  for (const auto& [base, one] : content.segments) {
+    put(base, one.end_offset, one.size, one.largest_timestamp, one.transaction_index_checksum, one.digest.value_or(0),
+        static_cast<uint8_t>(one.digest.has_value()));
+  }
+  for (const EpochEntry& entry : content.epochs) put(entry.epoch, entry.start_offset);
+  for (const int64_t base : content.damaged) put(base);
+  Bytes bytes = writer.take_bytes();
+  store_big_endian(bytes.data(), crc32c(BytesView(bytes).subspan(sizeof(uint32_t))));
+  return bytes;
+}
+
+Result<ManifestContent> decode_manifest(BytesView bytes) {
+  ManifestContent content;
+  if (bytes.empty()) return content;
+  wire::Reader reader(bytes);
+  const auto get = [&reader](auto&... fields) { return (reader.get(fields) && ...); };
+  const auto corrupt = [](std::string_view why) { return fail(ErrorCode::CORRUPT_MESSAGE, "{}", why); };
+  if (uint32_t stored = 0; !get(stored) || stored != crc32c(reader.rest())) return corrupt("its checksum is wrong");
+  if (int16_t version = 0; !get(version) || version != manifest_version) return corrupt("its version is unknown");
+  std::array<uint32_t, 3> counts{};
+  auto& [segments, epochs, damaged] = counts;
+  bool is_whole = get(content.synced_end, segments, epochs, damaged);
+  for (int64_t end_before = 0; is_whole && segments > 0; --segments) {
+    SealedSegment one;
+    uint8_t has_digest = 0;
+    is_whole = get(one.base_offset, one.end_offset, one.size, one.largest_timestamp, one.transaction_index_checksum,
+                   one.digest.emplace(), has_digest);
+    if (has_digest == 0) one.digest.reset();
+    if (one.base_offset < end_before || one.end_offset <= one.base_offset || one.end_offset > content.synced_end)
+      return corrupt("its offsets are out of order");
+    end_before = one.end_offset;
+    content.segments[one.base_offset] = one;
+  }
+  for (EpochEntry one; epochs > 0 && get(one.epoch, one.start_offset); --epochs) content.epochs.push_back(one);
+  for (int64_t base = 0; damaged > 0 && get(base); --damaged) content.damaged.insert(base);
+  if (!is_whole || epochs > 0 || damaged > 0 || reader.remaining() > 0) return corrupt("its size is wrong");
+  return content;
+}
 
 std::string Manifest::path(int64_t valid_from) const {
   return folder_.path(std::string(manifest_prefix) + segment_file_name(valid_from, manifest_suffix));
@@ -55,8 +103,6 @@ void Manifest::record(const SealedSegment& segment) {
   if (!folder_.is_partition()) return;
   version_ += std::exchange(content_.segments[segment.base_offset], segment) != segment ? 1 : 0;
 }
-
-void Manifest::erase(int64_t base_offset) { version_ += content_.segments.erase(base_offset); }
 
 void Manifest::set_damaged(std::set<int64_t> base_offsets) {
   if (!folder_.is_partition() || base_offsets == content_.damaged) return;
@@ -149,8 +195,8 @@ Manifest::Ticket Manifest::stage(int64_t synced_end, const LeaderEpochCache& epo
     return 0;
   }
   sync.files.push_back(std::move(*file));
-  staged_ = {.ticket = ++last_ticket_, .version = version_, .synced_end = synced_end};
-  return last_ticket_;
+  staged_ = {.version = ++version_, .synced_end = synced_end};
+  return version_;
 }
 
 // The folder has exactly one manifest at every step.
@@ -168,7 +214,7 @@ Result<void> Manifest::install(const Staged& staged) {
 
 // A staged file that is not installed stays until the next flush overwrites it.
 void Manifest::finish(Ticket ticket, bool is_synced) {
-  if (!staged_ || staged_->ticket != ticket) return;
+  if (!staged_ || staged_->version != ticket) return;
   const Staged staged = *std::exchange(staged_, std::nullopt);
   const auto installed = is_synced ? install(staged) : Result<void>{};
   if (!installed && !io::is_shortage(installed.error()))

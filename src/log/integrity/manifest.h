@@ -3,32 +3,54 @@
 
 // The manifest of a partition's sealed segments (doc/internals/formats/manifest.md). A segment matches its entry or it
 // does not, so nothing has to guess whether a gap is a loss or the work of the cleaner.
-//
-// The file never claims more than the disk has:
-//
-//   a roll       record() notes the entry in memory
-//   a flush      stage() writes a new file, the flush syncs it with the segments, and install() renames it
-//   retention    void_below() renames the file before the segments go. That needs no space and no descriptor
-//   compaction   the same, before the swap. The next flush stores the new entries
-//   truncation   truncate() rewrites and syncs the file before the segments change
-//
-// The number in the file's name is the offset below which its entries are void. The name ends in .deleted, so Apache
-// Kafka and earlier releases remove the file before they write to the log.
+// The file never claims more than the disk has. Its name has the offset below which its entries are void, and ends in
+// .deleted, so Apache Kafka and earlier releases remove it before they write to the log.
 //
 // Owner: LogParts, on the log's thread. The metadata log has no manifest: nothing is recorded or written for it.
 
 #pragma once
 
-#include "log/integrity/manifest_format.h"
+#include <set>
+
+#include "log/leader_epochs.h"
 #include "log/log_folder.h"
 
 namespace castellan::log {
 
 inline constexpr std::string_view manifest_suffix = ".manifest.deleted";
 
+struct SealedSegment {
+  // The segment is known to lack its end, but not how many bytes.
+  static constexpr uint64_t unknown_size = UINT64_MAX;
+
+  int64_t base_offset = 0;
+  int64_t end_offset = 0;  // the base offset of the next segment
+  uint64_t size = 0;
+  // Of all batch headers (log/segment.h). It is absent until this broker has written or read the whole segment.
+  std::optional<uint32_t> digest;
+  int64_t largest_timestamp = -1;  // valid with a digest
+  uint32_t transaction_index_checksum = 0;
+
+  friend bool operator==(const SealedSegment&, const SealedSegment&) = default;
+};
+
+struct ManifestContent {
+  // All offsets below lie in sealed segments that were synced.
+  int64_t synced_end = 0;
+  std::map<int64_t, SealedSegment> segments;  // by base offset
+  std::vector<EpochEntry> epochs;             // that start below synced_end
+  std::set<int64_t> damaged;                  // base offsets of the segments that each open reads whole
+
+  friend bool operator==(const ManifestContent&, const ManifestContent&) = default;
+};
+
+Bytes encode_manifest(const ManifestContent& content);
+// No bytes are a manifest without segments. CORRUPT_MESSAGE for bytes that encode_manifest has not written.
+Result<ManifestContent> decode_manifest(BytesView bytes);
+
 class Manifest {
  public:
-  // Identifies one call of stage(). 0: nothing was staged.
+  // The version that stage() has written. 0: nothing was staged.
   using Ticket = uint64_t;
 
   explicit Manifest(LogFolder& folder) : folder_(folder) {}
@@ -41,12 +63,12 @@ class Manifest {
   bool is_unwritten() const { return stored_version_ != version_; }
 
   void record(const SealedSegment& segment);
-  void erase(int64_t base_offset);
+  void erase(int64_t base_offset) { version_ += content_.segments.erase(base_offset); }
   void set_damaged(std::set<int64_t> base_offsets);
 
   // Before a log's first roll. An empty file tells a recovery that no gap is the cleaner's.
   Result<void> create();
-  // Before the segments below `offset` are deleted or replaced. `offset` is a base offset.
+  // Before the segments below `offset` are deleted or replaced. `offset` is a base offset. It needs no space.
   Result<void> void_below(int64_t offset);
   // The segments from `base_offset` on are no longer sealed. If the file has them, this waits for the disk.
   Result<void> truncate(int64_t base_offset);
@@ -62,7 +84,6 @@ class Manifest {
 
  private:
   struct Staged {
-    Ticket ticket = 0;
     uint64_t version = 0;
     int64_t synced_end = 0;
     int64_t valid_from = 0;
@@ -78,7 +99,6 @@ class Manifest {
   ManifestContent content_;            // synced_end is the file's. The entries include those that it lacks.
   std::optional<int64_t> valid_from_;  // of the file's name
   std::optional<Staged> staged_;
-  Ticket last_ticket_ = 0;
   uint64_t version_ = 0;
   uint64_t stored_version_ = 0;
 };

@@ -60,7 +60,7 @@ TEST(Manifest, has_a_segment_only_after_the_flush_that_syncs_it) {
   replica.log->finish_flush(task, task.run());
   EXPECT_EQ(replica.stored().synced_end, 6);
   EXPECT_EQ(replica.stored().segments.size(), 3U);
-  EXPECT_TRUE(replica.log->integrity().has_unwritten_manifest());
+  EXPECT_TRUE(replica.log->integrity().manifest().is_unwritten());
 }
 
 TEST(Manifest, does_not_get_what_a_truncation_has_removed_during_the_flush) {

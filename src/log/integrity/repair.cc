@@ -3,8 +3,6 @@
 
 #include "log/integrity/repair.h"
 
-#include <algorithm>
-
 #include "protocol/record/old_format.h"
 
 namespace castellan::log {
@@ -21,237 +19,196 @@ Result<void> keep_damaged_bytes(io::FileSystem& files, const DamagedRange& range
   return files.replace_file(damaged_bytes_path(range), bytes);
 }
 
-RepairTask::RepairTask(Log& log, Scope scope, int64_t base_offset)
-    : files_(log.folder().files()),
-      directory_(log.folder().directory()),
+RepairTask::RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, uint64_t max_bytes)
+    : folder_(log.folder().files(), log.folder().directory(), true),
       scope_(scope),
-      truncations_(log.segments().truncations()),
+      damage_(log.integrity().damaged_ranges()),
       log_start_offset_(log.log_start_offset()),
       epochs_(log.leader_epochs()),
-      copy_(files_, directory_, log.config(), base_offset, scope == Scope::log),
-      next_offset_(base_offset),
-      last_epoch_(epochs_.epoch_for_offset(base_offset - 1).value_or(-1)),
-      needs_rescan_(scope == Scope::log) {}
+      sources_(std::move(sources)),
+      copy_(folder_, log.config(), next_, scope == Scope::log, max_bytes) {
+  for (const auto& [id, state] : log.producers().all()) last_offsets_[id] = state.last_offset();
+}
 
-Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, const DamagedRange& range, WallTime now,
-                                                      std::optional<Scope> scope) {
+Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, DamagedRange range, WallTime now,
+                                                      std::optional<Scope> scope, uint64_t max_bytes) {
   if (log.failed()) return unexpected(*log.failed());
-  const std::string file = range.file;
   TRY_VOID(log.cleaner().finish_pending_swap());
   const SegmentSet& segments = log.segments();
-  const auto damaged = std::ranges::find_if(segments, [&](const auto& one) { return one.second->path() == file; });
-  if (damaged == segments.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", file);
-  if (log.log_end_offset() == damaged->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", file);
-  const Scope narrow = range.kind == DamagedRange::Kind::headers ? Scope::segment : Scope::damage;
-  if (!segments.is_sealed(damaged)) TRY_VOID(log.roll(now));
-  const auto digest = log.integrity().recorded_digest(damaged->first);
-  const bool may_widen = !scope && log.integrity().was_compacted();
-  scope = scope.value_or(may_widen && !digest ? Scope::log : narrow);
+  const auto at = std::ranges::find_if(segments, [&](const auto& one) { return one.second->path() == range.file; });
+  if (at == segments.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", range.file);
+  if (log.log_end_offset() == at->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", range.file);
+  if (!segments.is_sealed(at)) TRY_VOID(log.roll(now));
+  const SealedSegment* entry = log.integrity().manifest().find(at->first);
+  const auto digest = entry && !scope ? entry->digest : std::nullopt;
+  const bool is_compacted = log.integrity().was_compacted();
+  scope = scope.value_or(is_compacted && !digest ? Scope::log : Scope::segment);
   if (scope == Scope::log) TRY_VOID(log.roll(now));
-  const auto first = scope == Scope::log ? segments.begin() : damaged;
-  std::unique_ptr<RepairTask> task(new RepairTask(log, *scope, first->first));
-  for (auto at = first; at != (scope == Scope::log ? segments.last() : std::next(damaged)); ++at) {
-    const auto is_its_gap = [&](const DamagedRange& one) { return one.is_gap() && one.file == at->second->path(); };
-    task->sources_.push_back({at->second->path(), at->first, segments.end_of(at), at->second->size(),
-                              std::ranges::any_of(log.integrity().damaged_ranges(), is_its_gap)});
+  std::vector<VerifyTask> sources;
+  for (auto source = segments.begin(); segments.is_sealed(source); ++source) {
+    if (scope == Scope::log || source == at) sources.push_back(log.integrity().verify_whole(source));
   }
-  task->end_offset_ = task->sources_.back().end_offset;
-  task->file_ = file;
-  task->segment_ = damaged->second;
-  task->digest_ = digest;
-  task->may_widen_ = may_widen && scope != Scope::log;
-  TRY(task->modified_ms_, task->files_.modified_ms(file));
-  for (const auto& [id, state] : log.producers().all()) task->last_offsets_[id] = state.last_offset();
+  std::unique_ptr<RepairTask> task(new RepairTask(log, *scope, std::move(sources), max_bytes));
+  task->may_widen_ = is_compacted && digest;
+  if (is_compacted || range.kind == DamagedRange::Kind::headers) task->digest_ = digest;
+  task->cause_ = std::move(range);
   task->producers_expire_before_ = now.milliseconds - log.config().producer_id_expiration_ms;
   return task;
 }
 
 bool RepairTask::is_current(const Log& log) const {
   const SegmentSet& segments = log.segments();
-  if (log.failed() || truncations_ != segments.truncations()) return false;
-  if (scope_ == Scope::log) return segments.end_offset() == sources_.back().end_offset;
-  const auto found = segments.find(base_offset());
-  return found != segments.end() && found->second == segment_.lock();
-}
-
-// False when retention has deleted the segment since.
-Result<bool> RepairTask::open_source(size_t index) {
-  const Source& source = sources_[index];
-  old_scanner_.reset();
-  auto file = files_.open(source.path, io::OpenMode::read_only);
-  if (!file) return io::is_not_found(file.error()) ? Result<bool>(false) : unexpected(file.error());
-  old_file_ = std::move(*file);
-  old_scanner_.emplace(*old_file_, 0, source.size, source.base_offset, source.base_offset, source.end_offset,
-                       ScanDepth::checksums);
-  return true;
+  const VerifyCursor& old = sources_.front().from;
+  if (log.failed() || old.truncations != segments.truncations()) return false;
+  if (scope_ == Scope::log) return segments.end_offset() == old_end_;
+  return segments.holding(old.base_offset)->second == old.segment.lock();
 }
 
 Result<void> RepairTask::scan() {
-  for (size_t index = 0; index < sources_.size(); ++index) {
-    Source& source = sources_[index];
-    TRY(const bool exists, open_source(index));
-    if (!exists) continue;
-    for (bool more = true; more;) {
-      TRY(const auto batch, old_scanner_->next());
-      more = batch.has_value();
-    }
-    const auto& bad = old_scanner_->bad();
-    source.bad_ranges = bad.size();
-    for (const BadBytes& bytes : bad) damage_.push_back(to_damaged_range(bytes, source.path, source.end_offset));
-    const int64_t end = old_scanner_->next_offset();
-    if (source.lacks_end && end < source.end_offset && (bad.empty() || bad.back().good_follows))
+  if (scope_ == Scope::segment) TRY_VOID(copy_.check_fits(sources_.front().size));
+  const std::vector<DamagedRange> known = std::exchange(damage_, {});
+  for (VerifyTask& source : sources_) {
+    source.run();
+    if (!source.bad && io::is_not_found(source.bad.error())) continue;  // Retention has deleted it.
+    TRY(const auto bad, source.bad);
+    for (const BadBytes& bytes : bad) damage_.push_back(DamagedRange::of(bytes, source.path, source.end_offset));
+    const bool lacks_end =
+        std::ranges::any_of(known, [&](auto& one) { return one.is_gap() && one.file == source.path; });
+    const int64_t end = source.reading.next_offset;
+    if (lacks_end && end < source.end_offset && (bad.empty() || bad.back().good_follows))
       damage_.push_back({end, source.end_offset, source.path, source.size, 0, "", DamagedRange::Kind::gap});
   }
-  old_scanner_.reset();
+  if (digest_ && cause_.kind == DamagedRange::Kind::headers) damage_ = {cause_};
   // A copy is written all the same if the disk returns good bytes again, or if the bad ones stand for no offset.
-  const auto needs_no_batch = [this](const DamagedRange& range) {
-    return range.end_offset <= std::max(range.first_offset, log_start_offset_);
-  };
-  improved_ = damage_.empty() || std::ranges::any_of(damage_, needs_no_batch);
-  std::erase_if(damage_, needs_no_batch);
+  const auto needs_no_batch = [&](const DamagedRange& range) { return !range.overlaps(log_start_offset_, INT64_MAX); };
+  improved_ = damage_.empty() || std::erase_if(damage_, needs_no_batch) > 0;
   return advance();
 }
 
-std::optional<int64_t> RepairTask::wanted() const {
-  return next_offset_ < end_offset_ ? std::optional(next_offset_) : std::nullopt;
-}
-
-// The damaged range that holds next_offset_, or the first one behind it.
+// The damaged range that holds next_, or the first one behind it.
 const DamagedRange* RepairTask::next_damage() const {
-  const auto found = std::ranges::upper_bound(damage_, next_offset_, {}, &DamagedRange::end_offset);
+  const auto found = std::ranges::upper_bound(damage_, next_, {}, &DamagedRange::end_offset);
   return found == damage_.end() ? nullptr : &*found;
 }
 
 // Takes the old batches up to the next offset that the other replica is asked for.
 Result<void> RepairTask::advance() {
-  if (next_offset_ < log_start_offset_) TRY_VOID(take_old(std::min(log_start_offset_, end_offset_)));
-  if (scope_ != Scope::damage) return {};
-  const DamagedRange* range = next_damage();
-  return take_old(range ? range->first_offset : end_offset_);
+  TRY_VOID(take_old(std::min(log_start_offset_, end_)));
+  if (scope_ == Scope::log) return {};
+  return take_old(next_damage() ? next_damage()->first_offset : end_);
 }
 
-// Copies the intact old batches from next_offset_ on that begin before `end_offset`.
+// Copies the intact old batches from next_ on that begin before `end_offset`.
 Result<void> RepairTask::take_old(int64_t end_offset) {
-  while (next_offset_ < end_offset && (old_scanner_ || next_source_ < sources_.size())) {
+  while (next_ < end_offset && (old_scanner_ || next_source_ < sources_.size())) {
     if (!old_scanner_) {
-      TRY_VOID(open_source(next_source_++));
+      const VerifyTask& source = sources_[next_source_++];
+      if (!source.bad || !folder_.files().exists(source.path)) continue;
+      TRY(old_file_, folder_.files().open(source.path, io::OpenMode::read_only));
+      old_scanner_.emplace(source.scan(*old_file_));
     } else if (!old_batch_) {
       TRY(old_batch_, old_scanner_->next());
-      if (old_scanner_->bad().size() > sources_[next_source_ - 1].bad_ranges)
+      if (old_scanner_->bad().size() > sources_[next_source_ - 1].bad->size())
         return fail(ErrorCode::CORRUPT_MESSAGE, "{} was damaged again during the repair", old_file_->path());
       if (!old_batch_) old_scanner_.reset();
     } else if (old_batch_->base_offset() >= end_offset) {
       break;
     } else if (const auto batch = *std::exchange(old_batch_, std::nullopt);
-               batch.base_offset() >= copy_.end_offset() && batch.next_offset() > next_offset_) {
+               batch.base_offset() >= copy_.end_offset() && batch.next_offset() > next_) {
       Bytes bytes = to_bytes(batch.bytes());
-      if (record::is_old(batch)) {  // The scanner makes up the header of an old message.
-        bytes.resize(batch.size());
-        TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
-      }
+      bytes.resize(batch.size());
+      // The scanner makes up the header of an old message.
+      if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
       TRY_VOID(copy_.append(bytes, batch.next_offset()));
-      next_offset_ = batch.next_offset();
+      next_ = batch.next_offset();
       last_epoch_ = epochs_.epoch_for_offset(batch.last_offset()).value_or(-1);
     }
   }
-  next_offset_ = std::max(next_offset_, end_offset);
+  next_ = std::max(next_, end_offset);
   return {};
 }
 
 Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epochs) {
-  const int64_t old_end = sources_.back().end_offset;
-  const int64_t limit = scope_ == Scope::log       ? INT64_MAX
-                        : scope_ == Scope::segment ? old_end
-                                                   : next_damage()->end_offset;
+  const DamagedRange* range = next_damage();
   // The same epoch at the same offset is the same batch on every replica.
   const int64_t first_offset = std::max(batch.base_offset(), log_start_offset_);
   const auto epoch = epochs_.epoch_for_offset(first_offset);
-  if (batch.base_offset() < copy_.end_offset() || batch.next_offset() > limit ||
-      (compare_epochs && first_offset < old_end && epoch != batch.leader_epoch())) {
+  if (batch.base_offset() < copy_.end_offset() || (scope_ != Scope::log && batch.next_offset() > range->end_offset) ||
+      (compare_epochs && first_offset < old_end_ && epoch != batch.leader_epoch())) {
     return fail(ErrorCode::INVALID_RECORD, "the batch of offsets {} to {} and epoch {} does not fit offset {} of {}",
-                batch.base_offset(), batch.last_offset(), batch.leader_epoch(), next_offset_, directory_);
+                batch.base_offset(), batch.last_offset(), batch.leader_epoch(), next_, folder_.directory());
   }
   TRY_VOID(copy_.append(batch.bytes(), batch.next_offset()));
-  const DamagedRange* range = next_damage();
   improved_ |= range && range->first_offset < batch.next_offset();
-  next_offset_ = batch.next_offset();
+  next_ = batch.next_offset();
   last_epoch_ = batch.leader_epoch();
   skipped_ = 0;
-  if (batch.leader_epoch() > epoch.value_or(record::no_leader_epoch)) {
-    found_epochs_.push_back({batch.leader_epoch(), first_offset});
-    epochs_.insert(found_epochs_.back());
-  }
+  if (last_epoch_ > epoch.value_or(record::no_leader_epoch))
+    epochs_.insert(found_epochs_.emplace_back(last_epoch_, first_offset));
   needs_rescan_ |= batch.is_transactional();
-  if (batch.has_producer_id() && batch.max_timestamp() > producers_expire_before_) {
-    const auto known = last_offsets_.find(batch.producer_id());
-    needs_rescan_ |= known == last_offsets_.end() || known->second < batch.last_offset();
-  }
+  if (batch.has_producer_id() && batch.max_timestamp() > producers_expire_before_)
+    needs_rescan_ |= last_offsets_.try_emplace(batch.producer_id(), -1).first->second < batch.last_offset();
   return {};
 }
 
-// The other replica has no batch before `end_offset`, and does not know of a loss there.
+// The other replica has no batch before `end_offset`, and does not know of a loss there. In a copy of the whole log,
+// its cleaner has removed them.
 Result<void> RepairTask::pass(int64_t end_offset, const record::BatchView& next) {
-  if (next_offset_ >= end_offset) return {};
-  if (scope_ == Scope::log) return {};  // Its cleaner has removed them.
-  const DamagedRange* range = scope_ == Scope::damage ? next_damage() : nullptr;
+  if (next_ >= end_offset || scope_ == Scope::log) return {};
   // What a salvage puts in the place of lost offsets has no records of a client.
-  const bool is_salvaged = next.records_count() == 0 || next.is_control();
-  if (range && !is_salvaged && !range->is_gap() && !may_widen_) {
-    TRY_VOID(copy_.append_placeholder());
-  } else if (range) {
-    accepted_gap_ |= !is_salvaged && !may_widen_;
-    improved_ = true;
-  }
-  next_offset_ = end_offset;
+  const bool is_loss = !digest_ && next.records_count() > 0 && !next.is_control();
+  const bool stays_damaged = is_loss && !next_damage()->is_gap();
+  next_ = end_offset;
+  if (stays_damaged) return copy_.append_placeholder();
+  accepted_gap_ |= is_loss;
+  improved_ = true;
   return {};
 }
 
 Result<void> RepairTask::add(BytesView batches, bool compare_epochs, int64_t committed_end) {
   // The other replica's cleaner may have removed a batch for a successor that lies behind this log's end.
-  const int64_t old_end = sources_.back().end_offset;
-  if (scope_ == Scope::log && next_offset_ < old_end) end_offset_ = std::max(old_end, committed_end);
-  const int64_t end = scope_ == Scope::damage ? next_damage()->end_offset : end_offset_;
+  if (scope_ == Scope::log && next_ < old_end_) end_ = std::max(old_end_, committed_end);
+  const int64_t end = scope_ == Scope::log ? end_ : next_damage()->end_offset;
   record::BatchScanner scanner(batches);
-  for (bool first = true; next_offset_ < end; first = false) {
-    const auto batch = scanner.next();
-    const bool is_intact = batch && *batch && (*batch)->crc_valid();
+  for (bool first = true; next_ < end; first = false) {
+    const auto batch = scanner.next().value_or(std::nullopt);
+    const bool is_intact = batch && batch->crc_valid();
     if (!is_intact && first) return keep();
     if (!is_intact) break;
-    TRY_VOID(pass(std::min((*batch)->base_offset(), end), **batch));
-    if (next_offset_ < end) TRY_VOID(take(**batch, compare_epochs));
+    TRY_VOID(pass(std::min(batch->base_offset(), end), *batch));
+    if (next_ < end) TRY_VOID(take(*batch, compare_epochs));
   }
-  end_offset_ = std::max(end_offset_, copy_.end_offset());
+  end_ = std::max(end_, copy_.end_offset());
   return advance();
 }
 
 Result<void> RepairTask::keep() {
-  const int64_t from = next_offset_;
+  const int64_t from = next_;
   const int64_t step_end = from + std::max<int64_t>(skipped_, 1);
-  const int64_t old_end = sources_.back().end_offset;
   const DamagedRange* range = next_damage();
-  if (from >= old_end) {
-    end_offset_ = from;
-  } else if (!range || from < range->first_offset) {
-    TRY_VOID(take_old(std::min(step_end, range ? range->first_offset : old_end)));
+  if (from >= old_end_) {
+    end_ = from;
+  } else if (!range || range->kind == DamagedRange::Kind::headers) {
+    TRY_VOID(take_old(std::min(step_end, old_end_)));
+  } else if (from < range->first_offset) {
+    TRY_VOID(take_old(std::min(step_end, range->first_offset)));
   } else {
     TRY_VOID(copy_.append_placeholder());
-    next_offset_ = from + 1 < range->end_offset ? std::min(step_end, range->end_offset - 1) : range->end_offset;
+    next_ = from + 1 < range->end_offset ? std::min(step_end, range->end_offset - 1) : range->end_offset;
   }
-  skipped_ += next_offset_ - from;
+  skipped_ += next_ - from;
   return advance();
 }
 
 Result<void> RepairTask::finish() {
   old_scanner_.reset();
   old_file_.reset();
-  if ((scope_ == Scope::segment || may_widen_) && copy_.digest() != digest_) improved_ = false;
+  if (digest_) improved_ = copy_.digest() == digest_;
   if (!improved_) return {};
-  TRY(remaining_, copy_.finish(end_offset_));
-  for (const DamagedRange& range : damage_) {
-    const auto overlaps = [&](const DamagedRange& left) {
-      return left.first_offset < range.end_offset && range.first_offset < left.end_offset;
-    };
-    if (!range.is_gap() && std::ranges::any_of(remaining_, overlaps)) TRY_VOID(keep_damaged_bytes(files_, range));
+  TRY(auto remaining, copy_.finish(end_));
+  for (const DamagedRange& old : std::exchange(damage_, std::move(remaining))) {
+    const auto overlaps = [&](const DamagedRange& left) { return left.overlaps(old.first_offset, old.end_offset); };
+    if (old.length > 0 && std::ranges::any_of(damage_, overlaps)) TRY_VOID(keep_damaged_bytes(folder_.files(), old));
   }
   return {};
 }
@@ -259,26 +216,23 @@ Result<void> RepairTask::finish() {
 // The cache was completed from the log while these batches were unreadable, or compacted away. Recovery rebuilds an
 // empty or corrupt one.
 Result<void> RepairTask::store_found_epochs() {
-  if (found_epochs_.empty()) return {};
-  const std::string path = io::join(directory_, leader_epochs_name);
-  auto cache = LeaderEpochCache::read(files_, path);
+  auto cache = LeaderEpochCache::read(folder_.files(), folder_.path(leader_epochs_name));
   if (!cache && cache.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(std::move(cache).error());
   if (!cache || cache->entries().empty()) return {};
   for (const EpochEntry& entry : found_epochs_) cache->insert(entry);
-  return cache->write(files_, path, true);
+  return cache->write(folder_.files(), folder_.path(leader_epochs_name), true);
 }
 
 // A crash before the manifest is changed costs another repair. In the other order it would hide a lost segment.
 Result<void> RepairTask::install() {
-  TRY_VOID(store_found_epochs());
-  LogFolder folder(files_, directory_, true);
+  if (!found_epochs_.empty()) TRY_VOID(store_found_epochs());
   if (needs_rescan_)
-    TRY_VOID(files_.open(folder.path(segment_file_name(base_offset(), rescan_suffix)), io::OpenMode::create));
-  Manifest manifest(folder);
-  TRY(const auto names, files_.list(directory_));
+    TRY_VOID(folder_.files().open(folder_.path(segment_file_name(base_offset(), rescan_suffix)), io::OpenMode::create));
+  Manifest manifest(folder_);
+  TRY(const auto names, folder_.files().list(folder_.directory()));
   TRY_VOID(manifest.load(names));
-  TRY_VOID(scope_ == Scope::log ? copy_.replace_all() : copy_.replace_segment(modified_ms_));
-  return manifest.forget(base_offset(), end_offset_);
+  TRY_VOID(scope_ == Scope::log ? copy_.replace_all(names) : copy_.replace_segment(file()));
+  return manifest.forget(base_offset(), end_);
 }
 
 }  // namespace castellan::log

@@ -10,6 +10,7 @@
 
 #include "log/config.h"
 #include "log/integrity/damaged_range.h"
+#include "log/log_folder.h"
 #include "log/segment.h"
 
 namespace castellan::log {
@@ -17,42 +18,37 @@ namespace castellan::log {
 class RepairCopy {
  public:
   // Without `rolls` it stays one segment.
-  RepairCopy(io::FileSystem& files, std::string directory, const LogConfig& config, int64_t base_offset, bool rolls)
-      : files_(files), directory_(std::move(directory)), config_(config), end_offset_(base_offset), rolls_(rolls) {}
+  RepairCopy(LogFolder& folder, const LogConfig& config, int64_t base_offset, bool rolls, uint64_t max_bytes)
+      : folder_(folder), config_(config), end_offset_(base_offset), rolls_(rolls), remaining_bytes_(max_bytes) {}
 
-  // Behind the last batch.
   int64_t end_offset() const { return end_offset_; }
-  uint64_t size() const;
+  uint32_t digest() const { return digest_; }
+  Result<void> check_fits(uint64_t bytes) const;
   // `bytes` are one batch that ends before `next_offset`.
   Result<void> append(BytesView bytes, int64_t next_offset);
   // Invalid bytes stand for offsets that no replica has, or a reader would pass over them without an error.
   Result<void> append_placeholder();
   // Builds the indexes and syncs. Returns the damage that the copy has, under the files' final names.
   Result<std::vector<DamagedRange>> finish(int64_t end_offset);
-  // Of its first segment.
-  std::optional<uint32_t> digest() const { return segments_.empty() ? std::optional(0U) : segments_.front()->digest(); }
-
-  // No Log may have the folder open during these two. A crash leaves the old segments or the new ones.
-  // One rename replaces the segment. Its transaction index stays.
-  Result<void> replace_segment(int64_t modified_ms);
+  // One rename replaces the segment. Its transaction index and its modification time stay.
+  Result<void> replace_segment(const std::string& path);
   // The files get .swap names, and the next open lets them replace the segments that they cover (log/leftovers.h).
-  Result<void> replace_all();
+  Result<void> replace_all(std::span<const io::DirectoryEntry> listing);
   void discard();
 
  private:
   Result<void> write(BytesView bytes);
   Result<void> roll();
 
-  io::FileSystem& files_;
-  std::string directory_;
+  LogFolder& folder_;
+  io::FileSystem& files_ = folder_.files();
   LogConfig config_;
   int64_t end_offset_;
   bool rolls_;
+  uint64_t remaining_bytes_;
+  uint32_t digest_ = 0;
   bool ends_in_placeholder_ = false;
   std::vector<std::shared_ptr<Segment>> segments_;
 };
-
-// `end_offset` is the segment's.
-DamagedRange to_damaged_range(const BadBytes& bad, std::string file, int64_t end_offset);
 
 }  // namespace castellan::log

@@ -13,7 +13,7 @@
 #include <set>
 
 #include "log/config.h"
-#include "log/integrity/manifest_format.h"
+#include "log/integrity/manifest.h"
 #include "log/open_options.h"
 
 namespace castellan::log {

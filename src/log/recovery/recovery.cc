@@ -60,8 +60,7 @@ Result<void> Recovery::restore_segments() {
     log_.folder.notice(Notice::Level::error,
                        fmt::format("{}: the segment files of offsets {} to {} are missing", log_.folder.directory(),
                                    lost.base_offset, lost.end_offset - 1));
-    // Without its abort markers, read_committed consumers would get aborted records. A salvage writes them again.
-    if (!options_.only_replica || lost.transaction_index_checksum != 0) to_repair.push_back(lost.base_offset);
+    if (!log_.integrity.accepts_loss_of(lost, 0)) to_repair.push_back(lost.base_offset);
   }
   TRY_VOID(remove_orphan_indexes());
   for (const int64_t base : to_repair) TRY_VOID(segments.create(base, options_.now));
@@ -154,7 +153,7 @@ Result<void> Recovery::finish() {
     const bool has_both = indexes != findings_.index_files.end() && indexes->second == 2;
     const bool was_sealed = findings_.segments.upper_bound(at->first) != findings_.segments.end();
     if (!has_both && was_sealed && at->second->size() > 0 && !scanned_.contains(at->first))
-      log_.integrity.note_unindexed(at);
+      log_.segments.note_unindexed(at);
   }
   return plan_.rewrites_unsynced ? log_.folder.files().remove(log_.folder.path(failed_sync_mark)) : Result<void>{};
 }

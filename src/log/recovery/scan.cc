@@ -126,17 +126,15 @@ Result<void> Recovery::scan(SegmentSet::Iterator at) {
     if (!batch) break;
     epochs_.note_scanned(batch);
     TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config.index_interval_bytes));
-    segment.verified().add(scanner.position(), scanner.end_position());
-    if (reading.position > 0 && scanner.bad().empty() && batch->base_offset() > reading.next_offset)
-      log_.integrity.note_compacted();
-    reading.add(*batch);
-    reading.position = scanner.end_position();
+    reading.add(scanner, *batch);
+    if (reading.has_gaps) log_.integrity.note_compacted();
   }
   epochs_.note_scanned(std::nullopt);
   log_.segments.set_end_offset(reading.next_offset);
   if (cut) TRY_VOID(truncate(at, *cut));
   TRY_VOID(producers_.end_segment(segment, findings_.rescans, plan_.rewrites_unsynced));
   segment.set_needs_verification(false);
+  segment.note_verified(0, segment.size());
   scanned_[at->first] = reading;
   return log_.segments.is_sealed(at) ? segment.seal() : Result<void>{};
 }

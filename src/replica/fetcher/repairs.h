@@ -1,27 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Repairs the damaged segments of followers: fetches the batches that a log::RepairTask asks for from the
-// leader, and installs its copy. Nothing is truncated, so the intact batches of this replica stay available to
-// a leader that is damaged elsewhere.
+// Repairs the damaged segments of followers: fetches the batches that a log::RepairTask asks for from the leader, and
+// installs its copy. The requests are ordinary follower's Fetch requests, which a leader of Apache Kafka serves too.
 //
-//   if (!repairs.start(partition)) fetcher.add(partition.id());   // on_ended, or a reopened log, comes back here
-//
-// A repair request is an ordinary follower's Fetch at an earlier offset, which a leader of Apache Kafka serves too.
 // Owner: Replication. One loop; the files are written on the recovery workers.
 
 #pragma once
 
-#include <functional>
-#include <map>
-#include <memory>
-
+#include "log/integrity/repair.h"
 #include "replica/fetcher/leader_client.h"
 
 namespace castellan::store {
-struct Context;
 class ReplicaManager;
-}  // namespace castellan::store
+}
 
 namespace castellan::replication {
 
@@ -30,8 +22,8 @@ class Repairs {
   Repairs(store::Context& context, store::ReplicaManager& partitions, LeaderClient& leaders)
       : context_(context), partitions_(partitions), leaders_(leaders) {}
 
-  // Of a follower with a leader. True when a repair is running, which it does instead of fetching.
-  bool start(store::Partition& partition);
+  // For a follower with a leader. True when a repair is running, which it does instead of fetching.
+  bool start(store::Partition& partition) { return repairs_.contains(partition.id()) || begin(partition, {}); }
   // The partition has another leader, or no log any more.
   void cancel(const TopicIdPartition& id);
   void stop();
@@ -42,42 +34,26 @@ class Repairs {
  private:
   struct Repair {
     store::LogId log;
-    NodeId leader;
-    std::shared_ptr<log::RepairTask> task;
-    uint64_t budget = 0;      // bytes that the copy may take
-    int failed_requests = 0;  // in a row
-  };
-  // A copy did not fit into `budget`.
-  struct Shortage {
-    uint64_t budget = 0;
-    MonotonicTime retry_at;
+    std::shared_ptr<log::RepairTask> task;  // null once it has ended
+    uint64_t budget = 0;                    // bytes that the copy may take
+    int failed_requests = 0;                // in a row
   };
   using RepairPtr = std::shared_ptr<Repair>;
-  using Next = void (Repairs::*)(const RepairPtr&, store::Partition&);
 
-  bool begin(store::Partition& partition, bool copies_log);
-  uint64_t space_budget(const store::Partition& partition) const;
-  bool waits_for_space(const store::Partition& partition);
-  void postpone_for_space(store::Partition& partition, uint64_t budget);
-  void widen(store::Partition& partition);
-  // Null when the repair was cancelled.
+  bool begin(store::Partition& partition, std::optional<log::RepairTask::Scope> scope);
   store::Partition* running(const RepairPtr& repair);
-  void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step, Next next);
-  void after_step(const RepairPtr& repair, Next next, const Result<void>& result);
-  void go_on(const RepairPtr& repair, store::Partition& partition);
-  void fetch(const RepairPtr& repair, store::Partition& partition);
-  void on_response(const RepairPtr& repair, store::Partition& partition,
-                   const Result<LeaderClient::PartitionData>& data);
-  void on_finished(const RepairPtr& repair, store::Partition& partition);
-  void install(const RepairPtr& repair, store::Partition& partition);
-  void note_tried(store::Partition& partition, NodeId source, int64_t below);
+  void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step);
+  void after_step(const RepairPtr& repair, const Result<void>& result);
+  void fetch(const RepairPtr& repair);
+  void on_response(const RepairPtr& repair, const Result<LeaderClient::PartitionData>& data);
+  void install(const RepairPtr& repair, const Result<void>& checkpoint);
+  void note_tried(store::Partition& partition, int64_t below);
   void postpone(store::Partition& partition, const Error& error);
 
   store::Context& context_;
   store::ReplicaManager& partitions_;
   LeaderClient& leaders_;
   std::map<TopicIdPartition, RepairPtr> repairs_;
-  std::map<TopicIdPartition, Shortage> shortages_;
   bool stopped_ = false;
 };
 

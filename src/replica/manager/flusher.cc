@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds max_flush_backoff{2000};
 bool has_rolled_since_flush(const log::Log& log) {
   const int64_t active = log.segments().active_offset();
   return log.recovery_point() < active ||
-         (log.recovery_point() == active && log.log_end_offset() > active && log.integrity().has_unwritten_manifest());
+         (log.recovery_point() == active && log.log_end_offset() > active && log.integrity().manifest().is_unwritten());
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ void Flusher::flush(Partition& partition) {
 }
 
 void Flusher::flush_manifest(Partition& partition) {
-  if (partition.log()->integrity().has_unwritten_manifest()) flush(partition);
+  if (partition.log()->integrity().manifest().is_unwritten()) flush(partition);
 }
 
 void Flusher::start_next_required(Queues& queues) {

@@ -81,7 +81,7 @@ void LogRecovery::start(Partition& partition) {
                             folder = directory->state->folder_path(partition.topic_partition()),
                             config = partitions_.log_config_of(partition)]() mutable {
     auto opened = std::make_shared<OpenedLog>(attempt_to_open(*held, files, folder, config));
-    if (*opened) (**opened)->integrity().rebuild_missing_indexes(config.index_interval_bytes, held->cancelled);
+    if (*opened) (**opened)->segments().rebuild_missing_indexes(config.index_interval_bytes, held->cancelled);
     loop.post(
         [this, id, held = std::move(held), opened = std::move(opened)] { finish(id, *held, std::move(*opened)); });
   });

@@ -5,11 +5,7 @@
 
 #pragma once
 
-#include <map>
-#include <span>
-
 #include "common/base/ids.h"
-#include "common/base/time.h"
 #include "log/log.h"
 
 namespace castellan::store {
@@ -28,11 +24,18 @@ struct RepairProgress {
   // Repairs in a row that ended for another reason.
   int repairs_postponed = 0;
   MonotonicTime next_repair_at{INT64_MIN};
+  // A copy did not fit into this budget. It is tried again with a larger one, or at that time.
+  uint64_t exceeded_budget = 0;
+  MonotonicTime space_retry_at{INT64_MIN};
   // Damaged ranges of the log that have been counted.
   size_t damage_noted = 0;
 
   // The first damaged range that `source` was not asked for; null when there is none.
-  const log::DamagedRange* repairable_from(NodeId source, std::span<const log::DamagedRange> damage) const;
+  const log::DamagedRange* repairable_from(NodeId source, std::span<const log::DamagedRange> damage) const {
+    const int64_t tried = repair_tried.contains(source) ? repair_tried.at(source).below : INT64_MIN;
+    const auto found = std::ranges::find_if(damage, [&](const auto& range) { return range.end_offset > tried; });
+    return found == damage.end() ? nullptr : &*found;
+  }
 };
 
 }  // namespace castellan::store

@@ -55,7 +55,7 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
     TRY(opened, log::Log::open(context_.files, directory.state->folder_path(partition.topic_partition()),
                                log_config_of(partition), options));
     note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
-    if (!opened->integrity().lacks_indexes()) {
+    if (!opened->segments().lacks_indexes()) {
       serve(partition, std::move(opened), directory);
       return {};
     }

@@ -81,7 +81,7 @@ void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::R
     auto& known = reopening.options.known_damage;
     known = elsewhere;
     if (const auto installed = task->install(); !installed) spdlog::error("{}", installed.error().message);
-    else known.insert(known.end(), task->remaining().begin(), task->remaining().end());
+    else known.insert(known.end(), task->damage().begin(), task->damage().end());
     task->discard();
     std::ranges::stable_sort(known, {}, &log::DamagedRange::first_offset);
     return false;
