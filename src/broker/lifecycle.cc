@@ -143,7 +143,8 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
     spdlog::warn("broker {} was fenced: the controller had not heard of it in time", broker_.node_id());
     state_ = State::unfencing;
   }
-  if (state_ == State::leaving && response->should_shut_down) return finish_leaving();
+  // Unless the metadata names each replica's directory, a start without one of the disks would not notice the loss.
+  if (state_ == State::leaving && response->should_shut_down && !broker_.partitions().has_pending_assignments()) return finish_leaving();
   if (state_ == State::unfencing && !response->is_fenced) {
     state_ = State::running;
     spdlog::info("broker {} is unfenced", broker_.node_id());

@@ -8,6 +8,8 @@
 #include "broker/test_broker.h"
 #include "log/meta_properties.h"
 #include "replica/manager/replica_manager.h"
+#include "protocol/wire/messages/assign_replicas_to_dirs_request.h"
+#include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
 #include "protocol/wire/messages/broker_registration_request.h"
@@ -132,6 +134,29 @@ TEST(Lifecycle, a_broker_that_leaves_serves_until_the_controller_lets_it_go) {
   test.pass(std::chrono::milliseconds(50));
   EXPECT_TRUE(done);
   EXPECT_TRUE(test.files->exists("/data/.kafka_cleanshutdown"));
+}
+
+TEST(Lifecycle, a_controlled_shutdown_waits_until_the_controller_knows_the_directory_of_a_new_replica) {
+  TestBroker test(config::ConfigMap{{"log.dirs", "/data,/other"}});
+  const log::MetaProperties other{.version = 1, .cluster_id = "cluster", .node_id = 1, .directory_id = Uuid{9, 0x8000000000000009}};
+  TestBroker::must(log::write_meta_properties(*test.files, "/other", other, test.clock.wall()));
+  test.apply(wire::FeatureLevelRecord{.name = "metadata.version", .feature_level = 33}, 0);
+  test.start();
+  wire::PartitionRecord unassigned{.partition_id = 1, .topic_id = test.create_topic("t", 1).value};
+  unassigned.replicas = unassigned.isr = {1};
+  unassigned.leader = 1;
+  unassigned.leader_epoch = unassigned.partition_epoch = 0;
+  unassigned.directories = {Uuid{}};
+  test.apply(unassigned, 1);
+  test.publish();
+  const int16_t assignment = wire::AssignReplicasToDirsRequest::info().key;
+  test.controller.on_call = [&, usual = test.controller.on_call](const io::ControllerRequest& request) {
+    return request.api_key == assignment ? encoded(wire::AssignReplicasToDirsResponse{}, request) : usual(request);
+  };
+  std::optional<int> sent_before_stop;
+  test.broker->begin_shutdown([&] { sent_before_stop = count(test, assignment); });
+  for (int i = 0; i < 20; ++i) test.pass(std::chrono::milliseconds(10));
+  EXPECT_EQ(sent_before_stop, 1);
 }
 
 TEST(Lifecycle, a_broker_whose_controller_is_silent_leaves_all_the_same) {

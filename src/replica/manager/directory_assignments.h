@@ -29,6 +29,8 @@ class DirectoryAssignments {
   void report(const TopicIdPartition& partition, DirectoryId directory);
   // The partition went, or moved.
   void forget(const TopicIdPartition& partition) { waiting_.erase(partition); }
+  // The controller has not confirmed a report yet.
+  bool is_pending() const { return scheduled_; }
 
  private:
   void send_in(std::chrono::milliseconds delay);

@@ -57,6 +57,7 @@ class ReplicaManager {
   // True once, when all logs are open: the controller takes a replica for whole that has lost records since the clean
   // stop. The broker must not be unfenced under its registration.
   bool take_eligible_in_error() { return std::exchange(eligible_in_error_, false); }
+  bool has_pending_assignments() const { return assignments_.is_pending(); }
 
   struct Found {
     Partition* partition = nullptr;

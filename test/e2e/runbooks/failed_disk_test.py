@@ -2,8 +2,6 @@
 # Castellan authors
 """doc/operations/runbooks/failed-disk.md, while the cluster runs and during an outage of all nodes."""
 
-import base64
-import re
 import shutil
 import unittest
 
@@ -135,13 +133,6 @@ class Brokers(unittest.TestCase):
         records = Records(self.cluster.brokers, min_isr=1)
         records.write(10)
         self.assertTrue((second_disk / f"{TOPIC}-0").exists())
-        directory_id = re.search(r"directory\.id=(\S+)", (second_disk / "meta.properties").read_text())[1]
-        metadata = self.cluster.controllers[0].metadata_log / f"{0:020}.log"
-        wait_until(
-            lambda: metadata.read_bytes().count(base64.urlsafe_b64decode(directory_id + "==")) >= 2,
-            30,
-            "the metadata has the directory in the registration and in the replica's assignment",
-        )
         for broker in (*self.others, self.last):
             broker.stop()
         self.last.properties.update({"log.dirs": str(self.last.data), "cordoned.log.dirs": None})
