@@ -70,6 +70,9 @@ class StaleLeaderProbe : public std::enable_shared_from_this<StaleLeaderProbe> {
 
   void check(const wire::ProduceResponse* response) {
     if (!response || response->responses.at(0).partition_responses.at(0).error_code != 0 || !is_replaced()) return;
+    // Without a lease it acknowledges what the ISR has fetched, as a successor does whose metadata is stalled too.
+    const log::Log* log = cluster_.log_of(stalled_.value, name_);
+    if (log && log->high_watermark() > response->responses[0].partition_responses[0].base_offset) return;
     clients_.environment.report.violate("lease", "broker {} acknowledges a record of {} long after it was replaced",
                                         stalled_, name_.text());
   }
