@@ -76,7 +76,7 @@ int run_config_doc(std::span<const std::string> arguments, Environment& environm
          "| Status | ignored | Castellan validates and describes the key. The value has no other effect. |\n"
          "| Status | refused | The key requests a Java plugin or tiered storage. A node does not start with it, and names the key. The description lists the exceptions. |\n"
          "| Update mode | read-only | A change requires a restart. |\n"
-         "| Update mode | per-broker | The key can be changed at run time for one broker. Castellan refuses this for listeners, SASL keys, and SSL keys other than the stores. |\n"
+         "| Update mode | per-broker | The key can be changed at run time for one broker. |\n"
          "| Update mode | cluster-wide | The key can be changed at run time for one broker or for all. |\n\n"
          "## Brokers and controllers\n\n";
   print_keys(out, config::Scope::broker);
