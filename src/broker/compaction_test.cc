@@ -256,6 +256,25 @@ TEST(Compaction, waits_while_a_later_segment_is_damaged) {
   due.expect_compacted_and_whole();
 }
 
+TEST(Compaction, resumes_when_a_segment_with_damage_below_the_log_start_is_deleted) {
+  TestBroker test;
+  test.start();
+  test.create_topic("t", 1, {{"cleanup.policy", "compact,delete"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
+  log::Log& log = *test.broker->partitions().find("t", 0).partition->log();
+  produce(test, "a", "x");
+  const uint64_t first_batch_end = log.segments().bytes();
+  DueLog::fill(test);  // Its first record is in the first segment too.
+  TestBroker::must((*test.files->open("/data/t-0/00000000000000000000.log", io::OpenMode::read_write))->write_at(first_batch_end - 1, Bytes{0xff}));
+  log.integrity().forget_verified();
+  ASSERT_FALSE(log.read(0, 1000, 11, true));
+  TestBroker::must(log.advance_log_start(1));
+  test.pass(std::chrono::seconds(16));
+  ASSERT_EQ(log.segments().count(), 10u);
+  TestBroker::must(log.advance_log_start(2));
+  for (int i = 0; i < 3; ++i) test.pass(std::chrono::seconds(16));
+  EXPECT_EQ(keys_in(test).at("a"), 2);
+}
+
 TEST(Compaction, swaps_nothing_in_whose_files_somebody_has_removed) {
   DueLog due;
   due.test.workers.meanwhile = [&] { TestBroker::must(due.test.files->remove("/data/t-0/00000000000000000000.log.cleaned")); };

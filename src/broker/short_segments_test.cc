@@ -159,6 +159,26 @@ TEST(ShortSegments, a_compacted_replica_copies_the_whole_log_when_it_has_the_spa
   cluster.expect_whole();
 }
 
+TEST(ShortSegments, a_copy_that_does_not_fit_is_not_begun_again_with_the_same_space) {
+  CrashedFollower cluster("compact");
+  compact_leader(cluster);
+  cluster.crash_follower([&] {
+    cluster.lose_second_batch_of(2);
+    const auto space = cluster.disk(2).disk_space("/data").value();
+    cluster.disk(2).set_capacity(space.total_bytes - space.usable_bytes + 600);
+  });
+  cluster.run_for(milliseconds(5000));
+  int operations = 0;
+  cluster.disk(2).fail_when([&](auto /*operation*/, const std::string& path) -> std::optional<int> {
+    operations += path.ends_with(".repair.cleaned") ? 1 : 0;
+    return std::nullopt;
+  });
+  for (int i = 0; i < 200; ++i) cluster.pass(milliseconds(300));
+  cluster.disk(2).fail_when(nullptr);
+  EXPECT_FALSE(cluster.partition(2, "t").damage().empty());
+  EXPECT_EQ(operations, 0);
+}
+
 TEST(ShortSegments, a_compacted_replica_needs_space_only_for_the_leaders_smaller_log) {
   CrashedFollower cluster("compact");
   record::BatchBuilder builder({});
