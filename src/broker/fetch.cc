@@ -135,7 +135,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   if (target.offset >= limit || limits.without_records) return data;
   const bool from_follower = limits.replica_id >= 0;
   const bool copies = from_follower && !limits.compares;
-  if (copies) store::note_follower_end(partition, NodeId{limits.replica_id}, target.offset);
+  if (copies && !partition.damage().empty()) partition.repairs().note_follower_end(NodeId{limits.replica_id}, target.offset);
   if (from_follower && broker.replication().holds_back(processor.context(), partition, NodeId{limits.replica_id})) {
     result.throttled = true;
     return data;

@@ -18,10 +18,7 @@ Result<void> complete_swap(io::FileSystem& files, const std::string& directory, 
   TRY(const auto segment, Segment::open(files, directory, base, false, 0, std::string(swap_suffix)));
   TRY(const auto file, segment->file());
   SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::checksums);
-  for (;;) {
-    TRY(const auto batch, scanner.next());
-    if (!batch) break;
-  }
+  TRY_VOID(scanner.for_each([](const record::BatchView& /*batch*/) {}));
   for (const std::string& name : names) {
     const auto offset = parse_segment_file_name(name);
     const bool segment_file = has_suffix(name, log_suffix) || has_suffix(name, index_suffix) || has_suffix(name, time_index_suffix) ||

@@ -202,9 +202,12 @@ class Log {
 // No checksum covers the base offset and the length of the first batch, and no earlier batch in `data` confirms them. CORRUPT_MESSAGE, and
 // known damage, if they are no longer what the log remembers. A wrong leader epoch is corrected.
 Result<void> check_first_batch(Log& log, FetchData& data);
-// A follower appends one leader epoch per fetch (log/confirmed_batches.h). Shortens `data` to its first epoch; true if it had more.
+// A base offset that is too high looks like a gap of compaction, and only the next batch exposes it. So a batch in doubt is left to come first in
+// the next read, and with `of_one_epoch` so is a batch of another epoch. Malformed bytes are left to the reader. Any thread.
+BytesView confirmed_batches(BytesView records, bool of_one_epoch = false);
+// A follower appends one leader epoch per fetch. Shortens `data` to its first epoch; true if it had more.
 Result<bool> end_at_next_epoch(Log& log, FetchData& data);
-// What may be used of `data`: batches with a correct checksum and a confirmed offset (log/confirmed_batches.h).
+// What may be used of `data`: batches with a correct checksum and a confirmed offset.
 Result<Bytes> load_confirmed(Log& log, FetchData data);
 
 // --- log_time.cc

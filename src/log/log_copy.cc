@@ -3,7 +3,6 @@
 
 // What a reader that copies or replays batches must check, because no checksum covers their offsets and epochs.
 
-#include "log/confirmed_batches.h"
 #include "log/log.h"
 #include "log/segment.h"
 
@@ -36,6 +35,25 @@ Result<void> check_first_batch(Log& log, FetchData& data) {
                                 .reason = fmt::format("a batch cannot have offset {} and {} bytes here",
                                                       batch.base_offset(), batch.size())});
   return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", segment->second->path(), data.position);
+}
+
+BytesView confirmed_batches(BytesView records, bool of_one_epoch) {
+  size_t last_position = 0;
+  bool last_follows_gap = false;
+  int64_t last_offset = -1;
+  for (size_t position = 0; records.size() - position >= record::batch_header_size;) {
+    const record::BatchView batch(records.subspan(position));
+    if (batch.size() < record::batch_header_size || batch.size() > records.size() - position) break;
+    if (batch.magic() != record::current_magic) return records;
+    if (position > 0 && batch.base_offset() <= last_offset)
+      return records.first(last_follows_gap ? last_position : position);
+    if (of_one_epoch && batch.leader_epoch() != record::BatchView(records).leader_epoch())
+      return records.first(position);
+    last_follows_gap = position > 0 && batch.base_offset() - 1 > last_offset;
+    last_offset = batch.last_offset();
+    last_position = std::exchange(position, position + batch.size());
+  }
+  return last_follows_gap ? records.first(last_position) : records;
 }
 
 Result<bool> end_at_next_epoch(Log& log, FetchData& data) {

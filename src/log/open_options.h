@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/base/time.h"
-#include "log/integrity/damaged_range.h"
+#include "log/integrity/integrity.h"
 
 namespace castellan::log {
 

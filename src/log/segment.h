@@ -135,7 +135,6 @@ class Segment {
   bool is_verified(uint64_t begin, uint64_t end) const;
   void note_verified(uint64_t begin, uint64_t end);
   void forget_verified();
-  void set_size(uint64_t size) { size_ = size; }
   OffsetIndex& offset_index() { return offset_index_; }
   TimeIndex& time_index() { return time_index_; }
 

@@ -140,6 +140,14 @@ Result<std::optional<record::BatchView>> SegmentScanner::next() {
   return std::nullopt;
 }
 
+Result<void> SegmentScanner::for_each(const std::function<void(const record::BatchView&)>& visit) {
+  for (;;) {
+    TRY(const auto batch, next());
+    if (!batch) return {};
+    visit(*batch);
+  }
+}
+
 // Looks for the next place that holds a whole batch with the right checksum. Each byte could be the first of one; a look at the
 // magic alone rules out nearly all.
 Result<void> SegmentScanner::resync(std::string reason) {

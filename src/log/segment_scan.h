@@ -13,6 +13,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 
 #include "system/io/file.h"
 #include "protocol/record/batch.h"
@@ -42,6 +43,8 @@ class SegmentScanner {
 
   // The next good batch, whole when it was checked (or is a control batch), else at least its header; valid until the next call.
   Result<std::optional<record::BatchView>> next();
+  // Calls `visit` with each remaining batch.
+  Result<void> for_each(const std::function<void(const record::BatchView&)>& visit);
   uint64_t position() const { return batch_position_; }  // of that batch
   uint64_t end_position() const { return at_; }          // behind it
   int64_t next_offset() const { return next_offset_; }

@@ -8,13 +8,34 @@
 
 #pragma once
 
-#include "log/integrity/damaged_range.h"
 #include "log/integrity/manifest.h"
+#include "log/segment_scan.h"
 #include "log/segment_set.h"
 
 namespace castellan::log {
 
 struct BatchPlace;
+
+struct DamagedRange {
+  enum class Kind : uint8_t {
+    bytes,    // They are no valid batches. A read of these offsets fails.
+    gap,      // The segment lacks its end, or its file is lost. Readers pass over these offsets.
+    headers,  // All batches are valid, but the digest shows a changed offset or epoch in one of them. They are served.
+  };
+
+  int64_t first_offset = 0;
+  int64_t end_offset = 0;
+  std::string file;
+  uint64_t position = 0;
+  uint64_t length = 0;  // 0 unless the kind is `bytes`
+  std::string reason;
+  Kind kind = Kind::bytes;
+
+  static DamagedRange of(const BadBytes& bad, std::string file, int64_t segment_end_offset);
+  bool is_gap() const { return kind == Kind::gap; }
+  bool overlaps(int64_t first, int64_t end) const { return std::max(first_offset, first) < std::min(end_offset, end); }
+  std::string text() const;
+};
 
 // What the valid batches of a segment add up to, from its start to `position`.
 struct SegmentReading {
@@ -65,14 +86,13 @@ class Integrity {
   bool was_compacted() const { return was_compacted_; }
   const Manifest& manifest() const { return manifest_; }
 
-  // --- verify.cc
   // The next piece of a segment that this process has neither written nor checked. Nothing when all are checked.
   std::optional<VerifyTask> begin_verify(uint64_t max_bytes);
   // The next piece of a pass over all segments. Nothing at the end of the pass; the next call starts another.
   std::optional<VerifyTask> begin_scrub(uint64_t max_bytes);
   Result<void> finish_verify(VerifyTask& task);
-  // A task that reads the whole segment, and belongs to no pass.
-  VerifyTask verify_whole(SegmentSet::Iterator segment);
+  // One task for the whole segment. The verification then begins its own segment again.
+  VerifyTask verify_whole(SegmentSet::Iterator segment) { return make_task(segment, verification_ = {}, UINT64_MAX); }
   Result<void> verify_now(SegmentSet::Iterator segment);
   // A reader has found bad bytes that were good once: everything is checked again before it is sent.
   void forget_verified();

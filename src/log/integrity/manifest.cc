@@ -3,8 +3,6 @@
 
 #include "log/integrity/manifest.h"
 
-#include <tuple>
-
 #include "common/base/crc32c.h"
 #include "log/segment.h"
 #include "protocol/wire/reader.h"
@@ -146,14 +144,6 @@ Result<void> Manifest::truncate(int64_t base_offset) {
   return store_now();
 }
 
-Result<void> Manifest::clear() {
-  if (has_file()) TRY_VOID(remove_file());
-  staged_.reset();
-  content_ = {};
-  stored_version_ = version_;
-  return {};
-}
-
 Result<void> Manifest::forget(int64_t first_offset, int64_t end_offset) {
   content_.segments.erase(content_.segments.lower_bound(first_offset), content_.segments.lower_bound(end_offset));
   return has_file() ? store_now() : folder_.files().sync_directory(folder_.directory());
@@ -161,16 +151,12 @@ Result<void> Manifest::forget(int64_t first_offset, int64_t end_offset) {
 
 // Without space the file is removed instead. A log without a manifest is taken as it is.
 Result<void> Manifest::store_now() {
-  staged_.reset();
   const auto stored = [&]() -> Result<void> {
     TRY(const auto file, write_staged(content_.synced_end));
     TRY_VOID(file->sync());
     return install({.version = stored_version_, .synced_end = content_.synced_end});
   }();
-  if (!stored) {
-    std::ignore = folder_.files().remove(folder_.path(staged_manifest_name));
-    TRY_VOID(io::is_no_space(stored.error()) ? remove_file() : stored);
-  }
+  if (!stored) TRY_VOID(io::is_no_space(stored.error()) ? remove_file() : stored);
   return folder_.files().sync_directory(folder_.directory());
 }
 
@@ -190,10 +176,7 @@ Manifest::Ticket Manifest::stage(int64_t synced_end, const LeaderEpochCache& epo
   staged_.reset();
   content_.epochs = epochs.entries();
   auto file = write_staged(synced_end);
-  if (!file) {
-    std::ignore = folder_.files().remove(folder_.path(staged_manifest_name));
-    return 0;
-  }
+  if (!file) return 0;
   sync.files.push_back(std::move(*file));
   staged_ = {.version = ++version_, .synced_end = synced_end};
   return version_;
@@ -212,7 +195,7 @@ Result<void> Manifest::install(const Staged& staged) {
   return {};
 }
 
-// A staged file that is not installed stays until the next flush overwrites it.
+// A staged file that is not installed stays until the next flush overwrites it, or an open removes it.
 void Manifest::finish(Ticket ticket, bool is_synced) {
   if (!staged_ || staged_->version != ticket) return;
   const Staged staged = *std::exchange(staged_, std::nullopt);

@@ -24,9 +24,9 @@ RepairTask::RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, u
       scope_(scope),
       damage_(log.integrity().damaged_ranges()),
       log_start_offset_(log.log_start_offset()),
-      epochs_(log.leader_epochs()),
+      old_epochs_(log.leader_epochs()),
       sources_(std::move(sources)),
-      copy_(folder_, log.config(), next_, scope == Scope::log, max_bytes) {
+      copy_(folder_, next_, scope == Scope::log ? log.config().segment_bytes : INT64_MAX, max_bytes) {
   for (const auto& [id, state] : log.producers().all()) last_offsets_[id] = state.last_offset();
 }
 
@@ -60,6 +60,7 @@ bool RepairTask::is_current(const Log& log) const {
   const SegmentSet& segments = log.segments();
   const VerifyCursor& old = sources_.front().from;
   if (log.failed() || old.truncations != segments.truncations()) return false;
+  if (log.leader_epochs().epoch_for_offset(INT64_MAX) != old_epochs_.epoch_for_offset(INT64_MAX)) return false;
   if (scope_ == Scope::log) return segments.end_offset() == old_end_;
   return segments.holding(old.base_offset)->second == old.segment.lock();
 }
@@ -119,7 +120,7 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       bytes.resize(batch.size());
       // The scanner makes up the header of an old message.
       if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
-      TRY_VOID(copy_.append(bytes, batch.next_offset()));
+      TRY_VOID(copy_.append(batch, bytes));
       next_ = batch.next_offset();
       last_epoch_ = epochs_.epoch_for_offset(batch.last_offset()).value_or(-1);
     }
@@ -138,13 +139,12 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
     return fail(ErrorCode::INVALID_RECORD, "the batch of offsets {} to {} and epoch {} does not fit offset {} of {}",
                 batch.base_offset(), batch.last_offset(), batch.leader_epoch(), next_, folder_.directory());
   }
-  TRY_VOID(copy_.append(batch.bytes(), batch.next_offset()));
+  TRY_VOID(copy_.append(batch, batch.bytes()));
   improved_ |= range && range->first_offset < batch.next_offset();
   next_ = batch.next_offset();
   last_epoch_ = batch.leader_epoch();
   skipped_ = 0;
-  if (last_epoch_ > epoch.value_or(record::no_leader_epoch))
-    epochs_.insert(found_epochs_.emplace_back(last_epoch_, first_offset));
+  if (last_epoch_ > epoch.value_or(record::no_leader_epoch)) epochs_.insert({last_epoch_, first_offset});
   needs_rescan_ |= batch.is_transactional();
   if (batch.has_producer_id() && batch.max_timestamp() > producers_expire_before_)
     needs_rescan_ |= last_offsets_.try_emplace(batch.producer_id(), -1).first->second < batch.last_offset();
@@ -213,25 +213,16 @@ Result<void> RepairTask::finish() {
   return {};
 }
 
-// The cache was completed from the log while these batches were unreadable, or compacted away. Recovery rebuilds an
-// empty or corrupt one.
-Result<void> RepairTask::store_found_epochs() {
-  auto cache = LeaderEpochCache::read(folder_.files(), folder_.path(leader_epochs_name));
-  if (!cache && cache.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(std::move(cache).error());
-  if (!cache || cache->entries().empty()) return {};
-  for (const EpochEntry& entry : found_epochs_) cache->insert(entry);
-  return cache->write(folder_.files(), folder_.path(leader_epochs_name), true);
-}
-
 // A crash before the manifest is changed costs another repair. In the other order it would hide a lost segment.
 Result<void> RepairTask::install() {
-  if (!found_epochs_.empty()) TRY_VOID(store_found_epochs());
+  if (epochs_.entries() != old_epochs_.entries())
+    TRY_VOID(epochs_.write(folder_.files(), folder_.path(leader_epochs_name), true));
   if (needs_rescan_)
     TRY_VOID(folder_.files().open(folder_.path(segment_file_name(base_offset(), rescan_suffix)), io::OpenMode::create));
   Manifest manifest(folder_);
   TRY(const auto names, folder_.files().list(folder_.directory()));
   TRY_VOID(manifest.load(names));
-  TRY_VOID(scope_ == Scope::log ? copy_.replace_all(names) : copy_.replace_segment(file()));
+  TRY_VOID(scope_ == Scope::log ? copy_.replace_all(names) : copy_.replace_segment());
   return manifest.forget(base_offset(), end_);
 }
 

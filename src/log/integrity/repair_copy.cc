@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "log/integrity/repair_copy.h"
-
 #include <ranges>
+
+#include "log/integrity/repair.h"
 
 namespace castellan::log {
 
-static constexpr std::string_view repair_suffix = ".repair.cleaned";
+static constexpr std::string_view repair_suffix = ".log.repair.cleaned";
 
 // Each segment begins where the batches of the one before it end, so together they cover every old segment.
 Result<void> RepairCopy::roll() {
-  if (!segments_.empty()) {
-    segments_.back()->set_limit_offset(end_offset_);
-    segments_.back()->let_go();
-  }
-  for (const std::string_view suffix : {log_suffix, index_suffix, time_index_suffix})
-    TRY_VOID(files_.remove(folder_.path(segment_file_name(end_offset_, suffix).append(repair_suffix))));
-  TRY(auto segment, Segment::open(files_, folder_.directory(), end_offset_, true, 0, std::string(repair_suffix)));
-  segments_.push_back(std::move(segment));
-  return {};
+  if (file_) TRY_VOID(file_->sync());
+  TRY(file_, folder_.files().open(path(bases_.emplace_back(end_offset_), repair_suffix), io::OpenMode::create));
+  size_ = 0;
+  return file_->truncate(0);
 }
 
 Result<void> RepairCopy::check_fits(uint64_t bytes) const {
@@ -28,87 +23,69 @@ Result<void> RepairCopy::check_fits(uint64_t bytes) const {
 
 Result<void> RepairCopy::write(BytesView bytes) {
   TRY_VOID(check_fits(bytes.size()));
-  if (segments_.empty()) TRY_VOID(roll());
-  Segment& segment = *segments_.back();
-  if (segment.size() + bytes.size() > INT32_MAX)
-    return fail(ErrorCode::INVALID_RECORD, "{} would grow beyond the 2 GiB that a segment may have", segment.path());
-  TRY(const auto file, segment.file());
-  TRY_VOID(file->write_at(segment.size(), bytes));
-  segment.set_size(segment.size() + bytes.size());
+  if (!file_) TRY_VOID(roll());
+  if (size_ + bytes.size() > INT32_MAX)
+    return fail(ErrorCode::INVALID_RECORD, "{} would grow beyond the 2 GiB that a segment may have", file_->path());
   remaining_bytes_ -= bytes.size();
-  return {};
+  return file_->write_at(std::exchange(size_, size_ + bytes.size()), bytes);
 }
 
-Result<void> RepairCopy::append(BytesView bytes, int64_t next_offset) {
-  const uint64_t size = segments_.empty() ? 0 : segments_.back()->size();
-  const bool is_full = size > 0 && std::cmp_greater(size + bytes.size(), config_.segment_bytes);
-  if (segments_.empty() || (rolls_ && is_full && !ends_in_placeholder_)) TRY_VOID(roll());
-  if (next_offset - 1 - segments_.back()->base_offset() > INT32_MAX) {
-    end_offset_ = record::BatchView(bytes).base_offset();
+Result<void> RepairCopy::append(const record::BatchView& batch, BytesView bytes) {
+  if (ends_in_placeholder()) damage_.back().end_offset = batch.base_offset();
+  else if (!file_ || (size_ > 0 && size_ + bytes.size() > roll_bytes_)) TRY_VOID(roll());
+  if (batch.last_offset() - bases_.back() > INT32_MAX) {
+    end_offset_ = batch.base_offset();
     TRY_VOID(roll());
   }
-  digest_ = extend_digest(digest_, record::BatchView(bytes));
-  end_offset_ = next_offset;
-  ends_in_placeholder_ = false;
+  digest_ = extend_digest(digest_, batch);
+  end_offset_ = batch.next_offset();
   return write(bytes);
 }
 
 Result<void> RepairCopy::append_placeholder() {
-  return std::exchange(ends_in_placeholder_, true) ? Result<void>{} : write(Bytes(record::batch_header_size));
+  if (ends_in_placeholder()) return {};
+  constexpr uint64_t length = record::batch_header_size;
+  TRY_VOID(write(Bytes(length)));
+  damage_.emplace_back(end_offset_, INT64_MAX, path(bases_.back(), log_suffix), size_ - length, length, "no batch");
+  return {};
 }
 
 Result<std::vector<DamagedRange>> RepairCopy::finish(int64_t end_offset) {
-  if (segments_.empty()) TRY_VOID(roll());
-  segments_.back()->set_limit_offset(end_offset);
-  std::vector<DamagedRange> damage;
-  for (const auto& segment : segments_) {
-    TRY(const auto bad, segment->rebuild_indexes(config_.index_interval_bytes, ScanDepth::checksums));
-    const std::string path = folder_.path(segment_file_name(segment->base_offset(), log_suffix));
-    for (const BadBytes& bytes : bad) damage.push_back(DamagedRange::of(bytes, path, segment->limit_offset()));
-    std::vector<std::shared_ptr<io::File>> files;
-    TRY_VOID(segment->files_to_sync(files, true));
-    for (const auto& file : files) TRY_VOID(file->sync());
-    segment->let_go();
-  }
-  return damage;
+  if (ends_in_placeholder()) damage_.back().end_offset = end_offset;
+  if (!file_) TRY_VOID(roll());
+  TRY_VOID(std::exchange(file_, nullptr)->sync());
+  return damage_;
 }
 
-// No index may ever stand beside the other version of the segment. A missing one is rebuilt.
-Result<void> RepairCopy::replace_segment(const std::string& path) {
-  Segment& copy = *segments_.front();
-  TRY(const int64_t modified_ms, files_.modified_ms(path));
-  TRY_VOID(files_.set_modified_ms(copy.path(), modified_ms));
-  const auto final_path = [&](auto suffix) { return folder_.path(segment_file_name(copy.base_offset(), suffix)); };
-  for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files_.remove(final_path(suffix)));
-  TRY_VOID(files_.sync_directory(folder_.directory()));
-  TRY_VOID(files_.rename(copy.path(), path));
-  for (const std::string_view suffix : {index_suffix, time_index_suffix}) {
-    if (!files_.rename(copy.path_of(suffix), final_path(suffix))) break;
-  }
-  return {};
+Result<void> RepairCopy::replace_segment() {
+  io::FileSystem& files = folder_.files();
+  const int64_t base = bases_.front();
+  TRY(const int64_t modified_ms, files.modified_ms(path(base, log_suffix)));
+  TRY_VOID(files.set_modified_ms(path(base, repair_suffix), modified_ms));
+  // No index may ever stand beside the other version of the segment.
+  for (const std::string_view suffix : {index_suffix, time_index_suffix}) TRY_VOID(files.remove(path(base, suffix)));
+  TRY_VOID(files.sync_directory(folder_.directory()));
+  return files.rename(path(base, repair_suffix), path(base, log_suffix));
 }
 
 // A .swap file counts only if no .cleaned file lies before it. So the last rename commits all of them, and a file that
 // the cleaner or an earlier repair has left would commit a part.
 Result<void> RepairCopy::replace_all(std::span<const io::DirectoryEntry> listing) {
   for (const auto& entry : listing) {
-    const auto has_base = [&](const auto& one) { return one->base_offset() == parse_segment_file_name(entry.name); };
-    const bool is_ours = entry.name.ends_with(repair_suffix) && std::ranges::any_of(segments_, has_base);
-    if (entry.name.ends_with(cleaned_suffix) && !is_ours) TRY_VOID(files_.remove(folder_.path(entry.name)));
+    const bool is_ours = entry.name.ends_with(repair_suffix) &&
+                         std::ranges::binary_search(bases_, parse_segment_file_name(entry.name).value_or(-1));
+    if (entry.name.ends_with(cleaned_suffix) && !is_ours) TRY_VOID(folder_.files().remove(folder_.path(entry.name)));
   }
-  TRY_VOID(files_.sync_directory(folder_.directory()));
-  for (const auto& segment : segments_ | std::views::reverse) TRY_VOID(segment->change_suffix(swap_suffix));
-  segments_.clear();
+  TRY_VOID(folder_.files().sync_directory(folder_.directory()));
+  // After a failure the next open removes the files. Without the first .cleaned file it would commit a part.
+  for (const int64_t base : std::exchange(bases_, {}) | std::views::reverse)
+    TRY_VOID(folder_.files().rename(path(base, repair_suffix), path(base, log_suffix).append(swap_suffix)));
   return {};
 }
 
-// The last segment goes first, for the reason above. The next open removes what stays.
+// The next open removes what stays.
 void RepairCopy::discard() {
-  for (const auto& segment : std::exchange(segments_, {}) | std::views::reverse) {
-    for (const std::string& path : segment->existing_paths()) {
-      if (!files_.remove(path)) return;
-    }
-  }
+  for (const int64_t base : std::exchange(bases_, {})) std::ignore = folder_.files().remove(path(base, repair_suffix));
 }
 
 }  // namespace castellan::log

@@ -64,20 +64,17 @@ struct StandIns {
       TRY(const auto* entries, segment->aborted());
       aborted.insert(aborted.end(), entries->begin(), entries->end());
       TRY(const auto file, segment->file());
-      for (SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::transactions);;) {
-        TRY(const auto batch, scanner.next());
-        if (!batch) break;
+      TRY_VOID(segment->scan(*file, 0, ScanDepth::transactions).for_each([&](const record::BatchView& batch) {
         // The cleaner keeps a producer's last marker as a batch without records, which ends no transaction.
-        if (!batch->is_transactional() || (batch->is_control() && batch->records_count() == 0)) continue;
-        if (auto earlier = open.extract(batch->producer_id())) {
-          Interrupted& before = earlier.mapped();
-          before.next_batch = batch->base_offset();
-          before.next_has_new_epoch = !batch->is_control() && batch->producer_epoch() > before.producer_epoch;
-          note(before);
+        if (!batch.is_transactional() || (batch.is_control() && batch.records_count() == 0)) return;
+        const int64_t id = batch.producer_id();
+        if (auto earlier = open.extract(id)) {
+          const int16_t epoch = earlier.mapped().producer_epoch;
+          const bool has_new_epoch = !batch.is_control() && batch.producer_epoch() > epoch;
+          note({id, epoch, earlier.mapped().last_offset, batch.base_offset(), has_new_epoch});
         }
-        if (!batch->is_control())
-          open[batch->producer_id()] = {batch->producer_id(), batch->producer_epoch(), batch->last_offset()};
-      }
+        if (!batch.is_control()) open[id] = {id, batch.producer_epoch(), batch.last_offset()};
+      }));
       segment->let_go();
     }
     std::ranges::for_each(open | std::views::values, note);
@@ -182,6 +179,7 @@ Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, 
     TRY_VOID(task->install());
   }
   TRY(log, Log::open(files, folder, config, options));
+  log->segments().rebuild_missing_indexes(config.index_interval_bytes, false);
   TRY_VOID(log->close());
   TRY_VOID(files.sync_directory(folder));
   return report;

@@ -32,12 +32,7 @@ Result<void> EpochRecovery::read_from_batches(int64_t from_offset) {
     if (plan_.survived != Survived::everything && at->first >= plan_.recovery_point) note_scanned(std::nullopt);
     Segment& segment = *at->second;
     TRY(const auto file, segment.file());
-    SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::headers);
-    for (;;) {
-      TRY(const auto batch, scanner.next());
-      if (!batch) break;
-      note_scanned(batch);
-    }
+    TRY_VOID(segment.scan(*file, 0, ScanDepth::headers).for_each([this](const auto& batch) { note_scanned(batch); }));
     segment.let_go();
   }
   note_scanned(std::nullopt);
@@ -68,32 +63,25 @@ void EpochRecovery::drop_epochs_that_are_not_there(EpochEntry batch) {
   }
 }
 
+// A clean shutdown has synced the checkpoint. Not every checkpoint has a checksum, so two batches overrule it.
 Result<void> EpochRecovery::note_tail(std::span<const EpochEntry> batches, bool trusts_checkpoint) {
   if (has_changed_) return {};  // load() has read these batches too.
   const LeaderEpochCache stored = cache_;
   for (const EpochEntry& batch : batches) note(batch);
-  return trusts_checkpoint && has_changed_ ? restore_if_one_batch_differs(stored) : Result<void>{};
-}
-
-// A clean shutdown has synced the checkpoint. Not every checkpoint has a checksum, so two batches overrule it.
-Result<void> EpochRecovery::restore_if_one_batch_differs(const LeaderEpochCache& stored) {
-  std::optional<EpochEntry> differing;
+  if (!trusts_checkpoint || !has_changed_) return {};
+  std::vector<EpochEntry> differing;
   // The last segment may have only one batch.
   for (const auto& [base, segment] : log_.segments | std::views::reverse | std::views::take(2)) {
     TRY(const auto file, segment->file());
-    SegmentScanner scanner = segment->scan(*file, 0, ScanDepth::headers);
-    for (;;) {
-      TRY(const auto batch, scanner.next());
-      if (!batch) break;
-      const int32_t epoch = batch->leader_epoch();
+    TRY_VOID(segment->scan(*file, 0, ScanDepth::headers).for_each([&](const record::BatchView& batch) {
+      const int32_t epoch = batch.leader_epoch();
       // The checkpoint begins at the log start offset, which may lie inside a batch.
-      if (epoch < 0 || stored.epoch_for_offset(batch->last_offset()).value_or(epoch) == epoch) continue;
-      if (differing) return {};
-      differing = {epoch, batch->base_offset()};
-    }
+      const bool differs = epoch >= 0 && stored.epoch_for_offset(batch.last_offset()).value_or(epoch) != epoch;
+      if (differs && differing.size() < 2) differing.push_back({epoch, batch.base_offset()});
+    }));
   }
-  if (!differing) return {};
-  report_damaged(*differing);
+  if (differing.size() != 1) return {};
+  report_damaged(differing.front());
   cache_ = stored;
   has_changed_ = false;
   return {};

@@ -36,7 +36,6 @@ class EpochRecovery {
   Result<void> read_from_batches(int64_t from_offset);
   void note(EpochEntry batch);
   void drop_epochs_that_are_not_there(EpochEntry batch);
-  Result<void> restore_if_one_batch_differs(const LeaderEpochCache& stored);
   bool falls_below_synced_epoch(EpochEntry batch, std::optional<EpochEntry> next) const;
   void report_damaged(EpochEntry batch);
 

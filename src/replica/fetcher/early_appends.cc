@@ -3,7 +3,6 @@
 
 #include "replica/fetcher/early_appends.h"
 
-#include "log/confirmed_batches.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::replication {
@@ -42,7 +41,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager&
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
       log::Log& log = *partition->log();
       partition->step(store::Replica::MatchedLeader{partition->leader_epoch()});
-      const auto appended = log.append_as_follower(log::confirmed_batches_of_one_epoch(data.records.view),
+      const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view, true),
                                                    access.context().clock.wall(), partition->leader_epoch() + 1);
       if (!appended) {
         // The fetcher tries again and deals with the error. This one must not go unnoticed if that attempt succeeds.

@@ -6,7 +6,6 @@
 #include <spdlog/spdlog.h>
 
 #include "common/base/planted_fault.h"
-#include "log/confirmed_batches.h"
 #include "metadata/image/image.h"
 #include "protocol/record/batch.h"
 #include "replica/fetcher/fetcher.h"
@@ -122,8 +121,8 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     if (log.log_end_offset() < end) partitions_.after_truncation(partition);
     // A leader that was told of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
-    TRY(const auto result, log.append_as_follower(log::confirmed_batches_of_one_epoch(data.records.view),
-                                                  context_.now().wall, partition.leader_epoch() + 1));
+    TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view, true), context_.now().wall,
+                                                  partition.leader_epoch() + 1));
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));

@@ -5,7 +5,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "log/confirmed_batches.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
 
@@ -127,7 +126,7 @@ void Repairs::on_response(const RepairPtr& repair, const Result<LeaderClient::Pa
     repair->failed_requests = 0;
     // Once the leader has compared the logs, their batches are the same. The epochs of damaged ones may be unknown.
     const bool compare_epochs = !partition->replica().matches_leader_in(partition->leader_epoch());
-    Bytes batches = to_bytes(log::confirmed_batches_of_one_epoch(data->records.view));
+    Bytes batches = to_bytes(log::confirmed_batches(data->records.view, true));
     return on_worker(repair, [batches = std::move(batches), compare_epochs, end = data->high_watermark](auto& task) {
       return task.add(batches, compare_epochs, end);
     });

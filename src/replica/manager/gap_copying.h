@@ -14,9 +14,6 @@
 
 namespace castellan::store {
 
-// For each Fetch at the end of a follower's log, also one that fails.
-void note_follower_end(Partition& partition, NodeId follower, int64_t offset);
-
 // For a follower whose log ends at `offset`, and whose Fetch has read `data`. CORRUPT_MESSAGE when the follower must
 // wait.
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,

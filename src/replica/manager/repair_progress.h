@@ -30,6 +30,9 @@ struct RepairProgress {
   // Damaged ranges of the log that have been counted.
   size_t damage_noted = 0;
 
+  void note_follower_end(NodeId follower, int64_t offset) {
+    if (!follower_ends.contains(follower) || offset < follower_ends[follower]) follower_ends[follower] = offset;
+  }
   // The first damaged range that `source` was not asked for; null when there is none.
   const log::DamagedRange* repairable_from(NodeId source, std::span<const log::DamagedRange> damage) const {
     const int64_t tried = repair_tried.contains(source) ? repair_tried.at(source).below : INT64_MIN;
