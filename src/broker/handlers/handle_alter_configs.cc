@@ -67,7 +67,7 @@ Result<bool> preprocess(Broker& broker, const Request& request, ResourceType typ
       auto after = form == Form::incremental ? config::alter_incrementally(resource, before, changes, broker.static_server())
                                              : config::alter_wholly(resource, before, changes, broker.static_server());
       if (!after) return unexpected(after.error());
-      TRY_VOID(config::validate_broker_settings(resource, *after, broker.server()));
+      TRY_VOID(config::validate_broker_settings(resource, *after, broker.static_server(), configs.of_cluster(), configs.of_broker(broker.node_id())));
       TRY_VOID(config::refuse_unchangeable(before, *after));
       if (!name.empty()) TRY_VOID(config::validate_listener_change(broker.static_server(), before, *after));
       if (!name.empty() && broker.options().check_settings) TRY_VOID(broker.options().check_settings(before, *after));

@@ -97,6 +97,37 @@ Result<void> validate_topic(const ConfigMap& before, const ConfigMap& after, con
   return check_remote_storage(before, after, server, [&](std::string_view name) { return topic_integer(after, server, name); });
 }
 
+// A pool of threads may be halved or doubled in one step, no more.
+Result<void> check_thread_count(std::string_view name, const ServerConfig& now, const ServerConfig& then) {
+  constexpr std::string_view pools[] = {"num.io.threads", "num.network.threads", "num.replica.fetchers", "num.recovery.threads.per.data.dir", "background.threads", "log.cleaner.threads",
+                                        "remote.log.reader.threads", "remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
+                                        "remote.log.manager.follower.thread.pool.size"};
+  const std::string_view base = broker_synonyms(name).back();
+  if (std::ranges::count(pools, base) == 0) return {};
+  const auto count = [&](const ServerConfig& server) {
+    const auto of_listener = name == base ? std::nullopt : parse_number<int64_t>(server.given_text(name));
+    return of_listener.value_or(server.values.integer(IntegerKey::named(base)));
+  };
+  const auto refuse = [&](std::string why) { return fail(ErrorCode::INVALID_REQUEST, "Dynamic thread count update validation failed for {}={}: value should {}", name, count(then), why); };
+  if (count(then) == count(now)) return {};
+  if (count(then) < 1) return refuse("be at least 1");
+  if (count(then) < count(now) / 2) return refuse(fmt::format("be at least half the current value {}", count(now)));
+  if (count(then) > count(now) * 2) return refuse(fmt::format("not be greater than double the current value {}", count(now)));
+  return {};
+}
+
+// The value has been parsed already.
+Result<void> check_changed_setting(std::string_view name, std::string_view text, const ServerConfig& now, const ServerConfig& then) {
+  const std::string_view base = broker_synonyms(name).back();
+  if (limits_connections(base) && std::get<int64_t>(*parse_value(*find_key(Scope::broker, base), text)) <= 0)
+    return fail(ErrorCode::INVALID_REQUEST, "{} must be at least 1 while the node runs, or nobody could set it back", name);
+  for (const std::string& reporter : name == "metric.reporters" ? split_list(text) : std::vector<std::string>{}) {
+    if (reporter.empty() || reporter == "org.apache.kafka.common.metrics.JmxReporter" || std::ranges::count(now.values.list("metric.reporters"), reporter) > 0) continue;
+    return fail(ErrorCode::INVALID_REQUEST, "metric.reporters: {} is a Java class, which cannot be run here", reporter);
+  }
+  return check_thread_count(name, now, then);
+}
+
 }  // namespace
 
 Result<void> validate_changes(std::span<const Change> changes) {
@@ -156,7 +187,7 @@ Result<void> refuse_unchangeable(const ConfigMap& before, const ConfigMap& after
   return {};
 }
 
-Result<void> validate_broker_settings(const Resource& resource, const ConfigMap& after, const ServerConfig& server) {
+Result<void> validate_broker_settings(const Resource& resource, const ConfigMap& after, const ServerConfig& file, const ConfigMap& cluster, const ConfigMap& own_settings) {
   std::vector<std::string_view> read_only, per_broker;
   for (const auto& [name, value] : after) {
     auto synonyms = broker_synonyms(name);
@@ -179,34 +210,16 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
   if (resource.name.empty() && !per_broker.empty()) {
     return fail(ErrorCode::INVALID_REQUEST, "Cannot update these configs at default cluster level, broker id must be specified: [{}]", fmt::join(per_broker, ", "));
   }
-  // A pool of threads may be halved or doubled in one step, no more.
-  for (std::string_view name : {"num.io.threads", "num.network.threads", "num.replica.fetchers", "num.recovery.threads.per.data.dir", "background.threads", "log.cleaner.threads",
-                                "remote.log.reader.threads", "remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
-                                "remote.log.manager.follower.thread.pool.size"}) {
-    auto found = after.find(name);
-    if (found == after.end()) continue;
-    int64_t now = server.values.integer(IntegerKey::named(name));
-    int64_t then = std::get<int64_t>(*parse_value(*find_key(Scope::broker, name), found->second));
-    if (then < 1) return fail(ErrorCode::INVALID_REQUEST, "Dynamic thread count update validation failed for {}={}: value should be at least 1", name, then);
-    if (then < now / 2) {
-      return fail(ErrorCode::INVALID_REQUEST, "Dynamic thread count update validation failed for {}={}: value should be at least half the current value {}", name, then, now);
-    }
-    if (then > now * 2) {
-      return fail(ErrorCode::INVALID_REQUEST, "Dynamic thread count update validation failed for {}={}: value should not be greater than double the current value {}", name, then, now);
-    }
-  }
-  const ServerConfig then = resource.name.empty() ? server.with_dynamic(after, {}) : server.with_dynamic({}, after);
+  const ServerConfig now = file.with_dynamic(cluster, own_settings);
+  const ServerConfig then = resource.name.empty() ? file.with_dynamic(after, own_settings) : file.with_dynamic(cluster, after);
+  const ConfigMap& before = resource.name.empty() ? cluster : own_settings;
   for (const auto& [name, text] : after) {
-    const std::string_view base = broker_synonyms(name).back();
-    if (!limits_connections(base) || std::get<int64_t>(*parse_value(*find_key(Scope::broker, base), text)) > 0) continue;
-    return fail(ErrorCode::INVALID_REQUEST, "{} must be at least 1 while the node runs, or nobody could set it back", name);
+    if (const auto was = before.find(name); was == before.end() || was->second != text) TRY_VOID(check_changed_setting(name, text, now, then));
   }
-  for (const std::string& reporter : then.values.list("metric.reporters")) {
-    if (reporter != "org.apache.kafka.common.metrics.JmxReporter") return fail(ErrorCode::INVALID_REQUEST, "metric.reporters: {} is a Java class, which cannot be run here", reporter);
-  }
-  // What must hold between the keys of a file must hold between these, too.
-  if (auto whole = check_server(then); !whole) return fail(ErrorCode::INVALID_REQUEST, "{}", whole.error().message);
-  return {};
+  // What must hold between the keys of a file must hold between these, too. Another broker may have accepted what is invalid for this one.
+  const auto whole = check_server(then);
+  if (const auto earlier = check_server(now); whole || (!earlier && earlier.error().message == whole.error().message)) return {};
+  return fail(ErrorCode::INVALID_REQUEST, "{}", whole.error().message);
 }
 
 Result<ConfigMap> alter_incrementally(const Resource& resource, const ConfigMap& before, std::span<const Change> changes, const ServerConfig& server) {

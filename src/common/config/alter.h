@@ -46,8 +46,10 @@ Result<ConfigMap> alter_wholly(const Resource& resource, const ConfigMap& before
 Result<void> validate_settings(const Resource& resource, const ConfigMap& before, const ConfigMap& after, const ServerConfig& server);
 
 // What a broker checks before it passes a change of BROKER settings on: each key may be changed at run time and its value is good. The errors are
-// INVALID_REQUEST, as Kafka's are.
-Result<void> validate_broker_settings(const Resource& resource, const ConfigMap& after, const ServerConfig& server);
+// INVALID_REQUEST, as Kafka's are. `file` is server.properties, and `cluster` and `own` are the dynamic settings before the change.
+// The configuration that the three give with `after` is compared with the current one.
+Result<void> validate_broker_settings(const Resource& resource, const ConfigMap& after, const ServerConfig& file, const ConfigMap& cluster = {},
+                                      const ConfigMap& own = {});
 
 // A listener prefix on a key that this program cannot change for a running listener.
 // Refused rather than shown as set and not applied. INVALID_REQUEST, with the way out.

@@ -113,6 +113,45 @@ TEST(Alter, a_broker_refuses_what_it_cannot_change_while_it_runs) {
   EXPECT_TRUE(alter(one, {}, {set("my.own", "1")}).has_value());
 }
 
+// Whether the broker accepts that its own settings, or the cluster's, become `after`.
+struct Layers {
+  ServerConfig file = server();
+  ConfigMap cluster, own;
+
+  bool accepts_own(const ConfigMap& after) const { return validate_broker_settings({ResourceType::BROKER, "1"}, after, file, cluster, own).has_value(); }
+  bool accepts_default(const ConfigMap& after) const { return validate_broker_settings({ResourceType::BROKER, ""}, after, file, cluster, own).has_value(); }
+};
+
+TEST(Alter, a_reporter_class_in_the_file_or_in_stored_settings_blocks_no_other_change) {
+  ConfigMap given = server().given;
+  given["metric.reporters"] = "org.example.Reporter";
+  const Layers in_file{*ServerConfig::parse(given)};
+  EXPECT_TRUE(in_file.accepts_own({{"leader.replication.throttled.rate", "5"}}));
+  EXPECT_TRUE(in_file.accepts_default({{"log.retention.ms", "5"}}));
+  EXPECT_FALSE(in_file.accepts_default({{"metric.reporters", "org.example.Reporter,org.example.Other"}}));
+  const Layers stored{.cluster = {{"metric.reporters", "org.example.Reporter"}}};
+  EXPECT_TRUE(stored.accepts_default({{"metric.reporters", "org.example.Reporter"}, {"log.retention.ms", "5"}}));
+}
+
+TEST(Alter, a_deletion_that_locks_out_every_client_is_refused) {
+  const ConfigMap none{{"max.connections.per.ip", "0"}}, some{{"max.connections.per.ip.overrides", "127.0.0.1:100"}};
+  const ConfigMap both{*none.begin(), *some.begin()};
+  EXPECT_FALSE((Layers{.own = both}.accepts_own(none)));
+  EXPECT_FALSE((Layers{.cluster = both}.accepts_default(none)));
+  EXPECT_FALSE((Layers{.cluster = none, .own = some}.accepts_own({})));
+  EXPECT_FALSE((Layers{.cluster = some, .own = none}.accepts_default({})));
+  EXPECT_TRUE((Layers{.own = both}.accepts_own({})));
+}
+
+TEST(Alter, only_what_changes_for_this_broker_is_judged) {
+  const Layers layers{.cluster = {{"num.replica.fetchers", "4"}}, .own = {{"num.replica.fetchers", "16"}}};
+  EXPECT_TRUE(layers.accepts_default({{"num.replica.fetchers", "4"}, {"log.retention.ms", "5"}}));
+  EXPECT_TRUE(layers.accepts_default({{"num.replica.fetchers", "2"}}));
+  EXPECT_TRUE(layers.accepts_own({{"num.replica.fetchers", "32"}}));
+  EXPECT_FALSE(layers.accepts_own({{"num.replica.fetchers", "7"}}));
+  EXPECT_TRUE((Layers{.cluster = {{"max.connections.per.ip", "0"}}}.accepts_own({{"log.retention.ms", "5"}})));
+}
+
 TEST(Alter, secrets_are_hidden_from_logs) {
   EXPECT_EQ(loggable_value(ResourceType::BROKER, "ssl.key.password", "x"), "[hidden]");
   EXPECT_EQ(loggable_value(ResourceType::BROKER, "listener.name.a.ssl.key.password", "x"), "[hidden]");
