@@ -181,7 +181,7 @@ Result<void> refuse_unchangeable(const ConfigMap& before, const ConfigMap& after
   for (const auto& [name, value] : after) {
     if (const auto was = before.find(name); was != before.end() && was->second == value) continue;
     TRY_VOID(validate_listener_prefix(name));
-    if (changes_at_run_time(name)) continue;
+    if (name.starts_with("listener.name.") || changes_at_run_time(name)) continue;
     return fail(ErrorCode::INVALID_REQUEST, "{} cannot be changed while this node runs. Set it in server.properties and restart the node.", name);
   }
   return {};
@@ -194,8 +194,8 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
     const Key* own = find_key(Scope::broker, name);
     const Key* key = own ? own : find_key(Scope::broker, synonyms.back());
     if (own && own->dynamic == Dynamic::read_only) read_only.push_back(name);
-    const bool secures_listener = name.starts_with("listener.name.") && is_security_key(synonyms.back());
-    if (secures_listener || (key && key->dynamic == Dynamic::per_broker)) per_broker.push_back(name);
+    const bool needs_broker = name.starts_with("listener.name.") && !sizes_listener(synonyms.back());
+    if (needs_broker || (key && key->dynamic == Dynamic::per_broker)) per_broker.push_back(name);
     if (own && names_a_store(name)) {
       return fail(ErrorCode::INVALID_REQUEST, "These security configs can be dynamically updated only per-listener using the listener prefix: [{}]", name);
     }

@@ -51,8 +51,7 @@ Result<void> validate_settings(const Resource& resource, const ConfigMap& before
 Result<void> validate_broker_settings(const Resource& resource, const ConfigMap& after, const ServerConfig& file, const ConfigMap& cluster = {},
                                       const ConfigMap& own = {});
 
-// A listener prefix on a key that this program cannot change for a running listener.
-// Refused rather than shown as set and not applied. INVALID_REQUEST, with the way out.
+// A listener prefix that no listener can have, or a store without one. INVALID_REQUEST, with the way out.
 Result<void> refuse_unchangeable(const ConfigMap& before, const ConfigMap& after);
 
 // The form of a request's changes for one resource: each key once, a known operation, a value unless it is DELETE. INVALID_REQUEST.

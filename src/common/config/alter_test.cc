@@ -152,6 +152,18 @@ TEST(Alter, only_what_changes_for_this_broker_is_judged) {
   EXPECT_TRUE((Layers{.cluster = {{"max.connections.per.ip", "0"}}}.accepts_own({{"log.retention.ms", "5"}})));
 }
 
+TEST(Alter, any_key_may_have_a_listeners_prefix_and_three_may_for_all_brokers) {
+  const std::string prefix = "listener.name.plaintext.", threads = prefix + "num.network.threads";
+  for (const std::string key : {"num.network.threads", "max.connections", "socket.send.buffer.bytes", "log.retention.ms", "my.own"}) {
+    const ConfigMap setting{{prefix + key, "6"}};
+    EXPECT_TRUE(Layers().accepts_own(setting) && refuse_unchangeable({}, setting)) << key;
+    EXPECT_EQ(Layers().accepts_default(setting), key == "num.network.threads" || key == "max.connections") << key;
+    EXPECT_EQ(server().with_dynamic({}, setting).warnings, server().warnings) << key;
+  }
+  EXPECT_FALSE(Layers().accepts_own({{threads, "7"}}));
+  EXPECT_TRUE((Layers{.own = {{threads, "6"}}}.accepts_own({{threads, "12"}})));
+}
+
 TEST(Alter, secrets_are_hidden_from_logs) {
   EXPECT_EQ(loggable_value(ResourceType::BROKER, "ssl.key.password", "x"), "[hidden]");
   EXPECT_EQ(loggable_value(ResourceType::BROKER, "listener.name.a.ssl.key.password", "x"), "[hidden]");
@@ -177,7 +189,7 @@ TEST(TopicConfig, own_settings_lie_over_the_brokers_over_the_defaults) {
 }
 
 TEST(Alter, what_a_running_node_cannot_change_is_refused_with_the_way_out) {
-  for (const char* key : {"listener.name.plaintext.socket.send.buffer.bytes", "ssl.keystore.location"}) {
+  for (const char* key : {"ssl.truststore.location", "ssl.keystore.location"}) {
     const auto refused = refuse_unchangeable({}, {{key, "x"}});
     ASSERT_FALSE(refused) << key;
     EXPECT_EQ(refused.error().code, ErrorCode::INVALID_REQUEST);

@@ -23,6 +23,8 @@ bool can_hold(std::string_view name, const std::string& text) {
   return !key || parse_value(*key, text).has_value();
 }
 
+bool is_described(std::string_view dynamic_key) { return dynamic_key.starts_with("listener.name.") || changes_at_run_time(dynamic_key); }
+
 // Every place where a broker setting has a value, the strongest first. Kafka leaves out what stands before the name itself: of log.retention.hours
 // the synonyms begin there, and a key without a value of its own has none.
 std::vector<Synonym> broker_chain(const ServerConfig& server, const DynamicSettings& dynamic, std::string_view name, bool sensitive) {
@@ -37,7 +39,7 @@ std::vector<Synonym> broker_chain(const ServerConfig& server, const DynamicSetti
       if (auto found = map.find(synonym); found != map.end() && can_hold(synonym, found->second)) add(synonym, found->second, source);
     }
   };
-  if (changes_at_run_time(name)) {  // else it is set so, but does not hold
+  if (is_described(name)) {  // else it is set so, but does not hold
     add_all(dynamic.broker, Source::DYNAMIC_BROKER_CONFIG);
     add_all(dynamic.cluster, Source::DYNAMIC_DEFAULT_BROKER_CONFIG);
   }
@@ -90,7 +92,7 @@ std::vector<Entry> describe_broker(const ServerConfig& server, const DynamicSett
   std::map<std::string, std::optional<std::string>, std::less<>> values;
   for (const auto* map : {&server.given, &dynamic.cluster, &dynamic.broker}) {
     for (const auto& [name, value] : *map) {  // also those that no table knows
-      if (map == &server.given || changes_at_run_time(name)) values[name] = value;
+      if (map == &server.given || is_described(name)) values[name] = value;
     }
   }
   for (const Key& key : keys_of(Scope::broker)) {

@@ -118,7 +118,7 @@ TEST(Describe, what_was_set_and_is_not_applied_is_not_shown_as_set) {
   EXPECT_EQ(entry.source, Source::DEFAULT_CONFIG);
   EXPECT_EQ(broker_entry("listeners", none, {{"listeners", "PLAINTEXT://:1"}}).value, "PLAINTEXT://:1");
   Names names{"listener.name.plaintext.socket.send.buffer.bytes"};
-  EXPECT_TRUE(describe_broker(server(), {none, {{names[0], "1"}}}, &names).empty());
+  EXPECT_EQ(describe_broker(server(), {none, {{names[0], "1"}}}, &names).size(), 1U) << "Apache Kafka lists it, and reads it no more than we do";
   EXPECT_EQ(broker_entry("log.cleaner.threads", {{"log.cleaner.threads", "no"}}, {{"log.cleaner.threads", "-1"}}).synonyms,
             (std::vector<Synonym>{{"log.cleaner.threads", "1", Source::DEFAULT_CONFIG}}));
   const ServerConfig effective = server().with_dynamic(none, {{"ssl.keystore.type", "PEM"}});

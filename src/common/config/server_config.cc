@@ -225,6 +225,7 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
       const Key* key = find_key(Scope::broker, of_listener ? broker_synonyms(name).back() : name);
       if (!key || key->dynamic == Dynamic::read_only || (for_all && key->dynamic == Dynamic::per_broker)) continue;
       if (!changes_at_run_time(name)) {
+        if (of_listener) continue;  // Apache Kafka does not read it either.
         effective.warnings.push_back(fmt::format("dynamic setting left out: {} cannot be changed while this node runs; set it in server.properties", name));
         continue;
       }
@@ -234,7 +235,7 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
         continue;
       }
       if (!of_listener) effective.values.set(AnyKey::named(key->name), std::move(*value));
-      else if (limits_connections(key->name) || key->name == "sasl.enabled.mechanisms") effective.given.insert_or_assign(name, *value_text(*value));
+      else if (sizes_listener(key->name) || key->name == "sasl.enabled.mechanisms") effective.given.insert_or_assign(name, *value_text(*value));
     }
   };
   apply(cluster, true);

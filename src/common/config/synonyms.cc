@@ -87,9 +87,11 @@ std::optional<std::string_view> broker_key_of_group_key(std::string_view group_k
 
 bool limits_connections(std::string_view key) { return key == "max.connections" || key == "max.connection.creation.rate"; }
 
+bool sizes_listener(std::string_view key) { return limits_connections(key) || key == "num.network.threads"; }
+
 bool changes_at_run_time(std::string_view broker_key) {
   const std::string_view base = broker_synonyms(broker_key).back();  // without listener.name.X.
-  if (broker_key.starts_with("listener.name.")) return is_security_key(base) || limits_connections(base);
+  if (broker_key.starts_with("listener.name.")) return is_security_key(base) || sizes_listener(base);
   return !names_a_store(base);
 }
 

@@ -22,8 +22,10 @@ std::optional<std::string_view> broker_key_of_group_key(std::string_view group_k
 // Whether a key, without a listener's prefix, is one of the limits that each listener may have for itself too.
 bool limits_connections(std::string_view key);
 
-// False for a keystore or truststore setting without a listener prefix, and for a prefixed key that is neither a security setting nor a
-// connection limit.
+// A connection limit, or num.network.threads (KIP-788). Only these may be set for one listener of all brokers.
+bool sizes_listener(std::string_view key);
+
+// False for a keystore or truststore setting without a listener prefix, and for a prefixed key that neither secures nor sizes a listener.
 bool changes_at_run_time(std::string_view broker_key);
 
 // The names under which a broker setting may be given, the strongest first; for most keys only the key itself. A key with a listener prefix

@@ -108,7 +108,9 @@ void check_dynamic_setting(std::string_view key, std::string_view where, Report&
   if (key_behind_prefixes(key) == nullptr || config::changes_at_run_time(key)) return;
   report.warning("dynamic-setting",
                  fmt::format("{}: {} is set dynamically, and Castellan does not apply it", where, key),
-                 "Put the setting in server.properties, or give it a listener's prefix. Then delete it");
+                 key.starts_with("listener.name.")
+                     ? "Put the setting in server.properties, and delete the dynamic one"
+                     : "Put the setting in server.properties, or give it a listener's prefix. Then delete it");
 }
 
 void report_tiered_topics(const std::vector<std::string>& topics, Report& report) {
