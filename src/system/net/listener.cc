@@ -5,6 +5,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "common/base/trimmed.h"
 #include "common/base/check.h"
 #include "common/logging/logger.h"
 #include "system/net/address_rates.h"
@@ -30,6 +31,12 @@ uint64_t next_number() {
 constexpr Duration hold_off_most = std::chrono::seconds(1);
 constexpr size_t held_off_most = 100;
 
+// Each address has one text, whichever way it was written.
+std::string canonical_text(asio::ip::address address) {
+  if (address.is_v6() && address.to_v6().is_v4_mapped()) address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
+  return address.to_string();
+}
+
 }  // namespace
 
 Listener::Core::Core(Reactor& reactor, ListenerOptions options, RequestSink& sink)
@@ -52,8 +59,37 @@ void Listener::Core::complain(const std::string& line) {
   if (auto admitted = complaints.admit(now(), line); !admitted.empty()) logging::network.warn("{}", admitted);
 }
 
+void Listener::Core::set_limits(ConnectionLimits limits) {
+  const auto next_limits = std::make_shared<ConnectionLimits>(std::move(limits));
+  std::map<std::string, int64_t> names;
+  for (const auto& [host, limit] : std::exchange(next_limits->of_address, {})) {
+    error_code error;
+    const auto address = asio::ip::make_address(trimmed(host, "[]"), error);
+    (error ? names[host] : next_limits->of_address[canonical_text(address)]) = limit;
+  }
+  const auto apply = [next_limits, version = ++limits_version](Core& core) {
+    if (version != core.limits_version) return;
+    core.options.limits = std::move(*next_limits);
+    core.has_limits = true;
+    core.retry_timer.cancel();
+    core.accept();
+  };
+  if (names.empty()) return apply(*this);
+  const auto unresolved = std::make_shared<size_t>(names.size());
+  const auto resolver = std::make_shared<tcp::resolver>(reactor.core().io);
+  for (const auto& [host, limit] : names) {
+    resolver->async_resolve(host, "", tcp::resolver::flags{}, [weak = weak_from_this(), resolver, unresolved, next_limits, apply, host, limit](const error_code& error, const auto& found) {
+      const auto self = weak.lock();
+      if (!self) return;
+      if (error) self->complain(fmt::format("listener {}: the limit for {} in max.connections.per.ip.overrides is not applied: {}", self->options.name, host, error.message()));
+      for (const auto& entry : found) next_limits->of_address.try_emplace(canonical_text(entry.endpoint().address()), limit);
+      if (--*unresolved == 0) apply(*self);
+    });
+  }
+}
+
 void Listener::Core::accept() {
-  if (!accepting || accept_pending || !acceptor.is_open()) return;
+  if (!accepting || !has_limits || accept_pending || !acceptor.is_open()) return;
   if (next && (!options.group->has_room_at(*this) || !rate_allows())) return;
   accept_pending = true;  // first: to admit one may close another, which leads here
   if (auto socket = std::exchange(next, std::nullopt)) admit(std::move(*socket));
@@ -96,19 +132,13 @@ void Listener::Core::admit(tcp::socket socket) {
   if (error) return;  // gone already
   const auto local = socket.local_endpoint(error);
   if (error) return;
-  const auto host = [](asio::ip::address address) {
-    if (address.is_v6() && address.to_v6().is_v4_mapped()) {
-      address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
-    }
-    return address.to_string();
-  };
   ConnectionInfo info{.number = next_number(),
                       .listener = options.name,
                       .protocol = options.protocol,
                       .principal = std::string(anonymous_principal),
-                      .remote_host = host(remote.address()),
+                      .remote_host = canonical_text(remote.address()),
                       .remote_port = remote.port(),
-                      .local_host = host(local.address()),
+                      .local_host = canonical_text(local.address()),
                       .local_port = local.port(),
                       .text = {}};
   info.text = fmt::format("{}:{}-{}:{}-{}", info.local_host, info.local_port, info.remote_host, info.remote_port, info.number);
@@ -251,6 +281,7 @@ Result<std::unique_ptr<Listener>> Listener::open(Reactor& reactor, ListenerOptio
   TRY_VOID(bind_acceptor(core->acceptor, reactor.core().io,
                          {.name = asked.name, .host = asked.host, .port = asked.port, .backlog = asked.backlog, .receive_buffer_bytes = asked.receive_buffer_bytes, .dual_stack = asked.dual_stack}));
   asked.group->join(*core);
+  core->set_limits(asked.limits);
   return std::unique_ptr<Listener>(new Listener(std::move(core)));
 }
 
@@ -288,11 +319,7 @@ void Listener::stop_accepting() {
   core_->retry_timer.cancel();
 }
 
-void Listener::set_limits(ConnectionLimits limits) {
-  core_->options.limits = std::move(limits);
-  core_->retry_timer.cancel();
-  core_->accept();
-}
+void Listener::set_limits(ConnectionLimits limits) { core_->set_limits(std::move(limits)); }
 
 void Listener::Core::check_drained() {
   if (!draining || !connections.empty() || !on_drained) return;

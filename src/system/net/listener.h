@@ -36,7 +36,7 @@ struct ConnectionLimits {
   size_t all = INT32_MAX;                     // of this listener
   size_t of_group = INT32_MAX;                // of all listeners of its group
   size_t of_one_address = INT32_MAX;          // in the group
-  std::map<std::string, int64_t> of_address;  // numeric addresses with a limit of their own
+  std::map<std::string, int64_t> of_address;  // addresses and host names with a limit of their own
   int64_t per_second = INT32_MAX;             // those that come faster wait unaccepted
   int64_t per_second_of_group = INT32_MAX;
   int descriptors = INT32_MAX;                // a connection with this descriptor or a higher one is closed: the rest is for files
@@ -84,7 +84,7 @@ class Listener {
   void turn_away_after(Duration patience);
   // No new connections; those that are there stay. The listener is at its end: a request that is dropped ends its connection gently.
   void stop_accepting();
-  // From now on; connections that are there stay.
+  // From now on, or when their host names are resolved; connections that are there stay.
   void set_limits(ConnectionLimits limits);
   // Ends all connections too.
   void close();

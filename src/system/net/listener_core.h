@@ -23,6 +23,8 @@ namespace castellan::net {
 struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   Core(Reactor& reactor, ListenerOptions options, RequestSink& sink);
 
+  // The earlier limits hold until the host names of these are resolved. Before the first ones, nothing is accepted.
+  void set_limits(ConnectionLimits limits);
   void accept();
   void admit(boost::asio::ip::tcp::socket socket);
   // Its address has connected too fast: nothing is served, and it is closed when `wait` is over, so that it does not come again at once.
@@ -61,6 +63,8 @@ struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   Complaints complaints;
   MonotonicTime room_wanted_next;  // options.make_room is not called before
   ConnectionCredit credit;
+  uint64_t limits_version = 0;  // of the last call of set_limits
+  bool has_limits = false;
   bool accepting = false;   // wanted
   bool accept_pending = false;
   bool idle_timer_armed = false;

@@ -31,6 +31,24 @@ TEST_F(ListenerTest, an_address_may_have_a_limit_of_its_own) {
   EXPECT_TRUE(client.closed_by_peer());
 }
 
+TEST_F(ListenerTest, a_limit_may_name_its_host) {
+  ListenerOptions options;
+  options.limits.of_one_address = 0;
+  options.limits.of_address["localhost"] = 1;
+  open(options);
+  Client first(listener_->port());
+  first.send(frame(1));
+  first.response();
+  EXPECT_TRUE(Client(listener_->port()).closed_by_peer());
+}
+
+TEST_F(ListenerTest, a_limit_may_spell_its_address_in_another_way_and_overrules_that_of_a_name) {
+  ListenerOptions options;
+  options.limits.of_address = {{"0:0:0:0:0:FFFF:7F00:1", 0}, {"localhost", 5}};
+  open(options);
+  EXPECT_TRUE(Client(listener_->port()).closed_by_peer());
+}
+
 TEST_F(ListenerTest, closes_connections_that_would_take_the_last_descriptors_and_asks_once_for_room) {
   ListenerOptions options;
   options.limits.descriptors = 3;
