@@ -47,11 +47,17 @@ TEST(Broker, counts_records_bytes_and_refusals) {
   EXPECT_EQ(metrics.total(store::TopicMetrics::messages_in), 2u);
   EXPECT_EQ(metrics.total(store::TopicMetrics::bytes_in), batch.size());
   EXPECT_EQ(metrics.total(store::TopicMetrics::produce_requests), 2u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::failed_produce_requests), 0u);
+  test.call<wire::ProduceResponse>(produce("t", 0, batch_of({"c"}, {.base_offset = 5})), 9);
   EXPECT_EQ(metrics.total(store::TopicMetrics::failed_produce_requests), 1u);
   test.call<wire::FetchResponse>(fetch("t", 0, 0), 12);
   test.call<wire::FetchResponse>(fetch("t", 0, 9), 12);
   EXPECT_EQ(metrics.total(store::TopicMetrics::bytes_out), batch.size());
   EXPECT_EQ(metrics.total(store::TopicMetrics::fetch_requests), 2u);
+  EXPECT_EQ(metrics.total(store::TopicMetrics::failed_fetch_requests), 0u);
+  auto invalid = fetch("t", 0, 0);
+  invalid.topics[0].partitions[0].partition_max_bytes = -1;
+  test.call<wire::FetchResponse>(invalid, 12);
   EXPECT_EQ(metrics.total(store::TopicMetrics::failed_fetch_requests), 1u);
 }
 

@@ -27,10 +27,10 @@ COUNTER(kafka_server_brokertopicmetrics_totalfetchrequests_total, "topic",
     "Fetch requests of consumers and followers, counted once per partition.")
 COUNTER(kafka_server_brokertopicmetrics_failedproducerequests_total, "topic",
     "kafka.server:type=BrokerTopicMetrics,name=FailedProduceRequestsPerSec",
-    "Partitions in Produce requests whose records were refused, whatever the error.")
+    "Appends that were refused for invalid records, the producer's state or min.insync.replicas.")
 COUNTER(kafka_server_brokertopicmetrics_failedfetchrequests_total, "topic",
     "kafka.server:type=BrokerTopicMetrics,name=FailedFetchRequestsPerSec",
-    "Partitions in Fetch responses that had an error.")
+    "Reads that failed for damage or an invalid request. A change of the leader does not count.")
 COUNTER(kafka_server_brokertopicmetrics_replicationbytesin_total, "",
     "kafka.server:type=BrokerTopicMetrics,name=ReplicationBytesInPerSec",
     "Bytes of records fetched from leaders.")

@@ -76,9 +76,9 @@ class OneNode(MetricsCase):
             "bytesout": (2 * len(TEN), 2 * len(TEN), 0),
             "bytesrejected": (len(TEN), 0, len(TEN)),
             "totalproducerequests": (6, 3, 2),
-            "failedproducerequests": (3, 0, 2),
+            "failedproducerequests": (0, 0, 0),
             "totalfetchrequests": (2, 1, 1),
-            "failedfetchrequests": (1, 0, 1),
+            "failedfetchrequests": (0, 0, 0),
         }.items():
             for labels, value in ("", total), ('{topic="a"}', a), ('{topic="b"}', b), ('{topic="missing"}', None):
                 expected[f"{TOPIC}{name}_total{labels}"] = value
