@@ -58,6 +58,9 @@ class Processor {
   // At Loop::wake_at, or earlier.
   void tick();
 
+  // It has its own rate, so that a client cannot crowd out the lines about disks.
+  Complaints refused_batch_lines{1};
+
  private:
   void run_timer(MonotonicTime due_by);
 

@@ -9,6 +9,7 @@
 #include "broker/processor.h"
 #include "broker/produce_append.h"
 #include "broker/produce_claim.h"
+#include "broker/produce_refusals.h"
 #include "broker/waiting_produce.h"
 #include "protocol/record/produce_validator.h"
 #include "replica/manager/cold_reads.h"
@@ -270,6 +271,7 @@ class ProduceJob : public std::enable_shared_from_this<ProduceJob> {
     for (const ProducedBatch& batch : state_.batches) {
       processor_->broker().metrics().count_produce(processor_->partitions().hosted(batch.id).topic_metrics(),
                                                    batch.response.error_code, batch.bytes);
+      if (batch.response.error_code != 0) log_refusal(*processor_, *state_.request, batch);
     }
     if (std::ranges::any_of(state_.batches, [](const auto& batch) { return batch.required_offset >= 0; }))
       return wait_for_acknowledgement(*processor_, std::move(state_));

@@ -6,6 +6,7 @@ import concurrent.futures
 import re
 import shutil
 import signal
+import time
 import unittest
 
 from lib import acls, wire
@@ -56,6 +57,17 @@ class OneNode(MetricsCase):
         self.node = self.enterContext(watched(Node("castellan", {"log.cleaner.backoff.ms": "50"}, start=False)))
         self.node.format()
         self.client = self.enterContext(self.node.start().connect(timeout=60))
+
+    def test_the_reason_for_a_refused_batch_is_logged_at_a_bounded_rate(self):
+        self.assertEqual(self.client.create_topic("b", configs={"max.message.bytes": "100"}), 0)
+        wait_until(lambda: self.client.produce("b", 0, TEN)[0] == 10, 30, "the partition has a leader")
+        begun = time.monotonic()
+        for _ in range(200):
+            self.assertEqual(self.client.produce("b", 0, TEN)[0], 10)
+        most = time.monotonic() - begun + 3
+        line = r"a batch for b-0 from client \S+ at 127.0.0.1 is refused with MESSAGE_TOO_LARGE: .*exceeds"
+        found = wait_until(lambda: re.findall(line, self.node.log_text()), 30, self.node.log_tail)
+        self.assertLess(len(found), most)
 
     def test_traffic_and_failures_are_counted_by_topic_and_in_total(self):
         self.node.create_topic("a", 2)
