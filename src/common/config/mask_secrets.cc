@@ -46,9 +46,14 @@ std::string mask_private_keys(std::string_view text) {
 std::string mask_secrets(std::string_view message) {
   std::string out;
   for (size_t at = message.find('='); at != message.npos; at = message.find('=')) {
-    const bool is_secret = ends_with_secret_name(message.substr(0, at));
-    out += message.substr(0, at + 1);
-    message.remove_prefix(at + 1);
+    const std::string_view name = message.substr(0, at);
+    const size_t name_end = name.find_last_not_of(" \t") + 1;
+    const bool is_secret = ends_with_secret_name(name.substr(0, name_end));
+    // A properties file may have blanks around the sign. log_word() puts one between a last sign and its closing quote.
+    const bool ends_word = message.substr(at).starts_with("= \" ") || message.substr(at) == "= \"";
+    const size_t value_at = ends_word ? at + 1 : std::min(message.find_first_not_of(" \t", at + 1), message.size());
+    out += message.substr(0, value_at);
+    message.remove_prefix(value_at);
     const size_t size = leading_value_size(is_secret ? message : "");
     if (size == 0 || message.starts_with("...")) continue;  // three dots stand for a value in a usage text
     out += "[hidden]";

@@ -15,6 +15,11 @@ TEST(MaskSecrets, values_of_secrets_are_hidden_and_the_reason_stays) {
             R"(username="a" PASSWORD=[hidden] user_d=[hidden] clientSecret=[hidden])");
 }
 
+TEST(MaskSecrets, blanks_around_the_sign_hide_nothing) {
+  EXPECT_EQ(mask_secrets("3ssl.key.password = a for x"), "3ssl.key.password = [hidden] for x");
+  EXPECT_EQ(mask_secrets("password\t=a password= 'b c'"), "password\t=[hidden] password= [hidden]");
+}
+
 TEST(MaskSecrets, a_private_key_is_hidden_even_without_its_end) {
   EXPECT_EQ(
       mask_secrets("-----BEGIN EC PRIVATE KEY----- a -----END EC PRIVATE KEY----- is -----BEGIN PRIVATE KEY-----b"),

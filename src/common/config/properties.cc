@@ -55,6 +55,20 @@ bool is_secret_key(std::string_view name) {
   return key != nullptr && key->sensitive();
 }
 
+// The name of a secret setting that stands in the value with a value of its own, or nothing. A provider's reference,
+// ${file:/path:ssl.key.password}, is no such setting.
+std::string_view secret_setting_in(std::string_view value) {
+  for (const Key& key : keys_of(Scope::broker)) {
+    for (size_t at = key.sensitive() ? value.find(key.name) : value.npos; at != value.npos; at = value.find(key.name, at + 1)) {
+      const std::string_view before = value.substr(0, at), rest = value.substr(at + key.name.size());
+      const size_t reference = before.rfind("${");
+      const bool is_in_reference = reference != before.npos && !before.substr(reference).contains('}');
+      if (!is_in_reference && rest.size() > 1 && (is_blank(rest[0]) || rest[0] == '=' || rest[0] == ':')) return key.name;
+    }
+  }
+  return {};
+}
+
 // Joins lines whose end is escaped, drops comments and empty lines. A logical line keeps its escapes.
 std::vector<LogicalLine> logical_lines(std::string_view text) {
   std::vector<LogicalLine> lines;
@@ -148,6 +162,10 @@ Result<ConfigMap> parse_properties(std::string_view text, std::string_view name)
     if (!joined_secret.empty() && !is_secret_key(*key) && !key->contains("jaas")) {
       return fail(ErrorCode::INVALID_CONFIG, "{}, line {}: a backslash at the end of a line makes {}=[hidden] part of the value of {}. Remove the backslash", name, number,
                   loggable_key(joined_secret), loggable_key(*key));
+    }
+    const Key* known = find_key(Scope::broker, broker_synonyms(*key).back());
+    if (const auto appended = known && !known->sensitive() ? secret_setting_in(*text_of_value) : ""; !appended.empty()) {
+      return fail(ErrorCode::INVALID_CONFIG, "{}, line {}: {}=[hidden] is part of the value of {}. Begin a new line before it", name, number, appended, loggable_key(*key));
     }
     map.insert_or_assign(std::move(*key), std::move(*text_of_value));
   }

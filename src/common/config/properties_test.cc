@@ -40,6 +40,16 @@ TEST(Properties, a_secret_setting_is_not_joined_to_a_value_that_may_be_shown) {
   EXPECT_EQ(parse("sasl.jaas.config=m \\\nssl.truststore.password=a\nown.jaas=m \\\nssl.key.password=b\nc=\\\n1\nssl.key.password=d").size(), 4U);
 }
 
+TEST(Properties, a_secret_setting_that_is_appended_to_a_last_line_is_refused_without_its_value) {
+  for (const char* secret : {"ssl.key.password = two words", "ssl.keystore.password:words", "listener.name.a.plain.sasl.jaas.config two words"}) {
+    const auto map = parse_properties(fmt::format("a=1\nlog.retention.hours=3{}\n", secret), "f");
+    ASSERT_FALSE(map) << secret;
+    const std::string& message = map.error().message;
+    EXPECT_TRUE(message.starts_with("f, line 2: ") && message.contains("the value of log.retention.hours") && !message.contains("words")) << message;
+  }
+  EXPECT_EQ(parse("log.dirs=${a:ssl.key.password:b}\nbroker.rack=ssl.key.password\nmy.own=ssl.key.password=a").size(), 3U);
+}
+
 TEST(Properties, a_comment_line_is_not_continued) { EXPECT_EQ(parse("# a \\\nb=1"), (ConfigMap{{"b", "1"}})); }
 
 TEST(Properties, escapes_are_resolved_in_keys_and_values) {
