@@ -12,23 +12,29 @@ namespace castellan::group::consumer {
 
 namespace {
 
-RE2::Options expression_options() {
+// Topic names are ASCII. A class such as \p{L} needs far less memory in Latin-1, where an ASCII pattern means the same.
+std::unique_ptr<RE2> compile_expression(const std::string& expression) {
   RE2::Options options;
   options.set_log_errors(false);
   options.set_never_capture(true);
   options.set_max_mem(2 << 20);
-  return options;
+  const std::string pattern = in_re2_syntax(expression);
+  auto compiled = std::make_unique<RE2>(pattern, options);
+  const bool is_ascii = std::ranges::all_of(pattern, [](unsigned char byte) { return byte < 0x80; });
+  if (compiled->error_code() != RE2::ErrorPatternTooLarge || !is_ascii) return compiled;
+  options.set_encoding(RE2::Options::EncodingLatin1);
+  return std::make_unique<RE2>(pattern, options);
 }
 
 std::vector<std::string> topics_matching(const std::string& expression, const image::Topics& topics) {
-  const RE2 compiled(in_re2_syntax(expression), expression_options());
+  const auto compiled = compile_expression(expression);
   std::string first, last;
-  const bool is_bounded = compiled.ok() && compiled.PossibleMatchRange(&first, &last, 32);
+  const bool is_bounded = compiled->ok() && compiled->PossibleMatchRange(&first, &last, 32);
   std::vector<std::string> names;
   for (auto at = topics.ids.lower_bound(is_bounded ? first : ""); at != topics.ids.end(); ++at) {
     const std::string& name = (*at).key;
     if (is_bounded && name > last) break;
-    if (RE2::FullMatch(name, compiled)) names.push_back(name);
+    if (RE2::FullMatch(name, *compiled)) names.push_back(name);
   }
   return names;
 }
@@ -36,10 +42,10 @@ std::vector<std::string> topics_matching(const std::string& expression, const im
 }  // namespace
 
 Result<void> check_expression(const std::string& expression) {
-  const RE2 compiled(in_re2_syntax(expression), expression_options());
-  if (compiled.ok()) return {};
+  const auto compiled = compile_expression(expression);
+  if (compiled->ok()) return {};
   return fail(ErrorCode::INVALID_REGULAR_EXPRESSION, "SubscribedTopicRegex `{}` is not a valid regular expression: {}.",
-              expression.substr(0, 500), compiled.error());
+              expression.substr(0, 500), compiled->error());
 }
 
 bool match_expressions(Edit& edit, const security::Rights& rights) {

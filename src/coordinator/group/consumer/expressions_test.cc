@@ -17,6 +17,11 @@ TEST(Expressions, may_use_the_syntax_of_re2j) {
     EXPECT_FALSE(consumer::check_expression(invalid)) << invalid;
 }
 
+TEST(Expressions, may_repeat_a_unicode_class_for_the_length_of_a_topic_name) {
+  EXPECT_TRUE(consumer::check_expression(R"(\p{L}{1,249})"));
+  EXPECT_TRUE(consumer::check_expression(R"([\p{L}\p{N}._-]{1,249})"));
+}
+
 TEST(Expressions, keep_what_only_looks_like_a_named_group) {
   for (const char* literal : {"\\(?<a>", "[(?<a>]", "[](?<a>]", "[^](?<a>]", "[[:alpha:](?<]", "\\Q(?<a>\\E"})
     EXPECT_EQ(in_re2_syntax(literal), literal);
