@@ -122,6 +122,37 @@ Result<std::string> mounted_text(const ContainerFolders& folders, const io::File
   return "";
 }
 
+// A KRaft node may still have the setting from its migration.
+Result<void> check_zookeeper(ContainerPlan& plan, const config::ConfigMap& variables, bool describes_node) {
+  if (text_at(plan.settings, "zookeeper.connect").empty()) return {};
+  const char* source = variables.contains("KAFKA_ZOOKEEPER_CONNECT")       ? "KAFKA_ZOOKEEPER_CONNECT"
+                       : variables.contains("KAFKA_CFG_ZOOKEEPER_CONNECT") ? "KAFKA_CFG_ZOOKEEPER_CONNECT"
+                                                                           : "zookeeper.connect";
+  if (text_at(plan.settings, "process.roles").empty()) {
+    return fail(ErrorCode::INVALID_CONFIG,
+                "{} cannot be honoured: there is no ZooKeeper mode. Migrate the cluster to KRaft first, or describe a "
+                "new KRaft node with KAFKA_PROCESS_ROLES",
+                source);
+  }
+  if (!describes_node) plan.warnings.push_back(fmt::format("{} is ignored: this node is a cluster of its own", source));
+  return {};
+}
+
+// With this variable cp-kafka formats a controller that joins a running quorum.
+void join_dynamic_quorum(ContainerPlan& plan, const config::ConfigMap& variables) {
+  const std::string_view options = text_at(variables, "CASTELLAN_FORMAT_OPTIONS");
+  const auto chooses_voters = [](std::string_view word) {
+    return word == "-s" || word == "-N" || word.starts_with("-I") || word == "--standalone" ||
+           word.contains("initial-controllers");
+  };
+  if (words::lower_case(text_at(variables, "IS_DYNAMIC_QUORUM")) == "true" &&
+      text_at(plan.settings, "process.roles").contains("controller") &&
+      text_at(plan.settings, "controller.quorum.voters").empty() &&
+      std::ranges::none_of(words::split(options, ' '), chooses_voters) &&
+      std::ranges::none_of(plan.format_options, chooses_voters))
+    plan.format_options.emplace_back("--no-initial-controllers");
+}
+
 }  // namespace
 
 Result<ContainerPlan> plan_container(config::ConfigMap variables, const ContainerFolders& folders,
@@ -152,6 +183,8 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
   if (text_at(chosen, "log.dirs").empty() && text_at(chosen, "log.dir").empty())
     choose_data_directory(plan, folders.root, is_bitnami, describes_node, files);
   if (is_bitnami) TRY_VOID(bitnami::complete(plan, variables, folders.root, files));
+  TRY_VOID(check_zookeeper(plan, variables, describes_node));
+  join_dynamic_quorum(plan, variables);
   return plan;
 }
 

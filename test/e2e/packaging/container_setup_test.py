@@ -70,6 +70,31 @@ class Setup(unittest.TestCase):
         (self.folder / "mounted/server.properties").write_text("a=file\nb=file")
         self.assertEqual(self.settings(KAFKA_B="variable"), {"a": "file", "b": "variable"})
 
+    def test_a_node_for_zookeeper_is_refused_by_its_variable(self):
+        zookeeper = {"KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181"}
+        self.assertIn("KAFKA_ZOOKEEPER_CONNECT cannot be honoured", self.refusal(KAFKA_BROKER_ID="1", **zookeeper))
+        self.assertIn("KAFKA_ZOOKEEPER_CONNECT is ignored", self.run_tool("configure", **zookeeper).stderr)
+        self.settings(KAFKA_PROCESS_ROLES="broker", **zookeeper)
+        (self.folder / "mounted/server.properties").write_text("zookeeper.connect=zookeeper:2181")
+        self.assertIn("zookeeper.connect cannot be honoured", self.refusal())
+
+    def test_a_controller_of_a_dynamic_quorum_is_formatted_without_voters(self):
+        controller = {
+            "CLUSTER_ID": CLUSTER_ID,
+            "KAFKA_NODE_ID": "4",
+            "KAFKA_PROCESS_ROLES": "controller",
+            "KAFKA_LISTENERS": "CONTROLLER://kafka:9093",
+            "KAFKA_CONTROLLER_LISTENER_NAMES": "CONTROLLER",
+            "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "other:9093",
+        }
+        self.refusal(KAFKA_LOG_DIRS=str(self.folder / "static"), IS_DYNAMIC_QUORUM="false", **controller)
+        for name, options, voters in ("joins", "", 0), ("alone", "--standalone", 1):
+            data = self.folder / name
+            variables = {"KAFKA_LOG_DIRS": str(data), "IS_DYNAMIC_QUORUM": "true", "CASTELLAN_FORMAT_OPTIONS": options}
+            self.settings("setup", **controller, **variables)
+            self.assertTrue((data / "meta.properties").exists())
+            self.assertEqual(sum(b"kafka" in path.read_bytes() for path in data.glob("*/*.checkpoint")), voters)
+
     def test_the_default_directory_gives_way_to_either_key(self):
         self.assertEqual(self.settings(KAFKA_LOG_DIR="/one")["log.dirs"], "/one")
         self.assertEqual(self.settings(KAFKA_LOG_DIR="/one", KAFKA_LOG_DIRS="/a,/b")["log.dirs"], "/a,/b")
