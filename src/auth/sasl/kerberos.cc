@@ -220,7 +220,11 @@ Result<Acceptor> kerberos_acceptor(const Setup& setup) {
     return fail(ErrorCode::INVALID_CONFIG, "the JAAS options principal={} and keyTab={}: {}", principal, keytab,
                 got.error().message);
   }
-  return Acceptor{.begin = [service] { return std::make_unique<KerberosExchange>(service); }};
+  Acceptor acceptor{.begin = [service] { return std::make_unique<KerberosExchange>(service); }};
+  // Other mechanisms and listeners work without the replay cache, so its error is only logged, once.
+  if (auto cache = check_replay_cache(); !cache)
+    acceptor.keep_up = [error = std::make_shared<Result<void>>(std::move(cache))] { return std::exchange(*error, {}); };
+  return acceptor;
 }
 
 Result<Initiator> kerberos_initiator(const Setup& setup) {

@@ -3,6 +3,7 @@
 
 #include "auth/sasl/kerberos_config.h"
 
+#include <fcntl.h>
 #include <krb5.h>
 #include <profile.h>
 #include <sys/mman.h>
@@ -10,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <mutex>
 
@@ -79,14 +81,17 @@ auto kerberos_library() {
   return std::unique_ptr<std::remove_pointer_t<krb5_context>, decltype(&krb5_free_context)>(library, krb5_free_context);
 }
 
-bool has_configured_replay_cache() {
-  if (std::getenv("KRB5RCACHEDIR") || std::getenv("KRB5RCACHENAME") || std::getenv("KRB5RCACHETYPE")) return true;
+// As TYPE:NAME, in the library's order of sources. Empty if the operator has chosen none.
+std::string configured_replay_cache() {
+  if (const char* name = std::getenv("KRB5RCACHENAME")) return name;
+  if (const char* type = std::getenv("KRB5RCACHETYPE")) return fmt::format("{}:", type);
+  std::string found = std::getenv("KRB5RCACHEDIR") ? "dfl:" : "";
   const auto library = kerberos_library();
   profile_t profile = nullptr;
-  if (!library || krb5_get_profile(library.get(), &profile) != 0) return false;
+  if (!library || krb5_get_profile(library.get(), &profile) != 0) return found;
   char* name = nullptr;
   profile_get_string(profile, "libdefaults", "default_rcache_name", nullptr, nullptr, &name);
-  const bool found = name != nullptr;
+  if (name != nullptr) found = name;
   profile_release_string(name);
   profile_release(profile);
   return found;
@@ -117,8 +122,30 @@ std::string default_kerberos_realm() {
 }
 
 std::string replay_cache_name() {
-  static const std::string path = has_configured_replay_cache() ? "" : memory_file("krb5.rcache", "");
+  static const std::string path = configured_replay_cache().empty() ? memory_file("krb5.rcache", "") : "";
   return path.empty() ? path : "file2:" + path;
+}
+
+Result<void> check_replay_cache() {
+  std::string path = configured_replay_cache();
+  if (path.starts_with("dfl:")) {
+    const char* folder = std::getenv("KRB5RCACHEDIR");
+    if (folder == nullptr) folder = std::getenv("TMPDIR");
+    path = fmt::format("{}/krb5_{}.rcache2", folder ? folder : "/var/tmp", ::geteuid());
+  } else if (path.starts_with("file2:") && !path.contains("%{")) {
+    path.erase(0, path.find(':') + 1);
+  } else {
+    return {};
+  }
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  if (file >= 0) {
+    ::close(file);
+    return {};
+  }
+  return fail(ErrorCode::INVALID_CONFIG,
+              "no Kerberos client can log in, because the replay cache {} cannot be written: {}. Correct or remove "
+              "KRB5RCACHEDIR, KRB5RCACHENAME or default_rcache_name",
+              path, std::strerror(errno));
 }
 
 }  // namespace castellan::sasl

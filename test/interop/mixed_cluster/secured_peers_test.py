@@ -54,6 +54,16 @@ class Kerberos(unittest.TestCase):
         path.write_text(f"{section} {{\n  {line}\n}};\n")
         return ["env", f"KAFKA_OPTS={cls.realm.java_option} -Djava.security.auth.login.config={path}"]
 
+    def test_a_replay_cache_that_cannot_be_written_is_reported_at_the_start(self):
+        missing = self.realm.folder / "missing"
+        with Node("castellan", SERVICE_NAME, start=False) as node:
+            listen(node, KERBEROS=("SASL_PLAINTEXT", {}))
+            node.format()
+            prefix = self.with_jaas_file("KafkaServer", jaas(SERVICE, self.service_keytab))
+            node.start(prefix=[*prefix, f"KRB5RCACHEDIR={missing}"])
+            wait_until(lambda: f"the replay cache {missing}/" in node.log_text(), 30, node.log_tail)
+        self.assertNotIn("the replay cache", self.node.log_text())
+
     def topics(self, line, in_file=False):
         settings = CLIENT if in_file else {**CLIENT, "sasl.jaas.config": line}
         path = self.realm.folder / "client.properties"
