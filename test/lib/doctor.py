@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from lib.node import CLUSTER_ID, Node, wait_until
 from lib.paths import castellan_binary
@@ -28,6 +29,11 @@ def format_node(node, *options, cluster_id=CLUSTER_ID):
 
 class DoctorCase(unittest.TestCase):
     maxDiff = None
+
+    def run(self, result=None):
+        # The doctor warns of a log directory under /tmp.
+        with mock.patch.object(tempfile, "tempdir", "/var/tmp"):
+            return super().run(result)
 
     def folder(self):
         folder = Path(tempfile.mkdtemp(prefix="castellan-doctor-"))

@@ -61,7 +61,7 @@ std::optional<size_t> broker_count(const Subject& subject) {
 void check_replication(const Subject& subject, Report& report) {
   const config::ServerConfig& config = subject.config;
   const auto brokers = broker_count(subject);
-  if (!config.is_broker || !brokers) return;
+  if (!config.is_broker || !brokers || !subject.stored.unreadable.empty()) return;
   struct Setting {
     config::IntegerKey key;
     std::string_view topic;  // whose existence makes the setting irrelevant
@@ -76,9 +76,15 @@ void check_replication(const Subject& subject, Report& report) {
       {"min.insync.replicas", "", "Records have fewer replicas than the setting asks for", false},
   };
   for (const Setting& setting : settings) {
-    const int64_t wanted = config.values.integer(setting.key);
-    if (std::cmp_less_equal(wanted, *brokers) || subject.stored.image.topics.by_name(setting.topic) != nullptr)
+    if (const image::Topic* topic = subject.stored.image.topics.by_name(setting.topic)) {
+      size_t replicas = SIZE_MAX;
+      for (const auto& [index, partition] : topic->partitions)
+        replicas = std::min(replicas, partition.replicas().size());
+      check_internal_topic(setting.topic, replicas, subject.stored.image.cluster.brokers.size(), report);
       continue;
+    }
+    const int64_t wanted = config.values.integer(setting.key);
+    if (std::cmp_less_equal(wanted, *brokers)) continue;
     if (!setting.also_by_default && !config.given.contains(setting.key)) continue;
     report.warning("replication-factor",
                    fmt::format("{} is {}, but the number of known brokers is {}. {}", setting.key, wanted, *brokers,
@@ -104,6 +110,20 @@ void check_min_isr(const Subject& subject, Report& report) {
 }
 
 }  // namespace
+
+void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report) {
+  const std::string_view users = topic == "__consumer_offsets"    ? "consumer groups"
+                                 : topic == "__transaction_state" ? "transactions"
+                                 : topic == "__share_group_state" ? "share groups"
+                                                                  : "";
+  if (users.empty() || replicas > 1 || brokers < 2) return;
+  report.warning("single-replica",
+                 fmt::format("{} has partitions with one replica, although there are {} brokers. If one broker fails, "
+                             "the {} that it coordinates stop, and its disk has the only copy of their state",
+                             topic, brokers, users),
+                 "Add replicas with kafka-reassign-partitions.sh. A change of the replication factor in "
+                 "server.properties does not affect a topic that exists");
+}
 
 void check_capacity(const Subject& subject, Report& report) {
   for (const std::string& directory : subject.config.all_directories())

@@ -40,9 +40,25 @@ struct Subject {
   size_t quorum_members = 0;
 };
 
+// The addresses of live brokers.
+class AdvertisedAddresses {
+ public:
+  // False, after a finding, if another broker has it.
+  bool add(int32_t id, const io::Endpoint& address, Report& report);
+
+ private:
+  std::map<io::Endpoint, int32_t> owners_;
+};
+
 // None if the file has an error that prevents the other checks.
 std::optional<config::ServerConfig> check_settings(const ServerArguments& arguments, io::FileSystem& files,
                                                    Report& report);
+// Lines and values that are valid, and seldom what was meant.
+void check_pitfalls(const Subject& subject, Report& report);
+// False after a finding. `mode` is that of access().
+bool check_access(const std::string& path, int mode, Report& report);
+// The files of a formatted log directory and of its partitions. One finding is enough.
+void check_file_permissions(const io::FileSystem& files, const std::string& directory, Report& report);
 void check_directories(Subject& subject, Report& report);
 // Replaces the file's broker listeners with those of the stored dynamic settings.
 void apply_dynamic_listeners(Subject& subject, Report& report);
@@ -52,6 +68,8 @@ void check_quorum_settings(const Subject& subject, Report& report);
 void check_quorum(Subject& subject, Report& report);
 void check_brokers(const Subject& subject, Report& report);
 void check_capacity(const Subject& subject, Report& report);
+// `replicas` is the fewest that a partition of the topic has.
+void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report);
 
 // A running cluster of either program, through its brokers or its controllers.
 void check_cluster(const client::ClusterOptions& options, Report& report);

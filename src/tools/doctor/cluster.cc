@@ -98,10 +98,15 @@ void check_partitions(const client::admin::Topics& topics, Report& report) {
   }
 }
 
-void check_topics(Admin& admin, Report& report) {
+void check_topics(Admin& admin, size_t brokers, Report& report) {
   const auto topics = all_topics(admin);
   if (!topics) return report_incomplete("The topics", topics.error(), admin, report);
   check_partitions(*topics, report);
+  for (const auto& [name, topic] : topics->by_name) {
+    size_t replicas = SIZE_MAX;
+    for (const auto& [index, partition] : topic.partitions) replicas = std::min(replicas, partition.replicas.size());
+    check_internal_topic(name, replicas, brokers, report);
+  }
   const auto described = describe_configs(admin, config::ResourceType::TOPIC, topics->names);
   const auto enables_tiering = [](const client::admin::Setting& setting) {
     return setting.name == "remote.storage.enable" && words::lower_case(setting.value.value_or("")) == "true";
@@ -146,8 +151,12 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
                                     admin.trouble().empty() ? nodes.error().message : admin.trouble()),
                         "Check the address, and the security settings in --command-config");
   }
+  AdvertisedAddresses addresses;
+  size_t distinct = 0;
+  for (const client::admin::Node& node : *nodes) distinct += addresses.add(node.id, node.address, report) ? 1 : 0;
+  if (distinct < nodes->size()) return;  // Further requests would reach the wrong node.
   for (const client::admin::Node& node : *nodes) check_node(admin, node, report);
-  if (!options.controllers) check_topics(admin, report);
+  if (!options.controllers) check_topics(admin, nodes->size(), report);
   check_voters(admin, report);
 }
 

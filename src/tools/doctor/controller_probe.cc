@@ -3,13 +3,14 @@
 
 #include "tools/doctor/controller_probe.h"
 
-#include "common/base/ids.h"
 #include "protocol/wire/messages/describe_cluster_request.h"
 #include "protocol/wire/messages/describe_cluster_response.h"
 #include "protocol/wire/messages/describe_quorum_request.h"
 #include "protocol/wire/messages/fetch_request.h"
 #include "protocol/wire/messages/fetch_response.h"
 #include "protocol/wire/messages/metadata_request.h"
+#include "protocol/wire/messages/vote_request.h"
+#include "protocol/wire/messages/vote_response.h"
 
 namespace castellan::cli::doctor {
 namespace {
@@ -29,11 +30,27 @@ Result<void> fetch_leader(client::Connection& connection, const std::string& clu
   if (code == ErrorCode::INCONSISTENT_CLUSTER_ID || code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
     return fail(code, "{}", error_name(code));
   for (const auto& node : response.node_endpoints) probe.leader = {node.host, static_cast<uint16_t>(node.port)};
+  for (const auto& responded : response.responses) {
+    for (const auto& one : responded.partitions) probe.epoch = one.current_leader.leader_epoch;
+  }
   return {};
 }
 
-Result<void> run_probe(const std::string& cluster_id, const io::ClientTransportFactory& transport,
-                       client::Deadline deadline, ControllerProbe& probe) {
+// A pre-vote in the controller's own epoch, for a candidate that is no voter, changes nothing. A controller refuses one
+// that is meant for another node. None if the response does not tell.
+std::optional<bool> has_node_id(client::Connection& connection, NodeId id, int32_t epoch, client::Deadline deadline) {
+  wire::VoteRequest request{.voter_id = id.value};
+  request.topics.emplace_back().topic_name = metadata_topic_name;
+  request.topics.front().partitions.push_back({.replica_epoch = epoch, .replica_id = INT32_MAX, .pre_vote = true});
+  const auto response = connection.ask<wire::VoteResponse>(request, 2, deadline);
+  if (!response || response->topics.empty() || response->topics.front().partitions.empty()) return std::nullopt;
+  const auto code = static_cast<ErrorCode>(response->topics.front().partitions.front().error_code);
+  if (code != ErrorCode::NONE && code != ErrorCode::INVALID_VOTER_KEY) return std::nullopt;
+  return code == ErrorCode::NONE;
+}
+
+Result<void> run_probe(const std::string& cluster_id, std::span<const NodeId> ids,
+                       const io::ClientTransportFactory& transport, client::Deadline deadline, ControllerProbe& probe) {
   TRY(const auto connection, client::Connection::open(probe.address, "castellan-doctor", deadline, transport));
   if (connection->has_api(wire::MetadataRequest::info().key)) {
     return fail(ErrorCode::MISMATCHED_ENDPOINT_TYPE, "{} is a broker's listener, not a controller's",
@@ -46,6 +63,11 @@ Result<void> run_probe(const std::string& cluster_id, const io::ClientTransportF
       probe.cluster_id = cluster->cluster_id;
   }
   if (!fetched) return fetched;
+  const auto has_id = [&](NodeId id) { return has_node_id(*connection, id, probe.epoch, deadline); };
+  if (!ids.empty() && probe.epoch >= 0 && !has_id(ids.front()).value_or(true)) {
+    const auto found = std::ranges::find_if(ids, [&](NodeId id) { return has_id(id).value_or(false); });
+    probe.node_id = found == ids.end() ? -1 : found->value;
+  }
   wire::DescribeQuorumRequest request;
   request.topics.emplace_back().topic_name = metadata_topic_name;
   request.topics.front().partitions.emplace_back();
@@ -59,9 +81,10 @@ Result<void> run_probe(const std::string& cluster_id, const io::ClientTransportF
 }  // namespace
 
 ControllerProbe probe_controller(const io::Endpoint& address, const std::string& cluster_id,
-                                 const io::ClientTransportFactory& transport, Duration timeout) {
+                                 std::span<const NodeId> ids, const io::ClientTransportFactory& transport,
+                                 Duration timeout) {
   ControllerProbe probe{.address = address};
-  probe.outcome = run_probe(cluster_id, transport, client::Deadline::in(timeout), probe);
+  probe.outcome = run_probe(cluster_id, ids, transport, client::Deadline::in(timeout), probe);
   return probe;
 }
 

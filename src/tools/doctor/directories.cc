@@ -6,8 +6,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <cstring>
-
 #include "log/meta_properties.h"
 #include "log/topic_partition.h"
 #include "server/node/lost_identity.h"
@@ -26,16 +24,6 @@ bool is_locked(const std::string& directory) {
   const bool locked = ::fcntl(file, F_OFD_GETLK, &whole_file) == 0 && whole_file.l_type != F_UNLCK;
   ::close(file);
   return locked;
-}
-
-// False after a finding.
-bool check_access(const std::string& path, int mode, Report& report) {
-  if (::access(path.c_str(), mode) == 0 || errno == ENOENT) return true;
-  const std::string reason = std::strerror(errno);
-  report.error("permissions", fmt::format("User {} cannot read and write {}: {}", ::getuid(), path, reason),
-               "Run the doctor as the node's user. Give that user the whole directory with chown -R, and mount it "
-               "read-write");
-  return false;
 }
 
 class DirectoryChecks {
@@ -58,6 +46,8 @@ class DirectoryChecks {
     }
     if (is_locked(directory)) subject_.locked_directories.push_back(directory);
     examine_entries(directory);
+    if (!check_access(io::join(directory, log::meta_properties_name), R_OK, report_)) return;
+    check_file_permissions(files_, directory, report_);
     const auto properties = log::read_meta_properties(files_, directory);
     if (!properties) {
       return report_.error("meta-properties", properties.error().message,
@@ -69,7 +59,6 @@ class DirectoryChecks {
   }
 
   void examine_entries(const std::string& directory) {
-    bool accessible = check_access(io::join(directory, ".lock"), R_OK | W_OK, report_);
     for (const auto& entry : files_.list(directory).value_or(std::vector<io::DirectoryEntry>())) {
       if (!entry.is_directory) continue;
       const std::string path = io::join(directory, entry.name);
@@ -80,7 +69,6 @@ class DirectoryChecks {
                         "stays, remove it when you are sure that its records are not needed");
       } else if (folder) {
         ++subject_.partitions;
-        accessible = accessible && check_access(path, R_OK | W_OK | X_OK, report_);  // one finding is enough
       } else if (files_.exists(io::join(path, log::meta_properties_name)) &&
                  std::ranges::count(config_.all_directories(), path) == 0) {
         report_.warning("nested-directory",
@@ -169,6 +157,12 @@ class DirectoryChecks {
 void check_directories(Subject& subject, Report& report) {
   DirectoryChecks(subject, report).run();
   subject.stored = read_stored_metadata(subject.environment.files, subject.config.metadata_log_dir);
+  if (!subject.stored.unreadable.empty()) {
+    report.warning(
+        "incomplete",
+        "The metadata was not examined, so the checks that need it were skipped: " + subject.stored.unreadable,
+        "Correct that error, and run the doctor again");
+  }
   for (const std::string& corruption : subject.stored.corruption) {
     report.error("corrupt-metadata", corruption,
                  "If the other controllers have a leader, replace this node's metadata as "

@@ -70,6 +70,7 @@ void examine_node(const Parsed& parsed, Duration timeout, Environment& environme
     check_brokers(subject, report);
   }
   check_capacity(subject, report);
+  check_pitfalls(subject, report);
 }
 
 }  // namespace

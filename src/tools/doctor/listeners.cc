@@ -95,6 +95,15 @@ void check_advertised(const config::Listener& advertised, bool between_nodes, co
                              what, *remote),
                  "Advertise a name or an address that the other nodes can reach");
   }
+  const bool is_hidden = !names_loopback && facts->is_loopback && bound_facts && bound_facts->is_loopback;
+  if (const auto remote = is_hidden ? remote_controller(subject.config) : std::nullopt) {
+    report.error(
+        "loopback-listener",
+        fmt::format("Listener {} is bound to a loopback address, because this machine resolves {} to one. Nodes "
+                    "on other machines, such as {}, cannot connect",
+                    listener_text(*bound), bound->host, *remote),
+        "Leave the host in listeners empty and keep the name in advertised.listeners, or correct /etc/hosts");
+  }
   if (facts->is_local && advertised.port != bound->port && advertised.port != 0 &&
       bind_error(host, advertised.port) == 0) {
     report.warning("advertised-address",

@@ -3,7 +3,7 @@
 
 // Contacts the controllers that the configuration and the metadata log name, with the node's own credentials.
 
-#include <set>
+#include <ranges>
 
 #include "common/base/upper_case.h"
 #include "tools/doctor/checks.h"
@@ -31,15 +31,20 @@ class QuorumChecks {
   QuorumChecks(Subject& subject, Report& report) : subject_(subject), config_(subject.config), report_(report) {}
 
   void run() {
-    for (const auto& [id, voter] : config_.static_voters) add({voter.host, voter.port});
-    for (const auto& server : config_.bootstrap_servers) add({server.host, server.port});
     const std::string listener = upper_case(config_.controller_listener_names.front());
+    for (const auto& [id, voter] : config_.static_voters) {
+      add({voter.host, voter.port});
+      if (subject_.stored.voters.empty()) voters_.emplace(io::Endpoint{voter.host, voter.port}, id);
+    }
+    for (const auto& server : config_.bootstrap_servers) add({server.host, server.port});
     for (const auto& [id, voter] : subject_.stored.voters) {
       const auto address = subject_.stored.voters.endpoint(id, listener);
+      if (address) voters_.emplace(io::Endpoint{address->host, address->port}, id);
       if (address && id != config_.node_id) add({address->host, address->port});
     }
     for (size_t next = 0; next < std::min(addresses_.size(), probes_max); ++next)
       contact(io::Endpoint(addresses_[next]));
+    for (const auto& [address, finding] : absent_) report_absent(address, finding);
     check_leaders();
   }
 
@@ -69,19 +74,48 @@ class QuorumChecks {
     const auto facts = look_up_host(address.host);
     if (!facts) {
       ++peers_;
-      return report_.error(
-          "unresolved-name",
-          fmt::format("The controller {} does not resolve: {}", endpoint_text(address), facts.error().message),
-          "Add the name to DNS, or correct controller.quorum.voters or controller.quorum.bootstrap.servers");
+      absent_.emplace_back(
+          address,
+          Finding{Severity::error, "unresolved-name",
+                  fmt::format("The controller {} does not resolve: {}", endpoint_text(address), facts.error().message),
+                  "Add the name to DNS, or correct controller.quorum.voters or controller.quorum.bootstrap.servers"});
+      return;
     }
     const bool own = is_own(address, *facts);
     peers_ += own ? 0 : 1;
     if ((own && !subject_.running) || !subject_.to_controllers) return;
-    ControllerProbe probe = probe_controller(address, subject_.cluster_id, *subject_.to_controllers, subject_.timeout);
+    std::vector<NodeId> ids;
+    if (const auto expected = voters_.find(address); expected != voters_.end()) {
+      ids.push_back(expected->second);
+      std::ranges::copy(voters_ | std::views::values, std::back_inserter(ids));
+    }
+    ControllerProbe probe =
+        probe_controller(address, subject_.cluster_id, ids, *subject_.to_controllers, subject_.timeout);
     if (!probe.outcome) return report_failure(probe);
+    if (probe.node_id) report_other_node(probe, ids.front());
     ++responses_;
     if (probe.quorum) leaders_.push_back(std::move(probe));
     else if (probe.leader) add(*probe.leader);
+  }
+
+  void report_other_node(const ControllerProbe& probe, NodeId expected) {
+    has_wrong_address_ = true;
+    const bool is_static = subject_.stored.voters.empty();
+    report_.error("voter-address",
+                  fmt::format("{} has the address {} for node {}, but {} responds at it",
+                              is_static ? "controller.quorum.voters" : "The quorum", endpoint_text(probe.address),
+                              expected, *probe.node_id < 0 ? "another node" : fmt::format("node {}", *probe.node_id)),
+                  is_static ? "Pair each id with its own address in controller.quorum.voters on every node"
+                            : "Correct the names in DNS, or each controller's advertised.listeners. A quorum that has "
+                              "never had a leader must be formatted again with the right --initial-controllers");
+  }
+
+  // A bootstrap server may have left the quorum, as after a scale-down.
+  void report_absent(const io::Endpoint& address, const Finding& finding) {
+    const bool is_former = !leaders_.empty() && !subject_.stored.voters.empty() && !voters_.contains(address);
+    if (!is_former) return report_.add(finding.severity, finding.check, finding.problem, finding.remedy);
+    report_.note(finding.check, finding.problem + ". No voter has this address, and the quorum has a leader",
+                 "No change is needed. You can remove it from controller.quorum.bootstrap.servers");
   }
 
   void report_failure(const ControllerProbe& probe) {
@@ -105,8 +139,10 @@ class QuorumChecks {
                     "Use the port of the controller's listener, and give that listener the same protocol in "
                     "listener.security.protocol.map on every node");
     } else {
-      report_.warning("peer-unreachable", fmt::format("The controller {} is unreachable: {}", peer, error.message),
-                      "Start that controller, or correct its address or the firewall");
+      absent_.emplace_back(probe.address,
+                           Finding{Severity::warning, "peer-unreachable",
+                                   fmt::format("The controller {} is unreachable: {}", peer, error.message),
+                                   "Start that controller, or correct its address or the firewall"});
     }
   }
 
@@ -129,7 +165,7 @@ class QuorumChecks {
   }
 
   void check_without_leader() {
-    if (!subject_.to_controllers) return;
+    if (!subject_.to_controllers || has_wrong_address_) return;
     const StoredMetadata& stored = subject_.stored;
     if (config_.is_controller && stored.kraft_version > 0 && stored.voters.empty() && peers_ == 0) {
       report_.error("no-voters",
@@ -195,6 +231,9 @@ class QuorumChecks {
   const config::ServerConfig& config_;
   Report& report_;
   std::vector<io::Endpoint> addresses_;
+  std::map<io::Endpoint, NodeId> voters_;
+  std::vector<std::pair<io::Endpoint, Finding>> absent_;
+  bool has_wrong_address_ = false;
   size_t peers_ = 0;  // addresses of other nodes
   size_t responses_ = 0;
   std::vector<ControllerProbe> leaders_;

@@ -19,19 +19,25 @@ class MetadataReader {
   StoredMetadata read() {
     if (const auto snapshots = log::list_snapshots(files_, folder_); snapshots && !snapshots->empty()) {
       stored_.has_snapshot = true;
-      keep_corruption(read_snapshot(snapshots->back()));
+      keep_error(read_snapshot(snapshots->back()));
     }
-    for (const auto& entry : files_.list(folder_).value_or(std::vector<io::DirectoryEntry>())) {
+    const auto entries = files_.list(folder_);
+    if (!entries) keep_error(unexpected(entries.error()));
+    for (const auto& entry : entries.value_or(std::vector<io::DirectoryEntry>())) {
       const auto base = parse_number<int64_t>(entry.name.substr(0, entry.name.find('.')));
-      if (base && entry.name.ends_with(".log")) keep_corruption(read_segment(io::join(folder_, entry.name), *base));
+      if (base && entry.name.ends_with(".log")) keep_error(read_segment(io::join(folder_, entry.name), *base));
     }
+    if (!stored_.unreadable.empty()) return {.unreadable = stored_.unreadable};
     stored_.image = *replay_.image();
     return std::move(stored_);
   }
 
  private:
-  void keep_corruption(const Result<void>& read) {
-    if (!read && read.error().code == ErrorCode::CORRUPT_MESSAGE) stored_.corruption.push_back(read.error().message);
+  void keep_error(const Result<void>& read) {
+    if (read || io::is_not_found(read.error())) return;  // A running node deletes files.
+    if (read.error().code == ErrorCode::CORRUPT_MESSAGE) stored_.corruption.push_back(read.error().message);
+    else if (read.error().code == ErrorCode::KAFKA_STORAGE_ERROR && files_.is_directory(folder_))
+      stored_.unreadable = read.error().message;
   }
 
   Result<void> read_snapshot(log::SnapshotId id) {

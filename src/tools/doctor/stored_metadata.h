@@ -20,6 +20,7 @@ struct StoredMetadata {
   raft::VoterSet voters;  // empty with a static quorum
   image::Image image;
   std::vector<std::string> corruption;  // each names its file
+  std::string unreadable;               // Why a file could not be read. Nothing else is filled in then.
 };
 
 StoredMetadata read_stored_metadata(io::FileSystem& files, const std::string& metadata_directory);

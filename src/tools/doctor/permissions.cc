@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Whether the node may read and write each of its files.
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstring>
+
+#include "log/meta_properties.h"
+#include "log/topic_partition.h"
+#include "tools/doctor/checks.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+// Root may use every file, so it looks at the mode on behalf of the user who has formatted the directory.
+bool check_owner(const std::string& path, const struct stat& formatted, Report& report) {
+  struct stat file{};
+  if (::geteuid() != 0 || formatted.st_uid == 0 || ::stat(path.c_str(), &file) != 0) return true;
+  const int shift = file.st_uid == formatted.st_uid ? 6 : file.st_gid == formatted.st_gid ? 3 : 0;
+  const unsigned needed = R_OK | W_OK | (S_ISDIR(file.st_mode) ? X_OK : 0);
+  if ((file.st_mode >> shift & needed) == needed) return true;
+  report.warning("permissions",
+                 fmt::format("{} belongs to user {}. User {}, who owns meta.properties, cannot read and write it", path,
+                             file.st_uid, formatted.st_uid),
+                 "Give the node's user the whole directory with chown -R, and run the doctor as that user");
+  return false;
+}
+
+}  // namespace
+
+bool check_access(const std::string& path, int mode, Report& report) {
+  if (::access(path.c_str(), mode) == 0 || errno == ENOENT) return true;
+  const std::string reason = std::strerror(errno);
+  report.error("permissions", fmt::format("User {} cannot read and write {}: {}", ::getuid(), path, reason),
+               "Run the doctor as the node's user. Give that user the whole directory with chown -R, and mount it "
+               "read-write");
+  return false;
+}
+
+void check_file_permissions(const io::FileSystem& files, const std::string& directory, Report& report) {
+  struct stat formatted{};
+  ::stat(io::join(directory, log::meta_properties_name).c_str(), &formatted);
+  const auto is_usable = [&](const std::string& path, bool is_directory) {
+    return check_access(path, R_OK | W_OK | (is_directory ? X_OK : 0), report) && check_owner(path, formatted, report);
+  };
+  const auto listing = [&](const std::string& path) {
+    return files.list(path).value_or(std::vector<io::DirectoryEntry>());
+  };
+  if (!is_usable(directory, true) || !is_usable(io::join(directory, ".lock"), false)) return;
+  for (const auto& entry : listing(directory)) {
+    const std::string path = io::join(directory, entry.name);
+    // The node replaces its checkpoints with a rename.
+    if (entry.name.ends_with("-checkpoint") && !check_access(path, R_OK, report)) return;
+    const auto folder = log::parse_folder_name(entry.name);
+    if (!entry.is_directory || !folder || folder->kind == log::FolderKind::stray) continue;
+    if (!is_usable(path, true)) return;
+    for (const auto& file : listing(path)) {
+      const bool is_written = file.name.ends_with(".log") || file.name.ends_with("index");
+      const std::string file_path = io::join(path, file.name);
+      if (!(is_written ? is_usable(file_path, false) : check_access(file_path, R_OK, report))) return;
+    }
+  }
+}
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Lines and values with which a node starts, and which are seldom what was meant.
+
+#include "common/base/trimmed.h"
+#include "common/base/words.h"
+#include "common/config/loggable_key.h"
+#include "tools/doctor/checks.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+void check_repeated_keys(const std::string& file, std::string_view text, Report& report) {
+  std::map<std::string, std::pair<size_t, std::string>> earlier;  // the line and the value of each key
+  std::string setting;
+  size_t number = 0;
+  size_t first_number = 0;
+  for (std::string_view line : words::split(text, '\n')) {
+    ++number;
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    const std::string_view bare = trimmed(line, " \t\f");
+    if (setting.empty() && (bare.starts_with('#') || bare.starts_with('!'))) continue;
+    if (setting.empty()) first_number = number;
+    setting.append(line).push_back('\n');
+    const size_t backslashes = line.size() - (line.find_last_not_of('\\') + 1);
+    if (backslashes % 2 == 1) continue;
+    const auto parsed = config::parse_properties(std::exchange(setting, {}), file);
+    for (const auto& [key, value] : parsed.value_or(config::ConfigMap())) {
+      const auto before = std::exchange(earlier[key], {first_number, value});
+      if (before.first == 0 || before.second == value) continue;
+      report.warning("repeated-key",
+                     fmt::format("{}: {} is set twice, with different values. Line {} overrides line {}", file,
+                                 config::loggable_key(key), first_number, before.first),
+                     "Keep only the line that you mean");
+    }
+  }
+}
+
+// A distinguished name has commas too.
+void check_super_users(const Subject& subject, Report& report) {
+  for (const std::string_view user : words::split(subject.config.given_text("super.users"), ';')) {
+    const auto parts = words::split(user, ',');
+    const auto is_principal = [](std::string_view part) { return trimmed(part, " ").starts_with("User:"); };
+    if (std::ranges::count_if(parts, is_principal) < 2) continue;
+    report.warning("doubtful-setting",
+                   fmt::format("{}: super.users has {} as one principal, because a comma does not separate principals",
+                               subject.file, user),
+                   "Separate the principals with semicolons");
+  }
+}
+
+}  // namespace
+
+void check_pitfalls(const Subject& subject, Report& report) {
+  const io::FileSystem& files = subject.environment.files;
+  // A pipe has been read already.
+  if (const auto text = files.read_file(subject.file)) check_repeated_keys(subject.file, as_text(*text), report);
+  check_super_users(subject, report);
+  for (const std::string& directory : subject.config.all_directories()) {
+    if (directory != "/tmp" && !directory.starts_with("/tmp/")) continue;
+    report.warning(
+        "temporary-directory",
+        fmt::format("The log directory {} lies under /tmp. A reboot or systemd-tmpfiles can delete its files",
+                    directory),
+        "Stop the node, move the directory to a permanent place such as /var/lib/kafka, and set log.dirs");
+  }
+}
+
+}  // namespace castellan::cli::doctor

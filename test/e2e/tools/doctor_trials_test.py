@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""`castellan doctor` tries what the nodes will need: rights, identities, addresses and files."""
+
+import os
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from e2e.tools import doctor_cluster_test as peers
+from lib import secure
+from lib.doctor import doctor, format_node
+from lib.paths import skip
+from lib.ports import free_ports
+from lib.transactions import GROUP, node_of
+
+WITHOUT_PRIVILEGES = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
+
+
+class Peers(peers.WithPeers):
+    def test_the_inter_broker_principal_is_no_super_user(self):
+        settings = peers.plain_login("secret") | {"authorizer.class.name": peers.AUTHORIZER, "super.users": "User:node"}
+        node = self.node(settings).start()
+        self.joining(node, settings=settings).start()
+        self.wait_until_found(node, "authorization")
+        self.assert_finds(node, "error authorization", "Broker 7 denies", "listener PLAINTEXT", "super.users")
+
+    def test_all_brokers_advertise_one_client_address(self):
+        node = self.node()
+        port = secure.listen(node, CLIENTS=("PLAINTEXT", {}))["CLIENTS"]
+        broker = self.joining(node.start())
+        own = secure.listen(broker, CLIENTS=("PLAINTEXT", {}))["CLIENTS"]
+        advertised = broker.properties["advertised.listeners"]
+        broker.properties["advertised.listeners"] = advertised.replace(f":{own}", f":{port}")
+        broker.start()
+        for target in node, ["--bootstrap-server", f"127.0.0.1:{port}"]:
+            self.wait_until_found(target, "advertised-address")
+            self.assert_finds(target, "error advertised-address", f"both advertise 127.0.0.1:{port}")
+
+    def test_the_offsets_have_one_replica_on_two_brokers(self):
+        node = self.node({"offsets.topic.replication.factor": "1"}).start()
+        node_of([node], (GROUP, "readers"))
+        self.assert_sound(node)
+        self.joining(node).start()
+        for target in node, ["--bootstrap-server", node.bootstrap]:
+            self.wait_until_found(target, "single-replica")
+            self.assert_finds(target, "warning single-replica", "__consumer_offsets", "consumer groups")
+
+    def test_the_ids_and_addresses_of_static_voters_are_swapped(self):
+        controllers = self.quorum(start=False).controllers
+        for controller in controllers:
+            others = [other for other in controllers if other is not controller]
+            pairs = (controller, controller), others, others[::-1]
+            del controller.properties[peers.SERVERS]
+            voters = ",".join(f"{named.node_id}@127.0.0.1:{real.controller_port}" for named, real in pairs)
+            controller.properties["controller.quorum.voters"] = voters
+            format_node(controller)
+            controller.start(wait=False)
+        self.wait_until_found(controllers[0], "voter-address")
+        wrong = f"127.0.0.1:{controllers[2].controller_port} for node 2, but node 3 responds"
+        peers.wait_until(lambda: wrong in str(self.findings(controllers[0])), 30, "the third controller responds")
+        self.assertNotIn("no-leader", str(self.findings(controllers[0])))
+
+    def test_a_bootstrap_server_that_has_left_the_quorum_gets_a_note(self):
+        node = self.node().start()
+        node.properties[peers.SERVERS] += f",127.0.0.1:{free_ports(1)[0]},gone..invalid:9093"
+        findings = self.assert_finds(node, "note peer-unreachable", "No voter has", also=["unresolved-name"])
+        self.assertEqual([finding["severity"] for finding in findings], ["note", "note"])
+
+
+class Files(peers.WithPeers):
+    def stopped_node(self):
+        node = self.node().start()
+        node.create_topic("orders")
+        node.stop()
+        return node
+
+    def test_a_segment_cannot_be_written(self):
+        node = self.stopped_node()
+        segment = node.data / f"orders-0/{0:020}.log"
+        segment.chmod(0o444)
+        self.assert_finds(node, "error permissions", segment, "chown", prefix=WITHOUT_PRIVILEGES)
+
+    def test_nothing_is_concluded_from_metadata_that_cannot_be_read(self):
+        node = self.stopped_node()
+        node.properties["offsets.topic.replication.factor"] = "3"
+        segment = node.data / f"__cluster_metadata-0/{0:020}.log"
+        segment.chmod(0)
+        findings = self.findings(node, prefix=WITHOUT_PRIVILEGES)
+        self.assertEqual([finding["check"] for finding in findings], ["permissions", "incomplete"], findings)
+        self.assertIn(str(segment), findings[1]["problem"])
+
+    def test_root_checks_for_the_user_who_has_formatted_the_directory(self):
+        if os.geteuid() != 0:
+            skip("needs root, to change the owner of files")
+        node = self.stopped_node()
+        for path in node.data, *node.data.rglob("*"):
+            os.chown(path, 1000, 1000)
+        self.assert_sound(node)
+        segment = node.data / f"orders-0/{0:020}.log"
+        os.chown(segment, 0, 0)
+        self.assert_finds(node, "warning permissions", segment, "User 1000")
+
+
+class Pitfalls(peers.WithPeers):
+    def test_a_key_is_set_twice(self):
+        path = self.node().write_properties()
+        text = path.read_text()
+        path.write_text(f"ssl.key.password=one\\\n  two\n# ssl.key.password=x\\\nssl.key.password = onetwo\n{text}")
+        self.assert_sound([path])
+        path.write_text(f"ssl.key.password=one\nssl.key.password=two words\n{text}")
+        self.assert_finds([path], "warning repeated-key", "ssl.key.password", "Line 2 overrides line 1")
+        self.assertNotIn("words", doctor(path).stdout)
+
+    def test_super_users_are_separated_by_commas(self):
+        self.assert_finds(self.node({"super.users": "User:a, User:b"}), "warning doubtful-setting", "semicolons")
+        self.assert_sound(self.node({"super.users": "User:CN=a,O=b;User:c"}))
+
+    def test_the_data_lies_under_tmp(self):
+        data = self.enterContext(tempfile.TemporaryDirectory(dir="/tmp"))
+        node = self.node({"log.dirs": data}, formatted=False)
+        format_node(node, "--standalone")
+        self.assert_finds(node, "warning temporary-directory", data)
+
+    def test_the_name_of_a_listener_between_nodes_resolves_to_loopback(self):
+        if os.geteuid() != 0:
+            skip("needs root, for a hosts file and a network of its own")
+        node = self.node()
+        for key in "listeners", "advertised.listeners":
+            node.properties[key] = node.properties[key].replace("127.0.0.1", "kafka-1")
+        node.properties[peers.SERVERS] = "kafka-2:9093"
+        hosts = node.folder / "hosts"
+        hosts.write_text("127.0.0.1 localhost\n127.0.1.1 kafka-1\n192.0.2.2 kafka-2\n")
+        script = f'ip link set lo up && mount --bind {hosts} /etc/hosts && exec "$@"'
+        prefix = ["unshare", "--mount", "--net", "sh", "-c", script, "sh"]
+        self.assert_finds(node, "error loopback-listener", "kafka-1", "kafka-2", also=["peer-unreachable"], prefix=prefix)
+
+
+if __name__ == "__main__":
+    unittest.main()
