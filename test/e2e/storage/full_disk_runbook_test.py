@@ -124,8 +124,12 @@ class Runbook(unittest.TestCase):
         self.restart_without_a_free_byte()
         self.run_commands("--add-config")
         del self.acknowledged["orders"]
-        for node in self.cluster.nodes:  # without a producer, and long before the next periodic check
-            wait_until(lambda n=node: shutil.disk_usage(n.data).free > MEGABYTES << 19, 20, node.log_tail)
+        # No producer tries, and the next periodic check is far off. A follower deletes only below the high watermark
+        # that it knows, so it may keep some segments until that check once it has space again.
+        for node in self.cluster.nodes:
+            wait_until(lambda n=node: shutil.disk_usage(n.data).free > 0.08 * (MEGABYTES << 20), 20, node.log_tail)
+        leader = self.cluster.leader("orders")
+        wait_until(lambda: shutil.disk_usage(leader.data).free > MEGABYTES << 19, 20, leader.log_tail)
         self.expect_recovered()
         self.run_commands("--delete-config")
 
