@@ -23,8 +23,9 @@ from lib.node import wait_until
 from lib.paths import ROOT, castellan_binary, need_program, sanitized, skip
 from lib.secure import run
 
-# ROOT HOST rw|ro COMMAND...
+# ROOT HOST rw|ro COMMAND... A root with an empty /usr uses this machine's.
 ENTER = """mount --bind "$1" "$1"; cd "$1"; hostname "$2"
+[ -d usr/bin ] || mount --bind -o ro /usr usr
 mount -t proc proc proc; mount -t tmpfs dev dev; mkdir -m 1777 dev/shm; ln -s /proc/self/fd dev/fd
 for device in null urandom; do : > dev/$device; mount --bind /dev/$device dev/$device; done
 if [ "$3" = ro ]; then mount --bind var/lib/kafka/data var/lib/kafka/data; mount -o remount,bind,ro "$1"; fi
@@ -109,9 +110,13 @@ class Container:
         children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
         return int(wait_until(children.read_text, 30, self.log))
 
+    def entering(self, *command):
+        """The words that run a command in the running container."""
+        return ["nsenter", "-t", str(self.first_process()), "-m", "-u", "-p", "-n", *self.inside, *command]
+
     def execute(self, *command):
         """As docker exec: the exit code, and what it printed."""
-        words = ["nsenter", "-t", str(self.first_process()), "-m", "-u", "-p", "-n", *self.inside, *command]
+        words = self.entering(*command)
         done = subprocess.run(words, input="", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
         return done.returncode, done.stdout
 
