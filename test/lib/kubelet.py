@@ -95,7 +95,8 @@ class Kubelet(contextlib.ExitStack):
                 own = (
                     f"{pod.spec['hostname']}." if spec["clusterIP"] == "None" and pod.spec["subdomain"] == name else ""
                 )
-                lines.append(f"{pod.address} {own}{name}.{space}.svc.cluster.local")
+                domain = f"{name}.{space}.svc.cluster.local"
+                lines.append(f"{pod.address} {own}{domain} {domain}")
         with open(self.hosts, "r+") as hosts:  # in place, because it is a mount point
             hosts.write("\n".join(lines).ljust(HOSTS_SIZE, "\n"))
 

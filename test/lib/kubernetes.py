@@ -16,6 +16,7 @@ import http.client
 import json
 import os
 import secrets
+import select
 import shutil
 import ssl
 import subprocess
@@ -150,14 +151,20 @@ class ControlPlane(contextlib.ExitStack):
         wait_until(responds, 180, logs, interval=0.2)
 
     def request(self, method, path, body=None):
-        """PATCH is a strategic merge patch. Any thread."""
+        """PATCH is a strategic merge patch, or a server-side apply if the body is YAML text. Any thread."""
         if not hasattr(self.local, "connection"):
             self.local.connection = http.client.HTTPSConnection(ADDRESS, 6443, context=self.tls, timeout=60)
             self.callback(self.local.connection.close)
+        if (socket := self.local.connection.sock) and select.select([socket], [], [], 0)[0]:
+            self.local.connection.close()  # the server has closed an idle connection
         kind = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
+        if isinstance(body, str):
+            kind, body = "application/apply-patch+yaml", body.encode()
+        elif body:
+            body = json.dumps(body)
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
         try:
-            self.local.connection.request(method, f"/{path}", body and json.dumps(body), headers)
+            self.local.connection.request(method, f"/{path}", body, headers)
             response = self.local.connection.getresponse()
             text = response.read().decode()
         except OSError:

@@ -25,6 +25,8 @@ from lib.kubernetes import ADDRESS, ApiError
 from lib.secure import run
 
 INTERVAL = 0.25
+# A pod without ids gets these, as on OpenShift. The image has no such user.
+ASSIGNED_IDS = {"runAsUser": 1000680000, "runAsGroup": 0, "fsGroup": 1000680000}
 # SOURCE TARGET rw|ro ... -- COMMAND...
 MOUNT = """while [ "$1" != -- ]; do
 mount --bind "$1" "$2"; [ "$3" = rw ] || mount -o remount,bind,ro "$2"; shift 3; done
@@ -33,8 +35,8 @@ shift; exec "$@"
 
 
 def field_of(pod, path):
-    for key in path.split("."):
-        pod = pod[key]
+    for quoted, plain in re.findall(r"\['(.*?)'\]|(\w+)", path):
+        pod = pod[quoted or plain]
     return pod
 
 
@@ -61,7 +63,8 @@ class Pod(threading.Thread):
         self.folder.mkdir()
         self.stopping, self.process, self.published, self.ready = threading.Event(), None, {}, False
         self.first_ready_at = self.terminated_at = None
-        self.user = "{runAsUser}:{runAsGroup}".format(**self.spec["securityContext"])
+        self.security = ASSIGNED_IDS | self.spec["securityContext"]
+        self.user = "{runAsUser}:{runAsGroup}".format(**self.security)
         pod["status"].update(podIP=self.address, hostIP=ADDRESS)
 
     def run(self):
@@ -91,7 +94,7 @@ class Pod(threading.Thread):
             folder = self.kubelet.volume_of(self.space, claim["claimName"])
         if "persistentVolumeClaim" in volume or "emptyDir" in volume:
             folder.mkdir(exist_ok=True)
-            os.chown(folder, 0, self.spec["securityContext"]["fsGroup"])
+            os.chown(folder, 0, self.security["fsGroup"])
             folder.chmod(0o2770)
         elif "projected" in volume:  # that of the service account
             account = f"api/v1/namespaces/{self.space}/serviceaccounts/{self.spec['serviceAccountName']}"
@@ -107,18 +110,26 @@ class Pod(threading.Thread):
         return folder
 
     def refresh(self, volume):
-        space = f"api/v1/namespaces/{self.space}"
-        if "configMap" in volume:
-            data = self.api.get(f"{space}/configmaps/{volume['configMap']['name']}")["data"]
-            files = {name: text.encode() for name, text in data.items()}
-        elif "secret" in volume:
-            data = self.api.get(f"{space}/secrets/{volume['secret']['secretName']}")["data"]
+        if source := volume.get("configMap"):
+            files = {name: text.encode() for name, text in self.data_of("configmaps", source["name"], source).items()}
+        elif source := volume.get("secret"):
+            data = self.data_of("secrets", source["secretName"], source)
             files = {name: base64.b64decode(text) for name, text in data.items()}
+        elif source := volume.get("downwardAPI"):
+            files = {one["path"]: field_of(self.pod, one["fieldRef"]["fieldPath"]).encode() for one in source["items"]}
         else:
             return
         if self.published.get(volume["name"]) != files:
             publish(self.folder / volume["name"], files)
             self.published[volume["name"]] = files
+
+    def data_of(self, kind, name, source):
+        try:
+            return self.api.get(f"api/v1/namespaces/{self.space}/{kind}/{name}")["data"]
+        except ApiError as error:
+            if error.status == 404 and source.get("optional"):
+                return {}
+            raise
 
     def run_containers(self):
         self.report("Pending")
@@ -171,7 +182,8 @@ class Pod(threading.Thread):
             target.mkdir(parents=True, exist_ok=True)
             mounts += [self.volumes[mount["name"]], target, "ro" if mount.get("readOnly") else "rw"]
         assert container["securityContext"]["readOnlyRootFilesystem"], "all pods share one root file system"
-        self.inside = [shutil.which("chroot"), f"--userspec={self.user}", image.root, "/usr/bin/env", "-i"]
+        self.inside = [shutil.which("chroot"), f"--userspec={self.user}", f"--groups={self.security['fsGroup']}"]
+        self.inside += [image.root, "/usr/bin/env", "-i"]
         self.inside += [f"{name}={value}" for name, value in variables.items()]
         enter = [
             *self.in_network,
