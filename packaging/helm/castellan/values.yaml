@@ -18,6 +18,8 @@ replicaCount: 3
 
 # Settings of server.properties, for all nodes. A change restarts the pods one at a time.
 config: {}
+# Validate the settings before each upgrade.
+checkSettings: true
 
 persistence:
   size: 20Gi
@@ -116,7 +118,7 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# The pods of the scaling hooks, and the one that sets the SCRAM users.
+# The pods of the hooks, and the one that sets the SCRAM users.
 tools:
   resources:
     requests: {cpu: 10m, memory: 32Mi}

@@ -40,6 +40,7 @@ class Chart(unittest.TestCase):
             ("clusterId=short", "clusterId"),
             (r"config.node\.id=7", "the chart manages node.id"),
             (r"config.controller\.quorum\.voters=1@a:1", "the chart manages controller.quorum.voters"),
+            (r"config.config\.providers\.dir\.class=Other", "Give your provider another name"),
             ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
             ("tls.clientAuth=required", "needs tls.secretName"),
             ("authorization.enabled=true", "User:ANONYMOUS"),
@@ -58,10 +59,28 @@ class Chart(unittest.TestCase):
         self.assertEqual(checksums(), checksums("--set", "replicaCount=5"))
         self.assertNotEqual(checksums(), checksums("--set", r"config.num\.partitions=2"))
 
+    def test_pods_share_no_settings_between_revisions(self):
+        def config_maps(*options):
+            return self.render("--show-only", "templates/configmap.yaml", *options)
+
+        self.assertEqual(config_maps(), config_maps("--set", r"config.num\.partitions=2,tls.secretName=tls"))
+
+    def test_pod_annotations_do_not_replace_the_settings(self):
+        annotations = 'podAnnotations={"checksum/config": "mine", "castellan/server.properties": "mine", "a": "kept"}'
+        rendered = self.render("--set-json", annotations)
+        self.assertEqual(re.findall(r"\S+: (?:mine|kept)", rendered), ["a: kept"])
+
+    def test_the_check_of_the_settings_can_be_turned_off(self):
+        self.assertIn("check-settings", self.render())
+        self.assertNotIn("check-settings", self.render("--set", "checkSettings=false"))
+
+    def test_config_adds_to_the_providers_of_the_chart(self):
+        rendered = self.render("--set-json", 'config={"config.providers": "env, dir,file"}')
+        self.assertIn(" config.providers=dir,env,file\n", rendered)
+
     def test_settings_keep_their_values(self):
         rendered = self.render("--set-json", r'config={"a": 10737418240, "b": 0.5, "c": false, "d": "x\\y\nz"}')
-        self.assertIn("    a=10737418240\n    b=0.5\n    c=false\n", rendered)
-        self.assertIn("    d=x\\\\y\\nz\n", rendered)
+        self.assertEqual(re.findall(r"(?m)^ +[a-d]=(.*)", rendered)[:4], ["10737418240", "0.5", "false", r"x\\y\nz"])
 
     def test_the_longest_release_name_gives_valid_names(self):
         rendered = self.render("--set", f"{EVERYTHING},replicaCount=100", name="k" * 53)

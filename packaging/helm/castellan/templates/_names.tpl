@@ -16,6 +16,11 @@
 {{ include "castellan.fullname" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{/* Empty in `helm template`, and so in Argo CD. A list is never empty if the API server has returned it. */}}
+{{- define "castellan.seesCluster" -}}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end -}}
+{{- end -}}
+
 {{- define "castellan.selector" -}}
 app.kubernetes.io/name: castellan
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
@@ -47,9 +52,10 @@ The StatefulSets as JSON: `all`, with the controllers first, and which of them h
 {{- toJson (dict "all" $all "brokers" $brokers "controllers" $controllers) -}}
 {{- end -}}
 
-{{/* Of the chart's version and all values except the numbers of pods. */}}
+{{/* The checksum covers the chart's version, the controllers' settings, and all values except the numbers of pods. */}}
 {{- define "castellan.valuesChecksum" -}}
-{{- list .Chart.Version .Chart.AppVersion (omit .Values "replicaCount" "controllers") (omit .Values.controllers "replicaCount") | toJson | sha256sum -}}
+{{- $settings := include "castellan.serverProperties" (list . (include "castellan.pools" . | fromJson).controllers) -}}
+{{- list .Chart.Version .Chart.AppVersion $settings (omit .Values "replicaCount" "controllers") (omit .Values.controllers "replicaCount") | toJson | sha256sum -}}
 {{- end -}}
 
 {{/* (list ROOT POOL PORT): the HOST:PORT of each pod of the pool, separated by commas. */}}

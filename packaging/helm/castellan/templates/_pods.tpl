@@ -45,18 +45,29 @@ tolerations: {{ toJson (default (list) .tolerations) }}
 {{- end -}}
 {{- end -}}
 
+{{/* A volume with one file for each annotation of this dict. The pod must have those annotations. */}}
+{{- define "castellan.configVolume" -}}
+name: config
+downwardAPI:
+  items:
+    {{- range $annotation, $_ := . }}
+    - path: {{ base $annotation }}
+      fieldRef: {fieldPath: "metadata.annotations['{{ $annotation }}']"}
+    {{- end }}
+{{- end -}}
+
+{{/* A node's mounts, without its Secrets and the list of members. */}}
 {{- define "castellan.nodeMounts" -}}
 - {name: data, mountPath: /var/lib/kafka/data}
 - {name: config, mountPath: /etc/castellan/config, readOnly: true}
 - {name: run, mountPath: /run/castellan}
 - {name: tmp, mountPath: /tmp}
-{{ include "castellan.secretMounts" . }}
 {{- with .Values.extraVolumeMounts }}
 {{ toYaml . }}
 {{- end }}
 {{- end -}}
 
-{{/* As arguments, because a pre-upgrade hook runs before the ConfigMap is created or updated. */}}
+{{/* The client settings of `castellan pod`. */}}
 {{- define "castellan.toolArguments" -}}
 {{- range $key, $value := include "castellan.toolSettings" . | fromYaml }}
 - {{ printf "--command-property=%s=%s" $key $value | quote }}

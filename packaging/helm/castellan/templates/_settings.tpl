@@ -72,6 +72,7 @@ listeners: {{ join "," $listeners }}
 advertised.listeners: {{ join "," $advertised }}
 listener.security.protocol.map: CLIENT:{{ $clients }},EXTERNAL:{{ $clients }},INTERNAL:{{ $nodes }},CONTROLLER:{{ $nodes }}
 controller.listener.names: CONTROLLER
+controller.quorum.bootstrap.servers: ${dir:/etc/castellan/members:controllers}
 controller.quorum.auto.join.enable: {{ contains "controller" $pool.roles }}
 {{- if contains "broker" $pool.roles }}
 inter.broker.listener.name: INTERNAL
@@ -123,18 +124,35 @@ listener.name.{{ . }}.{{ lower $.Values.sasl.mechanism }}.sasl.jaas.config: org.
 {{- end }}
 {{- end -}}
 
-{{/* (list ROOT POOL): server.properties without the list of controllers, whose change must not restart the pods. */}}
+{{/* (list SETTINGS KEY ENTRIES): puts the entries first in a setting whose value is a list. */}}
+{{- define "castellan.addToList" -}}
+{{- $settings := index . 0 }}{{ $key := index . 1 -}}
+{{- $entries := regexSplit "\\s*,\\s*" (printf "%s,%v" (index . 2) (get $settings $key) | trim) -1 -}}
+{{- $_ := set $settings $key (compact $entries | uniq | join ",") -}}
+{{- end -}}
+
+{{/* (list ROOT POOL): server.properties. It only refers to the list of controllers, whose change must not restart the pods. */}}
 {{- define "castellan.serverProperties" -}}
 {{- $root := index . 0 }}{{ $pool := index . 1 -}}
 {{- $managed := include "castellan.managedSettings" . | fromYaml -}}
 {{- $settings := include "castellan.defaultSettings" $root | fromYaml -}}
-{{- $reserved := list "broker.id" "log.dir" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.bootstrap.servers" -}}
+{{- $reserved := list "broker.id" "log.dir" "metadata.log.dir" "controller.quorum.voters" -}}
 {{- range $key, $value := $root.Values.config -}}
   {{- if or (hasKey $managed $key) (has $key $reserved) -}}
     {{- fail (printf "config: the chart manages %s. Remove the key" $key) -}}
   {{- end -}}
   {{- $_ := set $settings $key $value -}}
 {{- end -}}
+{{- /* The chart's own settings need the provider `dir`, so `config` can only add to these lists. */ -}}
+{{- $secrets := include "castellan.secretSettings" $root | fromYaml -}}
+{{- if ne (toString (get $settings "config.providers.dir.class")) (get $secrets "config.providers.dir.class") -}}
+  {{- fail "config: the chart manages config.providers.dir.class. Give your provider another name" -}}
+{{- end -}}
+{{- $folders := "/etc/castellan/members,/etc/castellan/tls,/etc/castellan/node" -}}
+{{- if get $settings "config.providers.dir.param.allowed.paths" -}}
+  {{- $_ := include "castellan.addToList" (list $settings "config.providers.dir.param.allowed.paths" $folders) -}}
+{{- end -}}
+{{- $_ := include "castellan.addToList" (list $settings "config.providers" "dir") -}}
 {{- if eq $pool.roles "broker" -}}
   {{- $settings = omit $settings "default.replication.factor" "num.partitions" -}}
 {{- end -}}

@@ -3,6 +3,11 @@
 {{- range $pool := (include "castellan.pools" . | fromJson).all }}
 {{- $isBroker := contains "broker" $pool.roles }}
 {{- $selector := include "castellan.selector" $ | fromYaml | merge (dict "app.kubernetes.io/component" $pool.component) }}
+{{- /* Tools that run in a pod use client.properties, on port 9091 or 9093. */}}
+{{- $files := dict "castellan/server.properties" (include "castellan.serverProperties" (list $ $pool)) }}
+{{- $_ := set $files "castellan/client.properties" (include "castellan.properties" (include "castellan.toolSettings" $ | fromYaml)) }}
+{{- $mounts := list (dict "name" "castellan-members" "mountPath" "/etc/castellan/members" "readOnly" true) }}
+{{- $mounts = concat $mounts (include "castellan.secretMounts" $ | fromYamlArray) (include "castellan.nodeMounts" $ | fromYamlArray) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -17,6 +22,7 @@ spec:
   serviceName: {{ $name }}-nodes
   # No pod is ready without a majority, so they must start together. Updates still go one pod at a time.
   podManagementPolicy: Parallel
+  # Without a `rollingUpdate` field, a deleted pod that the update has not reached returns with its previous revision.
   updateStrategy: {type: RollingUpdate}
   minReadySeconds: {{ int $.Values.minReadySeconds }}
   selector:
@@ -26,7 +32,7 @@ spec:
       labels: {{- merge (dict "castellan/node" "true") $selector (default (dict) $.Values.podLabels) | toYaml | nindent 8 }}
       annotations:
         checksum/config: {{ include "castellan.serverProperties" (list $ $pool) | sha256sum }}
-        {{- with $.Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- merge (dict) $files (omit (default (dict) $.Values.podAnnotations) "checksum/config") | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
       terminationGracePeriodSeconds: {{ int $.Values.terminationGracePeriodSeconds }}
@@ -55,9 +61,9 @@ spec:
           {{- include "castellan.container" $ | nindent 10 }}
           command: [/opt/kafka/bin/castellan, pod, prepare]
           args:
-            - --template=/etc/castellan/config/{{ $pool.component }}.properties
+            - --template=/etc/castellan/config/server.properties
             - --output=/run/castellan/server.properties
-            - --members=/etc/castellan/config/members
+            - --members=/etc/castellan/members/members
             - --pod-name=$(POD_NAME)
             - --first-node-id={{ int $pool.firstId }}
             - --cluster-record={{ $name }}-cluster
@@ -81,7 +87,7 @@ spec:
             - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
             {{- with $.Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           resources: {{ toJson $pool.resources }}
-          volumeMounts: {{- include "castellan.nodeMounts" $ | trim | nindent 12 }}
+          volumeMounts: {{- toYaml $mounts | nindent 12 }}
       containers:
         - name: castellan
           {{- include "castellan.container" $ | nindent 10 }}
@@ -117,9 +123,10 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 3
           resources: {{ toJson $pool.resources }}
-          volumeMounts: {{- include "castellan.nodeMounts" $ | trim | nindent 12 }}
+          volumeMounts: {{- toYaml $mounts | nindent 12 }}
       volumes:
-        - {name: config, configMap: {name: {{ $name }}-config}}
+        - {{ include "castellan.configVolume" $files | indent 10 | trim }}
+        - {name: castellan-members, configMap: {name: {{ $name }}-members}}
         - {name: run, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
         {{- with include "castellan.secretVolumes" $ }}{{ nindent 8 . }}{{ end }}

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""Changes of a release of the Helm chart, by Helm and by tools that apply its manifests.
+
+doc/operations/kubernetes.md describes these tests. Keep it in step.
+"""
+
+import re
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib import secure
+from lib.kubernetes import CHART
+from lib.paths import ROOT, skip
+from lib.release import Release, start_kubernetes
+
+EARLIER_CHART = "9f03f918"  # the last release whose pods share their settings
+api = kubelet = None
+
+
+def setUpModule():
+    global api, kubelet
+    api, kubelet = start_kubernetes()
+
+
+class Upgrades(Release):
+    def earlier_chart(self):
+        archive = subprocess.run(["git", "archive", EARLIER_CHART, "packaging"], cwd=ROOT, capture_output=True)
+        if archive.returncode:
+            skip(f"needs the commit {EARLIER_CHART} in the repository")
+        secure.run("tar", "-xC", api.folder, given=archive.stdout)
+        return api.folder / "packaging/helm/castellan"
+
+    def config_maps(self):
+        return {one["metadata"]["name"] for one in api.get(f"{self.core}/configmaps")["items"]}
+
+    def retention_after_restart(self, pod):
+        self.delete_pods(pod)
+        self.wait(lambda: kubelet.pods[pod].ready, f"{pod} is ready again")
+        return kubelet.pods[pod].shell("sed -n s/^log.retention.hours=//p /run/castellan/server.properties").strip()
+
+    def test_a_pod_keeps_the_settings_of_its_revision(self):
+        """The release begins with an earlier chart, and --reuse-values gives it none of the newer defaults."""
+        self.begin("typo", config={"log.retention.hours": 100})
+        self.helm("install", chart=self.earlier_chart())
+        self.wait_for_rollout()
+        typo = {"log.retention.hours": "7d"}
+
+        refusal = self.helm("upgrade", "--reuse-values", check=False, config=typo)
+        self.assertRegex(refusal.stdout + refusal.stderr, r"invalid-setting.*7d.*log\.retention\.hours")
+        self.assertNotIn("typo-members", self.config_maps())
+
+        for before, after in (100, 101), (101, 102):  # from the earlier chart, and then from this one
+            self.helm("upgrade", "--reuse-values", "--no-hooks", config=typo)
+            self.wait_for_log("typo-2", "prepare", "Invalid value 7d")
+            self.assertEqual(self.retention_after_restart("typo-0"), str(before))
+            self.helm("upgrade", "--reuse-values", config={"log.retention.hours": after})
+            self.wait_for_rollout()
+        self.assertNotIn("typo-config", self.config_maps())
+        where = f"--bootstrap-server typo-0.{self.domain}:9091 --command-config /etc/castellan/config/client.properties"
+        settings = kubelet.pods["typo-0"].shell(f"castellan configs {where} --describe --all --broker 1")
+        self.assertIn("log.retention.hours=102", settings)
+
+    def test_the_check_of_the_settings_has_the_variables_of_a_node(self):
+        provider = "org.apache.kafka.common.config.provider.EnvVarConfigProvider"
+        config = {"config.providers": "env", "config.providers.env.class": provider, "num.partitions": "${env:COUNT}"}
+        config |= {"config.providers.dir.param.allowed.paths": "/mnt", "no.such.key": "only a warning"}
+        self.begin("env", replicaCount=1, controllers={"dedicated": True, "replicaCount": 1}, config=config)
+        self.helm("install", extraEnv=[{"name": "COUNT", "value": "2"}])
+        self.wait_for_rollout()
+        self.helm("upgrade")
+        for changes, reason in [
+            ({"extraEnv": []}, "the environment has no variable COUNT"),
+            ({"config": {"listener.name.client.ssl.client.auth": "yes"}}, "ssl.client.auth"),
+        ]:
+            refusal = self.helm("upgrade", check=False, **changes)
+            self.assertNotEqual(refusal.returncode, 0, changes)
+            self.assertIn(reason, refusal.stdout + refusal.stderr)
+
+
+class Manifests(Release):
+    def render(self, **changes):
+        return [text for text in self.helm("template", **changes).stdout.split("\n---\n") if "\nkind: " in text]
+
+    def apply(self, manifests):
+        """As `kubectl apply --server-side`. Returns the path of each Job."""
+        paths = []
+        for text in manifests:
+            keys = "apiVersion", "kind", "  name"
+            version, kind, name = (re.search(rf'(?m)^{key}: "?([^"\n]+)', text)[1] for key in keys)
+            group = "api" if version == "v1" else "apis"
+            paths.append(f"{group}/{version}/namespaces/{self.name}/{kind.lower()}s/{name}")
+            api.request("PATCH", f"{paths[-1]}?fieldManager=kubectl", text)
+        return [path for path in paths if "/jobs/" in path]
+
+    def failures(self, jobs):
+        def counts():
+            statuses = [api.get(job)["status"] for job in jobs]
+            return [(status.get("succeeded", 0), status.get("failed", 0)) for status in statuses]
+
+        self.assertTrue(jobs)
+        self.wait(lambda: (0, 0) not in counts(), "the Jobs have ended")
+        return [job for job, (_, failed) in zip(jobs, counts(), strict=True) if failed]
+
+    def test_manifests_apply_repeatedly_in_the_order_of_argo_cd_with_the_user_ids_of_openshift(self):
+        no_ids = dict.fromkeys(["runAsUser", "runAsGroup", "fsGroup"])
+        self.begin("gitops", replicaCount=1, tls={"secretName": "tls"}, podSecurityContext=no_ids)
+        manifests = self.render()
+        self.assertNotRegex("".join(manifests), r"\b(runAsUser|runAsGroup|fsGroup)\b")
+        self.assertEqual(self.failures(self.apply(text for text in manifests if "hook: pre-upgrade" in text)), [])
+
+        self.authority = secure.Authority(api.folder, "gitops-authority")
+        self.set_certificate("POST")
+        self.apply(text for text in manifests if "helm.sh/hook" not in text)
+        self.wait_for_rollout()
+        self.assertEqual(kubelet.pods["gitops-0"].shell("id -u"), "1000680000\n")
+
+        hooks = [text for text in self.render(config={"num.partitions": "two"}) if "hook: pre-upgrade" in text]
+        [failed] = self.failures(self.apply(hooks))
+        self.assertIn("check-settings", failed)
+
+        self.apply(self.render(config={}, replicaCount=2))
+        self.wait_for_rollout()
+
+
+if __name__ == "__main__":
+    unittest.main()
