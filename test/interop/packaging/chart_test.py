@@ -41,6 +41,7 @@ class Chart(unittest.TestCase):
             (r"config.node\.id=7", "the chart manages node.id"),
             (r"config.controller\.quorum\.voters=1@a:1", "the chart manages controller.quorum.voters"),
             (r"config.config\.providers\.dir\.class=Other", "Give your provider another name"),
+            ("config.listeners =A://:1", "is not a valid key"),
             ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
             ("tls.clientAuth=required", "needs tls.secretName"),
             ("authorization.enabled=true", "User:ANONYMOUS"),
@@ -81,6 +82,24 @@ class Chart(unittest.TestCase):
     def test_settings_keep_their_values(self):
         rendered = self.render("--set-json", r'config={"a": 10737418240, "b": 0.5, "c": false, "d": "x\\y\nz"}')
         self.assertEqual(re.findall(r"(?m)^ +[a-d]=(.*)", rendered)[:4], ["10737418240", "0.5", "false", r"x\\y\nz"])
+
+    def test_a_number_is_exact_or_refused(self):
+        values = self.folder / "values.yaml"
+        for number, is_exact in [
+            (2**53 - 1, True),
+            (1 - 2**53, True),
+            (f'"{2**63 - 1}"', True),
+            (2**53 + 1, False),
+            (2**63 - 1, False),
+            (-(2**63), False),
+            (10**30, False),
+        ]:
+            values.write_text(f"config:\n  log.retention.ms: {number}\n")
+            done = helm(self.folder, "template", CHART, "-f", values, check=False)
+            if is_exact:
+                self.assertIn(f" log.retention.ms={number}\n".replace('"', ""), done.stdout)
+            else:
+                self.assertRegex(done.stderr, "log.retention.ms .* Put the number in quotes")
 
     def test_the_longest_release_name_gives_valid_names(self):
         rendered = self.render("--set", f"{EVERYTHING},replicaCount=100", name="k" * 53)

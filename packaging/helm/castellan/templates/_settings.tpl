@@ -1,10 +1,15 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* A dict as the lines of a properties file. Helm reads every number as a float. */}}
+{{/* A dict as the lines of a properties file. Helm reads every number as a float, which is exact below 2^53. */}}
 {{- define "castellan.properties" -}}
 {{- range $key, $value := . }}
-{{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}{{ $value = int64 $value }}{{ end -}}
-{{ $key }}={{ toString $value | replace "\\" "\\\\" | replace "\n" "\\n" }}
+{{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}
+  {{- if ge (maxf $value (subf 0 $value)) 9007199254740992.0 }}
+    {{- fail (printf "config: Helm has rounded the value of %s to %.0f. Put the number in quotes, or use --set-string" $key $value) }}
+  {{- end }}
+  {{- $value = int64 $value }}
+{{- end -}}
+{{ $key }}={{ toString $value | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" }}
 {{ end -}}
 {{- end -}}
 
@@ -138,6 +143,9 @@ listener.name.{{ . }}.{{ lower $.Values.sasl.mechanism }}.sasl.jaas.config: org.
 {{- $settings := include "castellan.defaultSettings" $root | fromYaml -}}
 {{- $reserved := list "broker.id" "log.dir" "metadata.log.dir" "controller.quorum.voters" -}}
 {{- range $key, $value := $root.Values.config -}}
+  {{- if regexMatch "[\\s=:\\\\]" $key -}}
+    {{- fail (printf "config: %q is not a valid key. Write each setting as KEY: VALUE" $key) -}}
+  {{- end -}}
   {{- if or (hasKey $managed $key) (has $key $reserved) -}}
     {{- fail (printf "config: the chart manages %s. Remove the key" $key) -}}
   {{- end -}}
