@@ -42,6 +42,7 @@ class Chart(unittest.TestCase):
             (r"config.controller\.quorum\.voters=1@a:1", "the chart manages controller.quorum.voters"),
             (r"config.config\.providers\.dir\.class=Other", "Give your provider another name"),
             ("config.listeners =A://:1", "is not a valid key"),
+            ("external.type=LoadBalancer,external.host=kafka.example.com", "would advertise kafka.example.com:9094"),
             ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
             ("tls.clientAuth=required", "needs tls.secretName"),
             ("authorization.enabled=true", "User:ANONYMOUS"),
@@ -49,6 +50,15 @@ class Chart(unittest.TestCase):
             done = helm(self.folder, "template", CHART, "--set", values, check=False)
             self.assertNotEqual(done.returncode, 0, values)
             self.assertIn(reason, done.stderr)
+
+    def test_external_hosts_that_give_each_broker_its_own_address_are_accepted(self):
+        for values in [
+            "external.type=LoadBalancer,external.host=kafka-@ORDINAL@.example.com",
+            "external.type=LoadBalancer,external.host=$(POD_NAME).example.com",
+            "external.type=LoadBalancer,external.host=kafka.example.com,replicaCount=1",
+            "external.type=NodePort,external.host=kafka.example.com",
+        ]:
+            self.assertIn("--external-host=", self.render("--set", values))
 
     def test_the_manifests_do_not_depend_on_chance_or_on_the_kind_of_deployment(self):
         self.assertEqual(self.render("--set", EVERYTHING), self.render("--set", EVERYTHING, "--is-upgrade"))

@@ -10,6 +10,11 @@
 {{- if and .Values.authorization.enabled (not (or $tls $sasl)) }}
   {{- fail "authorization.enabled needs tls.secretName or sasl.usersSecretName. Otherwise every client is User:ANONYMOUS, as the nodes are" }}
 {{- end }}
+{{- $host := .Values.external.host }}
+{{- $hostDiffers := regexMatch "@(ORDINAL|POD_NAME|NODE_ID)@|\\$\\(\\w+\\)" $host }}
+{{- if and (eq .Values.external.type "LoadBalancer") $host (not $hostDiffers) (gt (int .Values.replicaCount) 1) }}
+  {{- fail (printf "external.host: all brokers would advertise %s:%d. Put @ORDINAL@ or @POD_NAME@ in the host, or leave it empty" $host (int .Values.external.port)) }}
+{{- end }}
 {{- $name := include "castellan.fullname" . }}
 {{- $other := ternary $name (printf "%s-controller" $name) .Values.controllers.dedicated }}
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $other }}
