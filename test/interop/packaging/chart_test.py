@@ -111,9 +111,16 @@ class Chart(unittest.TestCase):
             else:
                 self.assertRegex(done.stderr, "log.retention.ms .* Put the number in quotes")
 
-    def test_the_longest_release_name_gives_valid_names(self):
-        rendered = self.render("--set", f"{EVERYTHING},replicaCount=100", name="k" * 53)
-        self.assertLessEqual(max(map(len, re.findall(r"(?m)^  name: (\S+)", rendered))), 63)
+    def test_each_release_name_gives_valid_names(self):
+        for name in "k" * 53, "kafka.prod", "1st", "castellan.eu.1", "k" * 38 + "--k":
+            rendered = self.render("--set", f"{EVERYTHING},replicaCount=11", name=name)
+            objects = re.findall(r'(?m)^kind: (?:Service|StatefulSet|Job)\nmetadata:\n  name: "?([^"\n]+)', rendered)
+            self.assertGreater(len(objects), 15)
+            self.assertEqual([one for one in objects if not re.fullmatch("[a-z][-a-z0-9]{0,61}[a-z0-9]", one)], [])
+
+    def test_a_name_that_yaml_reads_as_a_boolean_is_quoted(self):
+        rendered = self.render("--set", f"{EVERYTHING},controllers.dedicated=false,fullnameOverride=no")
+        self.assertNotRegex(rendered, r"(?m)[:-] no([,}]|$)")
 
     def test_the_archive_has_the_alerts_and_the_version_of_the_program(self):
         helm(self.folder, "package", CHART, "--destination", self.folder)

@@ -1,9 +1,13 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* At most 40 characters, so that the names of pods, Services and Jobs stay within 63. */}}
+{{/*
+At most 40 characters, so that the names of pods, Services and Jobs stay within 63. A release's name may have dots and
+start with a digit, but a Service's name may not.
+*/}}
 {{- define "castellan.fullname" -}}
 {{- $name := ternary .Release.Name (printf "%s-castellan" .Release.Name) (contains "castellan" .Release.Name) -}}
-{{- default $name .Values.fullnameOverride | trunc 40 | trimSuffix "-" -}}
+{{- $name = regexReplaceAll "^[0-9]" (replace "." "-" $name) "castellan-${0}" -}}
+{{- default $name .Values.fullnameOverride | trunc 40 | trimAll "-" -}}
 {{- end -}}
 
 {{/* For objects that belong to no namespace. */}}

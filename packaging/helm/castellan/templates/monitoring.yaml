@@ -5,7 +5,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "castellan.fullname" . }}
+  name: {{ include "castellan.fullname" . | quote }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "castellan.labels" . | fromYaml | merge (dict) (default (dict) $monitoring.podMonitor.labels) | toYaml | nindent 4 }}
 spec:
@@ -26,7 +26,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "castellan.fullname" . }}
+  name: {{ include "castellan.fullname" . | quote }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "castellan.labels" . | fromYaml | merge (dict) (default (dict) $monitoring.prometheusRule.labels) | toYaml | nindent 4 }}
 {{- /* files/alerts.yml is a symbolic link to packaging/monitoring/alerts.yml. `helm package` stores its content. */}}

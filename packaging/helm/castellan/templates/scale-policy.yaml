@@ -17,7 +17,7 @@ spec:
         resources: [statefulsets/scale]
         resourceNames:
           {{- range (include "castellan.pools" . | fromJson).all }}
-          - {{ .name }}
+          - {{ quote .name }}
           {{- end }}
   validations:
     # A count of 0 is absent. It stops the whole StatefulSet, which is allowed.

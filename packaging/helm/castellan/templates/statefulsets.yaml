@@ -12,7 +12,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $pool.name }}
+  name: {{ quote $pool.name }}
   namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "castellan.labels" $ | nindent 4 }}
   annotations:
@@ -34,7 +34,7 @@ spec:
         checksum/config: {{ include "castellan.serverProperties" (list $ $pool) | sha256sum }}
         {{- merge (dict) $files (omit (default (dict) $.Values.podAnnotations) "checksum/config") | toYaml | nindent 8 }}
     spec:
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ quote $name }}
       terminationGracePeriodSeconds: {{ int $.Values.terminationGracePeriodSeconds }}
       {{- include "castellan.pod" $ | nindent 6 }}
       {{- include "castellan.placement" $pool | nindent 6 }}
@@ -148,7 +148,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $pool.name }}
+  name: {{ quote $pool.name }}
   namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "castellan.labels" $ | nindent 4 }}
 spec:
