@@ -78,6 +78,10 @@ external:
   annotations: {}       # of each Service, with the same placeholders
   loadBalancerSourceRanges: []
 
+maintenance:
+  # These pods keep their volume but do not start their node, from their next start on. For offline tools.
+  pods: []
+
 podDisruptionBudget:
   enabled: true
 

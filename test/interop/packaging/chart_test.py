@@ -43,6 +43,7 @@ class Chart(unittest.TestCase):
             (r"config.config\.providers\.dir\.class=Other", "Give your provider another name"),
             ("config.listeners =A://:1", "is not a valid key"),
             ("external.type=LoadBalancer,external.host=kafka.example.com", "would advertise kafka.example.com:9094"),
+            ("fullnameOverride=kafka,maintenance.pods={kafka-3}", "no pod kafka-3. Its pods are kafka-0, kafka-1"),
             ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
             ("tls.clientAuth=required", "needs tls.secretName"),
             ("authorization.enabled=true", "User:ANONYMOUS"),

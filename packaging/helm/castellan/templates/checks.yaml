@@ -22,6 +22,13 @@
 {{- end }}
 {{- $pools := include "castellan.pools" . | fromJson }}
 {{- $names := list }}{{ range $pools.all }}{{ $names = append $names .name }}{{ end }}
+{{- $pods := list }}
+{{- range $pool := $pools.all }}{{ range until (int .replicaCount) }}{{ $pods = append $pods (printf "%s-%d" $pool.name .) }}{{ end }}{{ end }}
+{{- range (default (dict) .Values.maintenance).pods }}
+  {{- if not (has . $pods) }}
+    {{- fail (printf "maintenance.pods: this release has no pod %s. Its pods are %s" . (join ", " $pods)) }}
+  {{- end }}
+{{- end }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
   {{- $installed := dig "metadata" "annotations" "castellan/values" "" . }}
   {{- $isOwn := and $installed (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" .) $.Release.Name) }}

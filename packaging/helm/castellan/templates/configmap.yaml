@@ -13,6 +13,7 @@ metadata:
   labels: {{- include "castellan.labels" . | nindent 4 }}
 data:
   controllers: {{ include "castellan.addresses" (list $ $pools.controllers 9093) | quote }}
+  maintenance: {{ join "\n" (default (dict) .Values.maintenance).pods | quote }}
   # The first member forms the cluster, once all the others have confirmed that their volumes are empty.
   members: |
     {{- range $pools.all }}

@@ -59,7 +59,7 @@ spec:
       initContainers:
         - name: prepare
           {{- include "castellan.container" $ | nindent 10 }}
-          command: [/opt/kafka/bin/castellan, pod, prepare]
+          command: {{- list "sh" "-ec" ($.Files.Get "files/prepare.sh") "prepare" | toYaml | nindent 12 }}
           args:
             - --template=/etc/castellan/config/server.properties
             - --output=/run/castellan/server.properties
