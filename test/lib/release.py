@@ -126,9 +126,9 @@ class Release(unittest.TestCase):
         path = f"{self.core}/secrets" + (f"/{name}" if method == "PUT" else "")
         api.request(method, path, {"metadata": {"name": name}, "data": data})
 
-    def set_certificate(self, method, subject="/O=Example, Inc./CN=kafka"):
+    def set_certificate(self, method, subject="/O=Example, Inc./CN=kafka", secret="tls"):
         own = self.authority.issue("node", subject, hosts=f"DNS:*.{self.domain},DNS:localhost")
         self.set_secret(
-            "tls", method, tls_crt=own.chain, tls_key=own.key.read_text(), ca_crt=self.authority.crt.read_text()
+            secret, method, tls_crt=own.chain, tls_key=own.key.read_text(), ca_crt=self.authority.crt.read_text()
         )
         return own

@@ -53,6 +53,8 @@ tls:
   secretName: ""
   # Whether clients need a certificate: none, requested or required.
   clientAuth: none
+  # Further subjects that are accepted as nodes, such as CN=kafka,O=Example. For a change of the certificate's subject.
+  nodeSubjects: []
 
 sasl:
   # A Secret with one key for each user. The value is the password. Clients must then log in.

@@ -44,6 +44,8 @@ class Chart(unittest.TestCase):
             ("config.listeners =A://:1", "is not a valid key"),
             ("external.type=LoadBalancer,external.host=kafka.example.com", "would advertise kafka.example.com:9094"),
             ("fullnameOverride=kafka,maintenance.pods={kafka-3}", "no pod kafka-3. Its pods are kafka-0, kafka-1"),
+            ("tls.nodeSubjects={CN=kafka}", "tls.nodeSubjects needs tls.secretName"),
+            ("tls.secretName=tls,tls.nodeSubjects={/CN=kafka}", "nodeSubjects"),
             ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
             ("tls.clientAuth=required", "needs tls.secretName"),
             ("authorization.enabled=true", "User:ANONYMOUS"),

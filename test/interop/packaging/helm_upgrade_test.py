@@ -13,7 +13,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import secure
-from lib.kubernetes import CHART
 from lib.paths import ROOT, skip
 from lib.release import Release, start_kubernetes
 
@@ -79,6 +78,17 @@ class Upgrades(Release):
             refusal = self.helm("upgrade", check=False, **changes)
             self.assertNotEqual(refusal.returncode, 0, changes)
             self.assertIn(reason, refusal.stdout + refusal.stderr)
+
+    def test_the_subject_of_the_certificate_changes_by_a_rolling_update(self):
+        subjects = [r"CN=kafka,O=Example\, Inc.", "CN=@ORDINAL@ (a/b) $1*,O=New"]
+        self.begin("subject", replicaCount=2, tls={"secretName": "tls", "nodeSubjects": subjects})
+        self.authority = secure.Authority(api.folder, "subject-authority")
+        self.set_certificate("POST")
+        self.set_certificate("POST", r"/O=New/CN=@ORDINAL@ (a\/b) $1*", secret="next")
+        self.helm("install")
+        self.wait_for_rollout()
+        self.helm("upgrade", tls={"secretName": "next", "nodeSubjects": subjects})
+        self.wait_for_rollout()
 
 
 class Manifests(Release):

@@ -26,6 +26,14 @@
 org.apache.kafka.common.security.plain.PlainLoginModule required username="castellan-node" password="${dir:/etc/castellan/node:password}"
 {{- end -}}
 
+{{/* A node has the subject of this pod's certificate, or a listed one. A rule ends at `/`, and `@` starts a placeholder. */}}
+{{- define "castellan.nodeRules" -}}
+RULE:^@NODE_SUBJECT@$/castellan-node/
+{{- range .Values.tls.nodeSubjects -}}
+,RULE:^{{ regexQuoteMeta . | replace "/" "\\x2f" | replace "@" "\\x40" }}$/castellan-node/
+{{- end -}}
+{{- end -}}
+
 {{/* What nodes and tools have in common, as YAML. A node reloads these files when the Secret changes. */}}
 {{- define "castellan.secretSettings" -}}
 config.providers: dir
@@ -88,7 +96,7 @@ broker.rack: "@RACK@"
 {{- range list "internal" "controller" }}
 {{- if eq $nodes "SSL" }}
 listener.name.{{ . }}.ssl.client.auth: required
-listener.name.{{ . }}.ssl.principal.mapping.rules: RULE:^@NODE_SUBJECT@$/castellan-node/
+listener.name.{{ . }}.ssl.principal.mapping.rules: {{ include "castellan.nodeRules" $root | quote }}
 {{- else if eq $nodes "SASL_PLAINTEXT" }}
 listener.name.{{ . }}.sasl.enabled.mechanisms: PLAIN
 listener.name.{{ . }}.plain.sasl.jaas.config: '{{ include "castellan.nodeLogin" $root }} user_castellan-node="${dir:/etc/castellan/node:password}";'

@@ -7,6 +7,9 @@
 {{- if and (ne .Values.tls.clientAuth "none") (not $tls) }}
   {{- fail "tls.clientAuth needs tls.secretName" }}
 {{- end }}
+{{- if and .Values.tls.nodeSubjects (not $tls) }}
+  {{- fail "tls.nodeSubjects needs tls.secretName" }}
+{{- end }}
 {{- if and .Values.authorization.enabled (not (or $tls $sasl)) }}
   {{- fail "authorization.enabled needs tls.secretName or sasl.usersSecretName. Otherwise every client is User:ANONYMOUS, as the nodes are" }}
 {{- end }}
