@@ -13,6 +13,35 @@ groups:
           description: "Check whether the process runs, and read the end of its log."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/node-down.md
 
+      # A target that the service discovery has dropped has no series, not even `up`.
+      - alert: CastellanClusterMissing
+        expr: count by (job) (last_over_time(castellan_uptime_seconds[7d]))
+          unless on (job) (castellan_uptime_seconds or up == 0)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "All nodes of {{ $labels.job }} have disappeared from Prometheus."
+          description: "No other alert can fire for this cluster. Check its pods and the service discovery."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/missing-metrics.md
+
+      - alert: CastellanNoMetrics
+        expr: absent_over_time(castellan_uptime_seconds[7d])
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus scrapes no Castellan node."
+          description: "No other alert can fire. Check the scrape configuration."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/missing-metrics.md
+
+      - alert: CastellanSeriesOmitted
+        expr: castellan_metrics_omitted_series > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} omits {{ $value }} series."
+          description: "Alerts may miss consumer groups. Raise castellan.metrics.max.series."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/missing-metrics.md
+
       - alert: CastellanNoActiveController
         expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
         for: 1m
@@ -48,6 +77,35 @@ groups:
           description: "Its /ready response gives the reason. Remove this rule if metadata.max.idle.interval.ms is 0."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/metadata-stalled.md
 
+      # The second half of each rule for a counter is for an event before the node's first scrape.
+      - alert: CastellanMetadataApplyErrors
+        expr: increase(kafka_server_brokermetadatametrics_metadata_apply_error_count[30m]) > 0
+          or (kafka_server_brokermetadatametrics_metadata_apply_error_count > 0
+          unless kafka_server_brokermetadatametrics_metadata_apply_error_count offset 30m)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not open a log or apply a dynamic setting."
+          description: "Its log names the partition or the setting."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/offline-replicas.md
+
+      - alert: CastellanBrokerNotRunning
+        expr: kafka_server_kafkaserver_brokerstate != 3
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The broker on {{ $labels.instance }} does not finish its start or its shutdown."
+          description: "Its /ready response gives the reason."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/broker-not-running.md
+
+      - alert: CastellanLogRecoverySlow
+        expr: kafka_log_logmanager_remaininglogstorecover > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} still has {{ $value }} logs to recover."
+          description: "Check whether the number decreases, and check the disk."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/broker-not-running.md
+
       - alert: CastellanBrokerFenced
         expr: kafka_controller_kafkacontroller_fencedbrokercount > 0
           and on (job, instance) kafka_controller_kafkacontroller_activecontrollercount == 1
@@ -77,6 +135,17 @@ groups:
           description: "They can be neither read nor written. The web page lists them and their brokers."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/offline-partitions.md
 
+      # The replicas of a starting broker are offline until they are recovered.
+      - alert: CastellanOfflineReplicas
+        expr: kafka_server_replicamanager_offlinereplicacount > 0
+          unless on (job, instance) kafka_server_kafkaserver_brokerstate < 3
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot open {{ $value }} replicas."
+          description: "A partition without another replica can be neither read nor written. The broker's log gives the reason."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/offline-replicas.md
+
       - alert: CastellanUnderMinIsr
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
         for: 1m
@@ -95,15 +164,25 @@ groups:
           description: "A follower is down or too slow. The web page shows which."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/under-replicated.md
 
+      - alert: CastellanReplicaFetchFailing
+        expr: kafka_server_replicafetchermanager_failedpartitionscount > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch {{ $value }} partitions from their leaders."
+          description: "Its log gives the reason."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/under-replicated.md
+
       - alert: CastellanUncleanElection
         expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[30m]) > 0
+          or (kafka_controller_controllerstats_uncleanleaderelections_total > 0
+          unless kafka_controller_controllerstats_uncleanleaderelections_total offset 30m)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has elected a leader that was not in sync."
           description: "Acknowledged records may be lost."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
 
-      # The second half is for a controller that has elected before its first scrape.
       - alert: CastellanEmptyReplicaElected
         expr: increase(castellan_empty_replica_elections_total[30m]) > 0 or (castellan_empty_replica_elections_total > 0 unless castellan_empty_replica_elections_total offset 30m)
         labels: {severity: critical}
@@ -174,6 +253,15 @@ groups:
           description: "Grow the file system, shorten the retention, or move replicas."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/full-disk.md
 
+      - alert: CastellanStrayReplicas
+        expr: castellan_stray_replicas > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps {{ $value }} folders that belong to none of its partitions."
+          description: "They take space, and may be the only copy of their records."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/stray-replicas.md
+
       - alert: CastellanCleanerStuck
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
           or kafka_log_logcleanermanager_time_since_last_run_ms > 3600 * 1000
@@ -191,6 +279,15 @@ groups:
         annotations:
           summary: "The event loop {{ $labels.loop }} on {{ $labels.instance }} stalls."
           description: "Its clients wait meanwhile. The node's log names the work that took the time."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/event-loop-stalled.md
+
+      - alert: CastellanEventLoopSaturated
+        expr: rate(castellan_event_loop_busy_seconds_total[5m]) > 0.7
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The event loop {{ $labels.loop }} on {{ $labels.instance }} is nearly saturated."
+          description: "Move partitions to other brokers, or add CPUs."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/event-loop-stalled.md
 
       - alert: CastellanConsumerLagGrowing

@@ -34,14 +34,16 @@ def program(name: str) -> str:
 
 
 class Prometheus:
-    def __init__(self, targets: dict[int, dict[str, str]]) -> None:
-        """Scrapes each port as the job "castellan", and adds the port's labels."""
+    def __init__(self, targets: dict[int, dict[str, str]], rules: str = "") -> None:
+        """Scrapes each port as the job "castellan", and adds the port's labels. `rules` is the text of a rule file."""
         command = [program("prometheus")]
         self.folder = tempfile.TemporaryDirectory(prefix="castellan-prometheus-")
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
-        static = [{"targets": [f"127.0.0.1:{port}"], "labels": labels} for port, labels in targets.items()]
-        job = {"job_name": "castellan", "scrape_interval": "2s", "static_configs": static}
-        Path(self.folder.name, "config.yml").write_text(json.dumps({"scrape_configs": [job]}))
+        self.set_targets(targets)
+        job = {"job_name": "castellan", "scrape_interval": "2s", "file_sd_configs": [{"files": ["targets.json"]}]}
+        config = {"global": {"evaluation_interval": "1s"}, "rule_files": ["rules.yml"], "scrape_configs": [job]}
+        Path(self.folder.name, "rules.yml").write_text(rules)
+        Path(self.folder.name, "config.yml").write_text(json.dumps(config))
         command += ["--config.file=config.yml", "--storage.tsdb.path=data", f"--web.listen-address={self.address}"]
         self.process = subprocess.Popen(command, cwd=self.folder.name, stderr=subprocess.DEVNULL)
 
@@ -64,8 +66,21 @@ class Prometheus:
         self.process.wait()
         self.folder.cleanup()
 
+    def set_targets(self, targets: dict[int, dict[str, str]]) -> None:
+        groups = [{"targets": [f"127.0.0.1:{port}"], "labels": labels} for port, labels in targets.items()]
+        draft = Path(self.folder.name, "targets.draft")
+        draft.write_text(json.dumps(groups))
+        draft.rename(draft.with_suffix(".json"))
+
+    def alerts(self) -> set[str]:
+        """The names of the alerts whose condition holds. Their `for` need not have passed."""
+        return {series["metric"]["alertname"] for series in self.series("ALERTS")}
+
     def query(self, expression: str) -> list[float]:
         """The value of each series of the result."""
+        return [float(series["value"][1]) for series in self.series(expression)]
+
+    def series(self, expression: str) -> list[dict]:
         url = f"http://{self.address}/api/v1/query?{urllib.parse.urlencode({'query': expression})}"
         with urllib.request.urlopen(url, timeout=30) as response:
-            return [float(series["value"][1]) for series in json.load(response)["data"]["result"]]
+            return json.load(response)["data"]["result"]

@@ -95,6 +95,13 @@ class Manual(unittest.TestCase):
         self.assertGreater(len(named), 10)
         self.assertEqual([name for name in sorted(named) if f"`{name}`" not in reference], [])
 
+    def test_each_metric_with_a_healthy_value_has_an_alert(self):
+        table = (ROOT / "doc/operations/monitoring.md").read_text().split("## What to watch")[1].split("\n## ")[0]
+        healthy = re.findall(r"`(\w+)`[^|]*\| (?!Stable)\w[^|]*\|\n", table)
+        self.assertGreater(len(healthy), 10)
+        alerts = (ROOT / "packaging/monitoring/alerts.yml").read_text()
+        self.assertEqual([name for name in healthy if name not in alerts], [])
+
     def test_each_alert_links_to_its_own_runbook(self):
         rules = (ROOT / "packaging/monitoring/alerts.yml").read_text().split("- alert: ")[1:]
         self.assertTrue(rules)

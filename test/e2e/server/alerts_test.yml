@@ -53,6 +53,7 @@ tests:
   # Each alert has an instance that stays healthy, and one for each of its conditions.
   - interval: 1m
     input_series:
+      - {series: 'castellan_uptime_seconds{instance="steady"}', values: 0+60x60}
       - {series: 'castellan_log_directory_capacity_bytes{instance="steady"}', values: 1000x60}
       - {series: 'castellan_log_directory_free_bytes{instance="steady"}', values: 300x60}
       - {series: 'castellan_log_directory_capacity_bytes{instance="low"}', values: 1000x60}
@@ -81,3 +82,68 @@ tests:
           - {labels: '{alertname="CastellanEventLoopStalled",instance="long"}', value: 1}
           - {labels: '{alertname="CastellanEventLoopStalled",instance="often"}', value: 1}
           - {labels: '{alertname="CastellanConsumerLagGrowing",consumergroup="behind"}', value: 1}
+  # A short deviation raises no alert. The instance "new" has counted an event before its first scrape.
+  - interval: 1m
+    input_series:
+      - {series: 'castellan_uptime_seconds{instance="good"}', values: 0+60x70}
+      - {series: 'kafka_server_replicamanager_offlinereplicacount{instance="good"}', values: 0x70}
+      - {series: 'kafka_server_replicamanager_offlinereplicacount{instance="bad"}', values: 1x70}
+      - {series: 'kafka_server_replicafetchermanager_failedpartitionscount{instance="good"}', values: 0x67 1x2}
+      - {series: 'kafka_server_replicafetchermanager_failedpartitionscount{instance="bad"}', values: 1x70}
+      - {series: 'kafka_server_kafkaserver_brokerstate{instance="good"}', values: 3x65 1x4}
+      - {series: 'kafka_server_kafkaserver_brokerstate{instance="starting"}', values: 1x70}
+      - {series: 'kafka_log_logmanager_remaininglogstorecover{instance="good"}', values: 0x60 9x9}
+      - {series: 'kafka_log_logmanager_remaininglogstorecover{instance="bad"}', values: 9x70}
+      - {series: 'castellan_stray_replicas{instance="good"}', values: 0x60 1x9}
+      - {series: 'castellan_stray_replicas{instance="bad"}', values: 1x70}
+      - {series: 'castellan_metrics_omitted_series{instance="good"}', values: 0x70}
+      - {series: 'castellan_metrics_omitted_series{instance="bad"}', values: 9x70}
+      - {series: 'castellan_event_loop_busy_seconds_total{instance="good"}', values: 0+30x70}
+      - {series: 'castellan_event_loop_busy_seconds_total{instance="bad"}', values: 0+50x70}
+      - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{instance="good"}', values: 1x70}
+      - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{instance="bad"}', values: 0x60 1x9}
+      - {series: 'kafka_server_replicamanager_offlinereplicacount{instance="starting"}', values: 1x70}
+      - {series: 'kafka_server_brokermetadatametrics_metadata_apply_error_count{instance="new"}', values: _x60 1x10}
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{instance="new"}', values: _x60 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="CastellanOfflineReplicas",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanReplicaFetchFailing",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanBrokerNotRunning",instance="starting"}', value: 1}
+          - {labels: '{alertname="CastellanLogRecoverySlow",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanStrayReplicas",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanSeriesOmitted",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanEventLoopSaturated",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanMetadataApplyErrors",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanMetadataApplyErrors",instance="new"}', value: 1}
+          - {labels: '{alertname="CastellanUncleanElection",instance="new"}', value: 1}
+  # Targets disappear. A cluster that keeps one node, or whose targets are down, is not missing.
+  - interval: 1m
+    input_series:
+      - {series: 'castellan_uptime_seconds{job="gone",instance="1"}', values: 1x10 stale}
+      - {series: 'up{job="gone",instance="1"}', values: 1x10 stale}
+      - {series: 'castellan_uptime_seconds{job="dropped",instance="1"}', values: 1x10 stale}
+      - {series: 'up{job="dropped",instance="1"}', values: 1x120}
+      - {series: 'castellan_uptime_seconds{job="down",instance="1"}', values: 1x10 stale}
+      - {series: 'up{job="down",instance="1"}', values: 1x10 0x110}
+      - {series: 'castellan_uptime_seconds{job="smaller",instance="1"}', values: 1x120}
+      - {series: 'castellan_uptime_seconds{job="smaller",instance="2"}', values: 1x10 stale}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 120m
+        exp_samples:
+          - {labels: '{alertname="CastellanClusterMissing",job="gone"}', value: 1}
+          - {labels: '{alertname="CastellanClusterMissing",job="dropped"}', value: 1}
+          - {labels: '{alertname="CastellanNodeDown",job="down"}', value: 1}
+  # No node has ever been scraped.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="another program"}', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CastellanNoMetrics"}', value: 1}
