@@ -19,6 +19,7 @@
 #include "protocol/wire/messages/unregister_broker_response.h"
 #include "protocol/wire/messages/unregister_controller_request.h"
 #include "protocol/wire/messages/unregister_controller_response.h"
+#include "tools/doctor/compatibility.h"
 #include "tools/doctor/hosts.h"
 #include "tools/pod/commands.h"
 
@@ -43,6 +44,8 @@ struct Survey {
   std::map<int32_t, bool> leaving_brokers;  // whether each is fenced
   std::map<int32_t, size_t> replicas;       // of the leaving brokers that have any
   std::set<std::string> topics;             // of those replicas
+  // The largest replication factor of each of those topics that has more replicas than brokers remain.
+  std::map<std::string, size_t> too_wide;
   std::vector<LeavingVoter> leaving_voters;
   size_t voters = 0;
   size_t live_remaining_voters = 0;
@@ -70,6 +73,8 @@ Result<void> survey_brokers(Admin& admin, const Parsed& parsed, Survey& survey) 
         if (!leaves(replica)) continue;
         ++survey.replicas[replica];
         survey.topics.insert(name);
+        if (std::ssize(partition.replicas) > parsed.number("--brokers", 0))
+          survey.too_wide[name] = std::max(survey.too_wide[name], partition.replicas.size());
       }
     }
   }
@@ -123,10 +128,23 @@ Result<void> without_cluster(const Error& why, const Parsed& parsed, Environment
   return {};
 }
 
+// A partition that is being reassigned lists its old and its new replicas, so its count is too high until that ends.
+std::string how_to_lower_replication(const Survey& survey, const Parsed& parsed) {
+  std::vector<std::string> topics;
+  topics.reserve(survey.too_wide.size());
+  for (const auto& [name, replicas] : survey.too_wide) topics.push_back(fmt::format("{} ({})", name, replicas));
+  return fmt::format(
+      "Only {} brokers would remain, but the replication factor of these topics is higher: {}.\n"
+      "If a reassignment is running, wait for it. Otherwise keep the brokers, or lower the replication factor as "
+      "doc/operations/kubernetes.md describes.",
+      parsed.number("--brokers", 0), doctor::some_of(topics));
+}
+
 std::string how_to_move_replicas(const Survey& survey, const Parsed& parsed) {
   std::string text;
   for (const auto& [broker, count] : survey.replicas)
     text += fmt::format("Broker {} still holds {} replicas.\n", broker, count);
+  if (!survey.too_wide.empty()) return text + how_to_lower_replication(survey, parsed);
   std::vector<int64_t> remaining;
   const int64_t first = parsed.number("--first-broker-id", 0);
   while (std::ssize(remaining) < parsed.number("--brokers", 0)) remaining.push_back(first + std::ssize(remaining));

@@ -186,6 +186,15 @@ class TwoBrokers(unittest.TestCase):
             "fenced", castellan("cluster", "list-endpoints", *self.where, "--include-fenced-brokers").stdout.split()
         )
 
+    def test_a_refusal_prints_commands_only_if_the_replication_factor_fits(self):
+        for command in ("check-scale", "finish-scale"):
+            refusal = self.scale(command).stderr
+            self.assertIn("the replication factor of these topics is higher: orders (2)", refusal)
+            self.assertNotIn("--generate", refusal)
+        castellan("topics", *self.where, "--create", "--topic", "single", "--replica-assignment", "1")
+        castellan("topics", *self.where, "--delete", "--topic", "orders")
+        wait_until(lambda: "--generate" in self.scale("check-scale").stderr, 30, "the commands are printed")
+
     def test_an_unreachable_cluster_blocks_only_a_scale_down(self):
         self.first.kill()
         for command, options, code in [
