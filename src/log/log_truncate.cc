@@ -102,7 +102,7 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   parts_.segments.note_truncation();
   parts_.is_unchanged_since_clean_stop = false;
   const auto cut = [&]() -> Result<void> {
-    TRY_VOID(offset >= parts_.segments.active_offset() ? parts_.manifest.void_below(offset) : parts_.manifest.truncate(0));
+    TRY_VOID(offset >= parts_.segments.active_offset() ? parts_.manifest.void_below(offset) : parts_.manifest.clear());
     PendingRemoval removal;
     // The last segment goes first, so that a crash leaves no hole.
     while (parts_.segments.count() > 0) TRY_VOID(parts_.segments.remove(parts_.segments.last(), parts_.config.is_partition ? &removal : nullptr));

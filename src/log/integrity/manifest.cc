@@ -144,6 +144,14 @@ Result<void> Manifest::truncate(int64_t base_offset) {
   return store_now();
 }
 
+Result<void> Manifest::clear() {
+  if (has_file()) TRY_VOID(remove_file());
+  staged_.reset();
+  content_ = {};
+  stored_version_ = version_;
+  return {};
+}
+
 Result<void> Manifest::forget(int64_t first_offset, int64_t end_offset) {
   content_.segments.erase(content_.segments.lower_bound(first_offset), content_.segments.lower_bound(end_offset));
   return has_file() ? store_now() : folder_.files().sync_directory(folder_.directory());

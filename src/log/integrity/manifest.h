@@ -72,6 +72,8 @@ class Manifest {
   Result<void> void_below(int64_t offset);
   // The segments from `base_offset` on are no longer sealed. If the file has them, this waits for the disk.
   Result<void> truncate(int64_t base_offset);
+  // Before all segments are removed. Unlike truncate(), it does not wait for the disk.
+  Result<void> clear();
   // The segments with a base offset in that range have other content. This waits for the disk.
   Result<void> forget(int64_t first_offset, int64_t end_offset);
 
