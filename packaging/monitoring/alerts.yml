@@ -60,6 +60,15 @@ groups:
           description: "Its metadata is stale. Check its connections to the controllers."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/node-without-quorum.md
 
+      - alert: CastellanVoterDown
+        expr: max by (job, voter) (castellan_voter_last_fetch_age_seconds) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Voter {{ $labels.voter }} of {{ $labels.job }} does not fetch from the quorum leader."
+          description: "The quorum tolerates one failure less. Restart no other controller."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/voter-down.md
+
       - alert: CastellanQuorumUnstable
         expr: max by (job) (increase(kafka_controller_kafkacontroller_newactivecontrollerscount[15m])) > 5
         labels: {severity: warning}

@@ -141,6 +141,8 @@ GAUGE(kafka_server_raftmetrics_election_latency_max, "", "kafka.server:type=raft
 GAUGE(kafka_server_raftmetrics_poll_idle_ratio_avg, "", "kafka.server:type=raft-metrics, poll-idle-ratio-avg",
     "Fraction of the time since the last scrape in which the raft thread used no CPU. Apache Kafka reports the time "
     "spent waiting.")
+GAUGE(castellan_voter_last_fetch_age_seconds, "voter", "",
+    "Time since that voter last fetched from this leader, or since the election. Only the leader reports it.")
 GAUGE(castellan_raft_waiting_bytes, "", "",
     "Bytes of records that wait for the write in flight.")
 COUNTER(castellan_quorum_leader_changes_total, "", "",

@@ -42,7 +42,14 @@ void RaftLoop::post_report(std::function<void(QuorumReport)> done) {
     for (const auto& [id, voter] : core_->voters()) report.voter_listeners[id] = voter.endpoints;
     report.ignores_static_voters = core_->ignores_static_voters();
     report.changes_voters = core_->changes_voters();
-    if (const auto* leader = std::get_if<raft::Leader>(&core_->role())) report.observers = leader->progress.observer_count();
+    if (const auto* leader = std::get_if<raft::Leader>(&core_->role())) {
+      report.observers = leader->progress.observer_count();
+      const Now time = now();
+      for (const auto& voter : leader->progress.describe_voters(report.log_end, time)) {
+        auto& silence = report.voter_silences[voter.key.id];
+        if (voter.last_fetch_ms >= 0) silence = std::chrono::milliseconds(std::max<int64_t>(time.wall.milliseconds - voter.last_fetch_ms, 0));
+      }
+    }
     report.waiting_bytes = core_->waiting_bytes();
     report.appended_per_second = appended_.per_second(now().monotonic);
     report.fetched_per_second = fetched_.per_second(now().monotonic);

@@ -30,6 +30,8 @@ struct QuorumReport {
   Epoch log_end_epoch{-1};
   size_t voters = 0;
   std::map<NodeId, raft::Endpoints> voter_listeners;
+  // On the leader: how long ago each voter has fetched. None if it has not in this epoch.
+  std::map<NodeId, std::optional<Duration>> voter_silences;
   bool ignores_static_voters = false;  // controller.quorum.voters is set, and the log has voters
   bool changes_voters = false;         // leader: a change is under way
   size_t observers = 0;            // that the leader has heard of lately; 0 elsewhere

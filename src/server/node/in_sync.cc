@@ -8,6 +8,9 @@
 namespace castellan::node {
 namespace {
 
+// The alert and the web page have the same limit.
+constexpr std::chrono::seconds max_voter_silence{10};
+
 std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topics& topics) {
   constexpr size_t named_max = 5;
   const auto has_broker = [broker](std::span<const NodeId> list) {
@@ -30,6 +33,10 @@ std::optional<std::string> replicas_outside_isr(NodeId broker, const image::Topi
 std::vector<std::string> what_is_not_in_sync(const InSyncFacts& facts, const image::Image& image) {
   std::vector<std::string> missing;
   if (facts.must_vote && facts.is_observer) missing.emplace_back("the controller has not become a voter yet");
+  for (const auto& [voter, silence] : facts.voter_silences) {
+    if (silence > max_voter_silence)
+      missing.push_back(fmt::format("voter {} has not fetched for {} s", voter, silence / std::chrono::seconds(1)));
+  }
   if (facts.started && image.last_timestamp < *facts.started)
     missing.emplace_back("the controller has not applied a metadata record that was written after its start");
   if (auto replicas = facts.is_broker ? replicas_outside_isr(facts.node, image.topics) : std::nullopt)

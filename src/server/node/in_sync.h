@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,11 @@ namespace castellan::node {
 struct InSyncFacts {
   NodeId node;
   bool is_broker = false;
-  bool must_vote = false;  // a controller that adds itself to the voters
+  bool must_vote = false;  // a controller that adds itself to the voters, or whose id is that of a voter
   bool is_observer = false;
   // Of a controller-only node whose quorum writes regularly. A broker is not ready before it has caught up.
   std::optional<WallTime> started = {};
+  std::map<NodeId, Duration> voter_silences = {};  // on the leader: the time since each voter's last fetch
 };
 
 // Empty: in sync. Two kinds of replica do not count, because waiting for them protects nothing: those that a

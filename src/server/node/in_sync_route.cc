@@ -11,10 +11,12 @@
 namespace castellan::node {
 
 void Observability::answer_in_sync(net::HttpListener::Answer done) {
-  const auto respond = [this, done](bool is_observer) {
+  const auto respond = [this, done](const quorum::QuorumReport& report) {
     const config::ServerConfig& config = *parts_->config;
-    InSyncFacts facts{.node = config.node_id, .is_broker = config.is_broker, .is_observer = is_observer};
-    facts.must_vote = config.values.boolean("controller.quorum.auto.join.enable");
+    InSyncFacts facts{.node = config.node_id, .is_broker = config.is_broker, .is_observer = report.state == "observer"};
+    facts.must_vote = config.values.boolean("controller.quorum.auto.join.enable") ||
+                      (config.is_controller && report.voter_listeners.contains(config.node_id));
+    facts.voter_silences = voter_silences(report);
     if (!config.is_broker && silence_allowed(config) > Duration::zero()) facts.started = started_wall_;
     std::string text;
     for (const std::string& line : what_is_not_in_sync(facts, *parts_->metadata->image()))
@@ -25,7 +27,7 @@ void Observability::answer_in_sync(net::HttpListener::Answer done) {
   answer_ready([this, done = std::move(done), respond](net::HttpAnswer ready) {
     if (ready.status != 200) return done(std::move(ready));
     parts_->metadata->report([this, respond](const quorum::QuorumReport& report) {
-      parts_->reactor.post([respond, is_observer = report.state == "observer"] { respond(is_observer); });
+      parts_->reactor.post([respond, report] { respond(report); });
     });
   });
 }

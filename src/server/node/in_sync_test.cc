@@ -33,6 +33,12 @@ TEST(InSync, ABrokerInEveryIsrIsInSyncWhateverTheOthersAre) {
   EXPECT_EQ(of_broker(image_with({.replicas = {own, other}, .isr = {own}, .leader = own})), Lines());
 }
 
+TEST(InSync, TheLeaderNamesAVoterThatDoesNotFetch) {
+  using std::chrono::seconds;
+  const InSyncFacts facts{.node = own, .voter_silences = {{own, {}}, {other, seconds(11)}, {NodeId{3}, seconds(10)}}};
+  EXPECT_EQ(what_is_not_in_sync(facts, {}), Lines{"voter 2 has not fetched for 11 s"});
+}
+
 TEST(InSync, ReplicasOutsideTheIsrAreCountedAndTheFirstAreNamed) {
   const image::PartitionState behind{.replicas = {own, other}, .isr = {other}, .leader = other};
   EXPECT_EQ(of_broker(image_with(behind)), Lines{"1 of the broker's replicas are not in the ISR: orders-0"});

@@ -77,6 +77,8 @@ class Observability {
   void read_metadata(metrics::Readings& to) const;
   void read_heartbeats(const image::Image& image, metrics::Readings& to) const;  // of the active controller
   void read_quorum(metrics::Readings& to);
+  // A voter that has not fetched in this epoch counts from the election.
+  std::map<NodeId, Duration> voter_silences(const quorum::QuorumReport& report) const;
   double raft_idle_ratio();
 
   struct Usage {

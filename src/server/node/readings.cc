@@ -136,6 +136,14 @@ double Observability::raft_idle_ratio() {
   return std::clamp(1 - std::chrono::duration<double>(now.processor - before.processor) / (now.at - before.at), 0.0, 1.0);
 }
 
+std::map<NodeId, Duration> Observability::voter_silences(const quorum::QuorumReport& report) const {
+  const quorum::QuorumView view = parts_->metadata->view();
+  const Duration leading = view.epoch == report.epoch ? parts_->clock.monotonic() - view.leader_since.monotonic : Duration{};
+  std::map<NodeId, Duration> silences;
+  for (const auto& [id, silence] : report.voter_silences) silences[id] = silence.value_or(leading);
+  return silences;
+}
+
 void Observability::read_quorum(metrics::Readings& to) {
   if (!report_) return;
   const auto& report = *report_;
@@ -165,6 +173,8 @@ void Observability::read_quorum(metrics::Readings& to) {
   to.gauge(metric::kafka_server_raftmetrics_election_latency_avg, report.elections ? report.elections->average_ms : none);
   to.gauge(metric::kafka_server_raftmetrics_election_latency_max, report.elections ? report.elections->max_ms : none);
   to.gauge(metric::kafka_server_raftmetrics_poll_idle_ratio_avg, raft_idle_ratio());
+  for (const auto& [id, silence] : voter_silences(report))
+    to.gauge(metric::castellan_voter_last_fetch_age_seconds, std::chrono::duration<double>(silence).count(), {{"voter", std::to_string(id.value)}});
   to.gauge(metric::castellan_raft_waiting_bytes, static_cast<double>(report.waiting_bytes));
   to.counter(metric::castellan_quorum_leader_changes_total,
              static_cast<double>(parts_->metadata->view().leader_changes));

@@ -170,6 +170,9 @@ const TROUBLES = [
   ["reassigning", "reassigning", ""],
 ];
 const isLost = (node) => NODE_TONES[node.state] === "bad";
+// A node with a new disk responds, but the voter of its id does not fetch.
+const isSilentVoter = ({ voter, metadata }) =>
+  voter && Boolean(metadata) && (metadata.fetched_ms_ago < 0 || metadata.fetched_ms_ago > 10000);
 const troublesIn = (trouble) => TROUBLES.filter(([kind]) => trouble[kind]);
 
 function showVerdict({ nodes, quorum, topics, doubts }) {
@@ -178,6 +181,7 @@ function showVerdict({ nodes, quorum, topics, doubts }) {
   const findings = present([
     quorum.leader < 0 ? "The quorum has no leader." : doubts.length > 0 && "The metadata stands still.",
     lost.length > 3 ? `${lost.length} nodes do not serve.` : lost.map(({ id, state }) => `Node ${id} is ${state}.`),
+    nodes.filter((node) => isSilentVoter(node) && !isLost(node)).map(({ id }) => `Voter ${id} does not fetch.`),
     troubles.map(([kind, words]) => `${counted(topics.trouble[kind], "partition")} ${words}.`),
   ]);
   const grave = doubts.length > 0 || troubles.some(([, , tone]) => tone === "bad");
@@ -221,7 +225,8 @@ function showQuorum({ nodes, quorum }) {
   show("epoch", `epoch ${quorum.epoch} · high watermark ${number(quorum.high_watermark)}`);
   show("quorum", note(quorum.note), table("quorum", members, (node) => node.id, [
     ["Node", "", (node) => `${node.id}`],
-    ["Role", "", (node) => badge(role(node), isLost(node) ? "bad" : node.id === quorum.leader ? "good" : "")],
+    ["Role", "", (node) =>
+      badge(role(node), isLost(node) || isSilentVoter(node) ? "bad" : node.id === quorum.leader ? "good" : "")],
     ["Log end", "number wide", (node) => number(node.metadata?.end)],
     ["Lag", "number", (node) => number(node.metadata?.lag)],
     ["Fetched", "number", (node) => ago(node.metadata?.fetched_ms_ago)],
