@@ -290,6 +290,15 @@ groups:
           description: "Its clients wait meanwhile. The node's log names the work that took the time."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/event-loop-stalled.md
 
+      - alert: CastellanBrokerHangs
+        expr: castellan_broker_unresponsive_seconds > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The broker on {{ $labels.instance }} does not respond."
+          description: "Its event loop is blocked, usually by a file system that hangs."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/event-loop-stalled.md
+
       - alert: CastellanEventLoopSaturated
         expr: rate(castellan_event_loop_busy_seconds_total[5m]) > 0.7
         for: 15m

@@ -14,6 +14,9 @@ GAUGE(castellan_event_loop_longest_turn_seconds, "loop", "",
     "The longest turn of the last one to two minutes.")
 COUNTER(castellan_event_loop_stalls_total, "loop", "",
     "Turns above 100 ms. The node logs each one with the work that took most of it.")
+GAUGE(castellan_broker_unresponsive_seconds, "", "",
+    "How long the broker's first loop has been blocked, from 3 s on. The metrics that only that loop knows are "
+    "missing meanwhile.")
 GAUGE(kafka_network_socketserver_networkprocessoravgidle_percent, "",
     "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent",
     "Idle fraction of the broker's loops, from 0 to 1, since an earlier scrape that is at least a second old. A "

@@ -57,7 +57,7 @@ std::string Observability::url() const {
 
 void Observability::handle(const net::HttpRequest& request, net::HttpListener::Answer answer) {
   const std::string& path = request.path;
-  if (path == "/live") return answer({.body = "live\n"});
+  if (path == "/live") return answer({.body = broker_hang().empty() ? "live\n" : fmt::format("live, but {}\n", broker_hang())});
   if (path == "/ready") return answer_ready(std::move(answer));
   if (path == "/in-sync") return answer_in_sync(std::move(answer));
   if (health_only_) return answer({.status = 404, .body = "set castellan.http.address for more than /ready and /live\n"});
@@ -69,28 +69,26 @@ void Observability::handle(const net::HttpRequest& request, net::HttpListener::A
   answer({.status = 404, .body = "/metrics, /ready, /in-sync and /live are served here\n"});
 }
 
-void Observability::with_broker(std::function<void(broker::Broker&)> ask, std::function<void()> done) {
-  if (!parts_->broker) return done();
-  parts_->broker_reactor->post([this, ask = std::move(ask), done = std::move(done)]() mutable {
-    ask(*parts_->broker);
-    parts_->reactor.post(std::move(done));
-  });
-}
-
 void Observability::answer_ready(net::HttpListener::Answer answer) {
-  auto facts = std::make_shared<ReadinessFacts>();
-  facts->silence_allowed = silence_allowed(*parts_->config);
-  if ((facts->stopping = stopping_)) return answer({.status = 503, .body = "not ready: the node is stopping\n"});
-  with_broker([facts](broker::Broker& broker) { facts->broker_lacks = broker.not_ready_because(); },
-              [this, facts, answer = std::move(answer)] {
-                facts->view = parts_->metadata->view();
-                facts->now = parts_->clock.now();
-                const auto missing = what_is_missing(*facts);
-                if (missing.empty()) return answer({.body = "ready\n"});
-                std::string text;
-                for (const auto& line : missing) text += fmt::format("not ready: {}\n", line);
-                answer({.status = 503, .body = std::move(text)});
-              });
+  if (stopping_) return answer({.status = 503, .body = "not ready: the node is stopping\n"});
+  const auto broker_lacks = std::make_shared<std::string>();
+  const auto respond = [this, broker_lacks, answer = std::move(answer)](bool broker_responded) {
+    ReadinessFacts facts;
+    facts.silence_allowed = silence_allowed(*parts_->config);
+    facts.broker_lacks = broker_responded ? *broker_lacks : broker_hang();
+    facts.view = parts_->metadata->view();
+    facts.now = parts_->clock.now();
+    std::string text;
+    for (const auto& line : what_is_missing(facts)) text += fmt::format("not ready: {}\n", line);
+    answer(text.empty() ? net::HttpAnswer{.body = "ready\n"} : net::HttpAnswer{.status = 503, .body = std::move(text)});
+  };
+  if (!parts_->broker) return respond(true);
+  ask_broker(
+      [this, broker_lacks](const auto& finished) {
+        *broker_lacks = parts_->broker->not_ready_because();
+        finished();
+      },
+      respond);
 }
 
 }  // namespace castellan::node

@@ -9,8 +9,8 @@
 //   /live      200 while the process serves its network loop
 //   /          the page (server/node/page_service.h)
 //
-// An answer asks the loops for what they alone know, one after the other, so nothing is kept up to date for nobody. A loop that
-// hangs leaves /metrics and /ready without an answer: the connection ends in time.
+// An answer asks the loops for what they alone know, one after the other, so nothing is kept up to date for nobody. When the
+// broker's loop hangs, the responses say so, and /metrics lacks what only that loop knows.
 //
 // Threads: open and close on the main thread; requests on the quorum's reactor. Outlived by the node's loops.
 
@@ -71,8 +71,14 @@ class Observability {
   void start_scrape();
   void scrape_quorum(const std::shared_ptr<Scrape>& scrape);  // any thread
   void finish_scrape(Scrape scrape);                          // on the metrics thread
-  // Runs `ask` on the broker's loop and then `done` here; at once when there is no broker.
-  void with_broker(std::function<void(broker::Broker&)> ask, std::function<void()> done);
+  // broker_watch.cc
+  // Runs `ask` on the broker's loop. It calls its argument when it has finished, and `done` is then called here.
+  // If the loop hangs before that, `done` gets false.
+  void ask_broker(std::function<void(std::function<void()> finished)> ask, std::function<void(bool responded)> done);
+  void watch_broker(const std::shared_ptr<std::function<void(bool)>>& done);
+  // Empty unless the broker's loop is known to hang.
+  std::string broker_hang() const;
+  Duration broker_silence() const;
   void read_process(metrics::Readings& to) const;
   void read_metadata(metrics::Readings& to) const;
   void read_heartbeats(const image::Image& image, metrics::Readings& to) const;  // of the active controller
@@ -95,6 +101,8 @@ class Observability {
   WallTime started_wall_;
   std::optional<quorum::QuorumReport> report_;  // of the page in the making
   Usage raft_usage_;                            // at the last page
+  std::optional<MonotonicTime> broker_probed_at_;  // of the probe that the broker's loop has not run yet
+  bool has_logged_hang_ = false;
   std::atomic<bool> stopping_{false};
   std::vector<net::HttpListener::Answer> this_scrape_, next_scrape_;
   bool has_scraped_ = false;

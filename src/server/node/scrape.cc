@@ -35,11 +35,19 @@ void Observability::start_scrape() {
   this_scrape_ = std::exchange(next_scrape_, {});
   auto scrape = std::make_shared<Scrape>(Scrape{.requests = this_scrape_.size()});
   if (!parts_->broker) return scrape_quorum(scrape);
-  parts_->broker_reactor->post([this, scrape] {
-    parts_->broker->update_metrics([this, scrape](broker::MetricsSample sample) {
-      scrape->broker = std::move(sample);
-      scrape_quorum(scrape);
+  // A sample that comes too late is written to `sample` alone.
+  const auto sample = std::make_shared<broker::MetricsSample>();
+  const auto ask = [this, sample](const std::function<void()>& finished) {
+    parts_->broker->update_metrics([sample, finished](broker::MetricsSample taken) {
+      *sample = std::move(taken);
+      finished();
     });
+  };
+  ask_broker(ask, [this, scrape, sample](bool responded) {
+    if (responded) scrape->broker = std::move(*sample);
+    scrape->readings.gauge(metric::castellan_broker_unresponsive_seconds,
+                           std::chrono::duration<double>(broker_silence()).count());
+    scrape_quorum(scrape);
   });
 }
 

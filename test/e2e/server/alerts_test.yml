@@ -14,6 +14,7 @@ tests:
       - {series: 'kafka_server_raftmetrics_current_leader{job="a"}', values: 1x10 -1x20}
       - {series: 'kafka_controller_kafkacontroller_newactivecontrollerscount{job="a"}', values: 1x10 20x20}
       - {series: 'castellan_voter_last_fetch_age_seconds{job="a",voter="2"}', values: 0.4x10 60+60x20}
+      - {series: 'castellan_broker_unresponsive_seconds{job="a"}', values: 0x10 60+60x20}
       - {series: 'castellan_metadata_standstill_seconds{job="a"}', values: 0x10 90x20}
       - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{job="a"}', values: 0x10 1x20}
       - {series: 'kafka_controller_kafkacontroller_offlinepartitionscount{job="a"}', values: 0x10 1x20}
@@ -37,6 +38,7 @@ tests:
           - {labels: '{alertname="CastellanNoActiveController"}', value: 1}
           - {labels: '{alertname="CastellanNodeWithoutQuorum"}', value: 1}
           - {labels: '{alertname="CastellanVoterDown"}', value: 1}
+          - {labels: '{alertname="CastellanBrokerHangs"}', value: 1}
           - {labels: '{alertname="CastellanQuorumUnstable"}', value: 1}
           - {labels: '{alertname="CastellanMetadataStandsStill"}', value: 1}
           - {labels: '{alertname="CastellanBrokerFenced"}', value: 1}

@@ -3,13 +3,17 @@
 """A voter that does not fetch, and a broker whose disk hangs, are reported while everything else responds."""
 
 import shutil
+import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from lib import wire
 from lib.doctor import format_node
-from lib.node import wait_until
+from lib.loop_disk import LoopDisk
+from lib.node import Node, wait_until
+from lib.paths import need_program
 from lib.quorum import Quorum
 from lib.watching import get, metrics, watched
 
@@ -36,6 +40,37 @@ class Voters(unittest.TestCase):
         status, text = get(quorum.leader(), "/in-sync")
         self.assertEqual(status, 503)
         self.assertIn(f"voter {replaced.node_id} has not fetched for", text)
+
+
+class FrozenDisk(unittest.TestCase):
+    def test_the_routes_respond_and_say_what_hangs(self):
+        node = self.enterContext(watched(Node("castellan", start=False)))
+        node.properties["metadata.log.dir"] = str(node.folder / "metadata")
+        disk = LoopDisk.under(node)
+        self.addCleanup(disk.close)
+        node.format()
+        node.start()
+        node.create_topic("t")
+        batch = wire.record_batch([(None, b"x")])
+        node.produce("t", 0, batch)
+        self.assertEqual(metrics(node)["castellan_broker_unresponsive_seconds"], 0)
+
+        fsfreeze = need_program("fsfreeze")
+        subprocess.run([fsfreeze, "--freeze", disk.path], check=True)
+        try:
+            with node.connect(timeout=0.5) as client, self.assertRaises(OSError):
+                client.produce("t", 0, batch)
+            wait_until(lambda: "has not responded" in get(node, "/ready")[1], 30, "the node is not ready")
+            for path, expected in ("/ready", 503), ("/in-sync", 503), ("/live", 200):
+                status, text = get(node, path)
+                self.assertEqual(status, expected, path)
+                self.assertIn(f"the file system of {node.data} hangs", text)
+            self.assertGreaterEqual(metrics(node)["castellan_broker_unresponsive_seconds"], 3)
+            wait_until(lambda: "event loop has not responded" in node.log_text(), 30, node.log_tail)
+        finally:
+            subprocess.run([fsfreeze, "--unfreeze", disk.path], check=True)
+        wait_until(lambda: get(node, "/ready")[0] == 200, 60, "the node is ready again")
+        self.assertEqual(get(node, "/live"), (200, "live\n"))
 
 
 if __name__ == "__main__":
