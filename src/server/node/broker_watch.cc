@@ -34,9 +34,8 @@ void Observability::ask_broker(std::function<void(std::function<void()>)> ask, s
   const auto finish = [waiting] {
     if (const auto respond = std::exchange(*waiting, nullptr)) respond(true);
   };
-  parts_->broker_reactor->post([this, ask = std::move(ask), finish] {
-    ask([this, finish] { parts_->reactor.post(finish); });
-  });
+  parts_->broker_reactor->post(
+      [this, ask = std::move(ask), finish] { ask([this, finish] { parts_->reactor.post(finish); }); });
 }
 
 void Observability::watch_broker(const std::shared_ptr<std::function<void(bool)>>& done) {

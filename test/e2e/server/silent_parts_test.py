@@ -13,7 +13,6 @@ from lib import wire
 from lib.doctor import format_node
 from lib.loop_disk import LoopDisk
 from lib.node import Node, wait_until
-from lib.paths import need_program
 from lib.quorum import Quorum
 from lib.watching import get, metrics, watched
 
@@ -55,7 +54,7 @@ class FrozenDisk(unittest.TestCase):
         node.produce("t", 0, batch)
         self.assertEqual(metrics(node)["castellan_broker_unresponsive_seconds"], 0)
 
-        fsfreeze = need_program("fsfreeze")
+        fsfreeze = shutil.which("fsfreeze", path="/usr/sbin:/sbin:/usr/bin")
         subprocess.run([fsfreeze, "--freeze", disk.path], check=True)
         try:
             with node.connect(timeout=0.5) as client, self.assertRaises(OSError):
