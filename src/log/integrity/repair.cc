@@ -104,8 +104,9 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
   while (next_ < end_offset && (old_scanner_ || next_source_ < sources_.size())) {
     if (!old_scanner_) {
       const VerifyTask& source = sources_[next_source_++];
-      if (!source.bad || !folder_.files().exists(source.path)) continue;
-      TRY(old_file_, folder_.files().open(source.path, io::OpenMode::read_only));
+      auto file = folder_.files().open(source.path, io::OpenMode::read_only);
+      if (!source.bad || (!file && io::is_not_found(file.error()))) continue;  // Retention has deleted it.
+      TRY(old_file_, std::move(file));
       old_scanner_.emplace(source.scan(*old_file_));
     } else if (!old_batch_) {
       TRY(old_batch_, old_scanner_->next());
