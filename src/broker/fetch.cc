@@ -165,8 +165,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     else read = unexpected(std::move(shortened).error());
   }
   if (read && from_follower) {
-    auto may_copy = copies ? store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read)
-                           : store::check_gap_repair(partition, target.offset, *read);
+    auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read, !copies);
     if (!may_copy) read = unexpected(std::move(may_copy).error());
   }
   if (!read) {

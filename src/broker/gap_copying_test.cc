@@ -76,6 +76,28 @@ TEST(GapCopying, a_follower_waits_for_a_replica_that_may_have_the_offsets) {
   }
 }
 
+TEST(GapCopying, two_replicas_that_have_lost_the_same_segment_wait_for_the_third) {
+  enum class Third : uint8_t { has_it, has_lost_it, ends_before_it };
+  for (const Third third : {Third::has_it, Third::has_lost_it, Third::ends_before_it}) {
+    SCOPED_TRACE(static_cast<int>(third));
+    LoneLeader cluster({1, 2, 3});
+    const auto lose_segment = [&](int32_t broker) {
+      cluster.restart(broker, [&] { TestBroker::must(cluster.disk(broker).remove(LoneLeader::segment(6))); });
+    };
+    lose_segment(2);
+    if (third == Third::has_lost_it) lose_segment(3);
+    if (third == Third::ends_before_it) cluster.end_log_at(3, 2);
+    cluster.lose_offsets_6_and_7();
+    cluster.reconnect(2);
+    cluster.run();
+    EXPECT_FALSE(cluster.partition(1, "t").damage().empty());
+    EXPECT_FALSE(cluster.partition(2, "t").damage().empty());
+    cluster.reconnect(3);
+    cluster.expect_in_sync_without(third == Third::has_it ? std::vector<std::string>{}
+                                                          : std::vector<std::string>{"06", "07"});
+  }
+}
+
 TEST(GapCopying, followers_that_all_lack_the_offsets_catch_up) {
   for (const std::vector<int32_t>& brokers : {std::vector{1, 2}, std::vector{1, 2, 3}}) {
     LoneLeader cluster(brokers);

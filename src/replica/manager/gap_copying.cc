@@ -18,31 +18,30 @@ const log::DamagedRange* passed_gap(const Partition& partition, int64_t offset, 
 
 }  // namespace
 
-Result<void> check_gap_repair(Partition& partition, int64_t offset, const log::FetchData& data) {
-  const auto* gap = partition.log()->integrity().was_compacted() ? passed_gap(partition, offset, data) : nullptr;
-  if (!gap) return {};
-  return fail(ErrorCode::CORRUPT_MESSAGE, "offsets {} to {} are missing", gap->first_offset, gap->end_offset - 1);
-}
-
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
-                               const log::FetchData& data) {
+                               const log::FetchData& data, bool is_repair) {
   const auto* gap = passed_gap(partition, offset, data);
   // With unclean elections a leader resigns only when all replicas are in the ISR, so the follower would wait forever.
-  if (!gap || partition.config().unclean_leader_election_enable) return {};
+  if (!gap || (!is_repair && partition.config().unclean_leader_election_enable)) return {};
+  const std::string missing = fmt::format("offsets {} to {} are missing", gap->first_offset, gap->end_offset - 1);
+  // The repair of a compacted log would take the gap for the cleaner's work, and drop its own batches of those offsets.
+  if (is_repair && partition.log()->integrity().was_compacted()) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", missing);
+  RepairProgress& known = partition.repairs();
+  const int64_t first_passed = std::max(offset, gap->first_offset);
+  if (is_repair) known.shared_gaps.emplace(follower, first_passed);
   // The follower with the longest log goes first. It then joins the ISR, and this leader resigns.
-  const auto& ends = partition.repairs().follower_ends;
   const image::Partition& metadata = partition.metadata();
   for (const NodeId other : metadata.replicas()) {
     const auto* broker = cluster.broker(other);
     const bool is_given_up = image::contains(metadata.removing(), other) && (!broker || broker->fenced);
     if (other == follower || other == metadata.leader() || is_given_up) continue;
-    if (const auto end = ends.find(other); end != ends.end() && end->second <= offset) continue;
+    const bool ends_before = known.follower_ends.contains(other) && known.follower_ends.at(other) <= offset;
+    if (ends_before || known.shared_gaps.contains({other, first_passed})) continue;
     const auto* way_out = image::contains(metadata.isr(), other)
                               ? "If this broker does not resign, restart it"
                               : "If that broker cannot return, reassign the partition without it";
-    return fail(ErrorCode::CORRUPT_MESSAGE,
-                "offsets {} to {} are missing. Broker {} does not copy past them, because broker {} may have them. {}",
-                gap->first_offset, gap->end_offset - 1, follower, other, way_out);
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{}. Broker {} does not copy past them, because broker {} may have them. {}",
+                missing, follower, other, way_out);
   }
   return {};
 }

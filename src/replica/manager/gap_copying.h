@@ -14,13 +14,9 @@
 
 namespace castellan::store {
 
-// For a follower whose log ends at `offset`, and whose Fetch has read `data`. CORRUPT_MESSAGE when the follower must
-// wait.
+// For a follower whose log ends at `offset`, or whose repair lacks that offset, and whose Fetch has read `data`.
+// CORRUPT_MESSAGE makes the follower wait, and makes a repair leave the offset as it is.
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
-                               const log::FetchData& data);
-
-// For a follower's repair. It would take a gap in a compacted log for the cleaner's work, and drop its own batches of
-// those offsets. CORRUPT_MESSAGE makes it keep them.
-Result<void> check_gap_repair(Partition& partition, int64_t offset, const log::FetchData& data);
+                               const log::FetchData& data, bool is_repair = false);
 
 }  // namespace castellan::store

@@ -21,6 +21,8 @@ struct RepairProgress {
   // The lowest log end of each follower in this leader epoch, since this replica has damage. What a follower has behind
   // that offset is a copy of this log (gap_copying.h).
   std::map<NodeId, int64_t> follower_ends;
+  // The followers that have asked for an offset of this replica's gaps in this leader epoch, in order to repair it.
+  std::set<std::pair<NodeId, int64_t>> shared_gaps;
   // Repairs in a row that ended for another reason.
   int repairs_postponed = 0;
   MonotonicTime next_repair_at{INT64_MIN};

@@ -257,7 +257,10 @@ void ReplicaManager::apply_metadata(Partition& partition, const image::Partition
   auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
   const bool leads = partition.leads();
   const bool new_epoch = epoch_before != partition.leader_epoch();
-  if (new_epoch) partition.repairs().follower_ends.clear();
+  if (new_epoch) {
+    partition.repairs().follower_ends.clear();
+    partition.repairs().shared_gaps.clear();
+  }
   start_leader_epoch(partition);
   act(partition, std::move(effects));
   if (partition.is_internal() && (led != leads || (leads && new_epoch))) listener_.on_leadership(partition, leads);
