@@ -10,13 +10,13 @@
 
 namespace castellan::node {
 
-void Observability::answer_in_sync(net::HttpListener::Answer done) {
-  const auto respond = [this, done](const quorum::QuorumReport& report) {
+void Observability::answer_in_sync(bool counts_other_voters, net::HttpListener::Answer done) {
+  const auto respond = [this, done, counts_other_voters](const quorum::QuorumReport& report) {
     const config::ServerConfig& config = *parts_->config;
     InSyncFacts facts{.node = config.node_id, .is_broker = config.is_broker, .is_observer = report.state == "observer"};
     facts.must_vote = config.values.boolean("controller.quorum.auto.join.enable") ||
                       (config.is_controller && report.voter_listeners.contains(config.node_id));
-    facts.voter_silences = voter_silences(report);
+    if (counts_other_voters) facts.voter_silences = voter_silences(report);
     if (!config.is_broker && silence_allowed(config) > Duration::zero()) facts.started = started_wall_;
     std::string text;
     for (const std::string& line : what_is_not_in_sync(facts, *parts_->metadata->image()))

@@ -59,7 +59,7 @@ void Observability::handle(const net::HttpRequest& request, net::HttpListener::A
   const std::string& path = request.path;
   if (path == "/live") return answer({.body = broker_hang().empty() ? "live\n" : fmt::format("live, but {}\n", broker_hang())});
   if (path == "/ready") return answer_ready(std::move(answer));
-  if (path == "/in-sync") return answer_in_sync(std::move(answer));
+  if (path == "/in-sync") return answer_in_sync(request.query != "scope=node", std::move(answer));
   if (health_only_) return answer({.status = 404, .body = "set castellan.http.address for more than /ready and /live\n"});
   if (path == "/metrics") return answer_metrics(std::move(answer));
   if (PageService::serves(path)) {

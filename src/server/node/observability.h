@@ -62,7 +62,7 @@ class Observability {
   std::string url() const;
 
  private:
-  void answer_in_sync(net::HttpListener::Answer answer);  // in_sync_route.cc
+  void answer_in_sync(bool counts_other_voters, net::HttpListener::Answer answer);  // in_sync_route.cc
   void handle(const net::HttpRequest& request, net::HttpListener::Answer answer);
   void answer_ready(net::HttpListener::Answer answer);
   // scrape.cc

@@ -39,6 +39,7 @@ class Voters(unittest.TestCase):
         status, text = get(quorum.leader(), "/in-sync")
         self.assertEqual(status, 503)
         self.assertIn(f"voter {replaced.node_id} has not fetched for", text)
+        self.assertEqual(get(quorum.leader(), "/in-sync?scope=node")[0], 200)
 
 
 class FrozenDisk(unittest.TestCase):

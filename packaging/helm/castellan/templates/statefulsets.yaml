@@ -118,7 +118,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /in-sync, port: http}
+            httpGet: {path: "/in-sync?scope=node", port: http}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
