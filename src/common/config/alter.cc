@@ -128,6 +128,17 @@ Result<void> check_changed_setting(std::string_view name, std::string_view text,
   return check_thread_count(name, now, then);
 }
 
+// One resource's settings change from `before` to `after`, and so a broker's configuration from `now` to `then`.
+Result<void> check_change(const ConfigMap& before, const ConfigMap& after, const ServerConfig& now, const ServerConfig& then) {
+  for (const auto& [name, text] : after) {
+    if (const auto was = before.find(name); was == before.end() || was->second != text) TRY_VOID(check_changed_setting(name, text, now, then));
+  }
+  // What must hold between the keys of a file must hold between these, too. Another broker may have accepted what is invalid for this one.
+  const auto whole = check_server(then);
+  if (const auto earlier = check_server(now); whole || (!earlier && earlier.error().message == whole.error().message)) return {};
+  return fail(ErrorCode::INVALID_REQUEST, "{}", whole.error().message);
+}
+
 }  // namespace
 
 Result<void> validate_changes(std::span<const Change> changes) {
@@ -210,16 +221,13 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
   if (resource.name.empty() && !per_broker.empty()) {
     return fail(ErrorCode::INVALID_REQUEST, "Cannot update these configs at default cluster level, broker id must be specified: [{}]", fmt::join(per_broker, ", "));
   }
-  const ServerConfig now = file.with_dynamic(cluster, own_settings);
-  const ServerConfig then = resource.name.empty() ? file.with_dynamic(after, own_settings) : file.with_dynamic(cluster, after);
-  const ConfigMap& before = resource.name.empty() ? cluster : own_settings;
-  for (const auto& [name, text] : after) {
-    if (const auto was = before.find(name); was == before.end() || was->second != text) TRY_VOID(check_changed_setting(name, text, now, then));
-  }
-  // What must hold between the keys of a file must hold between these, too. Another broker may have accepted what is invalid for this one.
-  const auto whole = check_server(then);
-  if (const auto earlier = check_server(now); whole || (!earlier && earlier.error().message == whole.error().message)) return {};
-  return fail(ErrorCode::INVALID_REQUEST, "{}", whole.error().message);
+  if (!resource.name.empty()) return check_change(own_settings, after, file.with_dynamic(cluster, own_settings), file.with_dynamic(cluster, after));
+  // A default also reaches the brokers that lack this one's overrides of it.
+  ConfigMap fewer = own_settings;
+  std::erase_if(fewer, [&](const auto& setting) { return after.contains(setting.first) && !(cluster.contains(setting.first) && cluster.at(setting.first) == after.at(setting.first)); });
+  for (const ConfigMap* overrides : {&own_settings, &std::as_const(fewer)})
+    TRY_VOID(check_change(cluster, after, file.with_dynamic(cluster, *overrides), file.with_dynamic(after, *overrides)));
+  return {};
 }
 
 Result<ConfigMap> alter_incrementally(const Resource& resource, const ConfigMap& before, std::span<const Change> changes, const ServerConfig& server) {

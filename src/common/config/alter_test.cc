@@ -143,6 +143,12 @@ TEST(Alter, a_deletion_that_locks_out_every_client_is_refused) {
   EXPECT_TRUE((Layers{.own = both}.accepts_own({})));
 }
 
+TEST(Alter, an_override_does_not_hide_a_default_that_would_harm_other_brokers) {
+  EXPECT_FALSE((Layers{.own = {{"max.connections.per.ip", "100"}}}.accepts_default({{"max.connections.per.ip", "0"}})));
+  EXPECT_FALSE((Layers{.own = {{"num.replica.fetchers", "2"}}}.accepts_default({{"num.replica.fetchers", "500"}})));
+  EXPECT_TRUE((Layers{.own = {{"max.connections.per.ip.overrides", "127.0.0.1:9"}}}.accepts_default({{"max.connections.per.ip", "0"}})));
+}
+
 TEST(Alter, only_what_changes_for_this_broker_is_judged) {
   const Layers layers{.cluster = {{"num.replica.fetchers", "4"}}, .own = {{"num.replica.fetchers", "16"}}};
   EXPECT_TRUE(layers.accepts_default({{"num.replica.fetchers", "4"}, {"log.retention.ms", "5"}}));
