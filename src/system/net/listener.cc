@@ -5,7 +5,6 @@
 
 #include <boost/asio/post.hpp>
 
-#include "common/base/trimmed.h"
 #include "common/base/check.h"
 #include "common/logging/logger.h"
 #include "system/net/address_rates.h"
@@ -31,12 +30,6 @@ uint64_t next_number() {
 constexpr Duration hold_off_most = std::chrono::seconds(1);
 constexpr size_t held_off_most = 100;
 
-// Each address has one text, whichever way it was written.
-std::string canonical_text(asio::ip::address address) {
-  if (address.is_v6() && address.to_v6().is_v4_mapped()) address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
-  return address.to_string();
-}
-
 }  // namespace
 
 Listener::Core::Core(Reactor& reactor, ListenerOptions options, RequestSink& sink)
@@ -57,35 +50,6 @@ MonotonicTime Listener::Core::now() const {
 void Listener::Core::complain(const std::string& line) {
   const std::lock_guard lock(complaints_mutex);
   if (auto admitted = complaints.admit(now(), line); !admitted.empty()) logging::network.warn("{}", admitted);
-}
-
-void Listener::Core::set_limits(ConnectionLimits limits) {
-  const auto next_limits = std::make_shared<ConnectionLimits>(std::move(limits));
-  std::map<std::string, int64_t> names;
-  for (const auto& [host, limit] : std::exchange(next_limits->of_address, {})) {
-    error_code error;
-    const auto address = asio::ip::make_address(trimmed(host, "[]"), error);
-    (error ? names[host] : next_limits->of_address[canonical_text(address)]) = limit;
-  }
-  const auto apply = [next_limits, version = ++limits_version](Core& core) {
-    if (version != core.limits_version) return;
-    core.options.limits = std::move(*next_limits);
-    core.has_limits = true;
-    core.retry_timer.cancel();
-    core.accept();
-  };
-  if (names.empty()) return apply(*this);
-  const auto unresolved = std::make_shared<size_t>(names.size());
-  const auto resolver = std::make_shared<tcp::resolver>(reactor.core().io);
-  for (const auto& [host, limit] : names) {
-    resolver->async_resolve(host, "", tcp::resolver::flags{}, [weak = weak_from_this(), resolver, unresolved, next_limits, apply, host, limit](const error_code& error, const auto& found) {
-      const auto self = weak.lock();
-      if (!self) return;
-      if (error) self->complain(fmt::format("listener {}: the limit for {} in max.connections.per.ip.overrides is not applied: {}", self->options.name, host, error.message()));
-      for (const auto& entry : found) next_limits->of_address.try_emplace(canonical_text(entry.endpoint().address()), limit);
-      if (--*unresolved == 0) apply(*self);
-    });
-  }
 }
 
 void Listener::Core::accept() {

@@ -11,6 +11,7 @@
 #include <list>
 #include <mutex>
 #include <optional>
+#include <set>
 
 #include "common/base/complaints.h"
 #include "system/net/listener.h"
@@ -20,11 +21,17 @@
 
 namespace castellan::net {
 
+// Each address has one text, whichever way it was written.
+std::string canonical_text(boost::asio::ip::address address);
+
 struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   Core(Reactor& reactor, ListenerOptions options, RequestSink& sink);
 
-  // The earlier limits hold until the host names of these are resolved. Before the first ones, nothing is accepted.
+  // listener_limits.cc. The earlier limits hold until the host names of these are resolved, for a second at most.
+  // Before the first ones, nothing is accepted.
   void set_limits(ConnectionLimits limits);
+  void resolve(const std::string& host);
+  void apply_limits();
   void accept();
   void admit(boost::asio::ip::tcp::socket socket);
   // Its address has connected too fast: nothing is served, and it is closed when `wait` is over, so that it does not come again at once.
@@ -63,7 +70,9 @@ struct Listener::Core : std::enable_shared_from_this<Listener::Core> {
   Complaints complaints;
   MonotonicTime room_wanted_next;  // options.make_room is not called before
   ConnectionCredit credit;
-  uint64_t limits_version = 0;  // of the last call of set_limits
+  ConnectionLimits wanted_limits;
+  std::map<std::string, std::vector<std::string>> host_addresses;  // The last successful lookup of each name.
+  std::set<std::string> lookups;                                   // that run, or wait for their next attempt
   bool has_limits = false;
   bool accepting = false;   // wanted
   bool accept_pending = false;

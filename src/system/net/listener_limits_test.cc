@@ -49,6 +49,17 @@ TEST_F(ListenerTest, a_limit_may_spell_its_address_in_another_way_and_overrules_
   EXPECT_TRUE(Client(listener_->port()).closed_by_peer());
 }
 
+TEST_F(ListenerTest, a_name_that_does_not_resolve_leaves_the_other_limits_in_force) {
+  ListenerOptions options;
+  options.limits.of_one_address = 0;
+  options.limits.of_address = {{"no..name", 5}, {"127.0.0.1", 1}};
+  open(options);
+  Client first(listener_->port());
+  first.send(frame(1));
+  first.response();
+  EXPECT_TRUE(Client(listener_->port()).closed_by_peer());
+}
+
 TEST_F(ListenerTest, closes_connections_that_would_take_the_last_descriptors_and_asks_once_for_room) {
   ListenerOptions options;
   options.limits.descriptors = 3;
