@@ -96,7 +96,7 @@ bool ChangeQueue::may_lack_space(const Change& change) const {
 void ChangeQueue::work() {
   ::pthread_setname_np(::pthread_self(), thread_name_.c_str());
   std::unique_lock lock(mutex_);
-  std::optional<Clock::time_point> short_since;
+  auto short_since = Clock::time_point::max();
   for (;;) {
     has_work_.wait(lock, [this] { return !entries_.empty() || is_stopping_; });
     if (entries_.empty()) return;
@@ -106,8 +106,8 @@ void ChangeQueue::work() {
     auto result = change.run(change);
     lock.lock();
     if (!result && entry->is_deferred) {
-      if (!short_since) short_since = Clock::now();
-      if (is_shortage(result.error()) && Clock::now() < *short_since + limits_.shortage_timeout && !is_stopping_) {
+      short_since = std::min(short_since, Clock::now());
+      if (is_shortage(result.error()) && Clock::now() < short_since + limits_.shortage_timeout && !is_stopping_) {
         lock.unlock();
         disk_.on_shortage(result.error());
         lock.lock();
@@ -118,7 +118,7 @@ void ChangeQueue::work() {
       failure_ = {ErrorCode::KAFKA_STORAGE_ERROR, result.error().message + ", after the change had been delayed"};
       return has_progressed_.notify_all();
     }
-    short_since.reset();
+    short_since = Clock::time_point::max();
     entries_.pop_front();
     queued_bytes_ -= change.bytes.size();
     if (change.file) --change.file->queued_changes;
