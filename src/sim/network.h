@@ -59,6 +59,7 @@ class Network {
   ~Network();
 
   void add(int id, Host* host) { hosts_[id] = host; }
+  int life_of(int id) const { return hosts_.contains(id) ? hosts_.at(id)->life() : 0; }
   // The channel of node `id`; lives as long as the network.
   io::Channel& channel(int id);
   // A client's request; it is answered, or it ends in an error when the time is over. `left` sees the answer when the node gives it,

@@ -28,6 +28,7 @@ struct PipeliningProducer::Connection {
 
   int broker = 0;
   std::string client_id;
+  int life = 0;  // of the broker's process. No connection outlasts it.
   std::deque<Call> calls;
   size_t transmitted = 0;
   size_t taken = 0;
@@ -103,7 +104,8 @@ void PipeliningProducer::send_batches(Queue& queue) {
   }
   auto& connection = connections_[leader];
   if (!connection || connection->closed)
-    connection = std::make_shared<Connection>(leader, fmt::format("pipelining-{}", ++connections_made_));
+    connection = std::make_shared<Connection>(leader, fmt::format("pipelining-{}", ++connections_made_),
+                                              clients_.environment.network.life_of(leader));
   int32_t sequence = queue.sequence;
   for (size_t index = 0; index < std::min(queue.batches.size(), max_batches_in_flight); ++index) {
     const Batch& batch = queue.batches[index];
@@ -121,6 +123,9 @@ void PipeliningProducer::send_batches(Queue& queue) {
          .partition_data = {{queue.ledger->index, wire::Records::of_bytes(builder.finish())}}});
     connection->calls.push_back(
         {&queue, batch.number, wire::encode_to_bytes(request, pipelined_produce_version).value()});
+    clients_.environment.trace("{} sends batch {} of producer {}, epoch {}, sequence {} to {}-{} at broker {}",
+                               connection->client_id, batch.number, producer_id_, epoch_, base_sequence,
+                               queue.ledger->topic, queue.ledger->index, leader);
     ++queue.sent;
     ++queue.in_flight;
   }
@@ -129,6 +134,11 @@ void PipeliningProducer::send_batches(Queue& queue) {
 
 void PipeliningProducer::transmit(const std::shared_ptr<Connection>& connection) {
   if (connection->busy || connection->transmitted == connection->calls.size()) return;
+  if (clients_.environment.network.life_of(connection->broker) != connection->life) {
+    while (connection->transmitted < connection->calls.size())
+      connection->calls[connection->transmitted++].response = fail(ErrorCode::NETWORK_EXCEPTION, "it has restarted");
+    return clients_.after(0, 0, [this, connection] { take_responses(*connection); });
+  }
   connection->busy = true;
   const size_t index = connection->transmitted++;
   const auto handled = [this, connection](const Result<Bytes>& /*response*/) {
@@ -167,6 +177,7 @@ void PipeliningProducer::take_responses(Connection& connection) {
 void PipeliningProducer::on_result(Queue& queue, int64_t number, ErrorCode error, int64_t offset) {
   --queue.in_flight;
   last_error_ = error;
+  clients_.environment.trace("pipelining batch {} gets {} and offset {}", number, error_name(error), offset);
   if (error == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) {
     const bool is_fatal = queue.batches.front().number == number;
     pending_ = std::max(pending_, is_fatal ? Pending::new_producer : Pending::new_epoch);
