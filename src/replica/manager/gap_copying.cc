@@ -40,8 +40,9 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
     const auto* way_out = image::contains(metadata.isr(), other)
                               ? "If this broker does not resign, restart it"
                               : "If that broker cannot return, reassign the partition without it";
-    return fail(ErrorCode::CORRUPT_MESSAGE, "{}. Broker {} does not copy past them, because broker {} may have them. {}",
-                missing, follower, other, way_out);
+    return fail(ErrorCode::CORRUPT_MESSAGE,
+                "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
+                way_out);
   }
   return {};
 }

@@ -55,9 +55,10 @@ void Listener::Core::resolve(const std::string& host) {
     if (!self) return;
     std::vector<std::string>& addresses = self->host_addresses[host];
     if (error) {
-      self->complain(fmt::format("listener {}: {} of max.connections.per.ip.overrides does not resolve: {}. It is "
-                                 "looked up again in {} s",
-                                 self->options.name, host, error.message(), lookup_retry_interval.count()));
+      self->complain(
+          fmt::format("listener {}: {} of max.connections.per.ip.overrides does not resolve: {}. It is "
+                      "looked up again in {} s",
+                      self->options.name, host, error.message(), lookup_retry_interval.count()));
       call_later(*self, lookup_retry_interval, [host](Core& core) { core.resolve(host); });
     } else {
       addresses.clear();
