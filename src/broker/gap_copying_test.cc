@@ -90,11 +90,27 @@ TEST(GapCopying, two_replicas_that_have_lost_the_same_segment_wait_for_the_third
     cluster.lose_offsets_6_and_7();
     cluster.reconnect(2);
     cluster.run();
+    const int32_t epoch = cluster.partition(1, "t").leader_epoch();
+    cluster.run();
+    EXPECT_EQ(cluster.partition(1, "t").leader_epoch(), epoch) << "the two do not take turns at leading";
     EXPECT_FALSE(cluster.partition(1, "t").damage().empty());
     EXPECT_FALSE(cluster.partition(2, "t").damage().empty());
     cluster.reconnect(3);
     cluster.expect_in_sync_without(third == Third::has_it ? std::vector<std::string>{}
                                                           : std::vector<std::string>{"06", "07"});
+  }
+}
+
+TEST(GapCopying, a_segment_that_all_replicas_have_lost_is_accepted_in_any_order_of_their_return) {
+  for (std::vector<int32_t> order{1, 2, 3}; std::ranges::next_permutation(order).found;) {
+    SCOPED_TRACE(fmt::format("{}", fmt::join(order, " ")));
+    LoneLeader cluster({1, 2, 3});
+    cluster.grants = true;
+    for (const int32_t broker : order) {
+      cluster.restart(broker, [&] { TestBroker::must(cluster.disk(broker).remove(LoneLeader::segment(6))); });
+      cluster.reconnect(broker);
+    }
+    cluster.expect_in_sync_without({"06", "07"});
   }
 }
 

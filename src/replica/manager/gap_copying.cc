@@ -44,6 +44,8 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
                 "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
                 way_out);
   }
+  // The follower accepts the gap, and this replica can then accept it from that one.
+  if (is_repair) known.repair_tried.erase(follower);
   return {};
 }
 

@@ -260,6 +260,9 @@ void ReplicaManager::apply_metadata(Partition& partition, const image::Partition
   if (new_epoch) {
     partition.repairs().follower_ends.clear();
     partition.repairs().shared_gaps.clear();
+    // The new leader may have refused a gap only because it waited for a third replica.
+    if (partition.may_have_gap() && !partition.log()->integrity().was_compacted())
+      partition.repairs().repair_tried.erase(partition.leader());
   }
   start_leader_epoch(partition);
   act(partition, std::move(effects));
