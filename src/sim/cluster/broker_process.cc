@@ -98,11 +98,12 @@ class BrokerProcess::Thread final : public io::Workers {
 
   void check_backoff() {
     const MonotonicTime now = process_.environment_.schedule.now();
-    failed_tasks_.push_back(now);
-    while (now - failed_tasks_.front() > std::chrono::seconds(1)) failed_tasks_.pop_front();
+    failed_tasks_.emplace_back(now, process_.connections().produce_count());
+    while (now - failed_tasks_.front().first > std::chrono::seconds(1)) failed_tasks_.pop_front();
     // With flush.messages=1 each Produce request asks for a flush of its own.
     const Plan& plan = process_.environment_.plan;
-    if (failed_tasks_.size() <= failed_tasks_per_second_max || (plan.high_rate && plan.flushes)) return;
+    const uint64_t requested = plan.flushes ? failed_tasks_.back().second - failed_tasks_.front().second : 0;
+    if (failed_tasks_.size() <= failed_tasks_per_second_max + requested || (plan.high_rate && plan.flushes)) return;
     process_.environment_.report.violate("backoff",
                                          "{} tasks of the {} thread of broker {} have failed within a second",
                                          failed_tasks_.size(), name_, process_.observer_.id());
@@ -111,7 +112,7 @@ class BrokerProcess::Thread final : public io::Workers {
   BrokerProcess& process_;
   std::string_view name_;
   std::deque<std::function<void()>> tasks_;
-  std::deque<MonotonicTime> failed_tasks_;
+  std::deque<std::pair<MonotonicTime, uint64_t>> failed_tasks_;  // with the number of Produce requests until then
   bool busy_ = false;
 };
 

@@ -51,6 +51,7 @@ class Connections::Request final : public broker::Request {
     start_.client_id = request.client_id;
     if (start_.api->key == wire::ApiKey::PRODUCE)
       produce_ = owner_.produces_.insert(owner_.produces_.end(), owner_.environment_.schedule.now());
+    owner_.produce_count_ += produce_ ? 1 : 0;
     if (start_.api->key == wire::ApiKey::FETCH) owner_.fetches_.push_back(this);
   }
   ~Request() override {

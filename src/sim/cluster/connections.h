@@ -31,6 +31,7 @@ class Connections {
   void close() { closed_ = true; }
   // Since when the oldest Produce request has been waiting for its response.
   std::optional<MonotonicTime> oldest_produce() const;
+  uint64_t produce_count() const { return produce_count_; }
   // Those of that version that the broker has got and not responded to.
   std::vector<wire::FetchRequest> open_fetches(int16_t version) const;
 
@@ -44,6 +45,7 @@ class Connections {
   Handler handle_;
   std::map<std::string, ConnectionPtr> by_client_id_;
   std::list<MonotonicTime> produces_;
+  uint64_t produce_count_ = 0;
   std::list<Request*> fetches_;
   uint64_t last_number_ = 0;
   io::Placement placement_;  // of the next request: a connection may be anywhere by then
