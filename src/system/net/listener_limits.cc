@@ -68,7 +68,7 @@ void Listener::Core::resolve(const std::string& host) {
     const auto is_known = [&](const std::string& other) { return self->host_addresses.contains(other); };
     if (std::ranges::all_of(self->lookups, is_known)) self->apply_limits();
   };
-  resolver->async_resolve(host, "", Resolver::flags{}, resolved);
+  resolver->async_resolve(host, "0", Resolver::numeric_service, resolved);
 }
 
 // An address that is given as a number overrules the same address of a name.

@@ -135,7 +135,8 @@ class Pitfalls(peers.WithPeers):
         hosts.write_text("127.0.0.1 localhost\n127.0.1.1 kafka-1\n192.0.2.2 kafka-2\n")
         script = f'ip link set lo up && mount --bind {hosts} /etc/hosts && exec "$@"'
         prefix = ["unshare", "--mount", "--net", "sh", "-c", script, "sh"]
-        self.assert_finds(node, "error loopback-listener", "kafka-1", "kafka-2", also=["peer-unreachable"], prefix=prefix)
+        expected = "error loopback-listener", "kafka-1", "kafka-2"
+        self.assert_finds(node, *expected, also=["peer-unreachable"], prefix=prefix)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ class Kerberos(unittest.TestCase):
             listen(node, KERBEROS=("SASL_PLAINTEXT", {}))
             node.format()
             prefix = self.with_jaas_file("KafkaServer", jaas(SERVICE, self.service_keytab))
-            node.start(prefix=[*prefix, f"KRB5RCACHEDIR={missing}"])
+            node.start(prefix=[*prefix, "KRB5RCACHETYPE=dfl", f"KRB5RCACHEDIR={missing}"])
             wait_until(lambda: f"the replay cache {missing}/" in node.log_text(), 30, node.log_tail)
         self.assertNotIn("the replay cache", self.node.log_text())
 
