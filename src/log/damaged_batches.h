@@ -33,8 +33,12 @@ class DamagedBatches {
     if (ends_here) return false;
     TRY(const uint64_t next_size, batch_size_at(batch_end_));
     if (next_size > 0 || batch_end_ == file_end_) return true;  // What follows confirms the length.
-    // The length may be damaged too. Batches that lead to the end of the file are then the log's own.
-    if (position < chain_end_) return true;
+    // The length may be damaged too. Batches that continue the offsets and lead to the end of the file are then the
+    // log's own. A torn write may also end with a nested batch.
+    std::array<uint8_t, sizeof(int64_t)> base_offset{};
+    TRY_VOID(file_.read_at(position, base_offset));
+    const bool continues = load_big_endian<int64_t>(base_offset.data()) == record::BatchView(header_).next_offset();
+    if (!continues || position < chain_end_) return true;
     for (uint64_t size = 1; size > 0; chain_end_ = position + size, position += size) {
       TRY(size, batch_size_at(position));
     }

@@ -65,6 +65,15 @@ TEST_F(NestedBatch, in_a_torn_write_is_truncated_with_it) {
   EXPECT_TRUE(log->integrity().damaged_ranges().empty());
 }
 
+TEST_F(NestedBatch, at_whose_end_a_write_is_torn_is_truncated_with_it) {
+  fill_with_nested_batches();
+  constexpr size_t header_count_size = 1;
+  ASSERT_TRUE(file()->truncate(positions_[3] - padding - header_count_size));
+  const auto log = bench_.open();
+  EXPECT_EQ(log->log_end_offset(), 2);
+  EXPECT_TRUE(log->integrity().damaged_ranges().empty());
+}
+
 TEST_F(NestedBatch, is_skipped_whichever_field_of_the_outer_batch_is_damaged) {
   constexpr size_t in_padding = 200;
   for (const size_t byte : {record::header::base_offset, record::header::length, record::header::length + 2,
