@@ -48,6 +48,13 @@ struct CrashedFollower : TestCluster {
     restart(2, while_down);
     grants = true;
   }
+  void crash_follower_with_gap_and_free_bytes(uint64_t free_bytes) {
+    crash_follower([&] {
+      lose_second_batch_of(2);
+      const auto space = disk(2).disk_space("/data").value();
+      disk(2).set_capacity(space.total_bytes - space.usable_bytes + free_bytes);
+    });
+  }
   void expect_whole() {
     for (int i = 0; i < 600; ++i) pass(milliseconds(50));  // longer than a pass of the scrub
     EXPECT_EQ(isr("t").size(), 2U);
@@ -148,11 +155,7 @@ void compact_leader(CrashedFollower& cluster) {
 TEST(ShortSegments, a_compacted_replica_copies_the_whole_log_when_it_has_the_space_for_that) {
   CrashedFollower cluster("compact");
   compact_leader(cluster);
-  cluster.crash_follower([&] {
-    cluster.lose_second_batch_of(2);
-    const auto space = cluster.disk(2).disk_space("/data").value();
-    cluster.disk(2).set_capacity(space.total_bytes - space.usable_bytes + 600);
-  });
+  cluster.crash_follower_with_gap_and_free_bytes(600);
   cluster.run_for(milliseconds(5000));
   EXPECT_FALSE(cluster.partition(2, "t").damage().empty());
   cluster.disk(2).set_capacity(1 << 30);
@@ -162,11 +165,7 @@ TEST(ShortSegments, a_compacted_replica_copies_the_whole_log_when_it_has_the_spa
 TEST(ShortSegments, a_copy_that_does_not_fit_is_not_begun_again_with_the_same_space) {
   CrashedFollower cluster("compact");
   compact_leader(cluster);
-  cluster.crash_follower([&] {
-    cluster.lose_second_batch_of(2);
-    const auto space = cluster.disk(2).disk_space("/data").value();
-    cluster.disk(2).set_capacity(space.total_bytes - space.usable_bytes + 600);
-  });
+  cluster.crash_follower_with_gap_and_free_bytes(600);
   cluster.run_for(milliseconds(5000));
   int operations = 0;
   cluster.disk(2).fail_when([&](auto /*operation*/, const std::string& path) -> std::optional<int> {
@@ -187,11 +186,7 @@ TEST(ShortSegments, a_compacted_replica_needs_space_only_for_the_leaders_smaller
   for (int i = 0; i < 200; ++i)
     ASSERT_EQ(error_of(cluster.call<wire::ProduceResponse>(1, broker::produce("t", 0, batch, -1), 9)), ErrorCode::NONE);
   compact_leader(cluster);
-  cluster.crash_follower([&] {
-    cluster.lose_second_batch_of(2);
-    const auto space = cluster.disk(2).disk_space("/data").value();
-    cluster.disk(2).set_capacity(space.total_bytes - space.usable_bytes + 150 * batch.size());
-  });
+  cluster.crash_follower_with_gap_and_free_bytes(150 * batch.size());
   cluster.expect_whole();
 }
 
