@@ -24,6 +24,8 @@ OF_THE_MACHINE = {"DiskFilling", "EventLoopStalled", "EventLoopSaturated"}
 def shortened(rules: str) -> str:
     rules, count = re.subn(r"(standstill_seconds >) 60", r"\1 3", rules)
     assert count == 1
+    rules, count = re.subn(r"(busy_seconds_total)\[5m\]", r"\1[3s]", rules)
+    assert count == 1
     return re.sub(r"(?m)^( +for:) \w+$", r"\1 1s", rules)
 
 

@@ -13,6 +13,7 @@ from lib.node import wait_until
 from lib.ports import free_ports
 from lib.quorum import Broker, Quorum
 from lib.runbook import SHORT_TIMEOUTS, TOPIC, Records, start
+from lib.sealed_segments import append, flip_byte, segment
 from lib.watching import metrics, watched
 
 
@@ -81,6 +82,18 @@ class BrokenCluster(AlertCase):
         second.produce(TOPIC, 0, wire.record_batch([(None, b"new")]))
         first.start()
         self.assert_fires("UncleanElection", "CommittedRecordsTruncated")
+
+    def test_a_follower_cannot_fetch_a_corrupt_batch(self):
+        self.separate_roles(2)
+        first, second = self.brokers
+        Records(self.brokers, min_isr=1).write(1)
+        self.assert_quiet()
+        second.stop()
+        append(first, TOPIC, "ab")
+        first.stop()
+        flip_byte(segment(first, TOPIC, 0), 100_000)
+        start(first, second)
+        self.assert_fires("ReplicaFetchFailing", "DamagedPartitions", "UnderReplicated")
 
     def test_the_only_replica_gets_a_new_disk(self):
         self.separate_roles(1)

@@ -19,9 +19,8 @@ from lib.node import Node, wait_until
 from lib.page_stage import commit
 from lib.sealed_segments import append, flip_byte, segment
 
+DESCRIBE_CONFIGS = 32
 BATCH = wire.record_batch([(b"key", b"value")])
-# No test here brings these about. Each shares its runbook with an alert that is tested.
-ONLY_BY_PROMTOOL = {"EventLoopSaturated", "LogRecoverySlow", "ReplicaFetchFailing"}
 
 
 class BrokenNode(AlertCase):
@@ -85,6 +84,35 @@ class BrokenNode(AlertCase):
             self.assertEqual(admin.set_configs(2, "t", {"min.compaction.lag.ms": "0"}), 0)
         self.assert_fires("CleanerStuck", "DamagedPartitions")
 
+    def test_a_log_cannot_be_recovered(self):
+        self.start()
+        self.node.create_topic("t")
+        self.node.produce("t", 0, BATCH)
+        self.node.stop()
+        obstacle = self.node.data / "t-0" / "leader-epoch-checkpoint"
+        obstacle.unlink()
+        obstacle.mkdir()
+        self.node.start()
+        self.assert_fires("LogRecoverySlow", "OfflineReplicas", also=("MetadataApplyErrors",))
+        obstacle.rmdir()
+        wait_until(lambda: "LogRecoverySlow" not in self.alerts(), 60, self.alerts, 0.1)
+
+    def test_a_client_saturates_an_event_loop(self):
+        self.start()
+        wait_until(lambda: "EventLoopSaturated" not in self.alerts(), 60, self.alerts, 0.1)
+        client = self.enterContext(self.node.connect(timeout=60))
+        # The client does not decode the responses, so it spends far less time than the node.
+        all_broker_settings = wire.array([b"\x04" + wire.string(str(self.node.properties["node.id"])) + b"\xff" * 4])
+
+        def is_reported():
+            for _ in range(500):
+                client.send(DESCRIBE_CONFIGS, 1, all_broker_settings + b"\x01")
+            for correlation in range(client.correlation - 499, client.correlation + 1):
+                client.receive(correlation)
+            return "EventLoopSaturated" in self.alerts("firing")
+
+        wait_until(is_reported, 60, self.alerts, 0)
+
     def test_a_folder_belongs_to_no_partition(self):
         self.start()
         self.node.create_topic("t")
@@ -136,7 +164,7 @@ class BrokenNode(AlertCase):
 
 
 class Coverage(unittest.TestCase):
-    def test_each_alert_is_tested_here_or_listed_as_an_exception(self):
+    def test_each_alert_has_a_test_with_real_nodes(self):
         files = Path(__file__).parent.glob("*alerts_test.py")
         named = set(itertools.chain(*(re.findall(r'"(?:Castellan)?(\w+)"', path.read_text()) for path in files)))
         self.assertLessEqual(set(re.findall(r"alert: Castellan(\w+)", RULES)), named)
