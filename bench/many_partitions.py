@@ -80,3 +80,17 @@ def wait_until_folders_are_synced(cluster: Cluster, count: int) -> None:
         f"{count} folders are synced",
         interval=0.2,
     )
+
+
+def wait_until_epochs_are_written(cluster: Cluster, keys: list[Key]) -> None:
+    """Castellan syncs a new leader epoch once, at its next checkpoint of recovery points. That is not idle work."""
+    folders = [
+        node.data / f"{topic}-{index}" for node in cluster.nodes if node.kind == "castellan" for topic, index in keys
+    ]
+
+    def are_written() -> bool:
+        while folders and (folders[-1] / "leader-epoch-checkpoint").exists():
+            folders.pop()
+        return not folders
+
+    wait_until(are_written, 120 + len(keys) / 20, lambda: f"{folders[-1]} has its leader epochs", interval=0.2)

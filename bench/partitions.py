@@ -22,7 +22,16 @@ from figures import KINDS, OTHER, Figures, cluster_of, rounds
 from lib import wire
 from lib.cluster import Cluster
 from lib.node import Node, wait_until
-from many_partitions import Key, Targets, cpu_seconds, leaders_of, produce, wait_until_folders_are_synced, write_to_each
+from many_partitions import (
+    Key,
+    Targets,
+    cpu_seconds,
+    leaders_of,
+    produce,
+    wait_until_epochs_are_written,
+    wait_until_folders_are_synced,
+    write_to_each,
+)
 
 SIZES = [int(size) for size in os.environ.get("BENCH_SIZES", "600,3000,6000").split(",")]
 LARGE = int(os.environ.get("BENCH_LARGE", "100000"))
@@ -30,6 +39,7 @@ SECONDS = float(os.environ.get("BENCH_SECONDS", "3"))
 PARTITIONS_PER_TOPIC = 1000
 STRIDE = 7919  # a prime, so that successive records go to partitions that are far apart
 DELIVERY_TIMEOUT = 120  # the default of Apache Kafka's producer
+CHECKPOINT_INTERVAL = 60  # of recovery points. That pass visits every partition.
 UNITS = {"CPU time of a record": "ms", "CPU of an idle node": "%", "memory of a node": "MiB"}
 
 
@@ -43,6 +53,7 @@ def grow(cluster: Cluster, keys: list[Key], size: int) -> None:
         keys += added
     cluster.wait_all_in_sync(timeout=120)
     wait_until_folders_are_synced(cluster, size)
+    wait_until_epochs_are_written(cluster, keys)
 
 
 def milliseconds_per_record(cluster: Cluster, keys: list[Key], seconds: float) -> float:
@@ -182,7 +193,7 @@ def large(targets: Targets) -> None:
         grow(cluster, keys, LARGE)
         print(f"  created, with one record in each, in {time.monotonic() - begun:.0f} s", flush=True)
         time.sleep(2 * SECONDS)
-        targets.at_most("CPU of an idle node, %", idle_percent(cluster, 10 * SECONDS), 2)
+        targets.at_most("CPU of an idle node, %", idle_percent(cluster, CHECKPOINT_INTERVAL), 2)
         targets.at_most("bytes per replica", (heap_bytes(cluster) - empty) / LARGE, 8000)
         print(f"  CPU time of a record: {milliseconds_per_record(cluster, keys, SECONDS):.3f} ms", flush=True)
         load = Load(cluster, keys)
