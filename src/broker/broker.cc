@@ -319,6 +319,10 @@ void Broker::update_metrics(std::function<void(MetricsSample)> done) {
 std::string Broker::not_ready_because() const { return stopped_ ? "the broker has stopped" : lifecycle_->not_ready_because(); }
 
 void Broker::begin_shutdown(std::function<void()> done) {
+  // The controller changes each partition of this broker, and confirms only when all other brokers have applied that.
+  constexpr std::chrono::microseconds time_per_replica{250};
+  const auto timeout = server().milliseconds("controller.quorum.request.timeout.ms") * 2 +
+                       time_per_replica * static_cast<int64_t>(image().topics.of_broker(node_id()).size());
   lifecycle_->leave(
       [this, done = std::move(done)] {
         stopped_ = true;
@@ -347,7 +351,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
           context_.recovery_workers().run([this, close_after_syncs] { cleaners_.when_idle(close_after_syncs); });
         });
       },
-      server().milliseconds("controller.quorum.request.timeout.ms") * 2);
+      timeout);
 }
 
 }  // namespace castellan::broker

@@ -188,6 +188,19 @@ TEST(Lifecycle, a_broker_whose_controller_is_silent_leaves_all_the_same) {
   EXPECT_TRUE(done);
 }
 
+TEST(Lifecycle, a_broker_with_many_replicas_waits_longer_for_the_controller) {
+  TestBroker test;
+  test.start();
+  test.create_topic("t", 2000);
+  test.controller.on_call = [](const io::ControllerRequest&) -> Result<Bytes> { return fail(ErrorCode::NETWORK_EXCEPTION, "gone"); };
+  bool done = false;
+  test.broker->begin_shutdown([&] { done = true; });
+  test.pass(std::chrono::milliseconds(4400));
+  EXPECT_FALSE(done);
+  test.pass(std::chrono::milliseconds(200));
+  EXPECT_TRUE(done);
+}
+
 TEST(Lifecycle, a_cordoned_directory_is_told_to_the_controller_at_once_and_gets_no_new_partitions) {
   TestBroker test(config::ConfigMap{{"log.dirs", "/data,/other"}});
   const Uuid other{9, 0x8000000000000009};
