@@ -34,7 +34,7 @@ def text_of(*patterns):
 
 class Hacking(unittest.TestCase):
     def setUp(self):
-        if not (BUILD / "tests.txt").exists():
+        if Path(castellan_binary()).parent != BUILD or not (BUILD / "tests.txt").exists():
             skip("needs the build of the preset dev")
 
     def assert_preset(self, name):
