@@ -180,6 +180,18 @@ TEST(ReactorBalancer, keeps_a_reactor_that_adds_a_part_of_a_core) {
   EXPECT_GT(world.time_with(2), 0.99);
 }
 
+TEST(ReactorBalancer, keeps_its_reactors_while_another_process_takes_a_core_for_a_moment) {
+  World world(2);
+  world.add(16, 1);
+  for (const double cores : {1.6, 1.0}) {
+    world.cpu_share = [cores](int reactors) { return std::min(1.0, cores / reactors); };
+    world.run(40);
+    EXPECT_GT(world.spread()[1], 0) << cores;
+  }
+  world.run(100);
+  EXPECT_EQ(world.spread()[1], 0);
+}
+
 TEST(ReactorBalancer, keeps_its_reactors_where_fewer_would_get_less_cpu_time) {
   World world(8);
   world.cpu_share = [](int /*reactors*/) { return 0.5; };

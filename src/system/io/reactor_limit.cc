@@ -16,6 +16,8 @@ constexpr int max_trial_periods = 4;
 constexpr double min_cpu_gain = 0.2;
 constexpr double min_waiting = 0.25;
 constexpr double busy_demand = 0.5;
+// In cores per period. Another process may take a CPU for a second or two, and the limit would outlast it.
+constexpr double most_running_decay = 0.015;
 
 size_t reactors_needed_for(double cores) { return static_cast<size_t>(std::max(1.0, std::ceil(cores - min_cpu_gain))); }
 
@@ -42,9 +44,10 @@ void ReactorLimit::update(std::span<const Usage> reactors, MonotonicTime now) {
     held_until_ = now + hold_time;
     return;
   }
-  most_running_ = std::max(most_running_, running);
+  most_running_ = std::max(most_running_ - most_running_decay, running);
   if (waiting < min_waiting || reactors_needed_for(most_running_) >= busy) {
-    *this = {};
+    limit_ = SIZE_MAX;
+    contended_periods_ = 0;
   } else if (++contended_periods_ == periods_before_trial) {
     limit_ = reactors_needed_for(most_running_);
     is_trial_ = true;

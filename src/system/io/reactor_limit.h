@@ -40,7 +40,7 @@ class ReactorLimit {
  private:
   size_t limit_ = SIZE_MAX;
   int contended_periods_ = 0;  // in a row
-  double most_running_ = 0;    // in one of them, by all reactors
+  double most_running_ = 0;    // by all reactors, in a recent period
   bool is_trial_ = false;
   MonotonicTime held_until_;
 };
