@@ -192,6 +192,15 @@ TEST(ReactorBalancer, keeps_its_reactors_while_another_process_takes_a_core_for_
   EXPECT_EQ(world.spread()[1], 0);
 }
 
+TEST(ReactorLimit, keeps_reactors_that_wait_more_for_the_disk_than_for_a_cpu) {
+  for (const double waiting : {0.2, 0.4}) {
+    ReactorLimit limit;
+    const std::vector<ReactorLimit::Usage> usages(2, {.running = 0.55, .waiting = waiting});
+    for (int period = 0; period < 3; ++period) limit.update(usages, MonotonicTime{});
+    EXPECT_EQ(limit.value() == 1, waiting == 0.4);
+  }
+}
+
 TEST(ReactorBalancer, keeps_its_reactors_where_fewer_would_get_less_cpu_time) {
   World world(8);
   world.cpu_share = [](int /*reactors*/) { return 0.5; };

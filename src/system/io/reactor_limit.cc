@@ -14,7 +14,8 @@ constexpr int periods_before_trial = 3;
 constexpr int max_trial_periods = 4;
 // In cores. A further reactor must add this much, because its wake-ups and cache misses cost about as much.
 constexpr double min_cpu_gain = 0.2;
-constexpr double min_waiting = 0.25;
+// In cores. Under a load of large batches the kernel's write-back causes up to 0.4, and every reactor still adds rate.
+constexpr double min_waiting = 0.45;
 constexpr double busy_demand = 0.5;
 // In cores per period. Another process may take a CPU for a second or two, and the limit would outlast it.
 constexpr double most_running_decay = 0.015;
