@@ -49,6 +49,7 @@ castellan_library(raft COLD FOR_TESTS explorer)
 castellan_library(client_metrics COLD LINK PkgConfig::RE2)
 castellan_library(image)
 castellan_library(security LINK OpenSSL::Crypto)
+castellan_library(balance LINK nlohmann_json::nlohmann_json)
 castellan_library(controller RELEASE_FILES_AT_ONCE 24)
 castellan_library(partition)
 castellan_library(runtime)
@@ -79,7 +80,7 @@ target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
 castellan_library(sim EXCLUDE main.cc command_line.cc
   APART cluster workloads)
 castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json
-  APART admin container doctor groups pod records HOT records)
+  APART admin balance container doctor groups pod records HOT records)
 
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)

@@ -28,6 +28,7 @@ constexpr Tool table[] = {
     {"quorum", "kafka-metadata-quorum.sh", "describe the quorum of controllers, and change its voters", run_quorum, quorum_manual},
     {"features", "kafka-features.sh", "show the levels of the cluster's features, and change them", run_features, features_manual},
     {"cluster", "kafka-cluster.sh", "show the cluster's id, its nodes and what they can do; take out a node that is gone", run_cluster, cluster_manual},
+    {"balance", "", "rebalance the cluster, drain brokers, and check whether they can stop", run_balance, balance_manual},
     {"dump-log", "kafka-dump-log.sh", "show what is in the files of a log", run_dump_log, dump_log_manual},
     {"salvage", "", "give up the damaged batches of a partition, so that the rest can be read", run_salvage, salvage_manual},
     {"metadata-shell", "kafka-metadata-shell.sh", "look around in the cluster's metadata, live or in a file", run_metadata_shell, metadata_shell_manual},

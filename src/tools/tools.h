@@ -40,6 +40,7 @@ int run_storage(std::span<const std::string> arguments, Environment& environment
 int run_quorum(std::span<const std::string> arguments, Environment& environment);
 int run_features(std::span<const std::string> arguments, Environment& environment);
 int run_cluster(std::span<const std::string> arguments, Environment& environment);
+int run_balance(std::span<const std::string> arguments, Environment& environment);
 int run_dump_log(std::span<const std::string> arguments, Environment& environment);
 int run_salvage(std::span<const std::string> arguments, Environment& environment);
 int run_metadata_shell(std::span<const std::string> arguments, Environment& environment);
@@ -57,6 +58,7 @@ Manual storage_manual();
 Manual quorum_manual();
 Manual features_manual();
 Manual cluster_manual();
+Manual balance_manual();
 Manual dump_log_manual();
 Manual salvage_manual();
 Manual metadata_shell_manual();

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the balancer knows of a cluster, and the settings of its rules. Values only.
+
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace castellan::balance {
+
+using BrokerIds = std::vector<int32_t>;
+
+struct Settings {
+  int threshold_percent = 10;  // A broker that is this far from its target starts rules 4 and 5.
+  int disk_limit_percent = 85;
+  int max_moves_per_broker = 8;
+};
+
+struct Broker {
+  static constexpr int64_t unknown_capacity = INT64_MAX;
+
+  int32_t id = 0;
+  std::string rack;  // All brokers without a rack count as one rack, as in Apache Kafka.
+  bool fenced = false;
+  bool cordoned = false;
+  bool dead = false;                    // It is not expected to return.
+  int64_t capacity = unknown_capacity;  // the bytes that its replicas may use in all
+
+  bool is_leaving() const { return cordoned || dead; }
+  bool accepts_replicas() const { return !fenced && !is_leaving(); }
+  int64_t disk_limit(const Settings& settings) const;
+};
+
+struct Topic {
+  std::string name;
+  int32_t min_isr = 1;
+  bool excluded = false;  // Rules 2 to 5 skip it.
+};
+
+struct Partition {
+  uint32_t topic = 0;  // an index into Model::topics
+  int32_t index = 0;
+  BrokerIds replicas;  // During a reassignment, this is its target.
+  BrokerIds isr;
+  int32_t leader = -1;
+  bool moving = false;
+  int64_t bytes = 0;
+  int64_t bytes_per_second = 0;
+};
+
+// Invariant: `brokers` is sorted by id, and has each replica's broker. complete_brokers() establishes it.
+struct Model {
+  std::vector<Broker> brokers;
+  std::vector<Topic> topics;
+  std::vector<Partition> partitions;
+
+  // Adds the unregistered brokers that still have replicas, as dead ones.
+  void complete_brokers();
+  // The index into `brokers`, or its size if there is no such broker.
+  uint32_t find_broker(int32_t id) const;
+  std::string name_of(const Partition& partition) const;
+};
+
+inline bool contains(const BrokerIds& ids, int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
+// The ids of `ids` that `others` lacks.
+BrokerIds without(BrokerIds ids, const BrokerIds& others);
+
+}  // namespace castellan::balance

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Decides which moves of a plan start next. A broker receives a limited number of replicas at a time, and sends twice
+// as many. A move also waits until the moves that make room for it have ended. Pure. The model must outlive it.
+
+#pragma once
+
+#include <functional>
+#include <span>
+
+#include "metadata/balance/planner.h"
+
+namespace castellan::balance {
+
+// A reassignment in flight, whoever has started it.
+struct Transfer {
+  int32_t sender = -1;
+  BrokerIds receivers;
+};
+
+class Schedule {
+ public:
+  // One request may change 10,000 partitions.
+  static constexpr size_t max_moves_per_wave = 2000;
+  // A topic's list of throttled replicas must fit into 32,767 bytes, and an entry takes up to 22.
+  static constexpr size_t max_throttled_replicas = 1400;
+
+  Schedule(const Model& model, const Settings& settings, std::vector<Move> moves);
+
+  const std::vector<Move>& waiting() const { return waiting_; }
+  // The bytes that the waiting moves will copy.
+  int64_t waiting_bytes() const { return waiting_bytes_; }
+
+  // Removes and returns the moves that start now. `may_start` is asked only for those that are within all limits.
+  std::vector<Move> take_wave(std::span<const Transfer> running, const std::function<bool(const Move&)>& may_start);
+  // One of these ends each move that take_wave has returned.
+  void on_finished(const Move& move);
+  void on_abandoned(const Move& move);
+
+ private:
+  void release(const Move& move, const BrokerIds& brokers);
+
+  const Model& model_;
+  int max_moves_;
+  std::vector<Move> waiting_;
+  int64_t waiting_bytes_ = 0;
+  std::vector<int64_t> room_;      // by broker
+  std::vector<size_t> throttled_;  // by topic: the replicas of its started moves
+};
+
+// The bytes that a move copies.
+int64_t copied_bytes(const Model& model, const Move& move);
+
+}  // namespace castellan::balance

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The admin requests of the balancer. All are standard, so they work with Apache Kafka too.
+// They block, and return the cluster's errors.
+
+#pragma once
+
+#include "client/admin/configs.h"
+#include "tools/balance/session.h"
+
+namespace castellan::cli::balancer {
+
+// The registered brokers, sorted by id. Only the id, the rack and `fenced` are set.
+Result<std::vector<balance::Broker>> describe_brokers(Admin& admin);
+Result<Ids> running_brokers(Admin& admin);
+
+struct LogDir {
+  std::string path;
+  bool is_online = true;
+  bool is_cordoned = false;
+  int64_t free_bytes = -1;  // -1 if the broker does not report it
+  std::map<Partition, int64_t> replicas;
+  std::map<Partition, int64_t> future_replicas;  // copies that a move between directories is making
+
+  bool accepts_replicas() const { return is_online && !is_cordoned; }
+  int64_t bytes() const;
+};
+
+// `only` must be sorted. Without it the directories list all replicas.
+Result<std::vector<LogDir>> describe_log_dirs(Admin& admin, int32_t broker, const std::optional<Partitions>& only = {});
+
+// Those of `keys` that have a value, by topic. Topics that have been deleted are left out.
+using TopicSettings = std::map<std::string, std::map<std::string, std::string>>;
+Result<TopicSettings> describe_topic_settings(Admin& admin, const Names& topics, const Names& keys,
+                                              const Route& route = Route::broker());
+// Topics that have been deleted are no error.
+Result<void> alter_topic_settings(Admin& admin, const std::map<std::string, std::vector<SettingChange>>& changes);
+// The dynamic settings that apply to a running broker. A hidden value is empty.
+Result<std::map<std::string, std::string>> describe_dynamic_settings(Admin& admin, int32_t broker);
+Result<void> alter_broker_settings(Admin& admin, int32_t broker, const std::vector<SettingChange>& changes);
+
+// A target without a value cancels the reassignment. Returns the partitions that the controller has refused.
+using ReassignmentTargets = std::map<Partition, std::optional<Ids>>;
+Result<std::map<Partition, Error>> alter_reassignments(Admin& admin, const ReassignmentTargets& targets,
+                                                       bool may_change_factor);
+// `partitions` must be sorted. A partition whose preferred replica cannot lead now is no error.
+Result<void> elect_preferred_leaders(Admin& admin, const Partitions& partitions);
+
+}  // namespace castellan::cli::balancer

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/balance/survey.h"
+
+#include <thread>
+
+#include "common/base/parse_number.h"
+#include "metadata/balance/model_file.h"
+#include "tools/admin/topic_filter.h"
+#include "tools/input_file.h"
+
+namespace castellan::cli::balancer {
+
+namespace {
+
+constexpr std::chrono::seconds sample_interval{1};
+constexpr const char* min_isr_key = "min.insync.replicas";
+
+struct Sample {
+  std::chrono::steady_clock::time_point taken;
+  std::vector<LogDir> directories;
+
+  std::optional<int64_t> size_of(const Partition& partition) const {
+    for (const LogDir& directory : directories) {
+      if (const auto found = directory.replicas.find(partition); found != directory.replicas.end())
+        return found->second;
+    }
+    return std::nullopt;
+  }
+};
+using Samples = std::map<int32_t, Sample>;
+
+// A broker that does not respond is left out. Its session will expire, or the next survey has it.
+Result<Samples> sample_sizes(Session& session) {
+  TRY(const Ids brokers, running_brokers(session.admin()));
+  Samples samples;
+  for (const int32_t id : brokers) {
+    auto directories = describe_log_dirs(session.admin(), id);
+    if (directories) {
+      samples[id] = {std::chrono::steady_clock::now(), std::move(*directories)};
+    } else if (is_retriable(directories.error().code) || directories.error().code == ErrorCode::REQUEST_TIMED_OUT) {
+      session.say_once(fmt::format("{}. It counts as fenced.", directories.error().message));
+    } else {
+      return unexpected(directories.error());
+    }
+  }
+  return samples;
+}
+
+void set_disks(balance::Broker& broker, const std::vector<LogDir>& directories) {
+  broker.cordoned = !directories.empty() && std::ranges::all_of(directories, &LogDir::is_cordoned);
+  if (std::ranges::any_of(directories, [](const LogDir& one) { return one.is_online && one.free_bytes < 0; })) return;
+  broker.capacity = 0;
+  for (const LogDir& directory : directories) {
+    const bool counts = directory.is_online && (broker.cordoned || !directory.is_cordoned);
+    broker.capacity += directory.bytes() + (counts ? directory.free_bytes : 0);
+  }
+}
+
+// Only the leader's growth is the write rate. A follower that catches up grows faster.
+void set_sizes(balance::Partition& partition, const Partition& key, const Samples& first, const Samples& second) {
+  for (const Ids* brokers : {&partition.replicas, &partition.isr}) {
+    for (const int32_t id : *brokers) {
+      if (second.contains(id)) partition.bytes = std::max(partition.bytes, second.at(id).size_of(key).value_or(0));
+    }
+  }
+  if (!first.contains(partition.leader) || !second.contains(partition.leader)) return;
+  const Sample& before = first.at(partition.leader);
+  const Sample& after = second.at(partition.leader);
+  const int64_t size = after.size_of(key).value_or(0);
+  const auto growth = static_cast<double>(std::max<int64_t>(size - before.size_of(key).value_or(size), 0));
+  const std::chrono::duration<double> elapsed = after.taken - before.taken;
+  partition.bytes_per_second = static_cast<int64_t>(growth / elapsed.count());
+}
+
+Names hidden_topics(const balance::Model& model, const Samples& first, const Samples& second) {
+  std::set<std::string> hidden;
+  for (const auto& [id, sample] : second) {
+    for (const LogDir& directory : sample.directories) {
+      for (const auto& [key, size] : directory.replicas) {
+        const bool is_known = std::ranges::binary_search(model.topics, key.topic, {}, &balance::Topic::name);
+        if (!is_known && first.contains(id) && first.at(id).size_of(key)) hidden.insert(key.topic);
+      }
+    }
+  }
+  return {hidden.begin(), hidden.end()};
+}
+
+Result<balance::Model> read_model(Session& session) {
+  const std::string path = session.parsed.value("--from").value_or("");
+  // A million partitions take 200 MB, which is more than read_input allows for a regular file.
+  constexpr uint64_t max_bytes = uint64_t{4} << 30;
+  const bool is_pipe = is_stream(path);
+  TRY(const std::string piped, is_pipe ? read_input(path, session.environment.files) : std::string());
+  TRY(const Bytes stored, is_pipe ? Bytes() : session.environment.files.read_file(path, max_bytes));
+  auto model = balance::parse_model(is_pipe ? piped : as_text(stored));
+  if (model) return model;
+  return fail(model.error().code, "{} is no model of a cluster: {}", path, model.error().message);
+}
+
+// During a reassignment Metadata lists the old and the new replicas. One that ends between two requests is in the
+// first list, so it is not taken for a partition with more replicas.
+Result<void> ask_for_replicas(Admin& admin, Survey& survey) {
+  TRY(Reassignments recent, list_reassignments(admin));
+  TRY(Topics topics, all_topics(admin));
+  TRY(survey.running, list_reassignments(admin));
+  for (const auto& [key, reassignment] : survey.running) recent[key] = reassignment;
+  TRY(const TopicSettings settings, describe_topic_settings(admin, topics.names, {min_isr_key}));
+  balance::Model& model = survey.model;
+  TRY(model.brokers, describe_brokers(admin));
+  for (auto& [name, topic] : topics.by_name) {
+    const auto values = settings.find(name);
+    if (values == settings.end()) continue;
+    const auto min_isr = values->second.find(min_isr_key);
+    const auto number = static_cast<uint32_t>(model.topics.size());
+    model.topics.push_back(
+        {name, min_isr == values->second.end() ? 1 : parse_number<int32_t>(min_isr->second).value_or(1)});
+    for (auto& [index, state] : topic.partitions) {
+      const auto move = recent.find({name, index});
+      const bool is_moving = move != recent.end();
+      Ids replicas = is_moving ? balance::without(move->second.replicas, move->second.removing) : state.replicas;
+      if (replicas.empty()) continue;
+      model.partitions.push_back({number, index, std::move(replicas), std::move(state.isr), state.leader, is_moving});
+    }
+  }
+  model.complete_brokers();
+  return {};
+}
+
+}  // namespace
+
+Names Survey::describe_hidden_topics() const {
+  if (hidden_topics.empty()) return {};
+  return {
+      fmt::format("{}: Brokers have replicas of these topics, but Metadata omits them. Give this principal DESCRIBE "
+                  "on all topics. If they are being deleted, run the command again.",
+                  balance::first_names(hidden_topics))};
+}
+
+Result<std::vector<bool>> match_topics(const Session& session, OptionName option, const balance::Model& model) {
+  std::vector<bool> matches(model.topics.size());
+  const auto pattern = session.parsed.value(option);
+  if (!pattern) return matches;
+  const auto filter = admin::TopicFilter::compile(*pattern);
+  if (!filter) return fail(ErrorCode::INVALID_REQUEST, "{}: {}", std::string_view(option), filter.error().message);
+  for (size_t topic = 0; topic < matches.size(); ++topic) matches[topic] = filter->matches(model.topics[topic].name);
+  return matches;
+}
+
+Result<void> check_brokers_exist(const Ids& brokers, const balance::Model& model) {
+  Ids known;
+  for (const balance::Broker& broker : model.brokers) known.push_back(broker.id);
+  const Ids unknown = balance::without(brokers, known);
+  if (unknown.empty()) return {};
+  return fail(ErrorCode::BROKER_ID_NOT_REGISTERED, "the cluster has no broker {}. Its brokers are {}", unknown.front(),
+              ids_text(known));
+}
+
+Result<Survey> survey_replicas(Session& session) {
+  Survey survey;
+  if (session.is_offline()) {
+    TRY(survey.model, read_model(session));
+  } else {
+    TRY_VOID(ask_for_replicas(session.admin(), survey));
+  }
+  TRY(const std::vector<bool> excluded, match_topics(session, "--exclude-topics", survey.model));
+  for (size_t topic = 0; topic < excluded.size(); ++topic) survey.model.topics[topic].excluded = excluded[topic];
+  return survey;
+}
+
+Result<Survey> survey_cluster(Session& session) {
+  if (session.is_offline()) return survey_replicas(session);
+  TRY(const Samples first, sample_sizes(session));
+  // The brokers also apply the controller's latest changes in this time.
+  std::this_thread::sleep_for(sample_interval);
+  TRY(Survey survey, survey_replicas(session));
+  TRY(const Samples second, sample_sizes(session));
+  for (balance::Broker& broker : survey.model.brokers) {
+    if (second.contains(broker.id)) set_disks(broker, second.at(broker.id).directories);
+    else broker.fenced = true;
+  }
+  for (balance::Partition& partition : survey.model.partitions)
+    set_sizes(partition, survey.key_of(partition), first, second);
+  survey.hidden_topics = hidden_topics(survey.model, first, second);
+  return survey;
+}
+
+}  // namespace castellan::cli::balancer

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Reads the planner's model from the cluster, or from the file of --from. It changes nothing. Blocks.
+
+#pragma once
+
+#include "tools/balance/requests.h"
+
+namespace castellan::cli::balancer {
+
+struct Survey {
+  balance::Model model;  // Topics are sorted by name, unless a file has another order.
+  Reassignments running;
+  // Brokers have replicas of these topics, but Metadata omits them. The principal may lack the right to describe them.
+  Names hidden_topics;
+
+  // One line, or none.
+  Names describe_hidden_topics() const;
+  Partition key_of(const balance::Partition& partition) const {
+    return {model.topics[partition.topic].name, partition.index};
+  }
+};
+
+// It takes a second, because the write rates are estimated from two samples of the sizes.
+Result<Survey> survey_cluster(Session& session);
+// The same without sizes, rates, capacities and cordons. It asks only one broker.
+Result<Survey> survey_replicas(Session& session);
+
+// For each topic of the model, whether the pattern of that option matches its whole name.
+Result<std::vector<bool>> match_topics(const Session& session, OptionName option, const balance::Model& model);
+// An error names the first of --brokers that the model lacks.
+Result<void> check_brokers_exist(const Ids& brokers, const balance::Model& model);
+
+}  // namespace castellan::cli::balancer
