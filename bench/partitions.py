@@ -40,6 +40,7 @@ PARTITIONS_PER_TOPIC = 1000
 STRIDE = 7919  # a prime, so that successive records go to partitions that are far apart
 DELIVERY_TIMEOUT = 120  # the default of Apache Kafka's producer
 CHECKPOINT_INTERVAL = 60  # of recovery points. That pass visits every partition.
+SHUTDOWN_LINES = ("is stopping", "controlled shutdown", "has not let broker", "is fenced", "is unfenced")
 UNITS = {"CPU time of a record": "ms", "CPU of an idle node": "%", "memory of a node": "MiB"}
 
 
@@ -204,8 +205,11 @@ def large(targets: Targets) -> None:
         load.join()
         print(f"  {len(load.waits)} records during the restarts; the longest wait was {max(load.waits):.1f} s")
         targets.at_most("records that were not acknowledged", load.failed, 0)
-        expired = sum(node.log_text().count("is fenced: its session") for node in cluster.nodes)
+        lines = sorted(line for node in cluster.nodes for line in node.log_text().splitlines())
+        expired = sum("is fenced: its session" in line for line in lines)
         targets.at_most("sessions of brokers that have expired", expired, 0)
+        if expired:
+            print(*(line for line in lines if any(words in line for words in SHUTDOWN_LINES)), sep="\n")
 
 
 def main() -> int:
