@@ -5,24 +5,14 @@
 
 namespace castellan::store {
 
-namespace {
-
-const log::DamagedRange* passed_gap(const Partition& partition, int64_t offset, const log::FetchData& data) {
-  const auto damage = partition.damage();
-  const int64_t skipped_end = std::max(offset + 1, data.segment_base_offset);
-  const auto gap = std::ranges::find_if(damage, [&](const log::DamagedRange& range) {
-    return range.is_gap() && range.first_offset < skipped_end && offset < range.end_offset;
-  });
-  return gap == damage.end() ? nullptr : &*gap;
-}
-
-}  // namespace
-
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data, bool is_repair) {
-  const auto* gap = passed_gap(partition, offset, data);
+  const auto damage = partition.damage();
+  const int64_t passed_end = std::max(offset + 1, data.segment_base_offset);
+  const auto is_passed_gap = [&](const auto& range) { return range.is_gap() && range.overlaps(offset, passed_end); };
+  const auto gap = std::ranges::find_if(damage, is_passed_gap);
   // With unclean elections a leader resigns only when all replicas are in the ISR, so the follower would wait forever.
-  if (!gap || (!is_repair && partition.config().unclean_leader_election_enable)) return {};
+  if (gap == damage.end() || (!is_repair && partition.config().unclean_leader_election_enable)) return {};
   const std::string missing = fmt::format("offsets {} to {} are missing", gap->first_offset, gap->end_offset - 1);
   // The repair of a compacted log would take the gap for the cleaner's work, and drop its own batches of those offsets.
   if (is_repair && partition.log()->integrity().was_compacted()) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", missing);
