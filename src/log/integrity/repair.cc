@@ -187,12 +187,11 @@ Result<void> RepairTask::keep() {
   const int64_t from = next_;
   const int64_t step_end = from + std::max<int64_t>(skipped_, 1);
   const DamagedRange* range = next_damage();
+  const int64_t readable_end = range && range->kind != DamagedRange::Kind::headers ? range->first_offset : old_end_;
   if (from >= old_end_) {
     end_ = from;
-  } else if (!range || range->kind == DamagedRange::Kind::headers) {
-    TRY_VOID(take_old(std::min(step_end, old_end_)));
-  } else if (from < range->first_offset) {
-    TRY_VOID(take_old(std::min(step_end, range->first_offset)));
+  } else if (from < readable_end) {
+    TRY_VOID(take_old(std::min(step_end, readable_end)));
   } else {
     TRY_VOID(copy_.append_placeholder());
     next_ = from + 1 < range->end_offset ? std::min(step_end, range->end_offset - 1) : range->end_offset;
