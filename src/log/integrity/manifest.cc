@@ -45,8 +45,7 @@ Result<ManifestContent> decode_manifest(BytesView bytes) {
   const auto corrupt = [](std::string_view why) { return fail(ErrorCode::CORRUPT_MESSAGE, "{}", why); };
   if (uint32_t stored = 0; !get(stored) || stored != crc32c(reader.rest())) return corrupt("its checksum is wrong");
   if (int16_t version = 0; !get(version) || version != manifest_version) return corrupt("its version is unknown");
-  std::array<uint32_t, 3> counts{};
-  auto& [segments, epochs, damaged] = counts;
+  uint32_t segments = 0, epochs = 0, damaged = 0;
   bool is_whole = get(content.synced_end, segments, epochs, damaged);
   for (int64_t end_before = 0; is_whole && segments > 0; --segments) {
     SealedSegment one;
