@@ -14,7 +14,7 @@ castellan_declare_keys(DECLARATIONS topic ${KEYS}_topic.inc)
 castellan_declare_keys(DECLARATIONS group ${KEYS}_group_settings.inc)
 castellan_declare_keys(DECLARATIONS client_metrics ${KEYS}_client_metrics.inc)
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/common/config/key_declarations.inc CONTENT "@DECLARATIONS@" @ONLY)
-castellan_library(config COLD)
+castellan_library(config COLD LINK PkgConfig::RE2)
 castellan_library(logging LINK spdlog::spdlog)
 
 # The messages: schemac turns schema/*.msg into one header each and into tables, compiled in a handful of files.

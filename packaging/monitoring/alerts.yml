@@ -271,6 +271,15 @@ groups:
           description: "They take space, and may be the only copy of their records."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/stray-replicas.md
 
+      - alert: CastellanBalancerStuck
+        expr: castellan_balance_stuck_partitions > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The balancer on {{ $labels.instance }} cannot move {{ $value }} partitions."
+          description: "They stay on a dead or cordoned broker, share a rack, or have a reassignment that does not end."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/balancer-stuck.md
+
       - alert: CastellanCleanerStuck
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
           or kafka_log_logcleanermanager_time_since_last_run_ms > 3600 * 1000

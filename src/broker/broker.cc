@@ -29,7 +29,7 @@
 #include "replica/fetcher/replication.h"
 #include "metadata/authorizer/authorizer.h"
 #include "replica/manager/maintenance/compaction.h"
-#include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/directories/directory_balancer.h"
 #include "replica/manager/maintenance/maintenance.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/recovery/scrub.h"
@@ -109,6 +109,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       maintenance_(std::make_unique<store::Maintenance>(context_, *partitions_)),
       compaction_(std::make_unique<store::Compaction>(context_, *partitions_, *maintenance_)),
       moves_(std::make_unique<store::DirectoryMoves>(context_, *partitions_)),
+      directory_balancer_(std::make_unique<store::DirectoryBalancer>(context_, *partitions_, *moves_)),
       lease_(std::make_unique<Lease>(*this)),
       producer_ids_(std::make_unique<ProducerIds>(*this)),
       topic_creation_(std::make_unique<TopicCreation>(*this)),
@@ -221,6 +222,7 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
         if (auto* found = partitions_->find(partition.topic, partition.partition).partition) moves_->begin(*found, directory);
       }
     }
+    if (first || settings_changed) directory_balancer_->on_settings_changed();
     on_applied(applied);
   });
 }
@@ -330,6 +332,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
         validations_cancelled_ = true;
         peers_->stop();
         replication_->stop();
+        directory_balancer_->stop();
         moves_->stop();
         maintenance_->stop();
         compaction_->stop();

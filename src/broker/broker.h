@@ -45,6 +45,7 @@ class Replication;
 }
 namespace castellan::store {
 class Compaction;
+class DirectoryBalancer;
 class DirectoryMoves;
 class Maintenance;
 class Partition;
@@ -265,6 +266,7 @@ class Broker {
   std::unique_ptr<store::Maintenance> maintenance_;
   std::unique_ptr<store::Compaction> compaction_;
   std::unique_ptr<store::DirectoryMoves> moves_;
+  std::unique_ptr<store::DirectoryBalancer> directory_balancer_;
   std::unique_ptr<Lease> lease_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<TopicCreation> topic_creation_;

@@ -75,10 +75,10 @@ bool leave_out_disturbance(Options& options, const std::string& name) {
 std::optional<Options> options_of(const Arguments& arguments) {
   Options options{.seed = arguments.seed};
   constexpr std::pair<std::string_view, Profile> profiles[] = {{"short", Profile::brief}, {"long", Profile::extended}, {"replicas", Profile::replicas},
-                                                               {"transactions", Profile::transactions}, {"cluster", Profile::cluster}};
+                                                               {"transactions", Profile::transactions}, {"cluster", Profile::cluster}, {"balance", Profile::balance}};
   const auto profile = std::ranges::find(profiles, arguments.profile, &std::pair<std::string_view, Profile>::first);
   if (profile == std::end(profiles)) {
-    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas, transactions and cluster\n", arguments.profile.c_str());
+    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas, transactions, balance and cluster\n", arguments.profile.c_str());
     return std::nullopt;
   }
   options.profile = profile->second;
@@ -228,7 +228,7 @@ int main(int count, char** arguments) {
   app.require_subcommand(1);
   Arguments given;
   const auto common = [&](CLI::App* command) {
-    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions: with brokers; cluster: everything")->capture_default_str();
+    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions, balance: with brokers; cluster: everything")->capture_default_str();
     command->add_option("--fault", given.fault, "with this mistake planted; see faults");
     command->add_option("--reactors", given.reactors, "of each broker, instead of 1 to 4 by the seed");
     command->add_option("--without", given.without, "kinds of trouble to leave out, separated by commas");

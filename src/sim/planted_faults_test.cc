@@ -71,12 +71,12 @@ bool may_find(Fault fault, uint64_t seed) {
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
-  const Profile profile = GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
+  const Profile profile = GetParam().of_balancer() ? Profile::balance : GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
   // The other faults need no changes of levels, and keep the seeds on their page without them.
   const bool of_levels = GetParam().fault >= Fault::downgrade_keeps_credentials && GetParam().fault <= Fault::downgrade_keeps_segments;
   const Troubles without = Troubles().set(static_cast<size_t>(Trouble::levels), !of_levels);
   // Likewise only the faults of several reactors need them.
-  const size_t reactors = GetParam().fault >= Fault::waiter_registered_late ? 3 : 1;
+  const size_t reactors = GetParam().fault >= Fault::waiter_registered_late && GetParam().of_cluster() ? 3 : 1;
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
     const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());

@@ -290,6 +290,7 @@ std::string replay_command(const Options& options) {
   if (options.profile == Profile::replicas) command += " --profile replicas";
   if (options.profile == Profile::transactions) command += " --profile transactions";
   if (options.profile == Profile::cluster) command += " --profile cluster";
+  if (options.profile == Profile::balance) command += " --profile balance";
   std::string without;
   for (size_t i = 0; i < cluster::disturbance_count; ++i) {
     if (options.without_disturbances.test(i)) without += fmt::format("{}{}", without.empty() ? "" : ",", name_of(static_cast<cluster::Disturbance>(i)));

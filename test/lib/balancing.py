@@ -30,10 +30,12 @@ PROPERTIES = {
 
 class BalanceCase(unittest.TestCase):
     kind: ClassVar[str] = "castellan"
+    controller_kind: ClassVar[str | None] = None  # if it differs from that of the brokers
     properties: ClassVar[dict[str, str]] = {}
 
     def setUp(self) -> None:
-        quorum = self.enterContext(Quorum([self.kind], start=False, properties={**PROPERTIES, **self.properties}))
+        kinds = [self.controller_kind or self.kind]
+        quorum = self.enterContext(Quorum(kinds, start=False, properties={**PROPERTIES, **self.properties}))
         self.brokers = {id: self.enterContext(Broker(self.kind, id)) for id in (11, 12, 13, 14)}
         self.first = self.brokers[11]
         self.first.properties["log.dirs"] = f"{self.first.data},{self.first.data}2"
@@ -66,6 +68,15 @@ class BalanceCase(unittest.TestCase):
         self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
         self.assertIn(says, done.stdout + done.stderr)
         return done.stdout
+
+    def set_balancer(self, settings: str) -> None:
+        """Sets castellan.balance.NAME for each NAME=VALUE, and a short interval."""
+        values = dict(f"castellan.balance.{one}".split("=") for one in ["interval.ms=200", *settings.split()])
+        self.assertEqual(self.admin.set_configs(BROKER, "", values), 0)
+
+    def wait_for_counts(self, counts: dict[int, int]) -> None:
+        """Waits until the brokers have these numbers of replicas, and no throttle is left."""
+        wait_until(lambda: self.counts() == counts and not self.all_settings(), 60, lambda: str(self.counts()))
 
     def begin_slowly(self, words: str) -> subprocess.Popen[str]:
         """Returns while a reassignment is held back by its throttle."""

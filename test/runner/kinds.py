@@ -19,6 +19,7 @@ SKIPPED = 77  # the exit code of a script that cannot do its work here
 SOAK_SEEDS = {
     "short": effort(500, 3_000),
     "replicas": effort(500, 2_000),
+    "balance": effort(200, 2_000),
     "transactions": effort(400, 1_500),
     "cluster": effort(150, 2_000),
 }

@@ -97,6 +97,14 @@ monitoring:
     enabled: false
     labels: {}
 
+balance:
+  # An upgrade drains brokers before it removes them, and rebalances after it has added some.
+  onScale: true
+  # The time for that. Keep it below the --timeout of helm, which is 300 s by default.
+  timeoutSeconds: 240
+  # castellan.balance.mode: off, repair or full.
+  mode: repair
+
 # A ValidatingAdmissionPolicy that refuses `kubectl scale` to fewer pods. Needs Kubernetes 1.30 and cluster-wide rights.
 refuseDirectScaleDown: false
 

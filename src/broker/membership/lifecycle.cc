@@ -83,6 +83,7 @@ void Lifecycle::heartbeat() {
   // The logs are not open before the broker has caught up.
   const auto reports = state_ == State::catching_up ? std::vector<wire::LogReport>{} : log_reporter_.take();
   request.unknown_tagged_fields.push_back(wire::encode_log_reports(reports));
+  load_reporter_.add_report(request.unknown_tagged_fields);
   // A starting broker stays fenced until its last report, so that it leads its partitions when it is ready.
   request.want_fence = state_ == State::catching_up || (!was_ready_ && state_ == State::unfencing && log_reporter_.has_unsent());
   request.want_shut_down = state_ == State::leaving;
@@ -150,9 +151,10 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
     spdlog::info("broker {} is unfenced", broker_.node_id());
     if (!std::exchange(was_ready_, true)) ready_();
   }
+  load_reporter_.on_response(state_ == State::running ? wire::decode_load_request(response->unknown_tagged_fields) : std::nullopt);
   if (state_ == State::catching_up) return begin_unfencing_if_caught_up();
   if (state_ == State::running && (registration_lacks_directories() || listeners_ != registered_listeners_)) return register_broker();
-  if (std::exchange(hurry_, false) || log_reporter_.has_unsent()) return heartbeat();
+  if (std::exchange(hurry_, false) || log_reporter_.has_unsent() || load_reporter_.has_unsent()) return heartbeat();
   again_in(state_ == State::running ? Duration(broker_.server().milliseconds("broker.heartbeat.interval.ms")) : Duration(retry_first));
 }
 

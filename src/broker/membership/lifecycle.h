@@ -18,6 +18,7 @@
 #include <functional>
 #include <string>
 
+#include "broker/membership/load_reporter.h"
 #include "broker/membership/log_reporter.h"
 #include "common/base/deadlines.h"
 #include "common/base/ids.h"
@@ -35,7 +36,7 @@ class Broker;
 
 class Lifecycle {
  public:
-  explicit Lifecycle(Broker& broker) : broker_(broker), log_reporter_(broker) {}
+  explicit Lifecycle(Broker& broker) : broker_(broker), log_reporter_(broker), load_reporter_(broker) {}
 
   // `ready` is called once, when the broker is unfenced; `failed` when it could not register, or tell of a failed directory, in time.
   void start(std::function<void()> ready, std::function<void(std::string)> failed);
@@ -83,6 +84,7 @@ class Lifecycle {
 
   Broker& broker_;
   LogReporter log_reporter_;
+  LoadReporter load_reporter_;
   IncarnationId incarnation_;
   std::vector<config::Listener> listeners_;             // to register
   std::vector<config::Listener> registered_listeners_;  // of the last registration that was accepted

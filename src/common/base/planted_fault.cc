@@ -181,6 +181,14 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {transaction_checked_early, "transaction-checked-early", "Produce finds the transaction open under one hold of the partition's lock, and appends under the next."},
     {image_published_late, "image-published-late", "The other reactors get an image only after it was reported as applied."},
     {idle_despite_change, "idle-despite-change", "A partition becomes idle in a fetch session although it has changed since it was read."},
+
+    {balancer_ignores_failure_time, "balancer-ignores-failure-time", "The balancer takes a fenced broker for dead at once."},
+    {balancer_copies_lost_rack, "balancer-copies-lost-rack", "The balancer moves replicas although many brokers are fenced together."},
+    {balancer_removes_first, "balancer-removes-first", "A move removes the old replica in the record that adds the new one."},
+    {balancer_keeps_outdated_plan, "balancer-keeps-outdated-plan", "The balancer starts the moves of a plan although brokers have failed or returned since."},
+    {balancer_ignores_running_moves, "balancer-ignores-running-moves", "The limit for each broker does not count the moves that are running."},
+    {balancer_forgets_throttles, "balancer-forgets-throttles", "A new active controller does not look for the throttles of the previous one."},
+    {balancer_waits_for_dead_broker, "balancer-waits-for-dead-broker", "A reassignment to a dead broker is never cancelled."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

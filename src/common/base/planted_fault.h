@@ -194,6 +194,14 @@ enum class Fault : uint8_t {
   transaction_checked_early,
   image_published_late,
   idle_despite_change,
+  // The balancer
+  balancer_ignores_failure_time,
+  balancer_copies_lost_rack,
+  balancer_removes_first,
+  balancer_keeps_outdated_plan,
+  balancer_ignores_running_moves,
+  balancer_forgets_throttles,
+  balancer_waits_for_dead_broker,
   count_,
 };
 
@@ -204,9 +212,10 @@ struct PlantedFault {
 
   // Made by brokers, not by the quorum: another kind of world has them (sim/replicas/).
   bool of_replicas() const { return fault >= Fault::replica_cut_to_high_watermark; }
-  bool of_transactions() const { return fault >= Fault::markers_before_commit && !of_cluster(); }
+  bool of_transactions() const { return fault >= Fault::markers_before_commit && fault < Fault::failed_append_kept; }
   // These need failing disks, background work or groups beside replication.
-  bool of_cluster() const { return fault >= Fault::failed_append_kept; }
+  bool of_cluster() const { return fault >= Fault::failed_append_kept && !of_balancer(); }
+  bool of_balancer() const { return fault >= Fault::balancer_ignores_failure_time; }
 };
 
 // All but `none`.

@@ -207,6 +207,8 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
     if (own && own->dynamic == Dynamic::read_only) read_only.push_back(name);
     const bool needs_broker = name.starts_with("listener.name.") && !sizes_listener(synonyms.back());
     if (needs_broker || (key && key->dynamic == Dynamic::per_broker)) per_broker.push_back(name);
+    if (own && name.starts_with("castellan.balance.") && !resource.name.empty())
+      return fail(ErrorCode::INVALID_REQUEST, "{} applies to the whole cluster. Set it with --entity-default, not for broker {}", name, resource.name);
     if (own && names_a_store(name)) {
       return fail(ErrorCode::INVALID_REQUEST, "These security configs can be dynamically updated only per-listener using the listener prefix: [{}]", name);
     }

@@ -4,6 +4,22 @@
 // What Apache Kafka does not have. A row: name, type, default, importance, how it is changed at run time, limit, what it is for.
 // hidden(): DescribeConfigs does not show it unless it is set, so that descriptions stay equal. Included by table.cc.
 
+hidden("castellan.balance.mode", STRING, "off", MEDIUM, cluster_wide, one_of("off,repair,full"),
+    "What the cluster moves by itself. repair empties dead and cordoned brokers, spreads partitions over racks, and relieves full disks. full also evens out bytes, replicas and leaders."),
+hidden("castellan.balance.interval.ms", LONG, "30000", LOW, cluster_wide, between(100, 86400000),
+    "Time between two plans of the balancer, and between two reports of each broker's load."),
+hidden("castellan.balance.broker.failure.ms", LONG, "1800000", MEDIUM, cluster_wide, at_least(-1),
+    "Time for which a broker must be fenced before the balancer moves its replicas to other brokers. -1 means never."),
+hidden("castellan.balance.threshold.percent", INT, "10", LOW, cluster_wide, between(1, 100),
+    "Distance of a broker's bytes, replicas or leaders from their target at which the mode full begins to move them."),
+hidden("castellan.balance.disk.limit.percent", INT, "85", LOW, cluster_wide, between(1, 100),
+    "The balancer fills no disk beyond this, and moves replicas off a disk that exceeds it."),
+hidden("castellan.balance.throttle.bytes.per.second", LONG, "52428800", MEDIUM, cluster_wide, at_least(1),
+    "Rate of the balancer's moves, for each broker and direction. It is raised for a broker whose moving partitions are written faster."),
+hidden("castellan.balance.max.moves.per.broker", INT, "8", LOW, cluster_wide, at_least(1),
+    "Replicas that the balancer lets a broker receive at a time. A broker sends at most twice as many."),
+hidden("castellan.balance.exclude.topics", STRING, "", LOW, cluster_wide, topic_pattern(),
+    "Regular expression for the whole names of topics that the balancer moves only to empty a broker or a log directory."),
 hidden("castellan.broker.lease.enable", BOOLEAN, "true", LOW, read_only, any(),
     "Whether a leader that cannot reach the controllers acknowledges only records that every electable replica has fetched. With false it can acknowledge records that are then lost."),
 hidden("castellan.http.address", STRING, "", LOW, read_only, any(),

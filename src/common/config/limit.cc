@@ -12,6 +12,7 @@
 #include "common/base/trimmed.h"
 #include "common/base/upper_case.h"
 #include "common/config/addresses.h"
+#include "common/config/topic_pattern.h"
 
 namespace castellan::config {
 namespace {
@@ -192,6 +193,9 @@ Result<void> check_limit(const Key& key, const Value& value) {
     case Limit::Kind::not_empty:
       if (!is_null && std::get<std::string>(value).empty()) return refuse(key, "", "String must be non-empty");
       return {};
+    case Limit::Kind::topic_pattern:
+      if (const auto pattern = TopicPattern::compile(shown(value)); !pattern) return refuse(key, shown(value), pattern.error().message);
+      return {};
     case Limit::Kind::gzip_level: {
       if (is_null) return refuse(key, "null", "Value must be non-null");
       int64_t level = std::get<int64_t>(value);
@@ -281,6 +285,7 @@ std::string limit_text(const Key& key) {
     case Limit::Kind::one_of_ignoring_case: return fmt::format("(case insensitive) [{}]", fmt::join(split_list(limit.words), ", "));
     case Limit::Kind::list: return !limit.words.empty() ? fmt::format("[{}]", fmt::join(split_list(limit.words), ", ")) : limit.empty_allowed ? "" : "not empty";
     case Limit::Kind::not_empty: return "not empty";
+    case Limit::Kind::topic_pattern: return "a regular expression";
     case Limit::Kind::gzip_level: return "[1,...,9] or -1";
     case Limit::Kind::throttled_replicas: return "* or {partition}:{broker},...";
     case Limit::Kind::auto_offset_reset: return "[earliest, latest, by_duration:PnDTnHnMn.nS]";

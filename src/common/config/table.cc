@@ -32,6 +32,7 @@ constexpr Limit list_not_empty(std::string_view words = {}) { return list_with(w
 constexpr Limit list_not_empty_or_null(std::string_view words = {}) { return list_with(words, false, true); }
 constexpr Limit not_null() { return words_of(Limit::Kind::not_null, {}); }
 constexpr Limit not_empty() { return words_of(Limit::Kind::not_empty, {}); }
+constexpr Limit topic_pattern() { return words_of(Limit::Kind::topic_pattern, {}); }
 constexpr Limit gzip_level() { return words_of(Limit::Kind::gzip_level, {}); }
 constexpr Limit throttled_replicas() { return words_of(Limit::Kind::throttled_replicas, {}); }
 constexpr Limit auto_offset_reset() { return words_of(Limit::Kind::auto_offset_reset, {}); }

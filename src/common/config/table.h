@@ -51,6 +51,7 @@ struct Limit {
     auto_offset_reset,       // earliest, latest, by_duration:<ISO 8601>
     quorum_voters,           // {id}@{host}:{port} items
     bootstrap_servers,       // {host}:{port} items
+    topic_pattern,           // a regular expression
   };
   Kind kind = Kind::any;
   std::optional<double> minimum;

@@ -48,6 +48,16 @@ GAUGE(kafka_controller_kafkacontroller_preferredreplicaimbalancecount, "",
     "Partitions whose leader is not their first replica.")
 GAUGE(castellan_reassigning_partitions, "", "",
     "Partitions in the cluster that are being reassigned.")
+GAUGE(castellan_balance_running_moves, "", "",
+    "Reassignments of the balancer that are in progress. Like the next four, it is 0 except on the active controller.")
+GAUGE(castellan_balance_waiting_moves, "", "",
+    "Moves of the balancer's plan that have not started.")
+GAUGE(castellan_balance_remaining_bytes, "", "",
+    "Size of the replicas that the running and the waiting moves add.")
+GAUGE(castellan_balance_deviation_ratio, "", "",
+    "Largest relative distance of a broker's bytes or replicas from their target, at the last plan.")
+GAUGE(castellan_balance_stuck_partitions, "", "",
+    "Partitions that the balancer should move and cannot, or whose reassignment does not end.")
 COUNTER(kafka_controller_kafkacontroller_metadataerrorcount, "",
     "kafka.controller:type=KafkaController,name=MetadataErrorCount",
     "Always 0: a node exits on a metadata record that it cannot apply.")

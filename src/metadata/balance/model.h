@@ -33,6 +33,8 @@ struct Broker {
   bool is_leaving() const { return cordoned || dead; }
   bool accepts_replicas() const { return !fenced && !is_leaving(); }
   int64_t disk_limit(const Settings& settings) const;
+
+  friend bool operator==(const Broker&, const Broker&) = default;
 };
 
 struct Topic {
@@ -50,6 +52,7 @@ struct Partition {
   bool moving = false;
   int64_t bytes = 0;
   int64_t bytes_per_second = 0;
+  bool resting = false;  // Rule 4 has moved it recently, and skips it.
 };
 
 // Invariant: `brokers` is sorted by id, and has each replica's broker. complete_brokers() establishes it.
@@ -66,6 +69,9 @@ struct Model {
 };
 
 inline bool contains(const BrokerIds& ids, int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
+inline bool has_any(const BrokerIds& ids, const BrokerIds& others) {
+  return std::ranges::find_first_of(ids, others) != ids.end();
+}
 // The ids of `ids` that `others` lacks.
 BrokerIds without(BrokerIds ids, const BrokerIds& others);
 

@@ -45,9 +45,9 @@ std::string first_names(const std::vector<std::string>& names) {
 
 std::vector<std::string> describe(const Model& model, const Settings& settings, const std::vector<Problem>& problems) {
   std::map<Problem::Kind, std::vector<std::string>> names;
-  for (const auto [kind, subject] : problems) {
-    names[kind].push_back(kind >= Problem::Kind::disk_over_limit ? fmt::format("broker {}", model.brokers[subject].id)
-                                                                 : model.name_of(model.partitions[subject]));
+  for (const Problem& one : problems) {
+    names[one.kind].push_back(one.is_of_broker() ? fmt::format("broker {}", model.brokers[one.subject].id)
+                                                 : model.name_of(model.partitions[one.subject]));
   }
   std::vector<std::string> lines;
   for (auto& [kind, subjects] : names) {

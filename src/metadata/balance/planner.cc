@@ -20,27 +20,28 @@ class Planner {
  public:
   Planner(const Model& model, const Settings& settings) : model_(model), placement_(model, settings) {}
 
-  Plan rebalance() && {
+  Plan rebalance(Rule last) && {
+    for (const uint32_t broker : placement_.receivers()) {
+      deviation_ = std::max(
+          {deviation_, std::abs(targets_.bytes(broker).relative()), std::abs(targets_.replicas(broker).relative())});
+    }
     // A later rule may make the room that an earlier one has lacked.
     for (uint64_t before = UINT64_MAX; std::exchange(before, placement_.changes()) != placement_.changes();) {
       problems_.clear();
       for (const uint32_t partition : largest_first(std::bind_front(&Placement::has_leaving_replica, &placement_)))
         rebuild(partition, model_.partitions[partition].replicas.size(), Rule::evacuate);
-      if (report_fenced_brokers()) return finish();
+      if (last < Rule::racks || report_fenced_brokers()) return finish();
       for (const uint32_t partition : largest_first([this](uint32_t one) { return needs_racks(one); }))
         add_racks(partition);
       for (const uint32_t broker : placement_.receivers()) relieve_disk(broker);
-      spread_replicas(placement_, targets_);
+      if (last >= Rule::spread) spread_replicas(placement_, targets_);
     }
-    spread_leaders(placement_);
+    if (last >= Rule::leaders) spread_leaders(placement_);
     return finish();
   }
 
   Plan drain(const BrokerIds& brokers) && {
-    const auto is_drained = [&](uint32_t partition) {
-      const BrokerIds& replicas = model_.partitions[partition].replicas;
-      return std::ranges::find_first_of(replicas, brokers) != replicas.end();
-    };
+    const auto is_drained = [&](uint32_t partition) { return has_any(model_.partitions[partition].replicas, brokers); };
     for (const uint32_t partition : largest_first(is_drained))
       rebuild(partition, model_.partitions[partition].replicas.size(), Rule::evacuate);
     return finish();
@@ -60,7 +61,7 @@ class Planner {
   }
 
  private:
-  Plan finish() { return {placement_.moves(), std::move(problems_)}; }
+  Plan finish() { return {placement_.moves(), std::move(problems_), deviation_}; }
   void report(Problem::Kind kind, uint32_t subject) { problems_.push_back({kind, subject}); }
   int64_t bytes_of(uint32_t partition) const { return model_.partitions[partition].bytes; }
 
@@ -216,11 +217,14 @@ class Planner {
   Placement placement_;
   const Targets targets_{placement_};
   std::vector<Problem> problems_;
+  double deviation_ = 0;
 };
 
 }  // namespace
 
-Plan plan_rebalance(const Model& model, const Settings& settings) { return Planner(model, settings).rebalance(); }
+Plan plan_rebalance(const Model& model, const Settings& settings, Rule last) {
+  return Planner(model, settings).rebalance(last);
+}
 
 Plan plan_drain(const Model& model, const Settings& settings, const BrokerIds& brokers) {
   return Planner(model, settings).drain(brokers);

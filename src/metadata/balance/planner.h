@@ -37,19 +37,23 @@ struct Problem {
   };
 
   Kind kind = Kind::too_few_brokers;
-  uint32_t subject = 0;  // a broker's index for the last two kinds, and a partition's otherwise
+  uint32_t subject = 0;  // the index of a broker or of a partition
 
   // Such a problem remains however long the caller waits.
   bool is_impossible() const { return kind <= Kind::below_min_isr; }
+  bool is_of_broker() const { return kind >= Kind::disk_over_limit; }
 };
 
 struct Plan {
   std::vector<Move> moves;  // the most urgent first
   std::vector<Problem> problems;
+  // The largest relative distance of a broker's bytes or replicas from their target. Only a rebalance sets it.
+  double deviation = 0;
 };
 
 // No plan changes a partition that is moving. The caller plans again when the reassignment has ended.
-Plan plan_rebalance(const Model& model, const Settings& settings);
+// `last` is the last rule that applies: evacuate, disks or leaders.
+Plan plan_rebalance(const Model& model, const Settings& settings, Rule last = Rule::leaders);
 // Moves only the partitions that have a replica on one of these brokers. They must be leaving.
 Plan plan_drain(const Model& model, const Settings& settings, const BrokerIds& brokers);
 // `topics` says for each topic of the model whether it is changed.

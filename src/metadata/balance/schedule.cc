@@ -16,6 +16,11 @@ size_t throttled_replicas(const Partition& partition, const Move& move) {
 
 }  // namespace
 
+bool is_safe_to_cancel(const BrokerIds& replicas, const BrokerIds& adding, const BrokerIds& isr, size_t min_isr) {
+  const size_t remaining = without(isr, adding).size();
+  return remaining > 0 && (remaining == isr.size() || remaining >= std::min(min_isr, replicas.size() - adding.size()));
+}
+
 int64_t copied_bytes(const Model& model, const Move& move) {
   const Partition& partition = model.partitions[move.partition];
   return partition.bytes * std::ssize(without(move.replicas, partition.replicas));

@@ -13,7 +13,7 @@
 
 namespace castellan::balance {
 
-// A reassignment in flight, whoever has started it.
+// A reassignment in flight, also one that the balancer has not started.
 struct Transfer {
   int32_t sender = -1;
   BrokerIds receivers;
@@ -48,6 +48,10 @@ class Schedule {
   std::vector<int64_t> room_;      // by broker
   std::vector<size_t> throttled_;  // by topic: the replicas of its started moves
 };
+
+// A cancellation removes the new replicas, also those that are in sync. It is safe if it leaves an in-sync replica,
+// and does not take the ISR below its minimum or further below it.
+bool is_safe_to_cancel(const BrokerIds& replicas, const BrokerIds& adding, const BrokerIds& isr, size_t min_isr);
 
 // The bytes that a move copies.
 int64_t copied_bytes(const Model& model, const Move& move);

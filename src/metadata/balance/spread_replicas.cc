@@ -79,7 +79,7 @@ class ReplicaSpreader {
   // The order is shuffled, so that successive candidates belong to different topics.
   void list_replicas() {
     for (uint32_t partition = 0; partition < placement_.model().partitions.size(); ++partition) {
-      if (!placement_.is_movable_and_in_sync(partition)) continue;
+      if (!placement_.is_movable_and_in_sync(partition) || placement_.model().partitions[partition].resting) continue;
       for (const uint32_t broker : placement_.replicas(partition))
         brokers_[broker].movable.push_back({partition, placement_.model().partitions[partition].bytes});
     }

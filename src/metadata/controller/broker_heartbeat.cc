@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// BrokerHeartbeat: the states of heartbeats.h, failed and cordoned directories, and reports of logs. A heartbeat
-// begins at most one change (broker_changes.h). The broker repeats what it wants until the response says so.
+// BrokerHeartbeat: the states of heartbeats.h, failed and cordoned directories, and reports of logs and load. A
+// heartbeat begins at most one change (broker_changes.h). The broker repeats what it wants until the response says so.
 
 #include <algorithm>
 #include <set>
 
+#include "metadata/controller/balancer/balancer.h"
 #include "metadata/controller/broker_changes.h"
 #include "metadata/controller/brokers.h"
 #include "metadata/controller/replicas.h"
@@ -35,6 +36,8 @@ class HeartbeatHandler {
 
   ControllerResult handle(const std::optional<std::vector<wire::LogReport>>& reports) {
     const auto reported = context_.unclean_recovery->on_heartbeat(context_.image, broker_, reports);
+    response_.unknown_tagged_fields =
+        context_.balancer->on_heartbeat(context_.image, broker_, request_.unknown_tagged_fields);
     heartbeats_.touch_session(broker_.id, broker_.epoch, context_.now.monotonic);
     heartbeats_.has_read(broker_, Offset(request_.current_metadata_offset));
     if (context_.changes->has_downgrade() || context_.changes->has_change_of(broker_.id))

@@ -24,6 +24,7 @@
 namespace castellan::controller {
 
 using image::Image;
+class Balancer;
 class Heartbeats;
 class SlicedChanges;
 class SpareRecords;
@@ -57,6 +58,7 @@ struct Context {
   SpareRecords* spare_records = nullptr;    // none: records are made anew
   const Heartbeats* heartbeats = nullptr;
   UncleanRecovery* unclean_recovery = nullptr;
+  Balancer* balancer = nullptr;
   const SlicedChanges* changes = nullptr;   // in progress
   // For how long the request has been postponed. The default is for a caller that cannot postpone requests.
   Duration postponed_for = Duration::max();

@@ -213,11 +213,12 @@ void Controller::renounce() {
   balance_leaders_.position = elect_unclean_.position = std::nullopt;
   unclean_recovery_ = UncleanRecovery(duration_of(settings_, "castellan.unclean.recovery.timeout.ms"));
   mutation_quotas_.clear();
+  balancer_ = {};
 }
 
 Context Controller::context(const Image& tip, Now now, Offset next_offset) {
   return {.image = tip, .settings = settings_, .now = now, .next_offset = next_offset, .random = random_, .topic_defaults = &topic_defaults_, .spare_records = &spare_records_,
-          .heartbeats = &heartbeats_, .unclean_recovery = &unclean_recovery_, .changes = &changes_};
+          .heartbeats = &heartbeats_, .unclean_recovery = &unclean_recovery_, .balancer = &balancer_, .changes = &changes_};
 }
 
 Result<ControllerResult> Controller::activate(const Context& context, bool open_transaction, MetadataRecords bootstrap) {
@@ -261,6 +262,7 @@ ControllerResult Controller::explained(ControllerResult result, MonotonicTime no
 
 void Controller::rolled_back(const Image& tip, MonotonicTime now) {
   heartbeats_.rolled_back(tip.cluster, now);
+  balancer_ = {};
   changes_.clear();
   balance_leaders_.position = elect_unclean_.position = std::nullopt;
   for (Timer* timer : {&no_op_, &balance_leaders_, &elect_unclean_, &remove_tokens_}) {
@@ -310,6 +312,7 @@ std::optional<ControllerResult> Controller::run_due_timer(const Context& context
     if (!removed.records.empty()) return removed;
     remove_tokens_.start(now);
   }
+  if (auto balanced = balancer_.tick(context)) return balanced;
   if (no_op_.due(now)) {
     no_op_.start(now);
     ControllerResult result;
@@ -322,7 +325,8 @@ std::optional<ControllerResult> Controller::run_due_timer(const Context& context
 MonotonicTime Controller::next_deadline() const {
   if (!active_) return MonotonicTime::never();
   if (changes_.has_downgrade()) return awake_ + watch_period_;
-  return std::min({awake_ + watch_period_, heartbeats_.next_expiry(), no_op_.next, balance_leaders_.next, elect_unclean_.next, remove_tokens_.next, compare_logs_.next});
+  return std::min({awake_ + watch_period_, heartbeats_.next_expiry(), no_op_.next, balance_leaders_.next, elect_unclean_.next, remove_tokens_.next, compare_logs_.next,
+                   balancer_.next_deadline()});
 }
 
 }  // namespace castellan::controller

@@ -20,6 +20,7 @@
 
 #include <optional>
 
+#include "metadata/controller/balancer/balancer.h"
 #include "metadata/controller/context.h"
 #include "metadata/controller/delegation_tokens.h"
 #include "metadata/controller/heartbeats.h"
@@ -86,6 +87,8 @@ class Controller {
   MonotonicTime next_expiry() const { return active_ && !changes_.has_downgrade() ? heartbeats_.next_expiry() : MonotonicTime::never(); }
   // What was last heard of each broker; for metrics.
   const Heartbeats& heartbeats() const { return heartbeats_; }
+  // The caller runs its plans after each tick.
+  Balancer& balancer() { return balancer_; }
 
  private:
   struct Timer {
@@ -107,6 +110,7 @@ class Controller {
   Heartbeats heartbeats_;
   SlicedChanges changes_;
   UncleanRecovery unclean_recovery_;
+  Balancer balancer_;
   Duration watch_period_{0};  // it looks after the sessions so often
   MonotonicTime awake_;       // when it last did
   TopicDefaults topic_defaults_;

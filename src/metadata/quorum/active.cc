@@ -60,6 +60,7 @@ void MetadataLoop::renounce() {
   if (!active()) return;
   controller_->renounce();
   broker_watch_.renounce();
+  serve_balancer();
   // Some of it may yet be committed, by this node or another: who asked must look.
   for (Step& step : std::exchange(steps_, {})) {
     for (const WorkPtr& work : step.works) planted(Fault::answer_on_lost_leadership) ? answer(work) : refuse(work);
@@ -422,10 +423,12 @@ void MetadataLoop::run_controller_timers() {
   // Each is decided against what the one before has changed.
   for (;;) {
     auto result = controller_->tick(context_at(tip()));
-    if (!result) return schedule_slice();
+    if (!result) break;
     for (const std::string& note : result->notes) print_controller_(logging::Level::info, note);
     append(std::move(*result), nullptr);
   }
+  schedule_slice();
+  serve_balancer();
 }
 
 void MetadataLoop::answer(const WorkPtr& work) {

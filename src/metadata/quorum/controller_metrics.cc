@@ -27,7 +27,20 @@ ControllerMetrics::ControllerMetrics(metrics::Registry& registry, Duration heart
       queue_time_(
           registry.histogram(metric::kafka_controller_controllereventmanager_eventqueuetimems, queue_bounds_ms)),
       processing_time_(registry.histogram(metric::kafka_controller_controllereventmanager_eventqueueprocessingtimems,
-                                          queue_bounds_ms)) {}
+                                          queue_bounds_ms)),
+      running_moves_(registry.gauge(metric::castellan_balance_running_moves)),
+      waiting_moves_(registry.gauge(metric::castellan_balance_waiting_moves)),
+      remaining_bytes_(registry.gauge(metric::castellan_balance_remaining_bytes)),
+      deviation_(registry.gauge(metric::castellan_balance_deviation_ratio)),
+      stuck_partitions_(registry.gauge(metric::castellan_balance_stuck_partitions)) {}
+
+void ControllerMetrics::show(const controller::Balancer::Status& status) {
+  running_moves_.set(static_cast<double>(status.running_moves));
+  waiting_moves_.set(static_cast<double>(status.waiting_moves));
+  remaining_bytes_.set(static_cast<double>(status.remaining_bytes));
+  deviation_.set(status.deviation);
+  stuck_partitions_.set(static_cast<double>(status.stuck_partitions));
+}
 
 void ControllerMetrics::count_election(const image::Image& before, const image::MetadataRecord& record) {
   const auto* change = std::get_if<wire::PartitionChangeRecord>(&record.message);

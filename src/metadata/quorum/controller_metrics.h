@@ -10,6 +10,7 @@
 
 #include "common/base/time.h"
 #include "common/metrics/registry.h"
+#include "metadata/controller/balancer/balancer.h"
 #include "metadata/image/image.h"
 #include "metadata/image/metadata_record.h"
 
@@ -26,6 +27,7 @@ class ControllerMetrics {
   void count_empty_elections(size_t count) { empty_elections_.add(count); }
   // A request was decided: so long it waited for the loop, and so long it took.
   void decided(int16_t api_key, Duration waited, Duration took);
+  void show(const controller::Balancer::Status& status);
 
  private:
   Duration heartbeat_timeout_;
@@ -35,6 +37,11 @@ class ControllerMetrics {
   metrics::Counter& late_heartbeats_;
   metrics::Histogram& queue_time_;
   metrics::Histogram& processing_time_;
+  metrics::Gauge& running_moves_;
+  metrics::Gauge& waiting_moves_;
+  metrics::Gauge& remaining_bytes_;
+  metrics::Gauge& deviation_;
+  metrics::Gauge& stuck_partitions_;
 };
 
 }  // namespace castellan::quorum

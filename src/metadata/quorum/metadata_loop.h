@@ -148,6 +148,10 @@ class MetadataLoop final : public Loop, public QuorumListener {
   // The controller has ended its changes in progress.
   void refuse_sliced();
 
+  // balancing.cc
+  // Updates the balancer's metrics, and runs its plan on the snapshot executor if one is due.
+  void serve_balancer();
+
   // broker_watching.cc
   void watch_brokers();
   void fence_the_gone();

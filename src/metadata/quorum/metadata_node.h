@@ -60,7 +60,7 @@ struct Surroundings {
   Executor& metadata;
   Executor& log_sync;  // blocks in fdatasync of the metadata log and of quorum-state
   Executor& workers;    // blocks in what is short: cold reads, pieces of snapshots for others, small files
-  Executor& snapshots;  // blocks in whole snapshots, which may take many seconds
+  Executor& snapshots;  // blocks in whole snapshots and the balancer's plans, which may take many seconds
   io::Connector* connector = nullptr;  // for controllers, to see at once that a broker is gone; none: its session tells
 };
 

@@ -21,6 +21,23 @@ std::string_view state_of(const Standing& standing, const image::BrokerRegistrat
   return standing.reach == Reach::responds ? "up" : "unknown";
 }
 
+// -1 if the broker has not told.
+int64_t bytes_on(const Logs& logs, NodeId broker) {
+  int64_t bytes = -1;
+  for (const Logs::Disk& disk : logs.disks) {
+    if (disk.broker == broker && disk.online) bytes = std::max<int64_t>(bytes, 0) + disk.log_bytes;
+  }
+  return bytes;
+}
+
+// The dynamic setting, or that of this node's file. The active controller's file may differ.
+std::string balance_mode(const Facts& facts) {
+  constexpr config::TextKey key = "castellan.balance.mode";
+  const config::ConfigMap& cluster = facts.image->configs.of_cluster();
+  const auto found = cluster.find(key);
+  return clipped(found == cluster.end() ? facts.config->values.text(key) : found->second);
+}
+
 Json node_json(const Watch& watch, NodeId id) {
   const Facts& facts = watch.facts();
   const auto* broker = facts.image->cluster.broker(id);
@@ -39,6 +56,8 @@ Json node_json(const Watch& watch, NodeId id) {
     const auto load = loads.contains(id) ? loads.at(id) : TopicHealth::Load{};
     node["leaders"] = load.leaders;
     node["replicas"] = load.replicas;
+    node["bytes"] = bytes_on(watch.logs(), id);
+    node["cordoned"] = broker->all_directories_cordoned();
   }
   if (const auto at = facts.controllers.find(id); at != facts.controllers.end()) {
     node["roles"].push_back("controller");
@@ -123,6 +142,7 @@ std::string state_json(const Watch& watch, const Query& query, MonotonicTime now
                       {"has_authorizer", security::has_authorizer(*facts.config)},
                       {"shows_records", shows_records(*facts.config)},
                       {"metadata_version", version ? version->name() : "unknown"},
+                      {"balance_mode", balance_mode(facts)},
                       {"doubts", facts.doubts},
                       {"quorum", quorum},
                       {"nodes", nodes_json(watch)},

@@ -19,6 +19,7 @@ constexpr std::chrono::microseconds commit{300};
 
 ControllerHost::ControllerHost(Schedule& schedule, Network& network, Prng& random, config::ServerConfigPtr config)
     : schedule_(schedule),
+      random_(random),
       controller_({.cluster_id = "cluster", .node_id = NodeId{id}, .server = std::move(config)}, random.next()) {
   network.add(id, this);
   controller_.claim(tip_, schedule_.now());
@@ -31,7 +32,7 @@ ControllerHost::ControllerHost(Schedule& schedule, Network& network, Prng& rando
   schedule_.after(watch, [this] { tick(); });
 }
 
-void ControllerHost::take(const controller::ControllerResult& result) {
+void ControllerHost::take(const controller::ControllerResult& result, bool is_timer) {
   CHECK(!result.rest, "this controller has too few partitions for slices");
   for (const auto& record : result.records) {
     const auto applied = image::apply(tip_, record, tip_.last_offset + 1);
@@ -39,7 +40,8 @@ void ControllerHost::take(const controller::ControllerResult& result) {
     tip_.last_offset = tip_.last_offset + 1;
   }
   if (image_ && image_->last_offset == tip_.last_offset) return;
-  image_ = std::make_shared<image::Image>(tip_);
+  const ImagePtr before = std::exchange(image_, std::make_shared<image::Image>(tip_));
+  if (on_change) on_change(*before, *image_, is_timer);
   respond_to_followers();
 }
 
@@ -48,7 +50,13 @@ void ControllerHost::tick() {
   for (;;) {
     const auto result = controller_.tick(controller_.context(tip_, now(), tip_.last_offset + 1));
     if (!result) break;
-    take(*result);
+    if (on_note) std::ranges::for_each(result->notes, on_note);
+    take(*result, true);
+  }
+  if (const auto planning = controller_.balancer().take_planning()) {
+    planning->run();
+    schedule_.after(std::chrono::milliseconds(random_.between(0, 200)),
+                    [this, planning] { controller_.balancer().on_planned(planning); });
   }
   schedule_.after(watch, [this] { tick(); });
 }
@@ -56,6 +64,7 @@ void ControllerHost::tick() {
 controller::Reply ControllerHost::decide(const controller::Request& request, const std::string& principal) {
   auto context = controller_.context(tip_, now(), tip_.last_offset + 1);
   if (!principal.empty()) context.principal = principal;
+  context.forwarded = true;
   const auto result = controller_.handle(request, context);
   take(result);
   return result.reply;
@@ -85,6 +94,11 @@ void ControllerHost::deliver(quorum::MetadataRequest request, quorum::MetadataNo
 
 void ControllerHost::fence_gone(NodeId broker, BrokerEpoch epoch) {
   take(controller_.fence_gone(controller_.context(tip_, now(), tip_.last_offset + 1), broker, epoch));
+}
+
+void ControllerHost::fail_over() {
+  controller_.renounce();
+  controller_.claim(tip_, schedule_.now());
 }
 
 void ControllerHost::release_isr_changes() {

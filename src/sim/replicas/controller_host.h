@@ -46,6 +46,13 @@ class ControllerHost final : public Host, public MetadataSource {
   void delay_heartbeat_responses(Duration delay) { heartbeat_delay_ = delay; }
   // Before its session has ended.
   void fence_gone(NodeId broker, BrokerEpoch epoch);
+  // Another controller takes over, and knows only the metadata.
+  void fail_over();
+
+  // It is called for each result with records. `is_timer` says that no request has caused it.
+  std::function<void(const image::Image& before, const image::Image& after, bool is_timer)> on_change;
+  // It is called for each line of the controller's timers.
+  std::function<void(const std::string&)> on_note;
 
  private:
   struct Follower {
@@ -53,12 +60,13 @@ class ControllerHost final : public Host, public MetadataSource {
     quorum::MetadataNode::Reply reply;
   };
   controller::Reply decide(const controller::Request& request, const std::string& principal);
-  void take(const controller::ControllerResult& result);
+  void take(const controller::ControllerResult& result, bool is_timer = false);
   void tick();
   void respond_to_followers();
   Now now() const { return {schedule_.now(), {1'700'000'000'000 + schedule_.now().nanoseconds / 1'000'000}}; }
 
   Schedule& schedule_;
+  Prng& random_;
   controller::Controller controller_;
   image::Image tip_;
   ImagePtr image_;

@@ -24,7 +24,7 @@ Outcome run_replicas(const Options& options) {
   Prng random(options.seed * 2 + 1);
   const int steps = options.steps.value_or(
       static_cast<int>(options.profile == Profile::transactions ? random.between(3, 9) : random.between(4, 16)));
-  auto world = std::make_unique<ReplicaWorld>(options.seed, steps, options.profile == Profile::transactions,
+  auto world = std::make_unique<ReplicaWorld>(options.seed, steps, options.profile,
                                               options.reactors.value_or(reactors_of_seed(options.seed)), options.trace);
   // Brokers speak to an operator. With a trace their lines stand among its own.
   const auto level = spdlog::get_level();

@@ -45,7 +45,7 @@ config::ServerConfigPtr controller_config() {
 
 }  // namespace
 
-ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, bool with_transactions, size_t reactors,
+ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, Profile profile, size_t reactors,
                            std::function<void(const std::string&)> sink)
     : trace(schedule.now_source(), std::move(sink)),
       random(seed ^ 0x510e527fade682d1ull),
@@ -53,14 +53,16 @@ ReplicaWorld::ReplicaWorld(uint64_t seed, int steps, bool with_transactions, siz
       history(report),
       seed_(seed),
       steps_(steps),
-      with_transactions_(with_transactions) {
+      with_transactions_(profile == Profile::transactions) {
   schedule.run_one({1'000'000'000});  // a machine has been up for a second at least
   controller_ = std::make_unique<ControllerHost>(schedule, network, random, controller_config());
-  const int brokers = 3 + static_cast<int>(random.below(2));
+  if (profile == Profile::balance) balance_ = BalancePlan::of(random);
+  const int brokers = balance_ ? balance_->brokers : 3 + static_cast<int>(random.below(2));
   for (int id = 1; id <= brokers; ++id) {
     brokers_.push_back(std::make_unique<BrokerHost>(
         schedule, network, random, trace, *controller_, id, reactors,
-        fmt::format("{}{}", broker_properties, with_transactions ? transaction_properties : "")));
+        fmt::format("{}{}{}", broker_properties, with_transactions_ ? transaction_properties : "",
+                    balance_ ? balance_->properties_of(id) : "")));
   }
 }
 
@@ -110,7 +112,7 @@ void ReplicaWorld::look() {
   for (const auto& broker : brokers_) {
     if (!broker->failure().empty())
       return report.violate("start", "broker {} stopped by itself: {}", broker->id(), broker->failure());
-    for (int32_t index = 0; applications_ && index < partitions(); ++index) {
+    for (int32_t index = 0; applications_ && index < partitions_of_clients; ++index) {
       const auto* partition = replica(*broker, index);
       if (partition && partition->leads())
         history.committed(index, partition->leader_epoch(), partition->high_watermark());
@@ -118,7 +120,7 @@ void ReplicaWorld::look() {
   }
 }
 
-void ReplicaWorld::create_topic(std::string_view name, int32_t count) {
+void ReplicaWorld::create_topic(std::string_view name, int32_t count, int32_t brokers) {
   wire::CreateTopicsRequest request;
   auto& topic = request.topics.emplace_back();
   topic.name = name;
@@ -126,7 +128,8 @@ void ReplicaWorld::create_topic(std::string_view name, int32_t count) {
   for (int32_t index = 0; index < count; ++index) {
     const int32_t first = partitions() + index;
     topic.assignments.push_back(
-        {.partition_index = index, .broker_ids = {1 + first % 3, 1 + (first + 1) % 3, 1 + (first + 2) % 3}});
+        {.partition_index = index,
+         .broker_ids = {1 + first % brokers, 1 + (first + 1) % brokers, 1 + (first + 2) % brokers}});
   }
   topic.configs.push_back({.name = "min.insync.replicas", .value = "2"});
   if (with_transactions_) topic.configs.push_back({.name = "segment.ms", .value = "3000"});
@@ -146,7 +149,11 @@ Workload& ReplicaWorld::begin_workload() {
   }
   applications_ = std::make_unique<Applications>(schedule, network, own, *controller_, history, report,
                                                  partitions_[0].topic, partitions_of_clients);
-  applications_->begin(2, 1);
+  applications_->begin(balance_ ? 1 : 2, 1);
+  if (balance_) {
+    begin_balancing();
+    return *applications_;
+  }
   probes_ =
       std::make_unique<LeaseProbes>(LeaseProbes::World{schedule, network, *controller_, brokers_, history, report},
                                     Prng(seed_ ^ 0x1f83d9abfb41bd6bull), partitions_[0].topic, partitions_of_clients);
@@ -169,7 +176,7 @@ void ReplicaWorld::go() {
     // It has everything again when it is in sync in its next life.
     if (power_was_lost_ && everybody_in_sync() && epoch_of(power_lost_by_) != epoch_without_power_)
       power_was_lost_ = false;
-    harm(own);
+    if (!balance_ || !harm_balancer(own)) harm(own);
     run_until([] { return false; }, milliseconds(own.chance(0.4) ? own.between(0, 60) : own.between(60, 1500)));
   }
   network.heal();
@@ -182,7 +189,8 @@ void ReplicaWorld::go() {
   };
   run_until(all_up, seconds(30));
   all_up();
-  if (Prng own(seed_ * 1000); applications_ && own.chance(0.1)) delay_isr_change(own);
+  if (Prng own(seed_ * 1000); probes_ && own.chance(0.1)) delay_isr_change(own);
+  if (Prng own(seed_ * 1000); balance_ && own.chance(0.5)) lose_broker(own);
   // Applications need one more record, since its acknowledgement may have been in flight.
   const int before = workload.acknowledged_by_the_slowest() + (applications_ ? 1 : 0);
   demand("a producer is not acknowledged", [&] { return workload.acknowledged_by_the_slowest() > before; });
@@ -197,7 +205,8 @@ void ReplicaWorld::go() {
     coordinator.start();
   }
   demand("a batch on its way is not acknowledged", [&] { return workload.finished(); });
-  demand_everybody_in_sync();
+  if (balance_) demand_rest();
+  else demand_everybody_in_sync();
   if (transactions_) compare_transactions();
   if (report.clean()) compare_replicas();
 }
@@ -308,6 +317,8 @@ void ReplicaWorld::harm(Prng& own) {
 
 void ReplicaWorld::reassign(Prng& own) {
   const auto index = static_cast<int32_t>(own.below(partitions()));
+  // A second target can remove in-sync replicas, which the balancer's checker would blame on the balancer.
+  if (balance_ && metadata(index).is_reassigning()) return;
   std::vector<int32_t> replicas;
   while (replicas.size() < 3) {
     const int32_t id = static_cast<int32_t>(own.below(brokers_.size())) + 1;

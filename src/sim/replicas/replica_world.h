@@ -9,15 +9,17 @@
 #include <vector>
 
 #include "sim/replicas/applications.h"
+#include "sim/replicas/balance_checker.h"
 #include "sim/replicas/broker_host.h"
 #include "sim/replicas/lease_probes.h"
 #include "sim/transactions/workload.h"
+#include "sim/trouble.h"
 
 namespace castellan::sim {
 
 class ReplicaWorld {
  public:
-  ReplicaWorld(uint64_t seed, int steps, bool with_transactions, size_t reactors,
+  ReplicaWorld(uint64_t seed, int steps, Profile profile, size_t reactors,
                std::function<void(const std::string&)> sink);
 
   void go();
@@ -37,7 +39,7 @@ class ReplicaWorld {
 
   bool run_until(const std::function<bool()>& done, Duration timeout);
   void demand(std::string_view what, const std::function<bool()>& done);
-  void create_topic(std::string_view name, int32_t partitions);
+  void create_topic(std::string_view name, int32_t partitions, int32_t brokers = 3);
   Workload& begin_workload();
   void harm(Prng& random);
   void cut(int broker, bool brokers, bool controller, bool both_ways);
@@ -57,6 +59,13 @@ class ReplicaWorld {
   Bytes batches(BrokerHost& host, int32_t partition);
   void compare_replicas();
   void compare_transactions();
+  // --- balancing.cc
+  void begin_balancing();
+  // False if this step is for another kind of harm.
+  bool harm_balancer(Prng& own);
+  void set_broker_setting(const std::string& broker, std::string key, std::optional<std::string> value);
+  void lose_broker(Prng& own);
+  void demand_rest();
   // Those of all topics are numbered through, the clients' first.
   int32_t partitions() const { return static_cast<int32_t>(partitions_.size()); }
   store::Partition* replica(BrokerHost& host, int32_t partition) const {
@@ -70,6 +79,8 @@ class ReplicaWorld {
   uint64_t seed_;
   int steps_;
   bool with_transactions_;
+  std::optional<BalancePlan> balance_;
+  std::unique_ptr<BalanceChecker> balance_checker_;
   std::unique_ptr<ControllerHost> controller_;
   std::vector<std::unique_ptr<BrokerHost>> brokers_;
   std::unique_ptr<Applications> applications_;

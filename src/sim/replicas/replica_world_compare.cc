@@ -61,8 +61,9 @@ void ReplicaWorld::compare_replicas() {
   for (int32_t index = 0; index < partitions(); ++index) {
     const image::Partition now = metadata(index);  // the image may be another one when a replica has caught up
     BrokerHost& leader = host(now.leader().value);
-    if (applications_) history.compare(index, contents(leader, index));
+    if (applications_ && index < partitions_of_clients) history.compare(index, contents(leader, index));
     for (const NodeId replica : now.replicas()) {
+      if (!host(replica.value).running()) continue;  // It is lost, and no other broker can take its replica.
       const auto equal = [&] { return batches(host(replica.value), index) == batches(leader, index); };
       if (report.clean() && !run_until(equal, std::chrono::seconds(5))) {
         report.violate("equal replicas", "partition {} of broker {} is not that of its leader {}: {}", index, replica,

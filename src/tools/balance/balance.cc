@@ -62,8 +62,8 @@ CommandLine balance_command_line() {
            {"cancel", "Cancel all reassignments, and remove the balancer's throttles.", {server, config, json}}}};
 }
 
-Result<void> run_balance_command(balancer::Session& session) {
-  TRY_VOID(session.open());
+Result<void> run_balance_command(balancer::Session& session, std::optional<client::ClusterOptions> connection) {
+  TRY_VOID(session.open(std::move(connection)));
   const std::string& command = session.parsed.command;
   if (command == "status") return print_status(session);
   if (command == "rebalance") return rebalance(session);
@@ -76,13 +76,22 @@ Result<void> run_balance_command(balancer::Session& session) {
 
 }  // namespace
 
+Result<void> balancer::run_for_chart(Names arguments, client::ClusterOptions connection, Environment& environment) {
+  arguments.emplace_back("--bootstrap-server=unused");
+  const Parsed parsed = balance_command_line().parse(arguments, environment.files);
+  if (parsed.exit_code) return fail(ErrorCode::INVALID_REQUEST, "{}", parsed.message);
+  Session session(parsed, environment);
+  session.is_for_chart = true;
+  return run_balance_command(session, std::move(connection));
+}
+
 Manual balance_manual() { return balance_command_line().manual(); }
 
 int run_balance(std::span<const std::string> arguments, Environment& environment) {
   const Parsed parsed = balance_command_line().parse(command_first(arguments, connection_options()), environment.files);
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   balancer::Session session(parsed, environment);
-  const auto done = run_balance_command(session);
+  const auto done = run_balance_command(session, std::nullopt);
   clear_progress();
   const bool is_refused = !done && done.error().code == balancer::refusal;
   if (!done && !is_refused) {

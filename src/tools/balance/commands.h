@@ -11,6 +11,10 @@
 
 namespace castellan::cli::balancer {
 
+// balance.cc
+// Runs a command for a hook of the Helm chart (Session::is_for_chart). The arguments have no connection options.
+Result<void> run_for_chart(Names arguments, client::ClusterOptions connection, Environment& environment);
+
 // status.cc
 Result<void> print_status(Session& session);
 std::string summary_of(const balance::Model& model, const balance::Plan& plan);

@@ -40,7 +40,12 @@ Result<void> wait_for_controller(Session& session, int32_t broker, bool is_cordo
 // Returns the directories that are cordoned afterwards.
 Result<Names> set_cordon(Session& session, int32_t broker, const Names& paths) {
   const auto value = paths.empty() ? std::nullopt : std::optional(fmt::format("{}", fmt::join(paths, ",")));
-  TRY_VOID(alter_broker_settings(session.admin(), broker, {{cordon_key, value}}));
+  balance::SettingChanges changes{{cordon_key, value}};
+  TRY(const auto settings, describe_dynamic_settings(session.admin(), broker));
+  // The chart does not take over a cordon that an operator has set.
+  if (session.is_for_chart && value && !settings.contains(cordon_key)) changes[chart_cordon_mark] = "chart";
+  else if (settings.contains(chart_cordon_mark) && !(session.is_for_chart && value)) changes[chart_cordon_mark] = {};
+  TRY_VOID(alter_broker_settings(session.admin(), broker, changes));
   TRY(const auto directories, describe_log_dirs(session.admin(), broker, Partitions()));
   Names cordoned;
   for (const LogDir& directory : directories) {

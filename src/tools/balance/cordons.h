@@ -10,6 +10,9 @@
 
 namespace castellan::cli::balancer {
 
+// The broker's setting that says that the Helm chart has cordoned it. It is stored in clusters, and must never change.
+inline constexpr const char* chart_cordon_mark = "castellan.balance.cordon.owner";
+
 // Without a path, these apply to the whole broker and return when the controller knows.
 // A cluster that has no cordons yet gets a warning, and no error.
 Result<void> cordon(Session& session, int32_t broker, const std::optional<std::string>& path);

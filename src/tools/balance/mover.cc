@@ -42,9 +42,9 @@ Result<void> Mover::adopt(const Survey& survey) {
     const balance::Partition* partition = find_partition(survey, key);
     const Reassignment& running = survey.running.at(key);
     // A drain has cancelled those that add a replica to its brokers, if it could.
-    if (!partition || balance::without(running.adding, session_.brokers) != running.adding) continue;
-    own_[key] = {{key, balance::without(running.replicas, running.adding), running.adding, partition->leader,
-                  partition->bytes_per_second},
+    if (!partition || balance::has_any(running.adding, session_.brokers)) continue;
+    own_[key] = {{key.topic, key.index, balance::without(running.replicas, running.adding), running.adding,
+                  partition->leader, partition->bytes_per_second},
                  partition->bytes};
   }
   return own_.empty() ? Result<void>{} : update_throttles();
@@ -127,7 +127,8 @@ Result<void> Mover::start(const std::vector<balance::Move>& wave) {
       schedule_->on_abandoned(move);
       continue;
     }
-    own_[keys[at]] = {{keys[at], partition.replicas, added_by(*survey_, move), now->leader, partition.bytes_per_second},
+    own_[keys[at]] = {{keys[at].topic, keys[at].index, partition.replicas, added_by(*survey_, move), now->leader,
+                       partition.bytes_per_second},
                       partition.bytes,
                       move};
     targets[keys[at]] = move.replicas;
@@ -204,7 +205,7 @@ Result<void> Mover::run(const Survey& survey, std::vector<balance::Move> moves, 
 
 Result<void> Mover::end() {
   const auto cancelled = [this]() -> Result<void> {
-    if (own_.empty()) return {};
+    if (own_.empty() || session_.is_for_chart) return {};
     TRY(Reassignments running, list_reassignments(session_.admin()));
     std::erase_if(running, [this](const auto& move) { return !own_.contains(move.first); });
     own_.clear();
@@ -214,8 +215,7 @@ Result<void> Mover::end() {
   return cancelled ? removed : cancelled;
 }
 
-// A cancellation removes the new replicas, also those that are in sync. Without another in-sync replica the
-// controller would elect an unclean leader, if the topic allows that.
+// Without an in-sync replica the controller would elect an unclean leader, if the topic allows that.
 Result<void> cancel_reassignments(Session& session, const Reassignments& reassignments) {
   constexpr const char* min_isr = "min.insync.replicas";
   Partitions keys;
@@ -227,11 +227,9 @@ Result<void> cancel_reassignments(Session& session, const Reassignments& reassig
   for (const auto& [key, move] : reassignments) {
     const PartitionState* now = topics.find(key);
     const Ids isr = now ? now->isr : Ids();
-    const size_t remaining = balance::without(isr, move.adding).size();
-    const size_t needed = std::min(parse_number<size_t>(settings[key.topic][min_isr]).value_or(1),
-                                   move.replicas.size() - move.adding.size());
-    if (remaining == 0 || (remaining < isr.size() && remaining < needed)) kept.push_back(key.text());
-    else targets[key] = std::nullopt;
+    const size_t needed = parse_number<size_t>(settings[key.topic][min_isr]).value_or(1);
+    if (balance::is_safe_to_cancel(move.replicas, move.adding, isr, needed)) targets[key] = std::nullopt;
+    else kept.push_back(key.text());
   }
   TRY(const auto refused, alter_reassignments(session.admin(), targets, true));
   Names lines;

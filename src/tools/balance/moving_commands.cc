@@ -3,8 +3,7 @@
 
 // The commands that change the cluster. None keeps a state of its own: each plans, moves, and plans again.
 
-#include "protocol/wire/messages/unregister_broker_request.h"
-#include "protocol/wire/messages/unregister_broker_response.h"
+#include "client/admin/nodes.h"
 #include "tools/balance/commands.h"
 #include "tools/balance/cordons.h"
 #include "tools/balance/mover.h"
@@ -13,12 +12,14 @@ namespace castellan::cli::balancer {
 
 namespace {
 
+using balance::has_any;
+
 // Each round after the first is for what has changed meanwhile, such as new topics.
 constexpr int max_rounds = 10;
 
 struct Goal {
   std::function<Result<balance::Plan>(Survey&)> plan;
-  // The command waits for the reassignments of these partitions, whoever has started them.
+  // The command waits for the reassignments of these partitions, also those that it has not started.
   std::function<bool(const Partition&, const Reassignment&)> concerns = [](auto&, auto&) { return true; };
   // It runs once, when the first plan has shown that the goal is possible.
   std::function<Result<void>(const Survey&)> prepare = [](auto&) { return Result<void>{}; };
@@ -92,8 +93,6 @@ Result<void> reach(Session& session, const Goal& goal, Survey& survey) {
   if (moved || ended) return moved ? ended : moved;
   return fail(moved.error().code, "{}\n{}", moved.error().message, ended.error().message);
 }
-
-bool has_any(const Ids& ids, const Ids& others) { return std::ranges::find_first_of(ids, others) != ids.end(); }
 
 Result<void> empty_brokers(Session& session) {
   const Ids& brokers = session.brokers;
@@ -188,11 +187,7 @@ Result<void> decommission(Session& session) {
     TRY(has_replicas, have_replicas(session));
   }
   for (const int32_t id : session.brokers) {
-    const wire::UnregisterBrokerRequest request{.broker_id = id};
-    TRY(const auto response, session.admin().ask<wire::UnregisterBrokerResponse>(
-                                 "unregisterBroker", Route::controller(), request, top_code));
-    if (response.error_code != static_cast<int16_t>(ErrorCode::BROKER_ID_NOT_REGISTERED))
-      TRY_VOID(outcome(response.error_code, response.error_message));
+    TRY_VOID(unregister_broker(session.admin(), id));
     session.say(fmt::format("Broker {} is unregistered.", id));
   }
   return {};

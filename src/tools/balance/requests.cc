@@ -124,10 +124,10 @@ Result<void> alter_topic_settings(Admin& admin, const std::map<std::string, std:
   return {};
 }
 
-Result<std::map<std::string, std::string>> describe_dynamic_settings(Admin& admin, int32_t broker) {
+Result<config::ConfigMap> describe_dynamic_settings(Admin& admin, int32_t broker) {
   const std::string name = std::to_string(broker);
   TRY(const Settings settings, describe_configs(admin, ResourceType::BROKER, {name}).front());
-  std::map<std::string, std::string> found;
+  config::ConfigMap found;
   for (const Setting& setting : settings) {
     if (setting.config_source == own_source(ResourceType::BROKER, name) ||
         setting.config_source == own_source(ResourceType::BROKER, ""))
@@ -136,8 +136,10 @@ Result<std::map<std::string, std::string>> describe_dynamic_settings(Admin& admi
   return found;
 }
 
-Result<void> alter_broker_settings(Admin& admin, int32_t broker, const std::vector<SettingChange>& changes) {
-  const auto altered = alter_configs(admin, ResourceType::BROKER, std::to_string(broker), changes);
+Result<void> alter_broker_settings(Admin& admin, int32_t broker, const balance::SettingChanges& changes) {
+  std::vector<SettingChange> list;
+  for (const auto& [key, value] : changes) list.push_back({key, value});
+  const auto altered = alter_configs(admin, ResourceType::BROKER, std::to_string(broker), list);
   return altered ? altered : fail(altered.error().code, "broker {}: {}", broker, altered.error().message);
 }
 

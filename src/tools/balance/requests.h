@@ -7,6 +7,7 @@
 #pragma once
 
 #include "client/admin/configs.h"
+#include "metadata/balance/throttle_marks.h"
 #include "tools/balance/session.h"
 
 namespace castellan::cli::balancer {
@@ -31,14 +32,14 @@ struct LogDir {
 Result<std::vector<LogDir>> describe_log_dirs(Admin& admin, int32_t broker, const std::optional<Partitions>& only = {});
 
 // Those of `keys` that have a value, by topic. Topics that have been deleted are left out.
-using TopicSettings = std::map<std::string, std::map<std::string, std::string>>;
+using TopicSettings = std::map<std::string, config::ConfigMap>;
 Result<TopicSettings> describe_topic_settings(Admin& admin, const Names& topics, const Names& keys,
                                               const Route& route = Route::broker());
 // Topics that have been deleted are no error.
 Result<void> alter_topic_settings(Admin& admin, const std::map<std::string, std::vector<SettingChange>>& changes);
 // The dynamic settings that apply to a running broker. A hidden value is empty.
-Result<std::map<std::string, std::string>> describe_dynamic_settings(Admin& admin, int32_t broker);
-Result<void> alter_broker_settings(Admin& admin, int32_t broker, const std::vector<SettingChange>& changes);
+Result<config::ConfigMap> describe_dynamic_settings(Admin& admin, int32_t broker);
+Result<void> alter_broker_settings(Admin& admin, int32_t broker, const balance::SettingChanges& changes);
 
 // A target without a value cancels the reassignment. Returns the partitions that the controller has refused.
 using ReassignmentTargets = std::map<Partition, std::optional<Ids>>;

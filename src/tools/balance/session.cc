@@ -30,7 +30,7 @@ Result<void> refuse_for(const Names& lines) {
   return fail(refusal, "{}", fmt::join(lines, "\n"));
 }
 
-Result<void> Session::open() {
+Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
   TRY(throttle, positive(parsed, "--throttle", default_throttle));
   TRY(const int64_t max_moves, positive(parsed, "--max-moves", settings.max_moves_per_broker));
   settings.max_moves_per_broker = static_cast<int>(max_moves);
@@ -50,12 +50,15 @@ Result<void> Session::open() {
     return fail(ErrorCode::INVALID_REQUEST, "--brokers names no broker. Give a list like 4,5");
   if (is_offline()) return {};
 
-  TRY(AdminConnection connection, read_connection(parsed, "castellan-balance", environment.files));
-  admin_ = std::make_unique<Admin>(connection.options);
+  if (!connection) {
+    TRY(AdminConnection given, read_connection(parsed, "castellan-balance", environment.files));
+    connection = std::move(given.options);
+  }
+  admin_ = std::make_unique<Admin>(*connection);
   // The operator may stop the bootstrap broker while the command runs.
   TRY(const auto nodes, admin_->nodes());
-  for (const Node& node : nodes) connection.options.bootstrap.push_back(node.address);
-  admin_ = std::make_unique<Admin>(std::move(connection.options));
+  for (const Node& node : nodes) connection->bootstrap.push_back(node.address);
+  admin_ = std::make_unique<Admin>(std::move(*connection));
   return {};
 }
 

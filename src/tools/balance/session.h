@@ -26,7 +26,7 @@ class Session {
  public:
   Session(const Parsed& command_line, Environment& world) : parsed(command_line), environment(world) {}
   // Checks the options. Unless --from is given, it also asks the cluster for its brokers.
-  Result<void> open();
+  Result<void> open(std::optional<client::ClusterOptions> connection = {});
 
   const Parsed& parsed;
   Environment& environment;
@@ -34,6 +34,9 @@ class Session {
   int64_t throttle = 0;  // bytes per second, for each broker and direction
   Ids brokers;           // --brokers
   bool has_printed_json = false;
+  // A hook of the Helm chart runs the command. Its timeout is short, so its moves go on when it ends. Its cordons are
+  // marked, so that the chart removes them when the broker is wanted again.
+  bool is_for_chart = false;
 
   bool is_offline() const { return parsed.has("--from"); }
   bool is_dry_run() const { return is_offline() || parsed.has("--dry-run"); }

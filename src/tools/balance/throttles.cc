@@ -3,87 +3,23 @@
 
 #include "tools/balance/throttles.h"
 
-#include "common/base/parse_number.h"
-
 namespace castellan::cli::balancer {
 
 namespace {
 
-constexpr const char* leader_list = "leader.replication.throttled.replicas";
-constexpr const char* follower_list = "follower.replication.throttled.replicas";
-// The marks are stored in clusters, so they must never change. Apache Kafka drops unknown settings of a topic, so a
-// list has its mark as the first entry.
-constexpr std::string_view list_mark = "2147483647:2147483647";
+using balance::directory_rates;
+using balance::follower_list;
+using balance::is_marked;
+using balance::leader_list;
+using balance::marks_partition;
+using balance::replication_rates;
 
-using BrokerSettings = std::map<std::string, std::string>;
-
-// Apache Kafka keeps unknown settings of a broker, but hides their values. So a second mark has the rate in its name.
-// It shows whether an operator has changed a rate that a killed command had left.
-struct MarkedRates {
-  std::string mark;
-  Names keys;
-
-  Names marks_in(const BrokerSettings& settings) const {
-    Names found;
-    for (auto at = settings.lower_bound(mark); at != settings.end() && at->first.starts_with(mark); ++at)
-      found.push_back(at->first);
-    return found;
-  }
-  bool is_own(const BrokerSettings& settings, const std::string& key) const {
-    return settings.contains(key) && settings.contains(mark) &&
-           (marks_in(settings).size() == 1 || settings.contains(mark + "." + settings.at(key)));
-  }
-  // The lowest rate that an operator has set.
-  std::optional<int64_t> operators_rate(const BrokerSettings& settings) const {
-    std::optional<int64_t> lowest;
-    for (const std::string& key : keys) {
-      if (settings.contains(key) && !is_own(settings, key))
-        lowest = std::min(lowest.value_or(INT64_MAX), parse_number<int64_t>(settings.at(key)).value_or(INT64_MAX));
-    }
-    return lowest;
-  }
-  std::vector<SettingChange> set(const BrokerSettings& settings, int64_t rate) const {
-    const std::string value = std::to_string(rate);
-    std::vector<SettingChange> changes{{mark, "tool"}, {mark + "." + value, "tool"}};
-    for (const std::string& old : marks_in(settings)) {
-      if (old != changes[0].key && old != changes[1].key) changes.push_back({old});
-    }
-    for (const std::string& key : keys) changes.push_back({key, value});
-    return changes;
-  }
-  std::vector<SettingChange> remove(const BrokerSettings& settings) const {
-    std::vector<SettingChange> changes;
-    for (const std::string& old : marks_in(settings)) changes.push_back({old});
-    for (const std::string& key : keys) {
-      if (is_own(settings, key)) changes.push_back({key});
-    }
-    return changes;
-  }
-};
-
-MarkedRates replication_rates() {
-  return {"castellan.balance.throttle.owner",
-          {"leader.replication.throttled.rate", "follower.replication.throttled.rate"}};
-}
-
-MarkedRates directory_rates() {
-  return {"castellan.balance.log.dirs.throttle.owner", {"replica.alter.log.dirs.io.max.bytes.per.second"}};
-}
-
-bool names_partition(const std::string& list, int32_t index) { return list.contains(fmt::format(",{}:", index)); }
-
-bool is_marked(const std::string& list) { return list.starts_with(list_mark); }
+constexpr const char* tool_owner = "tool";
 
 }  // namespace
 
 Result<void> Throttles::write_lists(const std::vector<ThrottledMove>& moves) {
-  TopicSettings wanted;
-  for (const ThrottledMove& move : moves) {
-    for (const auto& [key, brokers] : {std::pair(leader_list, &move.senders), {follower_list, &move.receivers}}) {
-      std::string& list = wanted[move.partition.topic].try_emplace(key, list_mark).first->second;
-      for (const int32_t id : *brokers) list += fmt::format(",{}:{}", move.partition.index, id);
-    }
-  }
+  TopicSettings wanted = lists_for(moves);
   Names topics;
   for (const auto& [topic, lists] : lists_) wanted.try_emplace(topic);
   for (const auto& [topic, lists] : wanted) topics.push_back(topic);
@@ -102,7 +38,7 @@ Result<void> Throttles::write_lists(const std::vector<ThrottledMove>& moves) {
   }
   // After an error some of the changes may have been made.
   for (const auto& [topic, changed] : changes) {
-    for (const auto& [key, list] : changed) lists_[topic][key] = list.value_or(std::string(list_mark));
+    for (const auto& [key, list] : changed) lists_[topic][key] = list.value_or(std::string(balance::list_mark));
   }
   TRY_VOID(alter_topic_settings(session_.admin(), changes));
   for (auto& [topic, lists] : wanted) std::erase_if(lists, [](const auto& list) { return list.second.empty(); });
@@ -112,8 +48,7 @@ Result<void> Throttles::write_lists(const std::vector<ThrottledMove>& moves) {
 }
 
 Result<void> Throttles::set_rate(int32_t broker, int64_t writes) {
-  // The margin lets the new replicas catch up.
-  const int64_t rate = std::max(session_.throttle, writes + writes / 2);
+  const int64_t rate = std::max(session_.throttle, balance::least_rate_for(writes));
   if (rates_[broker] >= rate) return {};
   TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
   rates_[broker] = rate;
@@ -128,23 +63,17 @@ Result<void> Throttles::set_rate(int32_t broker, int64_t writes) {
                     "for a lower one.",
                     broker, size_text(rate)));
   }
-  return alter_broker_settings(session_.admin(), broker, replication_rates().set(settings, rate));
+  return alter_broker_settings(session_.admin(), broker, replication_rates().set(settings, rate, tool_owner));
 }
 
 Result<void> Throttles::cover(const std::vector<ThrottledMove>& moves) {
   TRY_VOID(write_lists(moves));
-  // The in-sync followers of a throttled partition are not delayed, but their traffic uses the leader's rate too.
-  std::map<int32_t, int64_t> sent;
-  std::map<int32_t, int64_t> received;
-  for (const ThrottledMove& move : moves) {
-    for (const int32_t id : move.senders) sent.try_emplace(id);
-    sent[move.leader] += move.bytes_per_second * (std::ssize(move.senders) + std::ssize(move.receivers) - 1);
-    for (const int32_t id : move.receivers) received[id] += move.bytes_per_second;
-  }
+  const std::map<int32_t, int64_t> writes = writes_by_broker(moves);
+  // The controller removes a rate that no move has needed for a minute.
+  std::erase_if(rates_, [&](const auto& rate) { return !writes.contains(rate.first); });
   TRY(const Ids running, running_brokers(session_.admin()));
   for (const int32_t id : running) {
-    if (!sent.contains(id) && !received.contains(id)) continue;
-    TRY_VOID(set_rate(id, std::max(sent[id], received[id])));
+    if (writes.contains(id)) TRY_VOID(set_rate(id, writes.at(id)));
   }
   return {};
 }
@@ -152,7 +81,8 @@ Result<void> Throttles::cover(const std::vector<ThrottledMove>& moves) {
 Result<void> Throttles::limit_directory_moves(int32_t broker) {
   TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
   if (!directory_rates().operators_rate(settings))
-    return alter_broker_settings(session_.admin(), broker, directory_rates().set(settings, session_.throttle));
+    return alter_broker_settings(session_.admin(), broker,
+                                 directory_rates().set(settings, session_.throttle, tool_owner));
   session_.say(fmt::format("Broker {} keeps its own throttle for moves between log directories.", broker));
   return {};
 }
@@ -171,7 +101,7 @@ Result<std::set<Partition>> Throttles::marked_among(const Reassignments& running
   std::set<Partition> marked;
   for (const Partition& partition : partitions) {
     for (const auto& [key, list] : current[partition.topic]) {
-      if (!is_marked(list) || !names_partition(list, partition.index)) continue;
+      if (!marks_partition(list, partition.index)) continue;
       marked.insert(partition);
       lists_[partition.topic][key] = list;
     }
@@ -188,11 +118,11 @@ Result<void> Throttles::find_unneeded_rates(const Reassignments& running, Remova
     const auto directories = describe_log_dirs(session_.admin(), id, Partitions());
     if (!directories) continue;
     TRY(const auto settings, describe_dynamic_settings(session_.admin(), id));
-    auto changes = involved.contains(id) ? std::vector<SettingChange>() : replication_rates().remove(settings);
+    auto changes = involved.contains(id) ? balance::SettingChanges() : replication_rates().remove(settings);
     if (const auto more = directory_rates().remove(settings); !more.empty()) {
       TRY(const auto all, describe_log_dirs(session_.admin(), id));
       if (std::ranges::all_of(all, [](const LogDir& one) { return one.future_replicas.empty(); }))
-        changes.insert(changes.end(), more.begin(), more.end());
+        changes.insert(more.begin(), more.end());
     }
     if (!changes.empty()) removals.brokers[id] = std::move(changes);
   }
@@ -209,7 +139,7 @@ Result<Throttles::Removals> Throttles::find_unneeded() {
     for (const auto& [key, list] : lists) {
       const bool is_needed =
           std::any_of(running.lower_bound({topic, 0}), running.upper_bound({topic, INT32_MAX}),
-                      [&text = list](const auto& move) { return names_partition(text, move.first.index); });
+                      [&text = list](const auto& move) { return marks_partition(text, move.first.index); });
       if (is_marked(list) && !is_needed) removals.topics[topic].push_back({key});
     }
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The balancer's replication throttles (KIP-73). Each is written together with a mark, so any later command can tell
-// it from an operator's throttle. Those are used, and never changed. Blocks. Errors are the cluster's.
+// The tool's replication throttles, with the marks of metadata/balance/throttle_marks.h. An operator's throttles are
+// used, and never changed. Blocks. Errors are the cluster's.
 
 #pragma once
 
@@ -10,13 +10,7 @@
 
 namespace castellan::cli::balancer {
 
-struct ThrottledMove {
-  Partition partition;
-  Ids senders;  // Each current replica may become the leader.
-  Ids receivers;
-  int32_t leader = -1;
-  int64_t bytes_per_second = 0;
-};
+using balance::ThrottledMove;
 
 class Throttles {
  public:
@@ -36,7 +30,7 @@ class Throttles {
  private:
   struct Removals {
     std::map<std::string, std::vector<SettingChange>> topics;
-    std::map<int32_t, std::vector<SettingChange>> brokers;
+    std::map<int32_t, balance::SettingChanges> brokers;
   };
 
   Result<void> write_lists(const std::vector<ThrottledMove>& moves);
@@ -47,7 +41,7 @@ class Throttles {
   Session& session_;
   // The lists that this command has written, by topic and key. A broker may not show them yet.
   TopicSettings lists_;
-  std::map<int32_t, int64_t> rates_;  // that this command has set, or would have
+  std::map<int32_t, int64_t> rates_;  // that this command has set for its running moves, or would have
 };
 
 }  // namespace castellan::cli::balancer

@@ -6,6 +6,7 @@
 #include "client/admin/configs.h"
 #include "client/admin/topics.h"
 #include "common/base/words.h"
+#include "metadata/balance/throttle_marks.h"
 #include "protocol/wire/messages/api_versions_request.h"
 #include "protocol/wire/messages/api_versions_response.h"
 #include "protocol/wire/messages/describe_quorum_request.h"
@@ -56,7 +57,24 @@ Result<wire::ApiVersionsResponse> versions_of(const io::Endpoint& address, const
   return connection->ask<wire::ApiVersionsResponse>(request, 3, deadline);
 }
 
-void check_node(Admin& admin, const client::admin::Node& node, Report& report) {
+bool is_balancers_throttle(const client::admin::Setting& setting) {
+  return setting.name == balance::replication_rates().mark ||
+         (std::ranges::count(balance::throttle_lists, setting.name) > 0 &&
+          balance::is_marked(setting.value.value_or("")));
+}
+
+// `throttled` has the brokers and the topics with such a throttle.
+void check_throttles(Admin& admin, const std::vector<std::string>& throttled, Report& report) {
+  if (throttled.empty()) return;
+  const auto running = list_reassignments(admin);
+  if (!running) return report_incomplete("The reassignments", running.error(), admin, report);
+  if (!running->empty()) return;
+  report.warning("stale-throttles",
+                 "No reassignment is running, but the balancer's throttles are set for: " + some_of(throttled),
+                 "Run castellan balance cancel. They slow down a replica that must catch up");
+}
+
+void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::string>& throttled, Report& report) {
   const std::string name = fmt::format("{} {}", admin.options().controllers ? "Controller" : "Broker", node.id);
   const auto versions = versions_of(node.address, admin.options());
   if (!versions) {
@@ -68,6 +86,7 @@ void check_node(Admin& admin, const client::admin::Node& node, Report& report) {
   check_versions(*versions, name, report);
   const auto described = describe_configs(admin, config::ResourceType::BROKER, {std::to_string(node.id)}).front();
   if (!described) return report_incomplete(name, described.error(), admin, report);
+  if (std::ranges::any_of(*described, is_balancers_throttle)) throttled.push_back(fmt::format("broker {}", node.id));
   config::ConfigMap settings;
   for (const auto& setting : *described) {
     if (setting.config_source == client::admin::source_default) continue;
@@ -98,7 +117,7 @@ void check_partitions(const client::admin::Topics& topics, Report& report) {
   }
 }
 
-void check_topics(Admin& admin, size_t brokers, Report& report) {
+void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& throttled, Report& report) {
   const auto topics = all_topics(admin);
   if (!topics) return report_incomplete("The topics", topics.error(), admin, report);
   check_partitions(*topics, report);
@@ -113,8 +132,12 @@ void check_topics(Admin& admin, size_t brokers, Report& report) {
   };
   std::vector<std::string> tiered;
   for (size_t i = 0; i < described.size(); ++i) {
-    if (!described[i]) report_incomplete("The settings of some topics", described[i].error(), admin, report);
-    else if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
+    if (!described[i]) {
+      report_incomplete("The settings of some topics", described[i].error(), admin, report);
+      continue;
+    }
+    if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
+    if (std::ranges::any_of(*described[i], is_balancers_throttle)) throttled.push_back("topic " + topics->names[i]);
   }
   report_tiered_topics(tiered, report);
 }
@@ -157,8 +180,10 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
   size_t distinct = 0;
   for (const client::admin::Node& node : *nodes) distinct += addresses.add(node.id, node.address, report) ? 1 : 0;
   if (distinct < nodes->size()) return;  // Further requests would reach the wrong node.
-  for (const client::admin::Node& node : *nodes) check_node(admin, node, report);
-  if (!options.controllers) check_topics(admin, nodes->size(), report);
+  std::vector<std::string> throttled;
+  for (const client::admin::Node& node : *nodes) check_node(admin, node, throttled, report);
+  if (!options.controllers) check_topics(admin, nodes->size(), throttled, report);
+  check_throttles(admin, throttled, report);
   check_voters(admin, report);
 }
 

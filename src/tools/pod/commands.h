@@ -6,7 +6,7 @@
 
 #pragma once
 
-#include "client/cluster.h"
+#include "client/admin/admin.h"
 #include "common/config/server_config.h"
 #include "tools/command_line.h"
 
@@ -18,10 +18,13 @@ Result<void> prepare(const Parsed& parsed, Environment& environment);
 Result<config::ServerConfig> write_config(const Parsed& parsed, Environment& environment);
 Result<void> prepare_volume(const config::ServerConfig& server, const Parsed& parsed, Environment& environment);
 
-// Fails if the nodes that a scale-down would remove are still needed.
+// Fails if the nodes that a scale-down would remove are still needed. With --balance-timeout it first drains them.
 Result<void> check_scale(const Parsed& parsed, Environment& environment);
 // Removes those nodes from the quorum and the cluster once their pods are gone.
 Result<void> finish_scale(const Parsed& parsed, Environment& environment);
+// Its last step. It removes the chart's cordons from new brokers, and rebalances. A failure is only printed, because
+// the upgrade itself has succeeded.
+void fill_new_brokers(client::admin::Admin& admin, const Parsed& parsed, Environment& environment);
 
 // Keeps the SCRAM users equal to the files of a folder. Returns only for invalid options.
 Result<void> sync_users(const Parsed& parsed, Environment& environment);

@@ -35,6 +35,9 @@ CommandLine pod_command_line() {
       {"--shrinks", "", Kind::flag, false, 0, "Pods are known to be removed, so an unreachable cluster is an error."},
       {"--next-pod", "", Kind::repeated, false, 0,
        "The name of a pod that does not remain. If it resolves, --shrinks applies."},
+      number("--balance-timeout", false,
+             "The seconds in which leaving brokers are drained, and new ones are filled. Default: no replica moves."),
+      number("--previous-brokers", false, "The number of brokers before the upgrade, if it is known."),
       number("--timeout-ms", false, "How long to try to reach the cluster. Default: 15000.")};
   return {
       "castellan pod",

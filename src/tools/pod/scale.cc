@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The two hooks of a scale-down. Both find the leaving nodes in the cluster's metadata, so they need not know the
-// previous size, and do nothing in any other upgrade.
+// The two hooks of an upgrade that scales. Both find the leaving nodes in the cluster's metadata, so they need not know
+// the previous size. scale_up.cc has the part for new brokers.
 
 #include <ostream>
-#include <set>
+#include <ranges>
 
+#include "client/admin/nodes.h"
 #include "client/admin/topics.h"
-#include "common/base/ids.h"
 #include "protocol/wire/messages/describe_cluster_request.h"
 #include "protocol/wire/messages/describe_cluster_response.h"
-#include "protocol/wire/messages/describe_quorum_request.h"
-#include "protocol/wire/messages/describe_quorum_response.h"
 #include "protocol/wire/messages/remove_raft_voter_request.h"
 #include "protocol/wire/messages/remove_raft_voter_response.h"
-#include "protocol/wire/messages/unregister_broker_request.h"
-#include "protocol/wire/messages/unregister_broker_response.h"
 #include "protocol/wire/messages/unregister_controller_request.h"
 #include "protocol/wire/messages/unregister_controller_response.h"
+#include "tools/balance/commands.h"
 #include "tools/doctor/compatibility.h"
 #include "tools/doctor/hosts.h"
 #include "tools/pod/commands.h"
@@ -28,27 +25,19 @@ namespace {
 
 using client::admin::Admin;
 using client::admin::Route;
+using client::admin::Voter;
 
 constexpr int64_t ids_per_stateful_set = 1000;  // other ids belong to nodes that the chart does not manage
-constexpr int64_t live_voter_ms = 5000;
 constexpr auto refusal = ErrorCode::POLICY_VIOLATION;
-
-struct LeavingVoter {
-  int32_t id = 0;
-  Uuid directory;
-  io::Endpoint address;
-};
 
 struct Survey {
   std::string cluster_id;
   std::map<int32_t, bool> leaving_brokers;  // whether each is fenced
   std::map<int32_t, size_t> replicas;       // the count for the leaving brokers that have any
-  std::set<std::string> topics;             // the topics of those replicas
-  // The largest replication factor of each of those topics that has more replicas than brokers remain.
+  // The largest replication factor of each of their topics that has more replicas than brokers remain.
   std::map<std::string, size_t> too_wide;
-  std::vector<LeavingVoter> leaving_voters;
-  size_t voters = 0;
-  size_t live_remaining_voters = 0;
+  std::vector<Voter> voters;
+  std::vector<Voter> leaving_voters;
 };
 
 bool is_leaving(int32_t id, int64_t first_id, int64_t remaining) {
@@ -67,14 +56,18 @@ Result<void> survey_brokers(Admin& admin, const Parsed& parsed, Survey& survey) 
     if (leaves(broker.broker_id)) survey.leaving_brokers[broker.broker_id] = broker.is_fenced;
   }
   TRY(const auto topics, all_topics(admin));
+  TRY(const auto running, list_reassignments(admin));
   for (const auto& [name, topic] : topics.by_name) {
     for (const auto& [index, partition] : topic.partitions) {
+      // A partition that is being reassigned lists its old and its new replicas.
+      const auto move = running.find({name, index});
+      const size_t factor = move == running.end() ? partition.replicas.size()
+                                                  : move->second.replicas.size() - move->second.removing.size();
       for (const int32_t replica : partition.replicas) {
         if (!leaves(replica)) continue;
         ++survey.replicas[replica];
-        survey.topics.insert(name);
-        if (std::ssize(partition.replicas) > parsed.number("--brokers", 0))
-          survey.too_wide[name] = std::max(survey.too_wide[name], partition.replicas.size());
+        if (std::cmp_greater(factor, parsed.number("--brokers", 0)))
+          survey.too_wide[name] = std::max(survey.too_wide[name], factor);
       }
     }
   }
@@ -82,32 +75,9 @@ Result<void> survey_brokers(Admin& admin, const Parsed& parsed, Survey& survey) 
 }
 
 Result<void> survey_voters(Admin& admin, const Parsed& parsed, Survey& survey) {
-  wire::DescribeQuorumRequest request;
-  request.topics.emplace_back().topic_name = metadata_topic_name;
-  request.topics.front().partitions.emplace_back();
-  const auto code_of = [](const wire::DescribeQuorumResponse& response) {
-    return response.topics.empty() ? response.error_code
-                                   : client::admin::first_code(response.topics.front().partitions);
-  };
-  TRY(const auto response,
-      admin.ask<wire::DescribeQuorumResponse>("describeMetadataQuorum", Route::controller(), request, code_of));
-  TRY_VOID(client::outcome(code_of(response)));
-  if (response.topics.empty()) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "DescribeQuorum returned no partition");
-  const auto& voters = response.topics.front().partitions.front().current_voters;
-  survey.voters = voters.size();
-  int64_t now = 0;  // on the leader's clock
-  for (const auto& voter : voters) now = std::max(now, voter.last_fetch_timestamp);
-  for (const auto& voter : voters) {
-    if (!is_leaving(voter.replica_id, 0, parsed.number("--controllers", 0))) {
-      survey.live_remaining_voters += voter.last_caught_up_timestamp >= now - live_voter_ms ? 1 : 0;
-      continue;
-    }
-    LeavingVoter& leaving = survey.leaving_voters.emplace_back(voter.replica_id, voter.replica_directory_id);
-    for (const auto& node : response.nodes) {
-      if (node.node_id == voter.replica_id && !node.listeners.empty())
-        leaving.address = {node.listeners.front().host, node.listeners.front().port};
-    }
-  }
+  TRY(survey.voters, describe_voters(admin));
+  std::ranges::copy_if(survey.voters, std::back_inserter(survey.leaving_voters),
+                       [&](const Voter& voter) { return is_leaving(voter.id, 0, parsed.number("--controllers", 0)); });
   return {};
 }
 
@@ -128,15 +98,13 @@ Result<void> without_cluster(const Error& why, const Parsed& parsed, Environment
   return {};
 }
 
-// A partition that is being reassigned lists its old and its new replicas, so its count is too high until that ends.
 std::string how_to_lower_replication(const Survey& survey, const Parsed& parsed) {
   std::vector<std::string> topics;
   topics.reserve(survey.too_wide.size());
   for (const auto& [name, replicas] : survey.too_wide) topics.push_back(fmt::format("{} ({})", name, replicas));
   return fmt::format(
       "Only {} brokers would remain, but the replication factor of these topics is higher: {}.\n"
-      "If a reassignment is running, wait for it. Otherwise keep the brokers, or lower the replication factor as "
-      "doc/operations/kubernetes.md describes.",
+      "Keep the brokers, or lower the replication factor as doc/operations/kubernetes.md describes.",
       parsed.number("--brokers", 0), doctor::some_of(topics));
 }
 
@@ -145,20 +113,14 @@ std::string how_to_move_replicas(const Survey& survey, const Parsed& parsed) {
   for (const auto& [broker, count] : survey.replicas)
     text += fmt::format("Broker {} still holds {} replicas.\n", broker, count);
   if (!survey.too_wide.empty()) return text + how_to_lower_replication(survey, parsed);
-  std::vector<int64_t> remaining;
-  const int64_t first = parsed.number("--first-broker-id", 0);
-  while (std::ssize(remaining) < parsed.number("--brokers", 0)) remaining.push_back(first + std::ssize(remaining));
-  constexpr std::string_view tool = "kafka-reassign-partitions.sh --bootstrap-server HOST:PORT";
-  return text + fmt::format(R"(Move them while those brokers run, then upgrade again:
-  echo '{{"version":1,"topics":[{{"topic":"{0}"}}]}}' > /tmp/topics.json
-  {1} --generate --topics-to-move-json-file /tmp/topics.json --broker-list {2} | tail -n 1 > /tmp/plan.json
-  {1} --execute --reassignment-json-file /tmp/plan.json
-  {1} --verify --reassignment-json-file /tmp/plan.json)",
-                            fmt::join(survey.topics, R"("},{"topic":")"), tool, fmt::join(remaining, ","));
+  return text +
+         fmt::format(
+             "Move them, then upgrade again:\n  castellan balance drain --brokers {} --bootstrap-server HOST:PORT",
+             fmt::join(std::views::keys(survey.replicas), ","));
 }
 
 // A running controller would add itself to the voters again.
-Result<void> remove_voter(Admin& admin, const LeavingVoter& voter, const std::string& cluster_id) {
+Result<void> remove_voter(Admin& admin, const Voter& voter, const std::string& cluster_id) {
   const client::ClusterOptions& options = admin.options();
   if (client::Connection::open(voter.address, options.client_id, client::Deadline::in(std::chrono::seconds(2)),
                                options.make_transport))
@@ -175,20 +137,43 @@ Result<void> remove_voter(Admin& admin, const LeavingVoter& voter, const std::st
 }
 
 Result<void> remove_leaving_nodes(Admin& admin, const Survey& survey, Environment& environment) {
-  for (const LeavingVoter& voter : survey.leaving_voters) {
+  for (const Voter& voter : survey.leaving_voters) {
     TRY_VOID(remove_voter(admin, voter, survey.cluster_id));
     environment.out << fmt::format("Removed controller {} from the voters.", voter.id) << std::endl;
   }
   for (const auto& [id, fenced] : survey.leaving_brokers) {
     if (survey.replicas.contains(id)) continue;
     if (!fenced) return fail(ErrorCode::REQUEST_TIMED_OUT, "broker {} still runs", id);
-    const wire::UnregisterBrokerRequest request{.broker_id = id};
-    TRY(const auto response,
-        admin.ask<wire::UnregisterBrokerResponse>("unregisterBroker", Route::controller(), request));
-    TRY_VOID(client::outcome(response.error_code, response.error_message));
+    TRY_VOID(unregister_broker(admin, id));
     environment.out << fmt::format("Unregistered broker {}.", id) << std::endl;
   }
   return {};
+}
+
+Result<void> check_remaining_voters(Admin& admin, const Survey& survey) {
+  if (survey.leaving_voters.empty()) return {};
+  client::admin::Ids leaving;
+  for (const Voter& voter : survey.leaving_voters) leaving.push_back(voter.id);
+  TRY(const auto quorum, count_remaining_voters(admin, survey.voters, leaving));
+  if (quorum.are_enough()) return {};
+  return fail(refusal,
+              "The scale-down is refused. The quorum has {} voters and needs {} of them, but only {} that are in sync "
+              "would remain. Remove fewer controllers at a time, and start those that are down.",
+              quorum.voters, quorum.majority(), quorum.remaining);
+}
+
+// Also brokers without replicas are drained, because their cordon keeps new topics off them until the pods are gone.
+Result<void> drain_leaving_brokers(const Admin& admin, const Survey& survey, const Parsed& parsed,
+                                   Environment& environment) {
+  const std::string brokers = fmt::format("{}", fmt::join(std::views::keys(survey.leaving_brokers), ","));
+  const auto drained = balancer::run_for_chart(
+      {"drain", "--brokers", brokers, "--timeout", parsed.value("--balance-timeout").value_or("")}, admin.options(),
+      environment);
+  if (drained) return {};
+  return fail(refusal,
+              "The scale-down is refused, because brokers {} are not empty.\n{}\nUpgrade again to continue. To keep "
+              "these brokers, run `castellan balance undrain --brokers {}`.",
+              brokers, drained.error().message, brokers);
 }
 
 }  // namespace
@@ -196,18 +181,16 @@ Result<void> remove_leaving_nodes(Admin& admin, const Survey& survey, Environmen
 Result<void> check_scale(const Parsed& parsed, Environment& environment) {
   TRY(auto options, connection_of(parsed, *parsed.value("--bootstrap-server")));
   Admin admin(std::move(options));
-  const auto survey = survey_cluster(admin, parsed);
+  auto survey = survey_cluster(admin, parsed);
   if (!survey) return without_cluster(survey.error(), parsed, environment);
+  if (parsed.has("--balance-timeout") && !survey->leaving_brokers.empty() && survey->too_wide.empty()) {
+    TRY_VOID(check_remaining_voters(admin, *survey));
+    TRY_VOID(drain_leaving_brokers(admin, *survey, parsed, environment));
+    TRY(survey, survey_cluster(admin, parsed));
+  }
   if (!survey->replicas.empty())
     return fail(refusal, "The scale-down is refused.\n{}", how_to_move_replicas(*survey, parsed));
-  const size_t majority = survey->voters / 2 + 1;
-  if (!survey->leaving_voters.empty() && survey->live_remaining_voters < majority) {
-    return fail(
-        refusal,
-        "The scale-down is refused. The quorum has {} voters and needs {} of them, but only {} that are in sync "
-        "would remain. Remove fewer controllers at a time, and start those that are down.",
-        survey->voters, majority, survey->live_remaining_voters);
-  }
+  TRY_VOID(check_remaining_voters(admin, *survey));
   environment.out << "No node that would be removed is still needed.\n";
   return {};
 }
@@ -223,9 +206,12 @@ Result<void> finish_scale(const Parsed& parsed, Environment& environment) {
     if (removed) break;
     retry.pause(removed.error().message);
   }
-  if (survey->replicas.empty()) return {};
-  return fail(refusal, "Removed brokers have replicas. Their volumes are kept. Scale up again.\n{}",
-              how_to_move_replicas(*survey, parsed));
+  if (!survey->replicas.empty()) {
+    return fail(refusal, "Removed brokers have replicas. Their volumes are kept. Scale up again.\n{}",
+                how_to_move_replicas(*survey, parsed));
+  }
+  if (parsed.has("--balance-timeout")) fill_new_brokers(admin, parsed, environment);
+  return {};
 }
 
 }  // namespace castellan::cli::pod

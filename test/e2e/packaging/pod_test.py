@@ -5,6 +5,7 @@
 import contextlib
 import http.client
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -152,8 +153,12 @@ class TwoBrokers(unittest.TestCase):
         self.where = ["--bootstrap-server", self.first.bootstrap]
         castellan("topics", *self.where, "--create", "--topic", "orders", "--replica-assignment", "0:1")
 
-    def scale(self, command, *options):
-        sizes = ["--brokers", "1", "--first-broker-id", "0", "--controllers", "1"]
+    def replicas_of_second(self):
+        described = castellan("topics", *self.where, "--describe", "--topic", "single").stdout
+        return sum("1" in replicas.split(",") for replicas in re.findall(r"\tReplicas: (\S+)", described))
+
+    def scale(self, command, *options, brokers=1):
+        sizes = ["--brokers", str(brokers), "--first-broker-id", "0", "--controllers", "1"]
         return castellan("pod", command, *self.where, *sizes, *options, check=False)
 
     def test_a_broker_that_is_catching_up_is_ready_but_not_in_sync(self):
@@ -190,10 +195,44 @@ class TwoBrokers(unittest.TestCase):
         for command in ("check-scale", "finish-scale"):
             refusal = self.scale(command).stderr
             self.assertIn("the replication factor of these topics is higher: orders (2)", refusal)
-            self.assertNotIn("--generate", refusal)
+            self.assertNotIn("balance drain", refusal)
         castellan("topics", *self.where, "--create", "--topic", "single", "--replica-assignment", "1")
         castellan("topics", *self.where, "--delete", "--topic", "orders")
-        wait_until(lambda: "--generate" in self.scale("check-scale").stderr, 30, "the commands are printed")
+        wait_until(lambda: "drain --brokers 1 " in self.scale("check-scale").stderr, 30, "the command is printed")
+
+    def test_leaving_brokers_are_drained_and_filled_again_when_they_stay(self):
+        balance = ["--balance-timeout", "60"]
+        self.assertIn("factor of these topics is higher", self.scale("check-scale", *balance).stderr)
+        castellan("topics", *self.where, "--create", "--topic", "single", "--replica-assignment", "1,1,1,1,1,1")
+        castellan("topics", *self.where, "--delete", "--topic", "orders")
+        wait_until(lambda: self.scale("check-scale", *balance).returncode == 0, 60, "the broker is drained")
+        self.assertEqual(self.replicas_of_second(), 0)
+        self.assertEqual(self.scale("finish-scale", *balance, brokers=2).returncode, 0)
+        self.assertEqual(self.replicas_of_second(), 3)
+        # An operator's cordon is kept, also through a scale-down.
+        castellan("balance", "drain", "--brokers", "1", *self.where)
+        self.assertEqual(self.scale("check-scale", *balance).returncode, 0)
+        self.assertEqual(self.scale("finish-scale", *balance, brokers=2).returncode, 0)
+        self.assertEqual(self.replicas_of_second(), 0)
+
+    def test_a_drain_that_takes_too_long_refuses_the_scale_down_and_goes_on(self):
+        castellan("topics", *self.where, "--delete", "--topic", "orders")
+        slow = ["--config", "leader.replication.throttled.replicas=*"]
+        castellan("topics", *self.where, "--create", "--topic", "single", "--replica-assignment", "1", *slow)
+        load = "--topic single --num-records 4000 --record-size 1000 --throughput -1"
+        castellan("producer-perf-test", *self.where, *load.split())
+        alter = ["configs", *self.where, "--alter", "--broker", "1"]
+        castellan(*alter, "--add-config", "leader.replication.throttled.rate=1")
+        refusal = self.scale("check-scale", "--balance-timeout", "8")
+        self.assertEqual(refusal.returncode, 1)
+        self.assertIn("because brokers 1 are not empty.\nThe timeout has passed", refusal.stderr)
+        castellan(*alter, "--delete-config", "leader.replication.throttled.rate")
+        wait_until(lambda: self.replicas_of_second() == 0, 60, "the move ends by itself")
+
+    def test_a_new_broker_that_does_not_start_fails_no_upgrade(self):
+        done = self.scale("finish-scale", "--balance-timeout", "1", brokers=3)
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("The cluster is not rebalanced: broker 2 does not run", done.stdout)
 
     def test_an_unreachable_cluster_blocks_only_a_scale_down(self):
         self.first.kill()

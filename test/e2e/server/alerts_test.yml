@@ -100,6 +100,8 @@ tests:
       - {series: 'kafka_log_logmanager_remaininglogstorecover{instance="bad"}', values: 9x70}
       - {series: 'castellan_stray_replicas{instance="good"}', values: 0x60 1x9}
       - {series: 'castellan_stray_replicas{instance="bad"}', values: 1x70}
+      - {series: 'castellan_balance_stuck_partitions{instance="good"}', values: 0x45 1x24}
+      - {series: 'castellan_balance_stuck_partitions{instance="bad"}', values: 1x70}
       - {series: 'castellan_metrics_omitted_series{instance="good"}', values: 0x70}
       - {series: 'castellan_metrics_omitted_series{instance="bad"}', values: 9x70}
       - {series: 'castellan_event_loop_busy_seconds_total{instance="good"}', values: 0+30x70}
@@ -118,6 +120,7 @@ tests:
           - {labels: '{alertname="CastellanBrokerNotRunning",instance="starting"}', value: 1}
           - {labels: '{alertname="CastellanLogRecoverySlow",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanStrayReplicas",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanBalancerStuck",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanSeriesOmitted",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanEventLoopSaturated",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanMetadataApplyErrors",instance="bad"}', value: 1}

@@ -90,7 +90,7 @@ class CombinedNodes(Release):
 
     def roll(self):
         old = [kubelet.pods[f"life-{ordinal}"] for ordinal in range(3)]
-        self.helm("upgrade", config={"log.segment.bytes": 536870912})
+        self.helm("upgrade", config={"log.segment.bytes": 536870912}, balance={"onScale": False})
         self.wait_for_rollout()
         self.assertEqual([pod.name for pod in old if kubelet.pods[pod.name] is pod], [])
         for ordinal in (2, 1):
@@ -101,12 +101,18 @@ class CombinedNodes(Release):
         )
         self.assertEqual(self.tool("topics", "--describe --under-replicated-partitions"), "")
 
+    def replica_counts(self):
+        """Of the topic `load`, on each of five brokers."""
+        lists = re.findall(r"\tReplicas: (\S+)", self.tool("topics", "--describe --topic load"))
+        return [sum(str(broker) in replicas.split(",") for replicas in lists) for broker in range(5)]
+
     def grow(self):
         first = kubelet.pods["life-0"]
-        self.helm("upgrade", replicaCount=5)
+        self.helm("upgrade", replicaCount=5, balance={})
         self.wait_for_rollout()
         self.assertEqual(sorted(self.quorum()[1]), [0, 1, 2, 3, 4])
         self.assertTrue(first.ready, "growing restarts no pod")
+        self.assertEqual([count for count in self.replica_counts() if not 3 <= count <= 4], [])
         self.tool("topics", "--create --topic wide --partitions 5")
 
     def replace_the_first_volume(self):
@@ -119,13 +125,13 @@ class CombinedNodes(Release):
         self.assertEqual([node for node in before if after[node] != before[node]], [0])
 
     def refuse_to_shrink(self):
-        refusal = self.helm("upgrade", check=False, replicaCount=3)
+        refusal = self.helm("upgrade", check=False, replicaCount=3, balance={"onScale": False})
         self.assertNotEqual(refusal.returncode, 0)
-        self.assertIn("Broker 4 still holds 3 replicas", refusal.stdout + refusal.stderr)
+        self.assertIn("castellan balance drain --brokers 3,4", refusal.stdout + refusal.stderr)
         self.assertIn("changes nothing else", self.helm("upgrade", check=False, replicaCount=3, config={}).stderr)
         self.assertIn("The name cannot be changed", self.helm("upgrade", check=False, fullnameOverride="").stderr)
         rollback = api.helm("rollback", "life", "2", "-n", "life", check=False)
-        self.assertIn("Broker 4 still holds 3 replicas", rollback.stdout + rollback.stderr)
+        self.assertIn("Broker 4 still holds", rollback.stdout + rollback.stderr)
         api.helm("rollback", "life", "3", "-n", "life")  # Helm has left the release pending
         scale = "apis/apps/v1/namespaces/life/statefulsets/life/scale"
         with self.assertRaisesRegex(ApiError, "Scale down with helm upgrade"):
@@ -133,16 +139,10 @@ class CombinedNodes(Release):
         self.assertEqual(api.get(scale)["spec"]["replicas"], 5)
 
     def shrink(self):
-        """By the commands that the refusal has printed."""
-        [hook, _] = [
-            pod for name, pod in kubelet.pods.items() if "check-scale" in name and "refused" in pod.log("check-scale")
-        ]
-        *move, verify = re.findall(r"(?m)^  (.*)", hook.log("check-scale").replace("HOST:PORT", self.bootstrap))
-        self.client.shell("\n".join(move))
-        self.wait(lambda: "in progress" not in self.client.shell(verify, check=False), "the replicas have moved")
         self.helm("upgrade", replicaCount=3)
         self.wait_for_rollout()
         self.assertEqual(sorted(self.quorum()[1]), [0, 1, 2])
+        self.assertEqual(self.replica_counts(), [6, 6, 6, 0, 0])
         brokers = self.client.shell(
             f"castellan cluster list-endpoints --bootstrap-server {self.bootstrap} --include-fenced-brokers"
         )

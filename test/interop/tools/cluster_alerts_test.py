@@ -46,6 +46,18 @@ class BrokenCluster(AlertCase):
         start(cluster.node(2), cluster.node(3))
         wait_until(lambda: self.alerts() <= {"QuorumUnstable", *OF_THE_MACHINE}, 60, self.alerts, 0.1)
 
+    def test_a_cordoned_broker_cannot_be_emptied(self):
+        self.separate_roles(2)
+        with self.brokers[0].connect() as admin:
+            self.assertEqual(admin.create_topic("wide", replicas=[[201, 202]]), 0)
+            settings = {"castellan.balance.mode": "repair", "castellan.balance.interval.ms": "200"}
+            self.assertEqual(admin.set_configs(4, "", settings), 0)
+            self.assertEqual(admin.set_configs(4, "201", {"cordoned.log.dirs": "*"}), 0)
+            self.assert_fires("BalancerStuck")
+            self.assertIn("stuck at wide-0: Too few running brokers", self.controller.log_text())
+            self.assertEqual(admin.set_configs(4, "201", {"cordoned.log.dirs": ""}), 0)
+        self.assert_quiet()
+
     def test_the_active_controller_keeps_restarting(self):
         quorum = self.enterContext(Quorum(["castellan"] * 3, start=False))
         self.start_watched(*quorum.controllers)

@@ -151,6 +151,8 @@ class Views(PageCase):
         self.assert_no_markup()
         self.assert_fits_a_phone()
         self.see("reassignments", "From 1 ?To 2")
+        self.see("spread", r"1 .* MiB \+\d+ % 2 .* -\d+ %")
+        self.see("balance-mode", "balancer: off")
         self.assertEqual(self.admin.set_configs(BROKER, "", dict.fromkeys(rates)), 0)
         wait_until(lambda: self.browser.run(hidden), 60, lambda: self.text("reassignments"))
 

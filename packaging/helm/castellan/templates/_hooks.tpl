@@ -16,7 +16,7 @@ its own upgrade exist, and its pod would wait for them.
 
 {{/*
 The Job of a hook. The argument is a dict with `root`, the Job's `name`, the hook's `event`, the `container`'s name and
-its `command`. It may have `annotations`, `serviceAccount`, `env`, `mounts` and `volumes`.
+its `command`. It may have `annotations`, `serviceAccount`, `env`, `mounts`, `volumes`, and `extraSeconds` for its deadline.
 */}}
 {{- define "castellan.hook" -}}
 {{- $root := .root }}{{ $spec := include "castellan.hookSpec" . -}}
@@ -56,7 +56,7 @@ spec:
   {{- $mounts = append $mounts (dict "name" "castellan-record" "mountPath" "/etc/castellan/record" "readOnly" true) -}}
 {{- end -}}
 backoffLimit: 0
-activeDeadlineSeconds: {{ add (int $root.Values.terminationGracePeriodSeconds) 150 }}
+activeDeadlineSeconds: {{ add (int $root.Values.terminationGracePeriodSeconds) 150 (default 0 .extraSeconds) }}
 template:
   metadata:
     labels:

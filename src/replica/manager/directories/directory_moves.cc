@@ -93,7 +93,8 @@ void DirectoryMoves::on_step_failed(const Move& move, Step step, const Error& er
 
 // The last steps are not throttled: until they end, the partition has two folders with its name.
 bool DirectoryMoves::is_throttled(const Move& move) {
-  const auto limit = context_.server().values.integer("replica.alter.log.dirs.io.max.bytes.per.second");
+  const auto configured = context_.server().values.integer("replica.alter.log.dirs.io.max.bytes.per.second");
+  const int64_t limit = configured == INT64_MAX ? default_rate_ : configured;
   return move.stage == Move::Stage::future && rate_.per_second(context_.now().monotonic) > static_cast<double>(limit);
 }
 

@@ -39,6 +39,8 @@ class DirectoryMoves {
   // The partition is gone, or offline. One that comes back begins its move again.
   void on_removed(const TopicIdPartition& id);
   void on_reopened(Partition& partition);
+  // It applies while replica.alter.log.dirs.io.max.bytes.per.second is not set.
+  void set_default_rate(int64_t bytes_per_second) { default_rate_ = bytes_per_second; }
   void stop();
 
   struct Move {
@@ -94,6 +96,7 @@ class DirectoryMoves {
   Context& context_;
   ReplicaManager& partitions_;
   ByteRate rate_;
+  int64_t default_rate_ = INT64_MAX;
   std::map<TopicIdPartition, std::shared_ptr<Move>> moves_;
   std::map<TopicIdPartition, std::string> interrupted_;  // and where they were going
   bool stopped_ = false;

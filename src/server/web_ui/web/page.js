@@ -178,6 +178,28 @@ function showTopics({ topics, nodes, shows_records, is_broker }) {
     !topics.count && aside(topics.total ? "No topic matches the filter." : "No topics."));
 }
 
+// Each figure has its distance from the mean of the brokers that accept replicas.
+function showSpread({ nodes, balance_mode }) {
+  const brokers = nodes.filter(({ roles }) => roles.includes("broker"));
+  const column = (title, field, format) => {
+    const compared = brokers.filter((node) => !node.cordoned && node[field] >= 0);
+    const mean = compared.reduce((sum, node) => sum + node[field], 0) / compared.length;
+    const distance = (node) => {
+      const share = Math.round(100 * (node[field] / mean - 1));
+      return compared.includes(node) && mean > 0 && h("small", {}, `${share > 0 ? "+" : ""}${share} %`);
+    };
+    return [title, "number", (node) => [format(node[field]), distance(node)]];
+  };
+  document.getElementById("spread").parentNode.hidden = brokers.length < 2;
+  show("balance-mode", "balancer: ", foreign(balance_mode));
+  show("spread", table("spread", brokers, (node) => node.id, [
+    ["Broker", "", ({ id, cordoned }) => [`${id} `, cordoned && badge("cordoned", "warn")]],
+    column("Leads", "leaders", number),
+    column("Replicas", "replicas", number),
+    column("Size", "bytes", bytes),
+  ]));
+}
+
 function showReassignments({ reassignments }) {
   const progress = ({ copied_bytes: copied, bytes: all }) => {
     if (copied < 0 || all < 0) return "–";
@@ -263,7 +285,7 @@ function showGroups({ groups, is_broker, has_authorizer }) {
 }
 
 const SECTIONS =
-  [showVerdict, showSummary, showNodes, showQuorum, showReassignments, showTopics, showGroups, showDisks];
+  [showVerdict, showSummary, showNodes, showQuorum, showSpread, showReassignments, showTopics, showGroups, showDisks];
 
 // Asking
 

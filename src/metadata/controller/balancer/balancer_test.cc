@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the continuous mode moves, and when.
+
+#include "metadata/controller/balancer/test_balanced_cluster.h"
+#include "protocol/wire/log_reports.h"
+
+namespace castellan::controller {
+namespace balancer_test {
+
+using namespace std::chrono_literals;
+
+TEST(Balancer, does_nothing_and_asks_for_nothing_while_it_is_off) {
+  BalancedCluster cluster(4, "off");
+  cluster.create("t", 8, {1, 2});
+  cluster.cordoned = {1};
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.written.size(), 0);
+  EXPECT_EQ(cluster.controller.balancer().next_deadline(), MonotonicTime::never());
+  auto request = cluster.heartbeat_of(2);
+  request.unknown_tagged_fields.push_back(wire::encode_log_reports({}));
+  EXPECT_TRUE(cluster.heartbeat(request).unknown_tagged_fields.empty());
+}
+
+TEST(Balancer, the_mode_full_fills_new_brokers_and_then_rests) {
+  BalancedCluster cluster(4, "repair");
+  cluster.create("t", 8, {1, 2});
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.written.size(), 0);
+  EXPECT_NEAR(cluster.status().deviation, 1, 0.01);
+  cluster.set("mode", "full");
+  cluster.run_for(10s);
+  for (const int32_t broker : {1, 2, 3, 4}) EXPECT_EQ(cluster.replicas_on(broker), 4);
+  EXPECT_EQ(cluster.image.topics.imbalanced.size(), 0);
+  EXPECT_EQ(cluster.throttles(), config::ConfigMap());
+  EXPECT_GT(cluster.logged("(rule: spread)"), 0);
+  for (const std::string_view name : names(std::exchange(cluster.written, {})))
+    EXPECT_TRUE(name == "ConfigRecord" || name == "PartitionChangeRecord") << name;
+  cluster.run_for(60s);
+  EXPECT_EQ(cluster.written.size(), 0);
+}
+
+TEST(Balancer, a_fenced_broker_keeps_its_replicas_until_it_is_dead_and_a_failover_restarts_that_time) {
+  BalancedCluster cluster(4, "full");
+  cluster.create("t", 4, {1, 2, 3});
+  cluster.stop(3);
+  cluster.run_for(50s);
+  cluster.fail_over();
+  cluster.run_for(59s);
+  EXPECT_EQ(cluster.written.size(), 0);
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.replicas_on(3), 0);
+  EXPECT_EQ(cluster.logged("Broker 3 counts as dead"), 1);
+  EXPECT_EQ(cluster.logged("(rule: evacuate)"), 4);
+}
+
+TEST(Balancer, no_broker_dies_while_the_controller_is_paused_or_if_the_setting_says_never) {
+  BalancedCluster cluster(4, "repair");
+  cluster.create("t", 4, {1, 2, 3});
+  cluster.stop(3);
+  cluster.run_for(2s);
+  cluster.stand_still(1h);
+  cluster.run_for(5s);
+  cluster.set("broker.failure.ms", "-1");
+  cluster.run_for(100s);
+  EXPECT_EQ(cluster.written.size(), 0);
+}
+
+TEST(Balancer, nothing_moves_in_an_outage_and_its_last_broker_gets_the_whole_time) {
+  BalancedCluster cluster(7, "full");
+  cluster.create("t", 4, {1, 2, 3, 4});
+  cluster.stop(3);
+  cluster.stop(4);
+  cluster.cordoned = {2};
+  cluster.run_for(100s);
+  EXPECT_EQ(cluster.written.size(), 0);
+  EXPECT_EQ(cluster.logged("The balancer pauses"), 1);
+  cluster.start(3);
+  cluster.run_for(50s);
+  EXPECT_EQ(cluster.replicas_on(2), 0);
+  EXPECT_EQ(cluster.replicas_on(4), 4);
+}
+
+TEST(Balancer, a_plan_ends_when_a_new_topic_makes_fenced_brokers_an_outage) {
+  BalancedCluster cluster(5, "repair");
+  cluster.set("max.moves.per.broker", "1");
+  cluster.create("t", 4, {1, 2});
+  cluster.stop(4);
+  cluster.stop(5);
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1};
+  cluster.run_for(3s);
+  cluster.create("late", 1, {2, 4, 5});
+  cluster.replicas_catch_up = true;
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.replicas_on(1), 3);
+}
+
+TEST(Balancer, a_plan_ends_when_its_dead_broker_returns) {
+  BalancedCluster cluster(4, "repair");
+  cluster.set("max.moves.per.broker", "1");
+  cluster.create("t", 4, {1, 2, 3});
+  cluster.replicas_catch_up = false;
+  cluster.stop(3);
+  cluster.run_for(63s);
+  EXPECT_EQ(cluster.status().running_moves, 1);
+  EXPECT_EQ(cluster.status().waiting_moves, 3);
+  EXPECT_EQ(cluster.status().remaining_bytes, 4 * BalancedCluster::partition_bytes);
+  cluster.start(3);
+  cluster.replicas_catch_up = true;
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.replicas_on(3), 3);
+}
+
+TEST(Balancer, a_move_to_a_dead_broker_is_cancelled_and_gets_another_receiver) {
+  BalancedCluster cluster(5, "repair");
+  cluster.create("t", 1, {1, 2, 3});
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {3};
+  cluster.run_for(3s);
+  const int32_t receiver = ids(cluster.partition("t").adding()).at(0);
+  cluster.stop(receiver);
+  cluster.replicas_catch_up = true;
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.status().stuck_partitions, 1);
+  EXPECT_EQ(cluster.logged("t-0: The reassignment waits for a fenced broker"), 1);
+  cluster.run_for(60s);
+  EXPECT_EQ(ids(cluster.partition("t").replicas()), (Ids{1, 2, 4 + 5 - receiver}));
+  EXPECT_EQ(cluster.status().stuck_partitions, 0);
+}
+
+TEST(Balancer, no_move_is_cancelled_whose_new_replica_is_needed) {
+  BalancedCluster cluster(8, "repair");
+  cluster.create("t", 1, {1, 2}, {{"unclean.leader.election.enable", "true"}});
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1, 2};
+  cluster.run_for(3s);
+  const Ids adding = ids(cluster.partition("t").adding());
+  cluster.alter_isr("t", {1, adding.at(0)});
+  cluster.stop(1);
+  cluster.stop(adding.at(1));
+  cluster.run_for(70s);
+  EXPECT_EQ(cluster.partition("t").leader().value, adding.at(0));
+  EXPECT_EQ(cluster.logged("counts as dead"), 2);
+  EXPECT_EQ(cluster.status().stuck_partitions, 1);
+}
+
+TEST(Balancer, reports_what_cannot_move_and_what_does_not_end) {
+  BalancedCluster cluster(3, "repair");
+  cluster.create("wide", 2, {1, 2, 3});
+  cluster.create("slow", 1, {1, 3});
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {3};
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.status().stuck_partitions, 2);
+  cluster.run_for(20s);
+  EXPECT_EQ(cluster.status().stuck_partitions, 3);
+  EXPECT_EQ(cluster.logged("wide-0, wide-1: Too few running brokers"), 1);
+  EXPECT_EQ(cluster.logged("slow-0: The reassignment takes too long"), 1);
+  cluster.set("mode", "off");
+  cluster.run_for(1s);
+  EXPECT_EQ(cluster.status().stuck_partitions, 0);
+}
+
+TEST(Balancer, a_full_disk_gives_replicas_away_and_gets_none) {
+  BalancedCluster cluster(3, "repair");
+  cluster.create("t", 10, {1});
+  cluster.free_bytes = {{1, 100}, {2, 1000}, {3, 1'000'000}};
+  cluster.replicas_catch_up = false;
+  cluster.run_for(6s);
+  EXPECT_EQ(cluster.replicas_on(2), 0);
+  EXPECT_EQ(cluster.logged("from 1 to 3 (rule: disks)"), 2);
+}
+
+TEST(Balancer, a_waiting_move_does_not_start_when_its_receiver_has_filled) {
+  BalancedCluster cluster(2, "repair");
+  cluster.set("max.moves.per.broker", "1");
+  cluster.create("t", 3, {1});
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1};
+  cluster.run_for(3s);
+  cluster.free_bytes[2] = 500;
+  cluster.replicas_catch_up = true;
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.replicas_on(2), 1);
+  EXPECT_EQ(cluster.logged("No disk has room"), 1);
+}
+
+TEST(Balancer, a_topic_that_is_deleted_during_the_plan_is_skipped) {
+  BalancedCluster cluster(2, "repair");
+  cluster.set("max.moves.per.broker", "1");
+  cluster.create("t", 3, {1});
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1};
+  cluster.run_for(3s);
+  cluster.apply({.message = wire::RemoveTopicRecord{.topic_id = cluster.image.topics.by_name("t")->id.value}});
+  cluster.run_for(3s);
+  EXPECT_EQ(cluster.throttles(), config::ConfigMap());
+  EXPECT_EQ(cluster.status().waiting_moves, 0);
+}
+
+TEST(Balancer, hot_leaders_are_spread_and_preferred_leaders_are_elected_without_a_copy) {
+  BalancedCluster cluster(2, "full");
+  cluster.create("hot", 4, {1, 2});
+  cluster.create("cold", 4, {2, 1});
+  cluster.loads["hot"] = {.bytes = 1000, .bytes_per_second = 10'000'000};
+  cluster.stop(2);
+  cluster.start(2);
+  cluster.run_for(10s);
+  int led_by_first = 0;
+  for (int index = 0; index < 4; ++index) led_by_first += cluster.partition("hot", index).leader().value == 1 ? 1 : 0;
+  EXPECT_EQ(led_by_first, 2);
+  EXPECT_EQ(cluster.image.topics.imbalanced.size(), 0);
+  EXPECT_EQ(std::ranges::count(names(cluster.written), "ConfigRecord"), 0);
+}
+
+TEST(Balancer, a_partition_rests_after_it_was_spread) {
+  BalancedCluster cluster(2, "full");
+  for (const char* topic : {"a", "b", "c", "d", "e", "f", "g", "h"}) cluster.create(topic, 1, {1});
+  cluster.run_for(10s);
+  for (const image::PartitionKey& key : cluster.image.topics.of_broker(NodeId(2)))
+    cluster.loads[cluster.image.topics.topic(key.topic)->name] = {.bytes = 1'000'000};
+  cluster.written.clear();
+  cluster.set("interval.ms", "60000");
+  cluster.run_for(30min);
+  EXPECT_EQ(cluster.logged("from 2 to 1"), 0);
+  cluster.run_for(32min);
+  EXPECT_GT(cluster.logged("from 2 to 1"), 0);
+}
+
+TEST(Balancer, a_bad_setting_turns_it_off_and_excluded_topics_stay) {
+  BalancedCluster cluster(2, "full");
+  cluster.create("kept", 4, {1});
+  cluster.create("other", 4, {1});
+  cluster.set("exclude.topics", "kept(");
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.written.size(), 0);
+  EXPECT_EQ(cluster.logged("off until its setting is fixed: Invalid value kept( for configuration"), 1);
+  cluster.set("exclude.topics", "k.*");
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.logged("moves kept"), 0);
+  EXPECT_EQ(cluster.logged("moves other"), 4);
+}
+
+TEST(Balancer, waits_a_limited_time_for_listings_and_not_for_apache_kafka) {
+  for (const bool is_apache_kafka : {false, true}) {
+    BalancedCluster cluster(2, "repair");
+    cluster.create("t", 1, {1});
+    (is_apache_kafka ? cluster.of_apache_kafka : cluster.without_reports) = {1};
+    cluster.cordoned = {1};
+    cluster.run_for(25s);
+    EXPECT_EQ(cluster.replicas_on(1), is_apache_kafka ? 0 : 1);
+    cluster.run_for(10s);
+    EXPECT_EQ(cluster.replicas_on(1), 0);
+  }
+}
+
+TEST(Balancer, asks_for_a_listing_until_one_begins_and_ignores_a_malformed_report) {
+  BalancedCluster cluster(1, "repair");
+  cluster.tick();
+  const auto request_after = [&](wire::RawTaggedField report) {
+    auto request = cluster.heartbeat_of(1);
+    request.unknown_tagged_fields = {wire::encode_log_reports({}), std::move(report)};
+    const auto response = cluster.heartbeat(request);
+    EXPECT_EQ(response.error_code, 0);
+    return wire::decode_load_request(response.unknown_tagged_fields);
+  };
+  const wire::ReplicaLoad unknown{{TopicId{Uuid{9, 9}}, INT32_MAX}, 1, 1};
+  EXPECT_EQ(request_after(wire::encode_load_report({.ends_listing = true, .replicas = {unknown}})),
+            (wire::LoadRequest{1000, true}));
+  EXPECT_EQ(request_after(wire::encode_load_report({.begins_listing = true})), (wire::LoadRequest{1000, false}));
+  EXPECT_EQ(request_after({.tag = wire::load_tag, .bytes = {1}}), std::nullopt);
+}
+
+TEST(Balancer, ignores_the_plan_of_an_earlier_controller) {
+  BalancedCluster cluster(2, "repair");
+  cluster.create("t", 1, {1});
+  cluster.cordoned = {1};
+  cluster.of_apache_kafka = {1, 2};
+  cluster.run_for(250ms);
+  for (const int32_t broker : {1, 2}) cluster.heartbeat(cluster.heartbeat_of(broker));
+  cluster.advance(250ms);
+  cluster.tick();
+  const auto planning = cluster.controller.balancer().take_planning();
+  ASSERT_NE(planning, nullptr);
+  planning->run();
+  ASSERT_TRUE(planning->schedule.has_value());
+  cluster.fail_over();
+  cluster.controller.balancer().on_planned(planning);
+  cluster.tick();
+  EXPECT_EQ(cluster.reassignments(), 0);
+}
+
+}  // namespace balancer_test
+}  // namespace castellan::controller

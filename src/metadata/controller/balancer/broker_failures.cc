@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/controller/balancer/broker_failures.h"
+
+namespace castellan::controller {
+
+namespace {
+
+// A longer step means that the controller itself was paused. No broker could be unfenced in that time.
+constexpr std::chrono::seconds max_failure_step{5};
+
+bool has_outage(const Context& context) {
+  const Image& image = context.image;
+  size_t fenced = 0;
+  size_t unfenced = 0;
+  for (const auto& [id, broker] : image.cluster.brokers) {
+    if (context.is_active(broker)) ++unfenced;
+    else if (!image.topics.of_broker(id).empty()) ++fenced;
+  }
+  return fenced > 1 && 4 * fenced > fenced + unfenced && !planted(Fault::balancer_copies_lost_rack);
+}
+
+}  // namespace
+
+void BrokerFailures::update(const Context& context, std::optional<Duration> failure_time,
+                            std::vector<std::string>& notes) {
+  const MonotonicTime now = context.now.monotonic;
+  const Duration step = std::min<Duration>(now - updated_at_.value_or(now), max_failure_step);
+  updated_at_ = now;
+  const bool was_outage = std::exchange(is_outage_, has_outage(context));
+  if (is_outage_ && !was_outage)
+    notes.emplace_back("The balancer pauses, because more than a quarter of the brokers are fenced");
+  if (planted(Fault::balancer_ignores_failure_time)) failure_time = Duration::zero();
+
+  std::vector<balance::Broker> brokers;
+  std::map<NodeId, Duration> fenced_for;
+  stable_for_ += step;
+  for (const auto& [id, registration] : context.image.cluster.brokers) {
+    balance::Broker& broker = brokers.emplace_back(id.value, registration.rack.value_or(""));
+    broker.fenced = !context.is_active(registration);
+    broker.cordoned = registration.all_directories_cordoned();
+    if (registration.fenced) {
+      const auto before = fenced_for_.find(id);
+      fenced_for[id] = before == fenced_for_.end() ? Duration() : before->second + (was_outage ? Duration() : step);
+      broker.dead = failure_time && fenced_for[id] >= *failure_time && !is_outage_;
+    }
+    if (context.image.topics.of_broker(id).empty()) continue;
+    if (broker.fenced && !broker.dead) stable_for_ = {};
+    if (broker.dead && !is_dead(id))
+      notes.push_back(
+          fmt::format("Broker {} counts as dead, because castellan.balance.broker.failure.ms has passed", id));
+  }
+  if (brokers != brokers_) stable_for_ = {};
+  brokers_ = std::move(brokers);
+  fenced_for_ = std::move(fenced_for);
+}
+
+bool BrokerFailures::is_dead(NodeId broker) const {
+  const auto found = std::ranges::lower_bound(brokers_, broker.value, {}, &balance::Broker::id);
+  return found == brokers_.end() || found->id != broker.value || found->dead;
+}
+
+}  // namespace castellan::controller

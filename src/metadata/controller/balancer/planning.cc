@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "metadata/controller/balancer/planning.h"
+
+namespace castellan::controller {
+
+namespace {
+
+void add_topic_to_model(const Planning::Input& input, const image::Topic& topic, balance::Model& model) {
+  const auto number = static_cast<uint32_t>(model.topics.size());
+  model.topics.push_back({.name = topic.name, .excluded = input.settings.excludes(topic.name)});
+  for (const auto& [index, partition] : topic.partitions) {
+    balance::BrokerIds target = balance::without(broker_ids(partition.replicas()), broker_ids(partition.removing()));
+    if (target.empty()) continue;
+    const Loads::Partition load = input.loads.of({topic.id, index});
+    model.partitions.push_back({.topic = number,
+                                .index = index,
+                                .replicas = std::move(target),
+                                .isr = broker_ids(partition.isr()),
+                                .leader = partition.leader().value,
+                                .moving = partition.is_reassigning(),
+                                .bytes = load.bytes < 0 ? input.loads.mean_bytes() : load.bytes,
+                                .bytes_per_second = std::max<int64_t>(load.average_bytes_per_second, 0),
+                                .resting = input.resting.contains({topic.id, index})});
+  }
+}
+
+// Rule 5 counts the preferred replicas, so they must also lead. A move that keeps the replicas is only an election.
+void add_preferred_elections(const balance::Model& model, std::vector<balance::Move>& moves) {
+  std::vector<bool> is_planned(model.partitions.size());
+  for (const balance::Move& move : moves) is_planned[move.partition] = true;
+  for (uint32_t at = 0; at < model.partitions.size(); ++at) {
+    const balance::Partition& one = model.partitions[at];
+    const int32_t preferred = one.replicas.front();
+    if (one.leader == preferred || is_planned[at] || one.moving || model.topics[one.topic].excluded) continue;
+    if (balance::contains(one.isr, preferred) && model.brokers[model.find_broker(preferred)].accepts_replicas())
+      moves.push_back({at, one.replicas, balance::Rule::leaders});
+  }
+}
+
+}  // namespace
+
+balance::BrokerIds broker_ids(std::span<const NodeId> nodes) {
+  balance::BrokerIds ids(nodes.size());
+  std::ranges::transform(nodes, ids.begin(), &NodeId::value);
+  return ids;
+}
+
+void Planning::run() {
+  model.brokers = brokers;
+  for (balance::Broker& broker : model.brokers) broker.capacity = input.loads.capacity_of(NodeId(broker.id));
+  model.partitions.reserve(static_cast<size_t>(input.image.topics.partition_count));
+  for (const auto& [id, topic] : input.image.topics.by_id) {
+    topic_ids.push_back(id);
+    add_topic_to_model(input, topic, model);
+  }
+  model.complete_brokers();
+
+  balance::Plan plan = plan_rebalance(model, input.settings.rules, input.last_rule);
+  if (input.last_rule == balance::Rule::leaders) add_preferred_elections(model, plan.moves);
+  problems = describe(model, input.settings.rules, plan.problems);
+  stuck_partitions = std::ssize(plan.problems) - std::ranges::count_if(plan.problems, &balance::Problem::is_of_broker);
+  deviation = plan.deviation;
+  if (!plan.moves.empty()) {
+    schedule.emplace(model, input.settings.rules, std::move(plan.moves));
+    return;
+  }
+  // Freeing a large model would hold up the controller's thread.
+  model = {};
+  topic_ids = {};
+}
+
+}  // namespace castellan::controller

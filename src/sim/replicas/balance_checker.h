@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the seed chooses for the balancer, and the checks of its moves. They read only the metadata. One thread.
+
+#pragma once
+
+#include "common/base/prng.h"
+#include "metadata/image/image.h"
+#include "sim/checkers/report.h"
+#include "sim/schedule.h"
+
+namespace castellan::sim {
+
+struct BalancePlan {
+  static constexpr int min_isr = 2;
+  static constexpr std::chrono::milliseconds interval{200};
+
+  int brokers = 4;
+  int racks = 0;
+  int first_brokers = 3;  // They have the partitions at first.
+  int idle_partitions = 0;
+  bool is_full = false;  // The other mode is repair.
+  int max_moves = 1;
+  int64_t throttle = 0;
+  std::chrono::milliseconds failure_time{};
+
+  static BalancePlan of(Prng& random);
+  // The lines of that broker's server.properties.
+  std::string properties_of(int broker) const;
+  config::ConfigMap settings() const;
+};
+
+class BalanceChecker {
+ public:
+  BalanceChecker(const BalancePlan& plan, const Schedule& schedule, Report& report)
+      : plan_(plan), schedule_(schedule), report_(report) {}
+
+  void on_change(const image::Image& before, const image::Image& after, bool is_timer);
+  // What the balancer has still to do; empty if nothing.
+  std::string unfinished(const image::Image& image) const;
+  // The changes of replica lists so far.
+  int changes() const { return changes_; }
+
+ private:
+  void check_change(const std::string& name, const image::Partition& before, const image::Partition& after);
+  void check_start(const image::Image& image, const image::Topic& topic, int32_t index, const image::Partition& before);
+  std::string misplaced(const image::Image& image, const image::Partition& partition) const;
+
+  const BalancePlan& plan_;
+  const Schedule& schedule_;
+  Report& report_;
+  std::map<NodeId, MonotonicTime> fenced_at_;
+  int changes_ = 0;
+};
+
+}  // namespace castellan::sim
