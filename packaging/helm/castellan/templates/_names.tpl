@@ -56,10 +56,10 @@ The StatefulSets as JSON: `all`, with the controllers first, and which of them h
 {{- toJson (dict "all" $all "brokers" $brokers "controllers" $controllers) -}}
 {{- end -}}
 
-{{/* The checksum covers the chart's version, the controllers' settings, and all values except the numbers of pods. */}}
+{{/* The checksum covers the chart's version, the controllers' settings, and all values except the numbers of pods and `balance`. */}}
 {{- define "castellan.valuesChecksum" -}}
 {{- $settings := include "castellan.serverProperties" (list . (include "castellan.pools" . | fromJson).controllers) -}}
-{{- list .Chart.Version .Chart.AppVersion $settings (omit .Values "replicaCount" "controllers") (omit .Values.controllers "replicaCount") | toJson | sha256sum -}}
+{{- list .Chart.Version .Chart.AppVersion $settings (omit .Values "replicaCount" "controllers" "balance") (omit .Values.controllers "replicaCount") | toJson | sha256sum -}}
 {{- end -}}
 
 {{/* (list ROOT POOL PORT): the HOST:PORT of each pod of the pool, separated by commas. */}}
