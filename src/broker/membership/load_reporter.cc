@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "log/segment.h"
+#include "metadata/balance/model.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
@@ -39,15 +40,15 @@ void LoadReporter::on_response(const std::optional<wire::LoadRequest>& request) 
   const bool is_listing_next = running_ ? running_->is_listing : has_unsent() && unsent_.front().begins_listing;
   if (request->wants_listing && !is_listing_next) {
     unsent_.clear();
-    return begin_pass(true);
+    return begin_pass(true, request->disk_limit_percent);
   }
   if (running_ || has_unsent()) return;
   if (!last_ || broker_.now().monotonic >= last_->begun + std::chrono::milliseconds(request->interval_ms))
-    begin_pass(false);
+    begin_pass(false, request->disk_limit_percent);
 }
 
-void LoadReporter::begin_pass(bool is_listing) {
-  running_ = std::make_shared<Pass>(broker_.now().monotonic, is_listing);
+void LoadReporter::begin_pass(bool is_listing, int disk_limit_percent) {
+  running_ = std::make_shared<Pass>(broker_.now().monotonic, is_listing, disk_limit_percent);
   broker_.partitions().for_each_in_slices(
       [this, pass = running_](const Partition& partition) {
         if (pass == running_) visit(partition, *pass);
@@ -58,10 +59,14 @@ void LoadReporter::begin_pass(bool is_listing) {
 }
 
 void LoadReporter::visit(const Partition& partition, Pass& pass) const {
+  if (partition.is_being_added(broker_.node_id())) {
+    if (partition.offline()) pass.offline_copies.insert(partition.id());
+    else pass.copies[partition.id()] = partition.directory();
+  }
   if (partition.offline()) return;
   const log::SegmentSet& segments = partition.log()->segments();
   const auto bytes = static_cast<int64_t>(segments.bytes());
-  pass.used_bytes += bytes;
+  pass.used_bytes[partition.directory()] += bytes;
   // A replica that catches up has neither the partition's size nor its write rate.
   if (!image::contains(partition.metadata().isr(), broker_.node_id())) return;
   Sample& sample = pass.samples.emplace_back(wire::ReplicaLoad{partition.id(), bytes}, segments.active_offset(),
@@ -82,8 +87,36 @@ void LoadReporter::visit(const Partition& partition, Pass& pass) const {
   if (pass.is_listing || !is_known || sample.load != before->load) pass.changed.push_back(sample.load);
 }
 
+std::optional<int64_t> LoadReporter::room_in(const std::string& directory, int percent) {
+  store::LogDirectories& directories = broker_.partitions().directories();
+  const std::optional<uint64_t> free = directories.room(*directories.by_path(directory));
+  if (!free) return std::nullopt;
+  const int64_t used = running_->used_bytes[directory];
+  const balance::Broker disk{.capacity = used + static_cast<int64_t>(std::min<uint64_t>(*free, INT64_MAX / 2))};
+  return disk.disk_limit({.disk_limit_percent = percent}) - used;
+}
+
+// The controller gives these to other brokers, before they take the last space from the replicas that are in use.
+void LoadReporter::add_failed_copies() {
+  std::map<std::string, bool> is_nearly_full;
+  for (const auto& [id, directory] : running_->copies) {
+    const auto [known, is_new] = is_nearly_full.try_emplace(directory);
+    if (is_new) known->second = room_in(directory, (running_->disk_limit_percent + 100) / 2).value_or(1) <= 0;
+    if (known->second) running_->changed.push_back({.partition = id, .has_failed = true});
+  }
+  // A replica is offline for a moment while its log is opened again.
+  for (const TopicIdPartition& id : running_->offline_copies) {
+    if (last_ && last_->offline_copies.contains(id)) running_->changed.push_back({.partition = id, .has_failed = true});
+  }
+}
+
 void LoadReporter::end_pass() {
+  add_failed_copies();
+  const store::LogDirectories::Directory* next = broker_.partitions().directories().emptiest();
+  const std::optional<int64_t> room = next ? room_in(next->path, running_->disk_limit_percent) : 0;
   last_ = std::exchange(running_, nullptr);
+  int64_t used_bytes = 0;
+  for (const auto& [directory, bytes] : last_->used_bytes) used_bytes += bytes;
   const int64_t free_bytes = free_bytes_for_replicas(broker_.partitions().directories());
   const std::vector<wire::ReplicaLoad> changed = std::exchange(last_->changed, {});
   std::span<const wire::ReplicaLoad> rest = changed;
@@ -92,8 +125,9 @@ void LoadReporter::end_pass() {
     rest = rest.subspan(part.size());
     unsent_.push_back({.begins_listing = last_->is_listing && unsent_.empty(),
                        .ends_listing = last_->is_listing && rest.empty(),
-                       .used_bytes = last_->used_bytes,
+                       .used_bytes = used_bytes,
                        .free_bytes = free_bytes,
+                       .room_bytes = room ? std::max<int64_t>(*room, 0) : -1,
                        .replicas = {part.begin(), part.end()}});
   } while (!rest.empty());
 }

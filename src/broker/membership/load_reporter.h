@@ -12,7 +12,9 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
+#include <set>
 
 #include "common/base/time.h"
 #include "protocol/wire/load_reports.h"
@@ -46,13 +48,19 @@ class LoadReporter {
   struct Pass {
     MonotonicTime begun;
     bool is_listing = false;
+    int disk_limit_percent = 100;
     std::vector<Sample> samples;  // sorted by partition
     std::vector<wire::ReplicaLoad> changed;
-    int64_t used_bytes = 0;
+    std::map<std::string, int64_t> used_bytes;       // by log directory
+    std::map<TopicIdPartition, std::string> copies;  // that a reassignment adds, with their directories
+    std::set<TopicIdPartition> offline_copies;
   };
 
-  void begin_pass(bool is_listing);
+  void begin_pass(bool is_listing, int disk_limit_percent);
   void visit(const store::Partition& partition, Pass& pass) const;
+  // The bytes by which the directory is below that percentage of its capacity. None if the file system does not tell.
+  std::optional<int64_t> room_in(const std::string& directory, int percent);
+  void add_failed_copies();
   void end_pass();
 
   Broker& broker_;

@@ -153,7 +153,7 @@ TEST(GapCopying, no_follower_waits_where_unclean_elections_are_enabled) {
   EXPECT_EQ(cluster.end_of(2), 10);
 }
 
-TEST(GapCopying, a_fenced_replica_that_is_being_removed_is_not_waited_for) {
+TEST(GapCopying, a_replica_that_is_being_removed_is_waited_for_until_its_broker_is_unregistered) {
   LoneLeader cluster({1, 2, 3});
   cluster.end_log_at(2, 2);
   cluster.lose_offsets_6_and_7();
@@ -170,6 +170,8 @@ TEST(GapCopying, a_fenced_replica_that_is_being_removed_is_not_waited_for) {
   apply_and_run(removal);
   EXPECT_EQ(cluster.end_of(2), 6);
   apply_and_run(wire::FenceBrokerRecord{.id = 3, .epoch = 13});
+  EXPECT_EQ(cluster.end_of(2), 6);
+  apply_and_run(wire::UnregisterBrokerRecord{.broker_id = 3, .broker_epoch = 13});
   EXPECT_EQ(cluster.end_of(2), 10);
 }
 

@@ -188,7 +188,7 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {balancer_keeps_outdated_plan, "balancer-keeps-outdated-plan", "The balancer starts the moves of a plan although brokers have failed or returned since."},
     {balancer_ignores_running_moves, "balancer-ignores-running-moves", "The limit for each broker does not count the moves that are running."},
     {balancer_forgets_throttles, "balancer-forgets-throttles", "A new active controller does not look for the throttles of the previous one."},
-    {balancer_waits_for_dead_broker, "balancer-waits-for-dead-broker", "A reassignment to a dead broker is never cancelled."},
+    {balancer_waits_for_dead_broker, "balancer-waits-for-dead-broker", "A dead receiver stays in its reassignment."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -74,10 +74,9 @@ Changed reassign(const Context& context, const image::Topic& topic, const Partit
 
 }  // namespace
 
-Changed change_assignment(const Context& context, const PartitionKey& key, const std::optional<std::vector<int32_t>>& replicas) {
+Changed change_assignment(const Context& context, const PartitionKey& key, const std::vector<int32_t>& replicas) {
   const image::Topic& topic = *context.image.topics.topic(key.topic);
-  const PartitionState now = topic.partition(key.partition)->state();
-  return replicas ? reassign(context, topic, key, now, *replicas, false) : cancel(context, topic, key, now);
+  return reassign(context, topic, key, topic.partition(key.partition)->state(), replicas, false);
 }
 
 ControllerResult alter_partition_reassignments(const Context& context, const wire::AlterPartitionReassignmentsRequest& request) {

@@ -18,8 +18,7 @@ namespace castellan::controller {
 ControllerResult alter_partition_reassignments(const Context& context, const wire::AlterPartitionReassignmentsRequest& request);
 ControllerResult list_partition_reassignments(const Context& context, const wire::ListPartitionReassignmentsRequest& request);
 
-// Reassigns a partition that exists, and keeps its replication factor. Without `replicas` it cancels the reassignment.
-Result<std::optional<MetadataRecord>> change_assignment(const Context& context, const image::PartitionKey& key,
-                                                        const std::optional<std::vector<int32_t>>& replicas);
+// Reassigns a partition that exists, and keeps its replication factor.
+Result<std::optional<MetadataRecord>> change_assignment(const Context& context, const image::PartitionKey& key, const std::vector<int32_t>& replicas);
 
 }  // namespace castellan::controller

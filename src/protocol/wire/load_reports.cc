@@ -24,6 +24,7 @@ RawTaggedField encode_load_request(const LoadRequest& request) {
   Writer writer;
   writer.put(request.interval_ms);
   writer.put(static_cast<int8_t>(request.wants_listing));
+  writer.put(request.disk_limit_percent);
   return {.tag = load_tag, .bytes = writer.take_bytes()};
 }
 
@@ -33,8 +34,10 @@ std::optional<LoadRequest> decode_load_request(std::span<const RawTaggedField> f
   Reader reader(field->bytes);
   int32_t interval_ms = 0;
   int8_t wants_listing = 0;
-  if (!reader.get(interval_ms) || !reader.get(wants_listing) || interval_ms <= 0) return std::nullopt;
-  return LoadRequest{interval_ms, wants_listing != 0};
+  int8_t disk_limit = 0;
+  if (!reader.get(interval_ms) || !reader.get(wants_listing) || !reader.get(disk_limit)) return std::nullopt;
+  if (interval_ms <= 0 || disk_limit <= 0 || disk_limit > 100) return std::nullopt;
+  return LoadRequest{interval_ms, wants_listing != 0, disk_limit};
 }
 
 RawTaggedField encode_load_report(const LoadReport& report) {
@@ -43,11 +46,13 @@ RawTaggedField encode_load_report(const LoadReport& report) {
                                  (report.ends_listing ? ends_listing_flag : 0)));
   writer.put(std::min(report.used_bytes, max_reported_disk_bytes));
   writer.put(std::min(report.free_bytes, max_reported_disk_bytes));
+  writer.put(std::min(report.room_bytes, max_reported_disk_bytes));
   for (const ReplicaLoad& replica : report.replicas) {
     writer.put_uuid(replica.partition.topic.value);
     writer.put(replica.partition.index);
     writer.put(std::min(replica.bytes, max_reported_replica_bytes));
     writer.put(std::min(replica.bytes_per_second, max_reported_replica_bytes));
+    writer.put(static_cast<int8_t>(replica.has_failed));
   }
   return {.tag = load_tag, .bytes = writer.take_bytes()};
 }
@@ -62,14 +67,17 @@ Result<std::optional<LoadReport>> decode_load_report(std::span<const RawTaggedFi
   LoadReport report;
   int8_t flags = 0;
   bool is_valid = reader.get(flags) && get_within(report.used_bytes, 0, max_reported_disk_bytes) &&
-                  get_within(report.free_bytes, -1, max_reported_disk_bytes);
+                  get_within(report.free_bytes, -1, max_reported_disk_bytes) &&
+                  get_within(report.room_bytes, -1, max_reported_disk_bytes);
   report.begins_listing = (flags & begins_listing_flag) != 0;
   report.ends_listing = (flags & ends_listing_flag) != 0;
   while (is_valid && reader.remaining() > 0) {
     ReplicaLoad& replica = report.replicas.emplace_back();
+    int8_t has_failed = 0;
     is_valid = reader.get_uuid(replica.partition.topic.value) && reader.get(replica.partition.index) &&
                get_within(replica.bytes, 0, max_reported_replica_bytes) &&
-               get_within(replica.bytes_per_second, -1, max_reported_replica_bytes);
+               get_within(replica.bytes_per_second, -1, max_reported_replica_bytes) && reader.get(has_failed);
+    replica.has_failed = has_failed != 0;
   }
   if (!is_valid) return fail(ErrorCode::INVALID_REQUEST, "the load report in tag {} is malformed", load_tag);
   return report;

@@ -24,6 +24,7 @@ inline constexpr uint32_t load_tag = 17229;
 struct LoadRequest {
   int32_t interval_ms = 0;
   bool wants_listing = false;  // The controller needs all replicas, not only those that have changed.
+  int8_t disk_limit_percent = 100;
 
   friend bool operator==(const LoadRequest&, const LoadRequest&) = default;
 };
@@ -32,6 +33,7 @@ struct ReplicaLoad {
   TopicIdPartition partition;
   int64_t bytes = 0;
   int64_t bytes_per_second = -1;  // -1: not measured yet
+  bool has_failed = false;        // A reassignment adds it, and it is offline or its disk is nearly full.
 
   friend bool operator==(const ReplicaLoad&, const ReplicaLoad&) = default;
 };
@@ -42,6 +44,7 @@ struct LoadReport {
   bool ends_listing = false;
   int64_t used_bytes = 0;   // by all replicas
   int64_t free_bytes = -1;  // for more replicas; -1: unknown
+  int64_t room_bytes = -1;  // below the disk limit, in the directory that gets the next replica; -1: unknown
   std::vector<ReplicaLoad> replicas;
 
   friend bool operator==(const LoadReport&, const LoadReport&) = default;

@@ -18,10 +18,11 @@ bool is_permitted(const store::Partition& partition, const void* fetcher) {
 }
 
 // An empty log may have to start elsewhere. A log that must be flushed holds up the fetcher's next request.
-bool is_ordinary(const store::Partition& partition) {
+bool is_ordinary(const store::Partition& partition, NodeId self) {
   const log::Log& log = *partition.log();
   return !partition.appends_on_reactor_0() && log.log_end_offset() > log.log_start_offset() &&
-         !partition.syncs_appends() && !partition.awaits_flush() && !partition.replica().awaits_checkpoints();
+         !partition.is_being_added(self) && !partition.syncs_appends() && !partition.awaits_flush() &&
+         !partition.replica().awaits_checkpoints();
 }
 
 }  // namespace
@@ -37,7 +38,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager&
       const auto found = access.hosted({TopicId{topic.topic_id}, data.partition_index});
       if (!found) continue;
       const auto partition = access.lock(found);
-      if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition)) continue;
+      if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition, access.context().node_id)) continue;
       log::Log& log = *partition->log();
       partition->step(store::Replica::MatchedLeader{partition->leader_epoch()});
       const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view, true),

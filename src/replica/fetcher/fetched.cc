@@ -98,6 +98,8 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     if (diverges_again || throttle_.holds_back(context_, partition, followed.lag == 0))
       pause_for(id, followed, throttle_pause);
     else if (partition.replica().awaits_checkpoints() || partition.has_flush_failed()) fetch_again(partition);
+    // The flush of a whole copy must not hold up the fetcher's other partitions.
+    else if (partition.awaits_flush() && partition.is_being_added(context_.node_id)) fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
     return;
   }
@@ -129,6 +131,8 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
   }();
   // A full disk needs both of these most: they let retention and DeleteRecords free it.
   if (!appended && !(io::is_shortage(appended.error()) && !log.failed())) return appended;
+  if (log.log_end_offset() >= data.high_watermark && partition.is_being_added(context_.node_id))
+    partitions_.flusher().flush_copy(partition);
   partitions_.after_fetch(partition, data.high_watermark);
   TRY_VOID(advance_log_start(partition, data.log_start_offset));
   if (appended && log.log_end_offset() >= data.high_watermark)

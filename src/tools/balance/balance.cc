@@ -27,20 +27,24 @@ CommandLine balance_command_line() {
       "--exclude-topics", "", value, false, 0, "A regular expression for topics that move only to empty a broker."};
   const Option timeout{"--timeout", "", value, false, 0, "The seconds after which it gives up. Default: none.", int32};
   const Option disk_limit{
-      "--disk-limit", "", value, false, 0, "No move fills a disk beyond this percentage. Default: 85.", int32};
+      "--disk-limit", "", value,
+      false,          0,  "No move fills a disk beyond this percentage. Default: the cluster's setting, or 85.",
+      int32};
   const auto moving = [&](std::vector<Option> own) {
-    own.insert(own.end(), {server,
-                           from,
-                           config,
-                           {"--dry-run", "", flag, false, 0, "Prints the plan, and changes nothing."},
-                           json,
-                           {"--throttle", "", value, false, 0,
-                            "The bytes per second for each broker and direction. Default: 52428800.", int64},
-                           {"--max-moves", "", value, false, 0,
-                            "The replicas that a broker receives at a time. Default: 8.", int32},
-                           disk_limit,
-                           exclude,
-                           timeout});
+    own.insert(
+        own.end(),
+        {server,
+         from,
+         config,
+         {"--dry-run", "", flag, false, 0, "Prints the plan, and changes nothing."},
+         json,
+         {"--throttle", "", value, false, 0,
+          "The bytes per second for each broker and direction. Default: the cluster's setting, or 52428800.", int64},
+         {"--max-moves", "", value, false, 0,
+          "The replicas that a broker receives at a time. Default: the cluster's setting, or 8.", int32},
+         disk_limit,
+         exclude,
+         timeout});
     return own;
   };
   return {"castellan balance",

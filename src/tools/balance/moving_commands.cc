@@ -196,7 +196,7 @@ Result<void> decommission(Session& session) {
 Result<void> set_replication_factor(Session& session) {
   std::set<std::string> names;
   const auto plan = [&](Survey& survey) -> Result<balance::Plan> {
-    TRY(std::vector<bool> topics, match_topics(session, "--topics", survey.model));
+    TRY(std::vector<bool> topics, match_topics(session.parsed.value("--topics"), "--topics", survey.model));
     for (size_t at = 0; at < topics.size(); ++at) {
       topics[at] = topics[at] && !survey.model.topics[at].excluded;
       if (topics[at]) names.insert(survey.model.topics[at].name);

@@ -7,13 +7,15 @@
 #include <thread>
 
 #include "common/base/parse_number.h"
+#include "common/config/alter.h"
+#include "protocol/wire/messages/describe_configs_request.h"
+#include "protocol/wire/messages/describe_configs_response.h"
 #include "tools/admin_connection.h"
 
 namespace castellan::cli::balancer {
 
 namespace {
 
-constexpr int64_t default_throttle = 50 << 20;
 constexpr std::chrono::milliseconds poll_interval{200};
 constexpr std::chrono::seconds progress_line_interval{10};
 
@@ -30,8 +32,9 @@ Result<void> refuse_for(const Names& lines) {
   return fail(refusal, "{}", fmt::join(lines, "\n"));
 }
 
-Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
-  TRY(throttle, positive(parsed, "--throttle", default_throttle));
+Result<void> Session::read_options() {
+  if (parsed.has("--exclude-topics")) excluded_topics = parsed.value("--exclude-topics");
+  TRY(throttle, positive(parsed, "--throttle", throttle));
   TRY(const int64_t max_moves, positive(parsed, "--max-moves", settings.max_moves_per_broker));
   settings.max_moves_per_broker = static_cast<int>(max_moves);
   TRY(const int64_t disk_limit, positive(parsed, "--disk-limit", settings.disk_limit_percent));
@@ -48,8 +51,38 @@ Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
   }
   if (parsed.has("--brokers") && brokers.empty())
     return fail(ErrorCode::INVALID_REQUEST, "--brokers names no broker. Give a list like 4,5");
-  if (is_offline()) return {};
+  return {};
+}
 
+// Apache Kafka hides the values of these settings, and a broker may not respond. The defaults apply then.
+void Session::read_cluster_settings(const std::vector<Node>& nodes) {
+  for (const Node& node : nodes) {
+    wire::DescribeConfigsRequest request;
+    request.resources.push_back(
+        {static_cast<int8_t>(config::ResourceType::BROKER), std::to_string(node.id), std::nullopt});
+    const auto response =
+        admin_->ask<wire::DescribeConfigsResponse>("describeConfigs", Route::node_once(node.id), request);
+    if (!response || response->results.empty()) continue;
+    for (const auto& setting : response->results.front().configs) {
+      if (!setting.value || setting.value->empty()) continue;
+      const auto take = [&]<class Number>(std::string_view key, Number& value) {
+        if (setting.name == key) value = std::max(parse_number<Number>(*setting.value).value_or(value), Number{1});
+      };
+      take("castellan.balance.throttle.bytes.per.second", throttle);
+      take("castellan.balance.max.moves.per.broker", settings.max_moves_per_broker);
+      take("castellan.balance.disk.limit.percent", settings.disk_limit_percent);
+      take("castellan.balance.threshold.percent", settings.threshold_percent);
+      // That command names its topics itself.
+      if (setting.name == "castellan.balance.exclude.topics" && parsed.command != "replication-factor")
+        excluded_topics = setting.value;
+    }
+    return;
+  }
+}
+
+Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
+  TRY_VOID(read_options());
+  if (is_offline()) return {};
   if (!connection) {
     TRY(AdminConnection given, read_connection(parsed, "castellan-balance", environment.files));
     connection = std::move(given.options);
@@ -59,7 +92,8 @@ Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
   TRY(const auto nodes, admin_->nodes());
   for (const Node& node : nodes) connection->bootstrap.push_back(node.address);
   admin_ = std::make_unique<Admin>(std::move(*connection));
-  return {};
+  read_cluster_settings(nodes);
+  return read_options();
 }
 
 std::string Session::connection_trouble() const {

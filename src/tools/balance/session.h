@@ -25,14 +25,15 @@ Result<void> refuse_for(const Names& lines);
 class Session {
  public:
   Session(const Parsed& command_line, Environment& world) : parsed(command_line), environment(world) {}
-  // Checks the options. Unless --from is given, it also asks the cluster for its brokers.
+  // Checks the options. Unless --from is given, it also asks the cluster for its brokers and its settings.
   Result<void> open(std::optional<client::ClusterOptions> connection = {});
 
   const Parsed& parsed;
   Environment& environment;
   balance::Settings settings;
-  int64_t throttle = 0;  // bytes per second, for each broker and direction
-  Ids brokers;           // --brokers
+  int64_t throttle = 50 << 20;  // bytes per second, for each broker and direction
+  std::optional<std::string> excluded_topics;
+  Ids brokers;  // --brokers
   bool has_printed_json = false;
   // A hook of the Helm chart runs the command. Its timeout is short, so its moves go on when it ends. Its cordons are
   // marked, so that the chart removes them when the broker is wanted again.
@@ -58,6 +59,10 @@ class Session {
   Result<void> pause(std::string_view state) const;
 
  private:
+  // The options replace the values of `settings`, `throttle` and `excluded_topics`.
+  Result<void> read_options();
+  void read_cluster_settings(const std::vector<Node>& nodes);
+
   std::unique_ptr<Admin> admin_;
   std::optional<client::Deadline> deadline_;
   Progress progress_;

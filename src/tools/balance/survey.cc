@@ -138,12 +138,12 @@ Names Survey::describe_hidden_topics() const {
                   balance::first_names(hidden_topics))};
 }
 
-Result<std::vector<bool>> match_topics(const Session& session, OptionName option, const balance::Model& model) {
+Result<std::vector<bool>> match_topics(const std::optional<std::string>& pattern, std::string_view option,
+                                       const balance::Model& model) {
   std::vector<bool> matches(model.topics.size());
-  const auto pattern = session.parsed.value(option);
   if (!pattern) return matches;
   const auto filter = admin::TopicFilter::compile(*pattern);
-  if (!filter) return fail(ErrorCode::INVALID_REQUEST, "{}: {}", std::string_view(option), filter.error().message);
+  if (!filter) return fail(ErrorCode::INVALID_REQUEST, "{}: {}", option, filter.error().message);
   for (size_t topic = 0; topic < matches.size(); ++topic) matches[topic] = filter->matches(model.topics[topic].name);
   return matches;
 }
@@ -164,7 +164,7 @@ Result<Survey> survey_replicas(Session& session) {
   } else {
     TRY_VOID(ask_for_replicas(session.admin(), survey));
   }
-  TRY(const std::vector<bool> excluded, match_topics(session, "--exclude-topics", survey.model));
+  TRY(const std::vector<bool> excluded, match_topics(session.excluded_topics, "--exclude-topics", survey.model));
   for (size_t topic = 0; topic < excluded.size(); ++topic) survey.model.topics[topic].excluded = excluded[topic];
   return survey;
 }

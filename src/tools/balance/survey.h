@@ -28,7 +28,8 @@ Result<Survey> survey_cluster(Session& session);
 Result<Survey> survey_replicas(Session& session);
 
 // For each topic of the model, whether the pattern of that option matches its whole name.
-Result<std::vector<bool>> match_topics(const Session& session, OptionName option, const balance::Model& model);
+Result<std::vector<bool>> match_topics(const std::optional<std::string>& pattern, std::string_view option,
+                                       const balance::Model& model);
 // An error names the first of --brokers that the model lacks.
 Result<void> check_brokers_exist(const Ids& brokers, const balance::Model& model);
 

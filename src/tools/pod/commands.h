@@ -22,8 +22,8 @@ Result<void> prepare_volume(const config::ServerConfig& server, const Parsed& pa
 Result<void> check_scale(const Parsed& parsed, Environment& environment);
 // Removes those nodes from the quorum and the cluster once their pods are gone.
 Result<void> finish_scale(const Parsed& parsed, Environment& environment);
-// Its last step. It removes the chart's cordons from new brokers, and rebalances. A failure is only printed, because
-// the upgrade itself has succeeded.
+// Its last step. It removes the chart's cordons from the brokers that stay, and rebalances. A failure is only printed,
+// because the upgrade itself has succeeded.
 void fill_new_brokers(client::admin::Admin& admin, const Parsed& parsed, Environment& environment);
 
 // Keeps the SCRAM users equal to the files of a folder. Returns only for invalid options.

@@ -47,12 +47,18 @@ Result<void> undrain_and_rebalance(client::admin::Admin& admin, const Parsed& pa
   TRY(const Ids brokers, find_new_brokers(admin, parsed));
   TRY_VOID(wait_until_running(admin, brokers, client::Deadline::in(timeout), environment));
   bool has_receiver = false;
-  for (const int32_t id : brokers) {
-    TRY(const auto settings, balancer::describe_dynamic_settings(admin, id));
-    const bool is_drained_by_chart = settings.contains(balancer::chart_cordon_mark);
-    if (is_drained_by_chart)
+  TRY(const Ids running, balancer::running_brokers(admin));
+  for (const int32_t id : running) {
+    const int64_t ordinal = id - parsed.number("--first-broker-id", 0);
+    if (ordinal < 0 || ordinal >= parsed.number("--brokers", 0)) continue;
+    // An older broker may be restarting for this upgrade. It has the mark if a scale-down was given up.
+    const auto settings = balancer::describe_dynamic_settings(admin, id);
+    if (!settings) continue;
+    if (settings->contains(balancer::chart_cordon_mark)) {
       TRY_VOID(balancer::run_for_chart({"undrain", "--brokers", std::to_string(id)}, admin.options(), environment));
-    has_receiver |= is_drained_by_chart || !settings.contains("cordoned.log.dirs");
+      has_receiver = true;
+    }
+    has_receiver |= balance::contains(brokers, id) && !settings->contains("cordoned.log.dirs");
   }
   if (!has_receiver) return {};
   const auto left = std::chrono::ceil<std::chrono::seconds>(ends_at - std::chrono::steady_clock::now()).count();

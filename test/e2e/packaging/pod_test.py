@@ -229,6 +229,15 @@ class TwoBrokers(unittest.TestCase):
         castellan(*alter, "--delete-config", "leader.replication.throttled.rate")
         wait_until(lambda: self.replicas_of_second() == 0, 60, "the move ends by itself")
 
+    def test_a_scale_down_that_is_given_up_loses_its_cordon(self):
+        castellan("topics", *self.where, "--delete", "--topic", "orders")
+        castellan("topics", *self.where, "--create", "--topic", "single", "--replica-assignment", "0,1")
+        castellan("configs", *self.where, "--alter", "--broker", "1", "--add-config", "castellan.balance.cordon.owner=chart")
+        castellan("configs", *self.where, "--alter", "--broker", "1", "--add-config", "cordoned.log.dirs=*")
+        done = self.scale("finish-scale", "--balance-timeout", "60", brokers=2)
+        self.assertIn("The cordon of broker 1 is removed", done.stdout)
+        self.assertEqual(self.replicas_of_second(), 1)
+
     def test_a_new_broker_that_does_not_start_fails_no_upgrade(self):
         done = self.scale("finish-scale", "--balance-timeout", "1", brokers=3)
         self.assertEqual(done.returncode, 0)

@@ -54,6 +54,12 @@ class ContinuousMode(BalanceCase):
         wait_until(lambda: self.directories() == [4, 4], 60, self.directories)
         self.assert_at_rest({broker: {"cordoned.log.dirs": "*"} for broker in (13, 14)})
 
+    def test_the_settings_are_the_defaults_of_a_command(self):
+        self.set_balancer("exclude.topics=t throttle.bytes.per.second=1000")
+        self.balance("rebalance", says="Partitions changed: 0.")
+        self.balance("rebalance --exclude-topics other --timeout 4", 2, "The timeout has passed")
+        self.balance("replication-factor --topics t --to 1", says="Partitions changed: 8.")
+
     def test_bad_settings_are_refused(self):
         for name, key, value in [("", "mode", "on"), ("", "exclude.topics", "("), ("11", "mode", "full")]:
             self.assertEqual(self.admin.set_configs(BROKER, name, {f"castellan.balance.{key}": value}), INVALID_REQUEST)

@@ -34,7 +34,8 @@ std::vector<wire::RawTaggedField> Balancer::on_heartbeat(const Image& image, con
     return {};
   }
   if (const auto& given = *report) loads_.on_report(image, broker, *given);
-  return {wire::encode_load_request({static_cast<int32_t>(settings_.interval.count()), loads_.wants_listing(broker)})};
+  return {wire::encode_load_request({static_cast<int32_t>(settings_.interval.count()), loads_.wants_listing(broker),
+                                     static_cast<int8_t>(settings_.rules.disk_limit_percent)})};
 }
 
 void Balancer::read_settings(const Context& context, ControllerResult& result) {
@@ -58,6 +59,7 @@ void Balancer::read_settings(const Context& context, ControllerResult& result) {
   failures_ = {};
   reports_due_ = MonotonicTime::never();
   problems_.clear();
+  without_room_.clear();
   unmovable_partitions_ = 0;
   status_ = {};
 }
@@ -98,16 +100,15 @@ void Balancer::on_planned(const std::shared_ptr<Planning>& planning) {
   awaited_.reset();
   planning->input = {};
   plan_ = planning;
+  problems_ = plan_->problems;
+  unmovable_partitions_ = plan_->stuck_partitions;
+  status_.deviation = plan_->deviation;
+  if (!plan_->schedule) without_room_.clear();
   blocked_at_.reset();
 }
 
-void Balancer::check_plan(const Context& context, ControllerResult& result) {
+void Balancer::check_plan(const Context& context) {
   if (!plan_) return;
-  if (std::exchange(problems_, plan_->problems) != problems_) {
-    for (const std::string& line : problems_) result.notes.push_back("The balancer is stuck at " + line);
-  }
-  unmovable_partitions_ = plan_->stuck_partitions;
-  status_.deviation = plan_->deviation;
   const MonotonicTime now = context.now.monotonic;
   const bool have_brokers_changed =
       (plan_->brokers != failures_.brokers() || failures_.is_outage()) && !planted(Fault::balancer_keeps_outdated_plan);
@@ -125,7 +126,7 @@ std::optional<ControllerResult> Balancer::tick(const Context& context) {
   throttles_.observe(context.image, now);
   if (settings_.is_on()) {
     failures_.update(context, settings_.failure_time, result.notes);
-    check_plan(context, result);
+    check_plan(context);
   }
   MarkedThrottles::Need need = follow_moves(context);
   ControllerResult changes;

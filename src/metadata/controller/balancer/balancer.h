@@ -56,7 +56,7 @@ class Balancer {
   // --- balancer.cc
   void read_settings(const Context& context, ControllerResult& result);
   void begin_interval(const Context& context);
-  void check_plan(const Context& context, ControllerResult& result);
+  void check_plan(const Context& context);
   void drop_plan();
 
   // --- moves.cc
@@ -64,7 +64,7 @@ class Balancer {
   MarkedThrottles::Need follow_moves(const Context& context);
   void add_need(const Context& context, const image::PartitionKey& key, const balance::BrokerIds& receivers,
                 MarkedThrottles::Need& need) const;
-  // Cancels the reassignments that wait for a dead broker, and counts the stuck ones.
+  // Takes dead and failed receivers out of the reassignments, and reports what is stuck.
   void check_reassignments(const Context& context, ControllerResult& changes);
   bool is_overdue(const image::PartitionKey& key, MonotonicTime now) const;
   void start_wave(const Context& context, MarkedThrottles::Need& need, ControllerResult& changes);
@@ -89,9 +89,10 @@ class Balancer {
   std::map<image::PartitionKey, MonotonicTime> resting_until_;
   balance::BrokerIds staying_brokers_;  // at the last plan
 
-  std::vector<std::string> problems_;  // of the last plan
-  int64_t unmovable_partitions_ = 0;   // in those problems
-  std::vector<std::string> stuck_lines_;
+  std::vector<std::string> problems_;      // of the last plan
+  int64_t unmovable_partitions_ = 0;       // in those problems
+  std::vector<std::string> without_room_;  // the partitions whose moves the last plan could not start
+  std::vector<std::string> stuck_lines_;   // as they were logged
   Status status_;
 };
 

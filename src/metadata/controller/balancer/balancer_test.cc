@@ -113,7 +113,7 @@ TEST(Balancer, a_plan_ends_when_its_dead_broker_returns) {
   EXPECT_EQ(cluster.replicas_on(3), 3);
 }
 
-TEST(Balancer, a_move_to_a_dead_broker_is_cancelled_and_gets_another_receiver) {
+TEST(Balancer, a_move_to_a_dead_broker_gets_another_receiver) {
   BalancedCluster cluster(5, "repair");
   cluster.create("t", 1, {1, 2, 3});
   cluster.replicas_catch_up = false;
@@ -130,7 +130,7 @@ TEST(Balancer, a_move_to_a_dead_broker_is_cancelled_and_gets_another_receiver) {
   EXPECT_EQ(cluster.status().stuck_partitions, 0);
 }
 
-TEST(Balancer, no_move_is_cancelled_whose_new_replica_is_needed) {
+TEST(Balancer, a_new_replica_that_is_in_sync_stays_when_the_other_receiver_dies) {
   BalancedCluster cluster(8, "repair");
   cluster.create("t", 1, {1, 2}, {{"unclean.leader.election.enable", "true"}});
   cluster.replicas_catch_up = false;
@@ -142,8 +142,75 @@ TEST(Balancer, no_move_is_cancelled_whose_new_replica_is_needed) {
   cluster.stop(adding.at(1));
   cluster.run_for(70s);
   EXPECT_EQ(cluster.partition("t").leader().value, adding.at(0));
-  EXPECT_EQ(cluster.logged("counts as dead"), 2);
+  EXPECT_EQ(cluster.logged(fmt::format("takes broker {} out of the reassignment of t-0", adding.at(1))), 1);
+  cluster.replicas_catch_up = true;
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.partition("t").isr().size(), 2);
+  EXPECT_EQ(cluster.replicas_on(1) + cluster.replicas_on(2) + cluster.replicas_on(adding.at(1)), 0);
+}
+
+TEST(Balancer, a_copy_that_fails_goes_to_another_broker) {
+  BalancedCluster cluster(3, "repair");
+  cluster.create("t", 1, {1});
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1};
+  cluster.run_for(3s);
+  const int32_t receiver = ids(cluster.partition("t").adding()).at(0);
+  cluster.failing = {receiver};
+  cluster.free_bytes[receiver] = 0;
+  cluster.replicas_catch_up = true;
+  cluster.run_for(5s);
+  EXPECT_EQ(ids(cluster.partition("t").replicas()), Ids{2 + 3 - receiver});
+  EXPECT_EQ(cluster.logged("its copy is offline or lacks space"), 1);
+}
+
+TEST(Balancer, what_a_broker_receives_at_a_time_fits_into_one_directory) {
+  BalancedCluster cluster(2, "repair");
+  cluster.create("t", 3, {1});
+  cluster.room_bytes[2] = 2500;
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1};
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.reassignments(), 2);
+  cluster.room_bytes[2] = 500;
+  cluster.replicas_catch_up = true;
+  cluster.run_for(5s);
   EXPECT_EQ(cluster.status().stuck_partitions, 1);
+  EXPECT_EQ(cluster.logged("t-2: No log directory of the receiver has room"), 1);
+}
+
+TEST(Balancer, the_replicas_of_a_failed_disk_do_not_make_the_other_disk_full) {
+  BalancedCluster cluster(3, "repair");
+  cluster.create("healthy", 2, {1, 2});
+  cluster.create("failed", 2, {1, 2});
+  cluster.run_for(2s);
+  for (int32_t index = 0; index < 2; ++index) {
+    wire::PartitionChangeRecord change{.partition_id = index,
+                                       .topic_id = cluster.image.topics.by_name("failed")->id.value};
+    change.isr = Ids{1};
+    change.directories = {{Uuid{1000, 1}, Uuid{77, 77}}};
+    cluster.apply({.version = 1, .message = change});
+  }
+  cluster.replicas_catch_up = false;
+  cluster.free_bytes[2] = 500;
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.written.size(), 0);
+}
+
+TEST(Balancer, a_lost_rack_is_an_outage_also_if_it_is_a_small_part_of_the_cluster) {
+  BalancedCluster cluster(0, "repair");
+  for (int32_t id = 1; id <= 10; ++id) {
+    auto registration = TestCluster::registration_of(id);
+    registration.rack = std::to_string((id - 1) / 2);
+    cluster.register_broker(registration);
+    cluster.unfence(id);
+  }
+  cluster.create("a", 1, {3, 1});
+  cluster.create("b", 1, {3, 2});
+  cluster.stop(1);
+  cluster.stop(2);
+  cluster.run_for(100s);
+  EXPECT_EQ(cluster.written.size(), 0);
 }
 
 TEST(Balancer, reports_what_cannot_move_and_what_does_not_end) {
@@ -181,6 +248,7 @@ TEST(Balancer, a_waiting_move_does_not_start_when_its_receiver_has_filled) {
   cluster.cordoned = {1};
   cluster.run_for(3s);
   cluster.free_bytes[2] = 500;
+  cluster.room_bytes[2] = 275;
   cluster.replicas_catch_up = true;
   cluster.run_for(5s);
   EXPECT_EQ(cluster.replicas_on(2), 1);
@@ -268,8 +336,8 @@ TEST(Balancer, asks_for_a_listing_until_one_begins_and_ignores_a_malformed_repor
   };
   const wire::ReplicaLoad unknown{{TopicId{Uuid{9, 9}}, INT32_MAX}, 1, 1};
   EXPECT_EQ(request_after(wire::encode_load_report({.ends_listing = true, .replicas = {unknown}})),
-            (wire::LoadRequest{1000, true}));
-  EXPECT_EQ(request_after(wire::encode_load_report({.begins_listing = true})), (wire::LoadRequest{1000, false}));
+            (wire::LoadRequest{1000, true, 85}));
+  EXPECT_EQ(request_after(wire::encode_load_report({.begins_listing = true})), (wire::LoadRequest{1000, false, 85}));
   EXPECT_EQ(request_after({.tag = wire::load_tag, .bytes = {1}}), std::nullopt);
 }
 

@@ -11,14 +11,21 @@ namespace {
 constexpr std::chrono::seconds max_failure_step{5};
 
 bool has_outage(const Context& context) {
-  const Image& image = context.image;
-  size_t fenced = 0;
-  size_t unfenced = 0;
-  for (const auto& [id, broker] : image.cluster.brokers) {
-    if (context.is_active(broker)) ++unfenced;
-    else if (!image.topics.of_broker(id).empty()) ++fenced;
+  struct Count {
+    size_t fenced = 0;
+    size_t unfenced = 0;
+  };
+  Count all;
+  std::map<std::string, Count> racks;
+  for (const auto& [id, broker] : context.image.cluster.brokers) {
+    const bool is_active = context.is_active(broker);
+    if (!is_active && context.image.topics.of_broker(id).empty()) continue;
+    ++(is_active ? all.unfenced : all.fenced);
+    if (broker.rack) ++(is_active ? racks[*broker.rack].unfenced : racks[*broker.rack].fenced);
   }
-  return fenced > 1 && 4 * fenced > fenced + unfenced && !planted(Fault::balancer_copies_lost_rack);
+  const auto is_lost = [](const auto& rack) { return rack.second.fenced > 1 && rack.second.unfenced == 0; };
+  const bool are_many = all.fenced > 1 && 4 * all.fenced > all.fenced + all.unfenced;
+  return (are_many || std::ranges::any_of(racks, is_lost)) && !planted(Fault::balancer_copies_lost_rack);
 }
 
 }  // namespace
@@ -30,7 +37,7 @@ void BrokerFailures::update(const Context& context, std::optional<Duration> fail
   updated_at_ = now;
   const bool was_outage = std::exchange(is_outage_, has_outage(context));
   if (is_outage_ && !was_outage)
-    notes.emplace_back("The balancer pauses, because more than a quarter of the brokers are fenced");
+    notes.emplace_back("The balancer pauses, because a whole rack or more than a quarter of the brokers are fenced");
   if (planted(Fault::balancer_ignores_failure_time)) failure_time = Duration::zero();
 
   std::vector<balance::Broker> brokers;

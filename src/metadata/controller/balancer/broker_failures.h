@@ -3,8 +3,8 @@
 
 // Decides which brokers the balancer takes for dead, and when it must wait.
 //
-// An outage is a time in which more than one broker with replicas is fenced, and more than a quarter of all. A lost
-// rack must not be copied into the others, so nothing moves then. The time of an outage does not count towards a
+// An outage is a time in which several brokers with replicas are fenced: a whole rack, or more than a quarter of all.
+// A lost rack must not be copied into the others, so nothing moves then. The time of an outage does not count towards a
 // broker's death, or the last broker of a rack to return would be dead at once.
 //
 // Owner: Balancer. A new controller starts all timers again. Pure.

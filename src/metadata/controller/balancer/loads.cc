@@ -24,9 +24,14 @@ void Loads::on_report(const image::Image& image, const image::BrokerRegistration
   if (report.ends_listing && known.listing == Listing::begun) known.listing = Listing::complete;
   known.used_bytes = report.used_bytes;
   known.free_bytes = report.free_bytes;
+  known.room_bytes = report.room_bytes;
   // Brokers report only replicas that are in sync. Those are nearly equal, so the latest report counts.
-  for (const auto& [id, bytes, bytes_per_second] : report.replicas) {
+  for (const auto& [id, bytes, bytes_per_second, has_failed] : report.replicas) {
     if (image.topics.partition({id.topic, id.index}) == nullptr) continue;
+    if (has_failed) {
+      failed_copies_.insert({{id.topic, id.index}, broker.id});
+      continue;
+    }
     std::vector<Partition>& partitions = topics_[id.topic];
     const auto index = static_cast<size_t>(id.index);
     partitions.resize(std::max(partitions.size(), index + 1));
@@ -72,10 +77,9 @@ int64_t Loads::capacity_of(NodeId broker) const {
   return known->second.used_bytes + known->second.free_bytes;
 }
 
-bool Loads::has_room(NodeId broker, int64_t bytes, const balance::Settings& settings) const {
+bool Loads::has_room(NodeId broker, int64_t bytes) const {
   const auto known = brokers_.find(broker);
-  const balance::Broker disks{.capacity = capacity_of(broker)};
-  return known == brokers_.end() || known->second.used_bytes + bytes <= disks.disk_limit(settings);
+  return known == brokers_.end() || known->second.room_bytes < 0 || bytes <= known->second.room_bytes;
 }
 
 }  // namespace castellan::controller

@@ -8,6 +8,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "metadata/balance/model.h"
 #include "metadata/image/image.h"
 #include "protocol/wire/load_reports.h"
@@ -36,8 +38,10 @@ class Loads {
   Partition of(const image::PartitionKey& key) const;
   int64_t mean_bytes() const { return mean_bytes_; }
   int64_t capacity_of(NodeId broker) const;
-  // The broker's disks stay below their limit with these bytes, by its last report.
-  bool has_room(NodeId broker, int64_t bytes, const balance::Settings& settings) const;
+  // The directory for the broker's next replica stays below its limit with these bytes, by the last report.
+  bool has_room(NodeId broker, int64_t bytes) const;
+  // The new replicas that have been reported as failed since the last call.
+  std::set<std::pair<image::PartitionKey, NodeId>> take_failed_copies() { return std::exchange(failed_copies_, {}); }
 
  private:
   enum class Listing : uint8_t { wanted, begun, complete };
@@ -46,12 +50,14 @@ class Loads {
     Listing listing = Listing::wanted;
     int64_t used_bytes = 0;
     int64_t free_bytes = -1;
+    int64_t room_bytes = -1;
   };
 
   Broker& know(const image::BrokerRegistration& broker);
 
   std::map<NodeId, Broker> brokers_;
   std::map<TopicId, std::vector<Partition>> topics_;
+  std::set<std::pair<image::PartitionKey, NodeId>> failed_copies_;
   int64_t mean_bytes_ = 0;
 };
 

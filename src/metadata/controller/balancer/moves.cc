@@ -57,6 +57,22 @@ std::optional<MetadataRecord> set_replicas(const Context& context, const Partiti
   return change_partition(key, now, std::move(target), rules_for(context, topic, now));
 }
 
+// An old replica stays in the place of the receiver, one that is in sync if possible. A cancellation would also remove
+// the other new replicas, which the partition may need by now. The next plan moves the old replica again.
+std::optional<MetadataRecord> drop_receiver(const Context& context, const PartitionKey& key, NodeId receiver) {
+  const image::Topic& topic = *context.image.topics.topic(key.topic);
+  const PartitionState now = topic.partition(key.partition)->state();
+  PartitionTarget target(now);
+  std::erase(target.replicas, receiver);
+  std::erase(target.adding, receiver);
+  if (!now.removing.empty()) {
+    std::erase(target.removing, std::ranges::max(now.removing, {}, [&](NodeId id) {
+                 return std::pair(image::contains(now.isr, id), image::contains(now.elr, id));
+               }));
+  }
+  return change_partition(key, now, std::move(target), rules_for(context, topic, now));
+}
+
 }  // namespace
 
 void Balancer::add_need(const Context& context, const PartitionKey& key, const balance::BrokerIds& receivers,
@@ -107,39 +123,47 @@ bool Balancer::is_overdue(const PartitionKey& key, MonotonicTime now) const {
 }
 
 void Balancer::check_reassignments(const Context& context, ControllerResult& changes) {
+  const auto failed_copies = loads_.take_failed_copies();
   std::vector<std::string> without_broker;
   std::vector<std::string> overdue;
   for (const PartitionKey& key : context.image.topics.reassigning) {
-    const image::Topic& topic = *context.image.topics.topic(key.topic);
-    const image::Partition& partition = *topic.partition(key.partition);
+    const image::Partition& partition = *context.image.topics.partition(key);
     const std::span<const NodeId> adding = partition.adding();
-    const bool is_cancelled =
-        std::ranges::any_of(adding, std::bind_front(&BrokerFailures::is_dead, &failures_)) && !failures_.is_outage() &&
-        partition.leader() != no_node && changes.records.size() < balance::Schedule::max_moves_per_wave &&
-        balance::is_safe_to_cancel(broker_ids(partition.replicas()), broker_ids(adding), broker_ids(partition.isr()),
-                                   static_cast<size_t>(effective_min_isr(context, topic))) &&
-        !planted(Fault::balancer_waits_for_dead_broker);
-    if (auto record =
-            is_cancelled ? change_assignment(context, key, std::nullopt).value_or(std::nullopt) : std::nullopt) {
+    const auto bad = std::ranges::find_if(adding, [&](NodeId id) {
+      const bool is_dead = failures_.is_dead(id) && !planted(Fault::balancer_waits_for_dead_broker);
+      return !image::contains(partition.isr(), id) &&
+             (is_dead || (moves_.contains(key) && failed_copies.contains({key, id})));
+    });
+    const bool is_dropped = bad != adding.end() && !failures_.is_outage() && partition.leader() != no_node &&
+                            changes.records.size() < balance::Schedule::max_moves_per_wave;
+    if (auto record = is_dropped ? drop_receiver(context, key, *bad) : std::nullopt) {
       changes.records.push_back(std::move(*record));
-      changes.notes.push_back(fmt::format("The balancer cancels the reassignment of {}, which waits for a dead broker",
-                                          partition_name(context.image, key)));
+      changes.notes.push_back(
+          fmt::format("The balancer takes broker {} out of the reassignment of {}, because {}", *bad,
+                      partition_name(context.image, key),
+                      failures_.is_dead(*bad) ? "it is dead" : "its copy is offline or lacks space"));
     } else if (!std::ranges::all_of(adding, [&](NodeId id) { return is_active_broker(context, id); })) {
       without_broker.push_back(partition_name(context.image, key));
     } else if (is_overdue(key, context.now.monotonic)) {
       overdue.push_back(partition_name(context.image, key));
     }
   }
-  status_.stuck_partitions = unmovable_partitions_ + std::ssize(without_broker) + std::ssize(overdue);
-  std::vector<std::string> lines;
+  status_.stuck_partitions =
+      unmovable_partitions_ + std::ssize(without_room_) + std::ssize(without_broker) + std::ssize(overdue);
+  std::vector<std::string> lines = problems_;
+  if (!without_room_.empty())
+    lines.push_back(balance::first_names(without_room_) +
+                    ": No log directory of the receiver has room below its limit.");
   if (!without_broker.empty())
     lines.push_back(balance::first_names(without_broker) + ": The reassignment waits for a fenced broker.");
   if (!overdue.empty()) {
     lines.push_back(balance::first_names(overdue) +
                     ": The reassignment takes too long. Check the new replica's log, and the throttles.");
   }
-  if (std::exchange(stuck_lines_, lines) == lines) return;
-  for (const std::string& line : lines) changes.notes.push_back("The balancer is stuck at " + line);
+  for (const std::string& line : lines) {
+    if (std::ranges::count(stuck_lines_, line) == 0) changes.notes.push_back("The balancer is stuck at " + line);
+  }
+  stuck_lines_ = std::move(lines);
 }
 
 bool Balancer::start(const Context& context, const balance::Move& move, MarkedThrottles::Need& need,
@@ -173,17 +197,24 @@ void Balancer::start_wave(const Context& context, MarkedThrottles::Need& need, C
   std::map<std::string, size_t> listed;
   for (const balance::ThrottledMove& move : need.moves)
     listed[move.topic] += std::max(move.senders.size(), move.receivers.size());
+  // All that a broker receives at a time may go into one directory.
+  std::map<int32_t, int64_t> arriving;
+  for (const PartitionKey& key : context.image.topics.reassigning) {
+    for (const NodeId id : context.image.topics.partition(key)->adding())
+      arriving[id.value] += std::max<int64_t>(loads_.of(key).bytes, 0);
+  }
   const std::vector<balance::Transfer> transfers = running_transfers(context);
   const auto wave = plan_->schedule->take_wave(transfers, [&](const balance::Move& move) {
     const balance::Partition& partition = plan_->model.partitions[move.partition];
     const balance::BrokerIds added = balance::without(move.replicas, partition.replicas);
     if (added.empty()) return true;
     const int64_t bytes = std::max(partition.bytes, loads_.of(plan_->key_of(move)).bytes);
-    const auto has_room = [&](int32_t id) { return loads_.has_room(NodeId(id), bytes, settings_.rules); };
+    const auto has_room = [&](int32_t id) { return loads_.has_room(NodeId(id), arriving[id] + bytes); };
     size_t& entries = listed[plan_->model.topics[partition.topic].name];
     if (entries + partition.replicas.size() > balance::Schedule::max_throttled_replicas) return false;
     if (!std::ranges::all_of(added, has_room)) return false;
     entries += partition.replicas.size();
+    for (const int32_t id : added) arriving[id] += bytes;
     return true;
   });
   size_t elections = 0;
@@ -192,10 +223,16 @@ void Balancer::start_wave(const Context& context, MarkedThrottles::Need& need, C
     else if (move.replicas == plan_->model.partitions[move.partition].replicas) ++elections;
   }
   if (elections > 0) changes.notes.push_back(fmt::format("The balancer elects {} preferred leaders", elections));
+  without_room_.clear();
   if (!wave.empty()) return;
-  // Without a transfer, nothing can make the room that the waiting moves need.
-  if (transfers.empty()) drop_plan();
-  else blocked_at_ = reassignments;
+  blocked_at_ = reassignments;
+  if (!transfers.empty()) return;
+  // Without a transfer, nothing can make the room that the waiting moves need. An even spread is not urgent.
+  for (const balance::Move& move : plan_->schedule->waiting()) {
+    if (move.rule < balance::Rule::spread)
+      without_room_.push_back(plan_->model.name_of(plan_->model.partitions[move.partition]));
+  }
+  drop_plan();
 }
 
 }  // namespace castellan::controller

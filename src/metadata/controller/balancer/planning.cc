@@ -7,20 +7,33 @@ namespace castellan::controller {
 
 namespace {
 
-void add_topic_to_model(const Planning::Input& input, const image::Topic& topic, balance::Model& model) {
+// A replica that has resigned names no directory, and is still on a working disk.
+bool is_in_failed_directory(const image::Image& image, const image::Partition& partition, NodeId id) {
+  if (image::contains(partition.isr(), id)) return false;
+  const image::BrokerRegistration* broker = image.cluster.broker(id);
+  const DirectoryId directory = partition.directory_of(id);
+  return broker != nullptr && directory != directory_lost && !broker->has_online_directory(directory);
+}
+
+void add_topic_to_model(const Planning::Input& input, const image::Topic& topic, balance::Model& model,
+                        std::map<int32_t, int64_t>& offline_bytes) {
   const auto number = static_cast<uint32_t>(model.topics.size());
   model.topics.push_back({.name = topic.name, .excluded = input.settings.excludes(topic.name)});
   for (const auto& [index, partition] : topic.partitions) {
     balance::BrokerIds target = balance::without(broker_ids(partition.replicas()), broker_ids(partition.removing()));
     if (target.empty()) continue;
     const Loads::Partition load = input.loads.of({topic.id, index});
+    const int64_t bytes = load.bytes < 0 ? input.loads.mean_bytes() : load.bytes;
+    for (const int32_t id : target) {
+      if (is_in_failed_directory(input.image, partition, NodeId(id))) offline_bytes[id] += bytes;
+    }
     model.partitions.push_back({.topic = number,
                                 .index = index,
                                 .replicas = std::move(target),
                                 .isr = broker_ids(partition.isr()),
                                 .leader = partition.leader().value,
                                 .moving = partition.is_reassigning(),
-                                .bytes = load.bytes < 0 ? input.loads.mean_bytes() : load.bytes,
+                                .bytes = bytes,
                                 .bytes_per_second = std::max<int64_t>(load.average_bytes_per_second, 0),
                                 .resting = input.resting.contains({topic.id, index})});
   }
@@ -49,11 +62,17 @@ balance::BrokerIds broker_ids(std::span<const NodeId> nodes) {
 
 void Planning::run() {
   model.brokers = brokers;
-  for (balance::Broker& broker : model.brokers) broker.capacity = input.loads.capacity_of(NodeId(broker.id));
+  std::map<int32_t, int64_t> offline_bytes;
   model.partitions.reserve(static_cast<size_t>(input.image.topics.partition_count));
   for (const auto& [id, topic] : input.image.topics.by_id) {
     topic_ids.push_back(id);
-    add_topic_to_model(input, topic, model);
+    add_topic_to_model(input, topic, model, offline_bytes);
+  }
+  for (balance::Broker& broker : model.brokers) {
+    broker.capacity = input.loads.capacity_of(NodeId(broker.id));
+    // The model counts the replicas of a failed disk, but they take no room on the other disks.
+    if (broker.capacity != balance::Broker::unknown_capacity)
+      broker.capacity += offline_bytes[broker.id] * 100 / input.settings.rules.disk_limit_percent;
   }
   model.complete_brokers();
 

@@ -49,12 +49,17 @@ wire::LoadReport BalancedCluster::report_of(int32_t broker) const {
   wire::LoadReport report{.begins_listing = true, .ends_listing = true};
   if (free_bytes.contains(broker)) report.free_bytes = free_bytes.at(broker);
   for (const image::PartitionKey& key : image.topics.of_broker(NodeId(broker))) {
+    const DirectoryId directory = image.topics.partition(key)->directory_of(NodeId(broker));
+    if (!image.cluster.broker(NodeId(broker))->has_online_directory(directory)) continue;
     const auto given = loads.find(image.topics.topic(key.topic)->name);
     wire::ReplicaLoad load = given == loads.end() ? wire::ReplicaLoad{{}, partition_bytes, 0} : given->second;
     load.partition = {key.topic, key.partition};
     report.used_bytes += load.bytes;
+    load.has_failed =
+        failing.contains(broker) && image::contains(image.topics.partition(key)->adding(), NodeId(broker));
     report.replicas.push_back(load);
   }
+  if (room_bytes.contains(broker)) report.room_bytes = room_bytes.at(broker);
   return report;
 }
 
@@ -74,7 +79,7 @@ void BalancedCluster::catch_up() {
   for (const auto& [id, topic] : before.topics.by_id) {
     for (const auto& [index, partition] : topic.partitions) {
       Ids isr = ids(partition.replicas());
-      std::erase_if(isr, [this](int32_t broker) { return stopped.contains(broker); });
+      std::erase_if(isr, [this](int32_t broker) { return stopped.contains(broker) || failing.contains(broker); });
       if (partition.leader() != no_node && isr.size() > partition.isr().size()) alter_isr(topic.name, isr, index);
     }
   }

@@ -36,7 +36,9 @@ struct BalancedCluster : TestCluster {
   std::set<int32_t> cordoned;
   std::set<int32_t> of_apache_kafka;
   std::set<int32_t> without_reports;  // They are Castellan's, but ignore the request.
+  std::set<int32_t> failing;          // They report their new replicas as failed.
   std::map<int32_t, int64_t> free_bytes;
+  std::map<int32_t, int64_t> room_bytes;
   std::map<std::string, wire::ReplicaLoad> loads;  // of each partition of a topic
   bool replicas_catch_up = true;
   std::vector<std::string> notes;

@@ -8,6 +8,7 @@
 
 #include "common/logging/logger.h"
 #include "metadata/image/metadata_record.h"
+#include "metadata/image/partition.h"
 #include "protocol/record/batch.h"
 
 namespace castellan::store {
@@ -61,12 +62,13 @@ Result<void> visit_metadata_log(io::FileSystem& files, const std::string& folder
 std::set<TopicIdPartition> find_deleted_replicas(io::FileSystem& files, const std::string& metadata_folder, Offset end,
                                                  NodeId self, const std::set<TopicIdPartition>& candidates) {
   std::set<TopicIdPartition> assigned, deleted;
+  std::set<TopicIdPartition> overruled;  // by an unclean election, and this replica has not been in sync since
   const auto note_replicas = [&](const TopicIdPartition& id, const std::vector<int32_t>& replicas) {
     if (!candidates.contains(id)) return;
     if (std::ranges::find(replicas, self.value) != replicas.end()) {
       assigned.insert(id);
       deleted.erase(id);
-    } else if (assigned.contains(id)) {
+    } else if (assigned.contains(id) && !overruled.contains(id)) {
       deleted.insert(id);
     }
   };
@@ -77,6 +79,10 @@ std::set<TopicIdPartition> find_deleted_replicas(io::FileSystem& files, const st
       const TopicIdPartition id{TopicId{change->topic_id}, change->partition_id};
       if (change->removing_replicas && std::ranges::count(*change->removing_replicas, self.value) > 0)
         assigned.insert(id);
+      const bool is_unclean =
+          change->leader_recovery_state == static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
+      if (is_unclean && candidates.contains(id)) overruled.insert(id);
+      if (change->isr && std::ranges::count(*change->isr, self.value) > 0) overruled.erase(id);
       if (change->replicas) note_replicas(id, *change->replicas);
     } else if (const auto* removal = std::get_if<wire::RemoveTopicRecord>(&record.message)) {
       const TopicId topic{removal->topic_id};

@@ -19,7 +19,8 @@
 namespace castellan::store {
 
 // Those of `candidates` whose topic was removed, or that were taken from `self` and not given back, by records below
-// `end`. The result is empty if the log cannot be read.
+// `end`. A replica that was taken after an unclean election is left out, because it may have the records that were
+// lost. The result is empty if the log cannot be read.
 std::set<TopicIdPartition> find_deleted_replicas(io::FileSystem& files, const std::string& metadata_folder, Offset end,
                                                  NodeId self, const std::set<TopicIdPartition>& candidates);
 

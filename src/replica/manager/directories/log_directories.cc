@@ -100,6 +100,19 @@ LogDirectories::Directory* LogDirectories::roomiest() {
   return best;
 }
 
+LogDirectories::Directory* LogDirectories::emptiest() {
+  std::vector<std::pair<Directory*, uint64_t>> candidates;
+  uint64_t most = 0;
+  for (auto& directory : directories_) {
+    if (!directory->online() || is_cordoned(*directory)) continue;
+    most = std::max(most, candidates.emplace_back(directory.get(), room(*directory).value_or(UINT64_MAX)).second);
+  }
+  // Among those that are nearly equal, as on one file system, the number of partitions decides.
+  std::erase_if(candidates, [&](const auto& one) { return one.second < most - most / 100; });
+  if (candidates.empty()) return nullptr;
+  return std::ranges::min(candidates, {}, [](const auto& one) { return one.first->partitions; }).first;
+}
+
 bool LogDirectories::is_cordoned(const Directory& directory) const { return context_.server().is_cordoned(directory.path); }
 
 bool LogDirectories::is_full(const Directory& directory) const { return context_.now().monotonic < directory.full_until || !has_space(directory); }

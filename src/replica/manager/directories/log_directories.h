@@ -51,6 +51,8 @@ class LogDirectories {
   Directory* named_by_client(std::string_view path);
   // For a new partition: the online one with the fewest, a cordoned one only when there is no other; none when all are offline.
   Directory* roomiest();
+  // For a replica that the balancer adds, which may be large: the online, uncordoned one with the most free bytes, or none.
+  Directory* emptiest();
   std::vector<DirectoryId> online_ids() const;   // sorted
   std::vector<DirectoryId> offline_ids() const;  // sorted, those whose id is known
   std::vector<DirectoryId> cordoned_ids() const; // sorted, those whose id is known

@@ -7,10 +7,27 @@
 #include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
 #include "log/segment.h"
+#include "metadata/balance/throttle_marks.h"
 #include "replica/manager/context.h"
 #include "replica/manager/directories/log_manager.h"
 
 namespace castellan::store {
+
+namespace {
+
+// The balancer adds a few replicas at a time. An operator may add thousands at once, which must not share one disk.
+bool is_added_by_balancer(const Context& context, const Partition& partition) {
+  const image::Image& image = context.image();
+  const image::Partition* metadata = image.topics.partition({partition.id().topic, partition.index()});
+  if (metadata == nullptr || !image::contains(metadata->adding(), context.node_id)) return false;
+  const config::ConfigMap& settings = image.configs.of_topic(partition.topic());
+  const auto list = settings.find(balance::follower_list);
+  if (list != settings.end() && balance::is_marked(list->second))
+    return balance::marks_partition(list->second, partition.index());
+  return image.configs.of_broker(context.node_id).contains(balance::replication_rates().mark);
+}
+
+}  // namespace
 
 Result<LogManager::Placement> LogManager::find_folder(const Partition& partition, DirectoryId assigned) {
   std::string refusal;
@@ -79,6 +96,7 @@ LogManager::Placement LogManager::choose_directory(const Partition& partition, D
     auto* wanted = directories_.by_path(preferred.mapped());
     if (wanted->online() && !directories_.is_cordoned(*wanted)) directory = wanted;
   }
+  if (!directory && is_added_by_balancer(context_, partition)) directory = directories_.emptiest();
   if (!directory) directory = directories_.roomiest();
   if (!directory) return {.refusal = "no log directory is left"};
   return {directory};

@@ -53,7 +53,9 @@ void Strays::examine() {
 void Strays::on_examined(const std::string& path, bool is_deleted) {
   if (!is_deleted) {
     return logging::server.warn(
-        "{} is kept, because no metadata record shows that it was deleted. Remove it if it is not needed", path);
+        "{} is kept, because no metadata record shows that it was deleted, or because it may have records that an "
+        "unclean election has lost. Remove it if it is not needed",
+        path);
   }
   Stray& stray = strays_.at(path);
   stray.is_deleted = true;

@@ -14,6 +14,9 @@ namespace {
 
 constexpr std::chrono::milliseconds first_flush_backoff{100};
 constexpr std::chrono::milliseconds max_flush_backoff{2000};
+// A replica that flushed before each fetch would never catch up with busy producers. Records that are younger than this
+// are not synced on the other replicas either.
+constexpr std::chrono::seconds copy_flush_interval{30};
 
 // An append has rolled the log. The sealed segment may be synced already, but its indexes and its entry are not.
 bool has_rolled_since_flush(const log::Log& log) {
@@ -31,14 +34,25 @@ bool Flusher::has_deferred_writes(const Partition& partition) const {
          partition.log()->log_end_offset() > std::max(partition.flush_.required, partition.flushed_end());
 }
 
+void Flusher::require_flush(Partition& partition) {
+  // A lower limit has no effects.
+  if (!partition.awaits_flush())
+    partition.state().limit_high_watermark(context_.clock.monotonic(), partition.state().log_end());
+  partition.flush_.required = partition.log()->log_end_offset();
+  start(partition);
+}
+
+void Flusher::flush_copy(Partition& partition) {
+  const MonotonicTime now = context_.clock.monotonic();
+  if (now < partition.flush_.copy_flush_due || partition.flushed_end() >= partition.log()->log_end_offset()) return;
+  partition.flush_.copy_flush_due = now + copy_flush_interval;
+  require_flush(partition);
+}
+
 void Flusher::flush_if_due(Partition& partition) {
   log::Log& log = *partition.log();
-  const Now now = context_.now();
-  if (log.flush_due(now.wall, partition.flush_.required) || has_deferred_writes(partition)) {
-    // A lower limit has no effects.
-    if (!partition.awaits_flush()) partition.state().limit_high_watermark(now.monotonic, partition.state().log_end());
-    partition.flush_.required = log.log_end_offset();
-    start(partition);
+  if (log.flush_due(context_.clock.wall(), partition.flush_.required) || has_deferred_writes(partition)) {
+    require_flush(partition);
   } else if (partition.flush_.failed && partition.awaits_flush() && !planted(Fault::failed_flush_not_retried)) {
     start(partition);  // a producer's retry does not sit out the backoff
   } else if (has_rolled_since_flush(log) && !partition.is_flushing()) {

@@ -28,6 +28,9 @@ class Flusher {
 
   // After an append, and before the partition's state hears of the new log end.
   void flush_if_due(Partition& partition);
+  // A replica that a reassignment adds has caught up. Its next fetch may end the reassignment, and the old replicas
+  // then delete records that they have synced long ago. So that fetch waits for a flush.
+  void flush_copy(Partition& partition);
   // All that the log has. Nobody waits for it, so such flushes of a directory take turns, and only one holds
   // descriptors.
   void flush(Partition& partition);
@@ -52,6 +55,7 @@ class Flusher {
     size_t required_in_flight = 0;
   };
 
+  void require_flush(Partition& partition);
   void pass_to_reactor_0(Partition& partition);
   void start_next_required(Queues& queues);
   void start_next_in_background(Queues& queues);

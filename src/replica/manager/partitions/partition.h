@@ -64,6 +64,7 @@ struct FlushState {
   int holds = 0;        // no flush begins (Flusher::hold)
   Duration backoff{};
   MonotonicTime retry_at;
+  MonotonicTime copy_flush_due;  // Flusher::flush_copy does nothing before
 };
 
 // What a fetcher has asked its leader for. While the log still ends there, the response may be appended on any reactor.
@@ -143,6 +144,10 @@ class Partition {
   int64_t last_stable_offset() const { return log_->last_stable_offset(); }
   // Too few in-sync replicas for acks=all.
   bool under_min_isr() const { return state_.check_append() != ErrorCode::NONE; }
+  // A reassignment adds the replica of that broker, and it is not in the ISR yet.
+  bool is_being_added(NodeId broker) const {
+    return image::contains(metadata_.adding(), broker) && !image::contains(metadata_.isr(), broker);
+  }
   // Fewer in-sync replicas than there are to be; those that a reassignment adds do not count yet.
   bool under_replicated() const;
   // The result of OffsetForLeaderEpoch: epoch and its end offset, (-1, -1) when unknown.

@@ -22,14 +22,14 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
   // The follower with the longest log goes first. It then joins the ISR, and this leader resigns.
   const image::Partition& metadata = partition.metadata();
   for (const NodeId other : metadata.replicas()) {
-    const auto* broker = cluster.broker(other);
-    const bool is_given_up = image::contains(metadata.removing(), other) && (!broker || broker->fenced);
+    // The balancer removes a fenced broker by itself, so only an unregistration shows the operator's consent.
+    const bool is_given_up = image::contains(metadata.removing(), other) && cluster.broker(other) == nullptr;
     if (other == follower || other == metadata.leader() || is_given_up) continue;
     const bool ends_before = known.follower_ends.contains(other) && known.follower_ends.at(other) <= offset;
     if (ends_before || known.shared_gaps.contains({other, first_passed})) continue;
     const auto* way_out = image::contains(metadata.isr(), other)
                               ? "If this broker does not resign, restart it"
-                              : "If that broker cannot return, reassign the partition without it";
+                              : "If that broker cannot return, unregister it, and reassign the partition without it";
     return fail(ErrorCode::CORRUPT_MESSAGE,
                 "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
                 way_out);
