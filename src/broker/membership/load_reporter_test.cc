@@ -78,6 +78,25 @@ TEST(LoadReporter, the_write_rate_counts_what_retention_has_removed_from_the_siz
   EXPECT_GT(load.bytes_per_second, 60);
 }
 
+TEST(LoadReporter, a_new_replica_has_no_size_and_fails_when_its_disk_is_nearly_full) {
+  ReportingBroker test;
+  const TopicId topic = test.create_topic("t", 1);
+  test.produce("t", 1);
+  wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = topic.value, .leader = 2};
+  change.isr = std::vector{2};
+  change.replicas = std::vector{1, 2};
+  change.adding_replicas = std::vector{1};
+  change.directories = {{test_directory, Uuid{5, 5}}};
+  test.apply(change, 1);
+  test.publish();
+  const wire::LoadReport roomy = test.after_interval().at(0);
+  EXPECT_TRUE(roomy.replicas.empty() && roomy.room_bytes > 0);
+  test.files->set_capacity(1);
+  const wire::LoadReport full = test.after_interval().at(0);
+  EXPECT_EQ(full.room_bytes, 0);
+  EXPECT_TRUE(full.replicas.at(0).has_failed);
+}
+
 TEST(LoadReporter, a_long_listing_takes_several_heartbeats_and_survives_a_lost_one) {
   ReportingBroker test;
   test.create_topic("t", LoadReporter::replicas_per_report + 1);

@@ -95,11 +95,12 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     partition.set_fetch_lag(followed.lag);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
+    // The flush of a whole copy must not hold up the fetcher's other partitions.
+    const bool flushes_copy = partition.awaits_flush() && partition.is_being_added(context_.node_id);
     if (diverges_again || throttle_.holds_back(context_, partition, followed.lag == 0))
       pause_for(id, followed, throttle_pause);
-    else if (partition.replica().awaits_checkpoints() || partition.has_flush_failed()) fetch_again(partition);
-    // The flush of a whole copy must not hold up the fetcher's other partitions.
-    else if (partition.awaits_flush() && partition.is_being_added(context_.node_id)) fetch_again(partition);
+    else if (partition.replica().awaits_checkpoints() || partition.has_flush_failed() || flushes_copy)
+      fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
     return;
   }

@@ -232,8 +232,8 @@ class TwoBrokers(unittest.TestCase):
     def test_a_scale_down_that_is_given_up_loses_its_cordon(self):
         castellan("topics", *self.where, "--delete", "--topic", "orders")
         castellan("topics", *self.where, "--create", "--topic", "single", "--replica-assignment", "0,1")
-        castellan("configs", *self.where, "--alter", "--broker", "1", "--add-config", "castellan.balance.cordon.owner=chart")
-        castellan("configs", *self.where, "--alter", "--broker", "1", "--add-config", "cordoned.log.dirs=*")
+        marked_cordon = "cordoned.log.dirs=*,castellan.balance.cordon.owner=chart"
+        castellan("configs", *self.where, "--alter", "--broker", "1", "--add-config", marked_cordon)
         done = self.scale("finish-scale", "--balance-timeout", "60", brokers=2)
         self.assertIn("The cordon of broker 1 is removed", done.stdout)
         self.assertEqual(self.replicas_of_second(), 1)
