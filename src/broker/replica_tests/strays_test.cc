@@ -104,6 +104,23 @@ TEST_F(Strays, that_of_a_replica_that_was_reassigned_is_removed) {
   EXPECT_FALSE(is_kept_after_the_delay());
 }
 
+TEST_F(Strays, one_that_was_kept_outlasts_the_removal_of_a_later_replica) {
+  log(partition_on(2));
+  start_with_partition_on_broker_2();
+  log_reassignment_to(1);
+  log_reassignment_to(2);
+  start_with_partition_on_broker_2();
+  EXPECT_TRUE(is_kept_after_the_delay());
+}
+
+TEST_F(Strays, one_that_was_reassigned_after_an_unclean_election_is_kept) {
+  log(partition_on(1));
+  log(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic_, .leader = 2, .leader_recovery_state = 1});
+  log_reassignment_to(2);
+  start_with_partition_on_broker_2();
+  EXPECT_TRUE(is_kept_after_the_delay());
+}
+
 TEST_F(Strays, one_is_kept_if_its_partition_loses_its_leader_before_the_removal) {
   log(partition_on(1));
   log_reassignment_to(2);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -27,8 +28,9 @@ struct Broker {
   std::string rack;  // All brokers without a rack count as one rack, as in Apache Kafka.
   bool fenced = false;
   bool cordoned = false;
-  bool dead = false;                    // It is not expected to return.
-  int64_t capacity = unknown_capacity;  // the bytes that its replicas may use in all
+  bool dead = false;                        // It is not expected to return.
+  int64_t capacity = unknown_capacity;      // the bytes that its replicas may use in all
+  int64_t largest_new_replica = INT64_MAX;  // A replica must fit into one log directory.
 
   bool is_leaving() const { return cordoned || dead; }
   bool accepts_replicas() const { return !fenced && !is_leaving(); }
@@ -60,6 +62,7 @@ struct Model {
   std::vector<Broker> brokers;
   std::vector<Topic> topics;
   std::vector<Partition> partitions;
+  std::map<uint32_t, BrokerIds> avoided;  // by index into `partitions`: brokers that have failed to copy it
 
   // Adds the unregistered brokers that still have replicas, as dead ones.
   void complete_brokers();

@@ -45,6 +45,13 @@ bool Placement::holds(uint32_t partition, uint32_t broker) const {
   return std::ranges::find(replicas_[partition], broker) != replicas_[partition].end();
 }
 
+bool Placement::can_take(uint32_t partition, uint32_t broker) const {
+  const int64_t bytes = model_.partitions[partition].bytes;
+  const auto avoided = model_.avoided.find(partition);
+  return has_room(broker, bytes) && bytes <= model_.brokers[broker].largest_new_replica &&
+         (avoided == model_.avoided.end() || !contains(avoided->second, model_.brokers[broker].id));
+}
+
 bool Placement::has_leaving_replica(uint32_t partition) const {
   return std::ranges::any_of(replicas_[partition], [this](uint32_t one) { return model_.brokers[one].is_leaving(); });
 }

@@ -27,6 +27,8 @@ class Placement {
   int64_t replicas_on(uint32_t broker) const { return brokers_[broker].replicas; }
   int64_t disk_limit(uint32_t broker) const { return brokers_[broker].disk_limit; }
   bool has_room(uint32_t broker, int64_t bytes) const { return bytes <= disk_limit(broker) - bytes_on(broker); }
+  // The broker has room for the partition, and has not failed to copy it.
+  bool can_take(uint32_t partition, uint32_t broker) const;
 
   std::span<const uint32_t> replicas(uint32_t partition) const { return replicas_[partition]; }
   bool holds(uint32_t partition, uint32_t broker) const;

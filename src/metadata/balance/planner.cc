@@ -88,7 +88,7 @@ class Planner {
   std::vector<uint32_t> receivers_with_room(uint32_t partition) const {
     std::vector<uint32_t> found = placement_.receivers();
     std::erase_if(found, [&](uint32_t broker) {
-      return placement_.holds(partition, broker) || !placement_.has_room(broker, bytes_of(partition));
+      return placement_.holds(partition, broker) || !placement_.can_take(partition, broker);
     });
     return found;
   }

@@ -150,6 +150,7 @@ class ReplicaSpreader {
       const double gain = -(from_bytes.cost_of(-size) + to_bytes.cost_of(size) + count_cost);
       if (size > largest || gain < least_gain || !placement_.has_room(to, held.bytes)) continue;
       if (placement_.holds(held.partition, to) || !placement_.keeps_racks(held.partition, from, to)) continue;
+      if (!placement_.can_take(held.partition, to)) continue;
       --candidates;
       const int difference =
           std::clamp(placement_.topic_replicas(held.partition, from) - placement_.topic_replicas(held.partition, to),

@@ -39,6 +39,9 @@ void Fetcher::add(const TopicIdPartition& id) {
   stop_asking(id);
   Partition& partition = *partitions_.hosted(id);
   force_response_if_unhealthy(partition);  // the leader's session may still have it from an earlier epoch
+  // After a restart or a change of the leader, the first fetch of a new replica may already end its reassignment.
+  if (partition.is_being_added(context_.node_id) && partition.flushed_end() < partition.log()->log_end_offset())
+    partitions_.flusher().require_flush(partition);
   fetch_again(partition);
 }
 

@@ -298,7 +298,13 @@ void ReplicaManager::remove(const TopicIdPartition& id) {
   partition->waiting.look();
   const bool was_offline = partition->set_offline(Replica::Removed{}, "it is deleted") == nullptr;
   partition->set_reopening(nullptr);
-  logs_.delete_folders(*partition, was_offline);
+  // A replica that has missed an election may have records that its successors lack. The metadata log tells.
+  const image::Partition* now = context_.image().topics.partition({id.topic, id.index});
+  const image::Partition& known = partition->metadata();
+  const bool has_missed_election = now && now->leader_epoch().value > known.leader_epoch().value + 1 &&
+                                   !image::contains(known.adding(), context_.node_id);
+  if (has_missed_election && !was_offline) logs_.set_folder_aside(*partition);
+  else logs_.delete_folders(*partition, was_offline);
 }
 
 }  // namespace castellan::store

@@ -113,6 +113,7 @@ Effects PartitionState::on_follower_fetch(MonotonicTime now, const FollowerFetch
   effects.followers_changed = end_idle(follower) || fetch.fetch_offset < follower.log_end;
   if (fetch.fetch_offset >= log_end_) follower.caught_up = std::max(follower.caught_up, now);
   else if (fetch.fetch_offset >= follower.leader_end_at_last_fetch) follower.caught_up = std::max(follower.caught_up, follower.last_fetch.at);
+  follower.has_reached_end = fetch.fetch_offset >= (follower.leader_end_at_last_fetch < 0 ? log_end_ : follower.leader_end_at_last_fetch);
   effects.low_watermark_moved = fetch.log_start_offset > follower.log_start;
   follower.log_end = fetch.fetch_offset;
   follower.log_start = fetch.log_start_offset;

@@ -28,6 +28,7 @@ struct ReplicaInfo {
   NodeId id;
   int64_t broker_epoch = -1;  // of its registration; -1 unknown
   bool is_active = true;      // registered, not fenced, not shutting down
+  bool is_added = false;      // by a reassignment that is in progress
 };
 
 // What the metadata says of the partition, with what it says of the brokers of its replicas.
@@ -85,6 +86,7 @@ struct FollowerProgress {
   MonotonicTime caught_up{INT64_MIN};   // when it last had all the leader had
   FetchTime last_fetch;                 // without `repeated`: see PartitionState::last_fetch
   int64_t leader_end_at_last_fetch = -1;
+  bool has_reached_end = false;  // Its last fetch began where the log had ended at that fetch or the one before.
   // Invariant: it is set only while another fetch of the follower would change nothing but the times.
   std::shared_ptr<const RepeatedFetch> repeated;
 };

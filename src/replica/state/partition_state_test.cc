@@ -52,6 +52,19 @@ std::vector<int32_t> ids(const std::optional<AlterPartition>& alter) {
   return result;
 }
 
+TEST(PartitionState, a_replica_that_is_being_added_joins_only_near_the_log_end) {
+  Leader leader({self});
+  PartitionMetadata moving = metadata(self, 5, 9, {self});
+  moving.min_insync_replicas = 2;
+  moving.replicas[2].is_added = true;
+  leader.state.apply(leader.now, moving);
+  leader.state.on_log_end(leader.now, 100);
+  EXPECT_FALSE(leader.fetch(third, 10).alter);
+  EXPECT_FALSE(leader.fetch(third, 99).alter);
+  leader.state.on_log_end(leader.now, 110);
+  EXPECT_EQ(ids(leader.fetch(third, 100).alter), (std::vector{1, 3}));
+}
+
 TEST(PartitionState, SoleReplicaCommitsWhatItAppends) {
   PartitionState state(self, lag_max);
   PartitionMetadata alone = metadata(self, 0, 0, {self});

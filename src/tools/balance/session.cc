@@ -55,7 +55,8 @@ Result<void> Session::read_options() {
 }
 
 // Apache Kafka hides the values of these settings, and a broker may not respond. The defaults apply then.
-void Session::read_cluster_settings(const std::vector<Node>& nodes) {
+bool Session::read_cluster_settings(const std::vector<Node>& nodes) {
+  bool is_mode_on = false;
   for (const Node& node : nodes) {
     wire::DescribeConfigsRequest request;
     request.resources.push_back(
@@ -72,12 +73,14 @@ void Session::read_cluster_settings(const std::vector<Node>& nodes) {
       take("castellan.balance.max.moves.per.broker", settings.max_moves_per_broker);
       take("castellan.balance.disk.limit.percent", settings.disk_limit_percent);
       take("castellan.balance.threshold.percent", settings.threshold_percent);
+      if (setting.name == "castellan.balance.mode") is_mode_on = setting.value != "off";
       // That command names its topics itself.
       if (setting.name == "castellan.balance.exclude.topics" && parsed.command != "replication-factor")
         excluded_topics = setting.value;
     }
-    return;
+    break;
   }
+  return is_mode_on;
 }
 
 Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
@@ -92,8 +95,16 @@ Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
   TRY(const auto nodes, admin_->nodes());
   for (const Node& node : nodes) connection->bootstrap.push_back(node.address);
   admin_ = std::make_unique<Admin>(std::move(*connection));
-  read_cluster_settings(nodes);
-  return read_options();
+  settings = {};
+  const bool is_mode_on = read_cluster_settings(nodes);
+  const int clusters_limit = settings.disk_limit_percent;
+  TRY_VOID(read_options());
+  if (!is_mode_on || is_dry_run() || parsed.command == "status" || settings.disk_limit_percent <= clusters_limit)
+    return {};
+  return fail(refusal,
+              "--disk-limit is {}, but the controller would undo moves beyond {}. Raise "
+              "castellan.balance.disk.limit.percent instead.",
+              settings.disk_limit_percent, clusters_limit);
 }
 
 std::string Session::connection_trouble() const {

@@ -61,7 +61,8 @@ class Session {
  private:
   // The options replace the values of `settings`, `throttle` and `excluded_topics`.
   Result<void> read_options();
-  void read_cluster_settings(const std::vector<Node>& nodes);
+  // Returns whether the continuous mode is on.
+  bool read_cluster_settings(const std::vector<Node>& nodes);
 
   std::unique_ptr<Admin> admin_;
   std::optional<client::Deadline> deadline_;

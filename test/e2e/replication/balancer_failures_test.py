@@ -2,6 +2,7 @@
 # Castellan authors
 """The continuous mode meets lost segments, unclean elections, small disks and power failures."""
 
+import signal
 import subprocess
 import unittest
 
@@ -46,15 +47,16 @@ class BalancerFailures(unittest.TestCase):
         for _ in range(count):
             self.first.produce("t", partition, wire.record_batch([(None, bytes(size))]))
 
+    def state(self, partition=0):
+        """The leader, the replicas and the ISR."""
+        with self.third.connect(timeout=60) as connection:
+            return connection.replicas(["t"])["t"][partition]
+
     def wait_for_replicas(self, replicas, partition=0):
         """Until these are all replicas, and in sync. Returns the leader."""
-
-        def state():
-            with self.third.connect(timeout=60) as connection:
-                return connection.replicas(["t"])["t"][partition]
-
-        wait_until(lambda: [sorted(ids) for ids in state()[1:]] == [replicas, replicas], 60, lambda: str(state()))
-        return self.brokers[state()[0] - 11]
+        wanted = [replicas, replicas]
+        wait_until(lambda: [sorted(ids) for ids in self.state(partition)[1:]] == wanted, 60, lambda: str(self.state()))
+        return self.brokers[self.state(partition)[0] - 11]
 
     def wait_for_records(self, leader, count):
         def records():
@@ -89,20 +91,40 @@ class BalancerFailures(unittest.TestCase):
         self.second.start()
         self.wait_for_records(self.wait_for_replicas([11, 13]), 40)
 
-    def test_the_former_leader_of_an_unclean_election_keeps_its_folder(self):
+    def replace_leader_uncleanly(self, take_away, bring_back):
         self.begin([[11, 12]])
         self.write(1)
         self.second.stop()
         self.write(3)
-        self.first.stop()
+        take_away()
         self.second.start()
+        wait_until(lambda: self.state()[0] == -1, 60, "the partition has no leader")
         election = "leader-election --election-type unclean --topic t --partition 0 --bootstrap-server"
         subprocess.run([castellan_binary(), *election.split(), self.third.bootstrap], check=True, capture_output=True)
         self.wait_for_replicas([12, 13])
-        self.first.start()
+        bring_back()
         self.wait_for_log(self.first, "is kept, because")
         (log,) = self.first.data.glob("t-0.*-stray/*.log")
         self.assertGreater(log.stat().st_size, 400_000)
+
+    def test_the_stopped_leader_of_an_unclean_election_keeps_its_folder(self):
+        self.replace_leader_uncleanly(self.first.stop, self.first.start)
+
+    def test_the_paused_leader_of_an_unclean_election_keeps_its_folder(self):
+        self.replace_leader_uncleanly(self.first.pause, lambda: self.first.process.send_signal(signal.SIGCONT))
+
+    def test_a_move_takes_the_records_above_a_high_watermark_that_stands_still(self):
+        self.begin([[11, 12]], **{"min.insync.replicas": "2"})
+        self.write(1)
+        self.second.stop()
+        with self.first.connect(timeout=60) as producer:
+            self.assertEqual(producer.set_configs(BROKER, "", {"castellan.balance.broker.failure.ms": "-1"}), 0)
+            for _ in range(60):
+                self.assertEqual(producer.produce("t", 0, wire.record_batch([(None, bytes(100_000))]), acks=1)[0], 0)
+        self.cordon(self.first)
+        wait_until(lambda: self.state()[0] == 13, 60, lambda: str(self.state()))
+        self.second.start()
+        self.wait_for_records(self.wait_for_replicas([12, 13]), 61)
 
     def test_a_moved_replica_is_synced_before_the_old_one_is_removed(self):
         disk = self.disk_for(self.third, LoopDisk.under(self.third, megabytes=64))

@@ -59,6 +59,8 @@ class ContinuousMode(BalanceCase):
         self.balance("rebalance", says="Partitions changed: 0.")
         self.balance("rebalance --exclude-topics other --timeout 4", 2, "The timeout has passed")
         self.balance("replication-factor --topics t --to 1", says="Partitions changed: 8.")
+        self.set_balancer("mode=repair")
+        self.balance("drain --brokers 12 --disk-limit 90", 2, "Raise castellan.balance.disk.limit.percent instead")
 
     def test_bad_settings_are_refused(self):
         for name, key, value in [("", "mode", "on"), ("", "exclude.topics", "("), ("11", "mode", "full")]:

@@ -59,7 +59,6 @@ void Balancer::read_settings(const Context& context, ControllerResult& result) {
   failures_ = {};
   reports_due_ = MonotonicTime::never();
   problems_.clear();
-  without_room_.clear();
   unmovable_partitions_ = 0;
   status_ = {};
 }
@@ -86,9 +85,15 @@ void Balancer::begin_interval(const Context& context) {
   }
   if (std::exchange(staying_brokers_, staying) != staying) resting_until_.clear();
   std::erase_if(resting_until_, [&](const auto& resting) { return resting.second <= now; });
+  // A restart of the broker may have removed the cause.
+  std::erase_if(avoided_until_, [&](const auto& avoided) {
+    const image::BrokerRegistration* broker = context.image.cluster.broker(avoided.first.second);
+    return avoided.second <= now || broker == nullptr || broker->fenced;
+  });
 
   Planning::Input input{.image = context.image, .settings = settings_, .loads = loads_};
   for (const auto& [key, until] : resting_until_) input.resting.insert(input.resting.end(), key);
+  for (const auto& [copy, until] : avoided_until_) input.avoided[copy.first].push_back(copy.second.value);
   if (failures_.stable_for() >= stable_intervals * settings_.interval)
     input.last_rule = settings_.last_rule.value_or(input.last_rule);
   awaited_ = due_planning_ = std::make_shared<Planning>(std::move(input), failures_.brokers());
@@ -103,7 +108,6 @@ void Balancer::on_planned(const std::shared_ptr<Planning>& planning) {
   problems_ = plan_->problems;
   unmovable_partitions_ = plan_->stuck_partitions;
   status_.deviation = plan_->deviation;
-  if (!plan_->schedule) without_room_.clear();
   blocked_at_.reset();
 }
 

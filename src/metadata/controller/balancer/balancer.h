@@ -87,12 +87,12 @@ class Balancer {
   std::optional<size_t> blocked_at_;
   std::map<image::PartitionKey, RunningMove> moves_;
   std::map<image::PartitionKey, MonotonicTime> resting_until_;
-  balance::BrokerIds staying_brokers_;  // at the last plan
+  std::map<std::pair<image::PartitionKey, NodeId>, MonotonicTime> avoided_until_;  // receivers whose copy has failed
+  balance::BrokerIds staying_brokers_;                                             // at the last plan
 
-  std::vector<std::string> problems_;      // of the last plan
-  int64_t unmovable_partitions_ = 0;       // in those problems
-  std::vector<std::string> without_room_;  // the partitions whose moves the last plan could not start
-  std::vector<std::string> stuck_lines_;   // as they were logged
+  std::vector<std::string> problems_;     // of the last plan
+  int64_t unmovable_partitions_ = 0;      // in those problems
+  std::vector<std::string> stuck_lines_;  // as they were logged
   Status status_;
 };
 

@@ -53,7 +53,10 @@ TEST(Balancer, what_a_broker_receives_at_a_time_fits_into_one_directory) {
   cluster.replicas_catch_up = true;
   cluster.run_for(5s);
   EXPECT_EQ(cluster.status().stuck_partitions, 1);
-  EXPECT_EQ(cluster.logged("t-2: No log directory of the receiver has room"), 1);
+  EXPECT_EQ(cluster.logged("t-2: No disk has room"), 1);
+  cluster.add_broker(3);
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.replicas_on(3), 1);
 }
 
 TEST(Balancer, a_full_disk_gives_replicas_away_and_gets_none) {

@@ -4,6 +4,7 @@
 // The continuous mode while brokers and disks fail.
 
 #include "metadata/controller/balancer/test_balanced_cluster.h"
+#include "protocol/wire/messages/alter_partition_reassignments_request.h"
 
 namespace castellan::controller {
 namespace broker_failures_test {
@@ -118,6 +119,18 @@ TEST(Balancer, a_new_replica_that_is_in_sync_stays_when_the_other_receiver_dies)
   EXPECT_EQ(cluster.replicas_on(1) + cluster.replicas_on(2) + cluster.replicas_on(adding.at(1)), 0);
 }
 
+TEST(Balancer, a_higher_replication_factor_keeps_waiting_for_its_dead_broker) {
+  BalancedCluster cluster(5, "repair");
+  cluster.create("t", 1, {1});
+  cluster.stop(3);
+  wire::AlterPartitionReassignmentsRequest request;
+  request.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .replicas = Ids{1, 2, 3}}}});
+  cluster.handle(Request::of(request, 0));
+  cluster.run_for(70s);
+  EXPECT_EQ(ids(cluster.partition("t").replicas()), (Ids{1, 2, 3}));
+  EXPECT_EQ(cluster.status().stuck_partitions, 1);
+}
+
 TEST(Balancer, a_copy_that_fails_goes_to_another_broker) {
   BalancedCluster cluster(3, "repair");
   cluster.create("t", 1, {1});
@@ -126,7 +139,6 @@ TEST(Balancer, a_copy_that_fails_goes_to_another_broker) {
   cluster.run_for(3s);
   const int32_t receiver = ids(cluster.partition("t").adding()).at(0);
   cluster.failing = {receiver};
-  cluster.free_bytes[receiver] = 0;
   cluster.replicas_catch_up = true;
   cluster.run_for(5s);
   EXPECT_EQ(ids(cluster.partition("t").replicas()), Ids{2 + 3 - receiver});

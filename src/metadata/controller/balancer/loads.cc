@@ -77,9 +77,9 @@ int64_t Loads::capacity_of(NodeId broker) const {
   return known->second.used_bytes + known->second.free_bytes;
 }
 
-bool Loads::has_room(NodeId broker, int64_t bytes) const {
+int64_t Loads::room_of(NodeId broker) const {
   const auto known = brokers_.find(broker);
-  return known == brokers_.end() || known->second.room_bytes < 0 || bytes <= known->second.room_bytes;
+  return known == brokers_.end() || known->second.room_bytes < 0 ? INT64_MAX : known->second.room_bytes;
 }
 
 }  // namespace castellan::controller

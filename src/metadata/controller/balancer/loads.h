@@ -38,8 +38,8 @@ class Loads {
   Partition of(const image::PartitionKey& key) const;
   int64_t mean_bytes() const { return mean_bytes_; }
   int64_t capacity_of(NodeId broker) const;
-  // The directory for the broker's next replica stays below its limit with these bytes, by the last report.
-  bool has_room(NodeId broker, int64_t bytes) const;
+  // The bytes by which the directory for the broker's next replica is below its limit. INT64_MAX if that is unknown.
+  int64_t room_of(NodeId broker) const;
   // The new replicas that have been reported as failed since the last call.
   std::set<std::pair<image::PartitionKey, NodeId>> take_failed_copies() { return std::exchange(failed_copies_, {}); }
 

@@ -65,11 +65,8 @@ std::optional<MetadataRecord> drop_receiver(const Context& context, const Partit
   PartitionTarget target(now);
   std::erase(target.replicas, receiver);
   std::erase(target.adding, receiver);
-  if (!now.removing.empty()) {
-    std::erase(target.removing, std::ranges::max(now.removing, {}, [&](NodeId id) {
-                 return std::pair(image::contains(now.isr, id), image::contains(now.elr, id));
-               }));
-  }
+  const auto worth = [&](NodeId id) { return std::pair(image::contains(now.isr, id), image::contains(now.elr, id)); };
+  std::erase(target.removing, std::ranges::max(now.removing, {}, worth));
   return change_partition(key, now, std::move(target), rules_for(context, topic, now));
 }
 
@@ -134,9 +131,12 @@ void Balancer::check_reassignments(const Context& context, ControllerResult& cha
       return !image::contains(partition.isr(), id) &&
              (is_dead || (moves_.contains(key) && failed_copies.contains({key, id})));
     });
-    const bool is_dropped = bad != adding.end() && !failures_.is_outage() && partition.leader() != no_node &&
+    // Without an old replica to keep, the replication factor would be lower than the one that was asked for.
+    const bool is_dropped = bad != adding.end() && !partition.removing().empty() && !failures_.is_outage() &&
+                            partition.leader() != no_node &&
                             changes.records.size() < balance::Schedule::max_moves_per_wave;
     if (auto record = is_dropped ? drop_receiver(context, key, *bad) : std::nullopt) {
+      if (!failures_.is_dead(*bad)) avoided_until_[{key, *bad}] = context.now.monotonic + balance::rest_time;
       changes.records.push_back(std::move(*record));
       changes.notes.push_back(
           fmt::format("The balancer takes broker {} out of the reassignment of {}, because {}", *bad,
@@ -148,12 +148,8 @@ void Balancer::check_reassignments(const Context& context, ControllerResult& cha
       overdue.push_back(partition_name(context.image, key));
     }
   }
-  status_.stuck_partitions =
-      unmovable_partitions_ + std::ssize(without_room_) + std::ssize(without_broker) + std::ssize(overdue);
+  status_.stuck_partitions = unmovable_partitions_ + std::ssize(without_broker) + std::ssize(overdue);
   std::vector<std::string> lines = problems_;
-  if (!without_room_.empty())
-    lines.push_back(balance::first_names(without_room_) +
-                    ": No log directory of the receiver has room below its limit.");
   if (!without_broker.empty())
     lines.push_back(balance::first_names(without_broker) + ": The reassignment waits for a fenced broker.");
   if (!overdue.empty()) {
@@ -209,7 +205,7 @@ void Balancer::start_wave(const Context& context, MarkedThrottles::Need& need, C
     const balance::BrokerIds added = balance::without(move.replicas, partition.replicas);
     if (added.empty()) return true;
     const int64_t bytes = std::max(partition.bytes, loads_.of(plan_->key_of(move)).bytes);
-    const auto has_room = [&](int32_t id) { return loads_.has_room(NodeId(id), arriving[id] + bytes); };
+    const auto has_room = [&](int32_t id) { return arriving[id] + bytes <= loads_.room_of(NodeId(id)); };
     size_t& entries = listed[plan_->model.topics[partition.topic].name];
     if (entries + partition.replicas.size() > balance::Schedule::max_throttled_replicas) return false;
     if (!std::ranges::all_of(added, has_room)) return false;
@@ -223,16 +219,10 @@ void Balancer::start_wave(const Context& context, MarkedThrottles::Need& need, C
     else if (move.replicas == plan_->model.partitions[move.partition].replicas) ++elections;
   }
   if (elections > 0) changes.notes.push_back(fmt::format("The balancer elects {} preferred leaders", elections));
-  without_room_.clear();
   if (!wave.empty()) return;
-  blocked_at_ = reassignments;
-  if (!transfers.empty()) return;
-  // Without a transfer, nothing can make the room that the waiting moves need. An even spread is not urgent.
-  for (const balance::Move& move : plan_->schedule->waiting()) {
-    if (move.rule < balance::Rule::spread)
-      without_room_.push_back(plan_->model.name_of(plan_->model.partitions[move.partition]));
-  }
-  drop_plan();
+  // Without a transfer, nothing can make the room that the waiting moves need.
+  if (transfers.empty()) drop_plan();
+  else blocked_at_ = reassignments;
 }
 
 }  // namespace castellan::controller

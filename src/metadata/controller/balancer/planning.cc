@@ -27,6 +27,8 @@ void add_topic_to_model(const Planning::Input& input, const image::Topic& topic,
     for (const int32_t id : target) {
       if (is_in_failed_directory(input.image, partition, NodeId(id))) offline_bytes[id] += bytes;
     }
+    if (const auto avoided = input.avoided.find({topic.id, index}); avoided != input.avoided.end())
+      model.avoided[static_cast<uint32_t>(model.partitions.size())] = avoided->second;
     model.partitions.push_back({.topic = number,
                                 .index = index,
                                 .replicas = std::move(target),
@@ -70,6 +72,7 @@ void Planning::run() {
   }
   for (balance::Broker& broker : model.brokers) {
     broker.capacity = input.loads.capacity_of(NodeId(broker.id));
+    broker.largest_new_replica = input.loads.room_of(NodeId(broker.id));
     // The model counts the replicas of a failed disk, but they take no room on the other disks.
     if (broker.capacity != balance::Broker::unknown_capacity)
       broker.capacity += offline_bytes[broker.id] * 100 / input.settings.rules.disk_limit_percent;

@@ -23,6 +23,7 @@ struct Planning {
     balance::ContinuousSettings settings;
     Loads loads;
     std::set<image::PartitionKey> resting;
+    std::map<image::PartitionKey, balance::BrokerIds> avoided;
     balance::Rule last_rule = balance::Rule::evacuate;
   };
 

@@ -84,6 +84,8 @@ class LogManager {
   // --- deleting (log_manager_deletion.cc)
   // `may_be_anywhere`: the partition was offline, and perhaps was never opened.
   void delete_folders(const Partition& partition, bool may_be_anywhere);
+  // Instead of that, for a partition that was online. Strays decides whether the folder is removed.
+  void set_folder_aside(const Partition& partition);
   Result<void> delete_folder(const Partition& partition, Directory& directory);
   void remove_later(const Directory& directory, std::vector<std::string> paths, int64_t delay_ms);
   // Nothing that is to be removed from that directory waits any longer.

@@ -46,6 +46,14 @@ void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere
   }
 }
 
+void LogManager::set_folder_aside(const Partition& partition) {
+  if (partition.replica().folder() == Replica::Folder::deferred) return delete_folders(partition, false);
+  Directory& directory = *directories_.by_path(partition.directory());
+  set_aside(directory, partition.topic_partition(), "was reassigned while this broker missed an election");
+  --directory.partitions;
+  directory.state->forget_made(partition.id().topic, partition.index());
+}
+
 Result<void> LogManager::delete_folder(const Partition& partition, Directory& directory) {
   const auto name = partition.topic_partition();
   const auto folder = directory.state->folder_path(name);

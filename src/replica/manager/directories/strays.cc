@@ -10,6 +10,14 @@
 
 namespace castellan::store {
 
+namespace {
+
+// A stray with this file is never examined again. The broker may get the partition back and lose it again, and those
+// records say nothing about the older folder.
+constexpr std::string_view kept_stray_file = "castellan.kept";
+
+}  // namespace
+
 void Strays::set_aside(LogDirectories::Directory& directory, const log::TopicPartition& name, const std::string& why) {
   const auto path = directory.state->folder_path(name);
   const auto stray = io::join(directory.path, log::folder_name(name, log::FolderKind::stray, context_.prng.uuid()));
@@ -37,7 +45,8 @@ void Strays::examine() {
     const auto topic = log::read_partition_metadata(context_.files, path).value_or(std::nullopt);
     const TopicIdPartition id{topic.value_or(TopicId{}), strays_.at(path).name.partition};
     strays_.at(path).topic = id.topic;
-    if (topic && may_be_deleted(id)) candidates.insert(ids[path] = id);
+    if (topic && may_be_deleted(id) && !context_.files.exists(io::join(path, kept_stray_file)))
+      candidates.insert(ids[path] = id);
     else on_examined(path, false);
   }
   if (candidates.empty()) return;
@@ -52,6 +61,8 @@ void Strays::examine() {
 
 void Strays::on_examined(const std::string& path, bool is_deleted) {
   if (!is_deleted) {
+    if (const auto mark = context_.files.open(io::join(path, kept_stray_file), io::OpenMode::create); !mark)
+      logging::server.warn("{}", mark.error().message);
     return logging::server.warn(
         "{} is kept, because no metadata record shows that it was deleted, or because it may have records that an "
         "unclean election has lost. Remove it if it is not needed",

@@ -3,7 +3,7 @@
 
 // Folders of partitions that this broker does not have. Each is renamed to NAME.<id>-stray. It is removed after
 // log.segment.delete.delay.ms if the metadata log shows that its replica was deleted (deleted_replicas.h). Any other
-// stray is kept for the operator.
+// stray is kept for the operator, also at later starts.
 //
 // Owner: LogManager. Reactor 0.
 

@@ -43,9 +43,9 @@ void Flusher::require_flush(Partition& partition) {
 }
 
 void Flusher::flush_copy(Partition& partition) {
-  const MonotonicTime now = context_.clock.monotonic();
-  if (now < partition.flush_.copy_flush_due || partition.flushed_end() >= partition.log()->log_end_offset()) return;
-  partition.flush_.copy_flush_due = now + copy_flush_interval;
+  const int64_t end = partition.log()->log_end_offset();
+  if (context_.clock.monotonic() < partition.flush_.copy_flush_due || partition.flushed_end() >= end) return;
+  partition.flush_.copy_end = end;
   require_flush(partition);
 }
 
@@ -170,6 +170,10 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
   if (result) {
     partition->log()->finish_flush(task);
     partition->flush_.backoff = {};
+    if (partition->flush_.copy_end >= 0 && partition->flushed_end() >= partition->flush_.copy_end) {
+      partition->flush_.copy_end = -1;
+      partition->flush_.copy_flush_due = context_.clock.monotonic() + copy_flush_interval;
+    }
     limit_high_watermark(*partition);
     const bool has_rolled = has_rolled_since_flush(*partition->log());
     if (partition->awaits_flush()) start(*partition);

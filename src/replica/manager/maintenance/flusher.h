@@ -28,6 +28,8 @@ class Flusher {
 
   // After an append, and before the partition's state hears of the new log end.
   void flush_if_due(Partition& partition);
+  // The records that the log has now count only after a flush.
+  void require_flush(Partition& partition);
   // A replica that a reassignment adds has caught up. Its next fetch may end the reassignment, and the old replicas
   // then delete records that they have synced long ago. So that fetch waits for a flush.
   void flush_copy(Partition& partition);
@@ -55,7 +57,6 @@ class Flusher {
     size_t required_in_flight = 0;
   };
 
-  void require_flush(Partition& partition);
   void pass_to_reactor_0(Partition& partition);
   void start_next_required(Queues& queues);
   void start_next_in_background(Queues& queues);

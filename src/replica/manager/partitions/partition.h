@@ -64,7 +64,8 @@ struct FlushState {
   int holds = 0;        // no flush begins (Flusher::hold)
   Duration backoff{};
   MonotonicTime retry_at;
-  MonotonicTime copy_flush_due;  // Flusher::flush_copy does nothing before
+  int64_t copy_end = -1;         // The flush of Flusher::flush_copy has not reached this offset yet.
+  MonotonicTime copy_flush_due;  // Flusher::flush_copy does nothing before.
 };
 
 // What a fetcher has asked its leader for. While the log still ends there, the response may be appended on any reactor.
