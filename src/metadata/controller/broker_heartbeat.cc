@@ -83,6 +83,7 @@ class HeartbeatHandler {
       case UNFENCED:
         response_.is_fenced = false;
         heartbeats_.take_elections_due(broker_);
+        context_.balancer->on_unfenced(broker_.id);
         return with_note(begin_elections(context_, broker_),
                          fmt::format("Broker {} is unfenced: it has caught up with its registration at {}", broker_.id,
                                      registered_));

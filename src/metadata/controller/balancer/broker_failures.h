@@ -20,6 +20,8 @@ class BrokerFailures {
  public:
   // The caller calls it several times a second. It adds a line for each change to `notes`.
   void update(const Context& context, std::optional<Duration> failure_time, std::vector<std::string>& notes);
+  // The broker may be fenced again before the next update.
+  void on_unfenced(NodeId broker) { fenced_for_.erase(broker); }
 
   // The registered brokers, sorted by id and without their capacity. One that is shutting down counts as fenced.
   const std::vector<balance::Broker>& brokers() const { return brokers_; }

@@ -25,6 +25,17 @@ TEST(Balancer, a_fenced_broker_keeps_its_replicas_until_it_is_dead_and_a_failove
   EXPECT_EQ(cluster.logged("(rule: evacuate)"), 4);
 }
 
+TEST(Balancer, a_return_between_two_checks_restarts_that_time) {
+  BalancedCluster cluster(4, "repair");
+  cluster.create("t", 4, {1, 2, 3});
+  cluster.stop(3);
+  cluster.run_for(50s);
+  cluster.start(3);
+  cluster.stop(3);
+  cluster.run_for(50s);
+  EXPECT_EQ(cluster.written.size(), 0);
+}
+
 TEST(Balancer, no_broker_dies_while_the_controller_is_paused_or_if_the_setting_says_never) {
   BalancedCluster cluster(4, "repair");
   cluster.create("t", 4, {1, 2, 3});
