@@ -38,6 +38,12 @@ std::vector<wire::RawTaggedField> Balancer::on_heartbeat(const Image& image, con
                                      static_cast<int8_t>(settings_.rules.disk_limit_percent)})};
 }
 
+void Balancer::on_unfenced(NodeId broker) {
+  failures_.on_unfenced(broker);
+  // A restart may have removed the cause of a failed copy.
+  std::erase_if(avoided_until_, [&](const auto& avoided) { return avoided.first.second == broker; });
+}
+
 void Balancer::read_settings(const Context& context, ControllerResult& result) {
   config::ConfigMap selected = balance::ContinuousSettings::select(context.image.configs.of_cluster());
   if (selected == dynamic_settings_) return;
@@ -85,11 +91,7 @@ void Balancer::begin_interval(const Context& context) {
   }
   if (std::exchange(staying_brokers_, staying) != staying) resting_until_.clear();
   std::erase_if(resting_until_, [&](const auto& resting) { return resting.second <= now; });
-  // A restart of the broker may have removed the cause.
-  std::erase_if(avoided_until_, [&](const auto& avoided) {
-    const image::BrokerRegistration* broker = context.image.cluster.broker(avoided.first.second);
-    return avoided.second <= now || broker == nullptr || broker->fenced;
-  });
+  std::erase_if(avoided_until_, [&](const auto& avoided) { return avoided.second <= now; });
 
   Planning::Input input{.image = context.image, .settings = settings_, .loads = loads_};
   for (const auto& [key, until] : resting_until_) input.resting.insert(input.resting.end(), key);
@@ -97,7 +99,6 @@ void Balancer::begin_interval(const Context& context) {
   if (failures_.stable_for() >= stable_intervals * settings_.interval)
     input.last_rule = settings_.last_rule.value_or(input.last_rule);
   awaited_ = due_planning_ = std::make_shared<Planning>(std::move(input), failures_.brokers());
-  plan_expires_ = now + plan_intervals * settings_.interval;
 }
 
 void Balancer::on_planned(const std::shared_ptr<Planning>& planning) {
@@ -105,6 +106,7 @@ void Balancer::on_planned(const std::shared_ptr<Planning>& planning) {
   awaited_.reset();
   planning->input = {};
   plan_ = planning;
+  plan_expires_ = MonotonicTime::never();
   problems_ = plan_->problems;
   unmovable_partitions_ = plan_->stuck_partitions;
   status_.deviation = plan_->deviation;
@@ -114,6 +116,7 @@ void Balancer::on_planned(const std::shared_ptr<Planning>& planning) {
 void Balancer::check_plan(const Context& context) {
   if (!plan_) return;
   const MonotonicTime now = context.now.monotonic;
+  plan_expires_ = std::min(plan_expires_, now + plan_intervals * settings_.interval);
   const bool have_brokers_changed =
       (plan_->brokers != failures_.brokers() || failures_.is_outage()) && !planted(Fault::balancer_keeps_outdated_plan);
   const bool is_exhausted = !plan_->schedule || plan_->schedule->waiting().empty();

@@ -34,7 +34,7 @@ class Balancer {
   // Takes the heartbeat's load report, and returns the tagged fields of its response.
   std::vector<wire::RawTaggedField> on_heartbeat(const Image& image, const image::BrokerRegistration& broker,
                                                  std::span<const wire::RawTaggedField> fields);
-  void on_unfenced(NodeId broker) { failures_.on_unfenced(broker); }
+  void on_unfenced(NodeId broker);
 
   // While the mode is off, the controller's other timers call it often enough.
   std::optional<ControllerResult> tick(const Context& context);

@@ -154,6 +154,14 @@ TEST(Balancer, a_copy_that_fails_goes_to_another_broker) {
   cluster.run_for(5s);
   EXPECT_EQ(ids(cluster.partition("t").replicas()), Ids{2 + 3 - receiver});
   EXPECT_EQ(cluster.logged("its copy is offline or lacks space"), 1);
+  cluster.failing = {};
+  cluster.cordoned = {1, 2 + 3 - receiver};
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.status().stuck_partitions, 1);
+  cluster.stop(receiver);
+  cluster.start(receiver);
+  cluster.run_for(5s);
+  EXPECT_EQ(ids(cluster.partition("t").replicas()), Ids{receiver});
 }
 
 TEST(Balancer, the_replicas_of_a_failed_disk_do_not_make_the_other_disk_full) {
