@@ -59,7 +59,8 @@ void LoadReporter::begin_pass(bool is_listing, int disk_limit_percent) {
 }
 
 void LoadReporter::visit(const Partition& partition, Pass& pass) const {
-  if (partition.is_being_added(broker_.node_id())) {
+  // Without a leader, a replica that has lost its folder in a crash stays offline on purpose.
+  if (partition.is_being_added(broker_.node_id()) && partition.metadata().leader() != no_node) {
     if (partition.offline()) pass.offline_copies.insert(partition.id());
     else pass.copies[partition.id()] = partition.directory();
   }

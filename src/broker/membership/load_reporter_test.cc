@@ -95,6 +95,9 @@ TEST(LoadReporter, a_new_replica_has_no_size_and_fails_when_its_disk_is_nearly_f
   const wire::LoadReport full = test.after_interval().at(0);
   EXPECT_EQ(full.room_bytes, 0);
   EXPECT_TRUE(full.replicas.at(0).has_failed);
+  test.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = topic.value, .leader = -1}, 0);
+  test.publish();
+  EXPECT_TRUE(test.after_interval().at(0).replicas.empty());
 }
 
 TEST(LoadReporter, a_long_listing_takes_several_heartbeats_and_survives_a_lost_one) {
