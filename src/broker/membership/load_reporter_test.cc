@@ -72,7 +72,8 @@ TEST(LoadReporter, the_write_rate_counts_what_retention_has_removed_from_the_siz
   for (int round = 0; round < 10; ++round) {
     test.produce("t", 1);
     test.produce("t", 1);
-    for (const auto& changed : test.after_interval().at(0).replicas) load = changed;
+    const wire::LoadReport report = test.after_interval().at(0);
+    if (!report.replicas.empty()) load = report.replicas.front();
   }
   EXPECT_LT(load.bytes, 600);
   EXPECT_GT(load.bytes_per_second, 60);
