@@ -30,19 +30,7 @@ class DamagedBatches {
     if (position < batch_begin_ + record::batch_header_size) return true;
     // The checksum does not cover the length. If it matches here, the length is the only damage.
     TRY(const bool ends_here, checksum_matches(position));
-    if (ends_here) return false;
-    TRY(const uint64_t next_size, batch_size_at(batch_end_));
-    if (next_size > 0 || batch_end_ == file_end_) return true;  // What follows confirms the length.
-    // The length may be damaged too. Batches that continue the offsets and lead to the end of the file are then the
-    // log's own. A torn write may also end with a nested batch.
-    std::array<uint8_t, sizeof(int64_t)> base_offset{};
-    TRY_VOID(file_.read_at(position, base_offset));
-    const bool continues = load_big_endian<int64_t>(base_offset.data()) == record::BatchView(header_).next_offset();
-    if (!continues || position < chain_end_) return true;
-    for (uint64_t size = 1; size > 0; chain_end_ = position + size, position += size) {
-      TRY(size, batch_size_at(position));
-    }
-    return chain_end_ != file_end_;
+    return !ends_here;
   }
 
  private:
@@ -101,7 +89,6 @@ class DamagedBatches {
   bool is_credible_ = true;
   uint32_t checksum_ = 0;  // covers the bytes up to checksum_end_
   uint64_t checksum_end_ = 0;
-  uint64_t chain_end_ = 0;  // The last batches that were followed end here. That keeps the search linear.
 };
 
 }  // namespace castellan::log

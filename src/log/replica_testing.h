@@ -87,14 +87,11 @@ struct Replica : CleanerBench {
     while (const auto offset = task->wanted()) {
       const auto data = leader.log->read(*offset, 1, leader.log->log_end_offset(), true);
       const auto step = data ? task->add(*data->load(), false, leader.log->high_watermark()) : task->keep();
-      if (step) continue;
-      EXPECT_TRUE(task->may_widen()) << step.error().message;
-      break;
+      EXPECT_TRUE(step) << step.error().message;
+      if (!step) break;
     }
     EXPECT_TRUE(task->finish());
-    if (task->improved() || !task->may_widen()) return task;
-    task->discard();
-    return copy_from(leader, RepairTask::Scope::log);
+    return task;
   }
   void repair_from(Replica& leader, std::optional<RepairTask::Scope> scope = std::nullopt) {
     stop();

@@ -41,15 +41,6 @@ TEST(CompactedRepair, takes_the_leaders_log_whichever_of_them_is_compacted) {
   }
 }
 
-TEST(CompactedRepair, replaces_only_the_segment_if_the_leader_has_its_original_batches) {
-  CompactedPair pair;
-  const auto before = pair.follower.read_all(*pair.follower.log);
-  pair.leader.compact(1);
-  pair.follower.damage({3});
-  pair.follower.repair_from(pair.leader);
-  EXPECT_EQ(pair.follower.read_all(*pair.follower.log), before);
-}
-
 TEST(CompactedRepair, copies_the_log_if_the_leader_has_compacted_the_damaged_batch_away) {
   CompactedPair pair;
   pair.leader.compact(1);

@@ -62,17 +62,6 @@ TEST_F(DamagedEpoch, it_does_so_too_when_the_log_starts_inside_that_batch) {
   EXPECT_EQ(bench_.open()->leader_epochs().entries(), (Entries{{6, 2}}));
 }
 
-TEST_F(DamagedEpoch, two_batches_overrule_the_checkpoint_also_from_two_segments) {
-  copy(6);
-  ASSERT_TRUE(log_->roll(WallTime{1000}));
-  copy(6);
-  stop();
-  LeaderEpochCache damaged;
-  damaged.assign(7, 0);
-  ASSERT_TRUE(damaged.write(bench_.files, bench_.path(std::string(leader_epochs_name)), true));
-  EXPECT_EQ(bench_.open()->leader_epochs().epoch_for_offset(1), 6);
-}
-
 TEST_F(DamagedEpoch, any_flipped_bit_in_the_checkpoint_is_noticed) {
   for (const int32_t epoch : {0, 0, 0, 2, 2, 6}) copy(epoch);
   stop();

@@ -125,11 +125,14 @@ TEST_F(NestedBatch, is_skipped_in_the_second_of_two_damaged_batches) {
   expect_damage(2, 4);
 }
 
-TEST_F(NestedBatch, a_batch_with_a_damaged_length_and_damaged_records_hides_no_later_batch) {
+TEST_F(NestedBatch, synced_batches_behind_a_damaged_length_and_damaged_records_count_as_damaged_and_stay) {
   fill_with_nested_batches();
+  const uint64_t size = *file()->size();
   flip(positions_[2] + record::header::length);
   flip(positions_[3] - 2);
-  expect_damage(2, 3);
+  bench_.options.recovery_point = 6;
+  expect_damage(2, 6);
+  EXPECT_EQ(*file()->size(), size);
 }
 
 TEST_F(NestedBatch, a_destroyed_header_hides_no_later_batch) {

@@ -38,19 +38,16 @@ Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, DamagedRange ran
   const auto at = std::ranges::find_if(segments, [&](const auto& one) { return one.second->path() == range.file; });
   if (at == segments.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", range.file);
   if (log.log_end_offset() == at->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", range.file);
-  if (!segments.is_sealed(at)) TRY_VOID(log.roll(now));
-  const SealedSegment* entry = log.integrity().manifest().find(at->first);
-  const auto digest = entry && !scope ? entry->digest : std::nullopt;
-  const bool is_compacted = log.integrity().was_compacted();
-  scope = scope.value_or(is_compacted && !digest ? Scope::log : Scope::segment);
-  if (scope == Scope::log) TRY_VOID(log.roll(now));
+  const bool checks_digest = !scope && !log.integrity().was_compacted();
+  scope = scope.value_or(log.integrity().was_compacted() ? Scope::log : Scope::segment);
+  if (scope == Scope::log || !segments.is_sealed(at)) TRY_VOID(log.roll(now));
   std::vector<VerifyTask> sources;
   for (auto source = segments.begin(); segments.is_sealed(source); ++source) {
     if (scope == Scope::log || source == at) sources.push_back(log.integrity().verify_whole(source));
   }
   std::unique_ptr<RepairTask> task(new RepairTask(log, *scope, std::move(sources), max_bytes));
-  task->may_widen_ = is_compacted && digest;
-  if (is_compacted || range.kind == DamagedRange::Kind::headers) task->digest_ = digest;
+  const SealedSegment* entry = log.integrity().manifest().find(at->first);
+  if (entry && checks_digest && range.kind == DamagedRange::Kind::headers) task->digest_ = entry->digest;
   task->cause_ = std::move(range);
   task->producers_expire_before_ = now.milliseconds - log.config().producer_id_expiration_ms;
   return task;
@@ -79,7 +76,7 @@ Result<void> RepairTask::scan() {
     if (lacks_end && end < source.end_offset && (bad.empty() || bad.back().good_follows))
       damage_.push_back({end, source.end_offset, source.path, source.size, 0, "", DamagedRange::Kind::gap});
   }
-  if (digest_ && cause_.kind == DamagedRange::Kind::headers) damage_ = {cause_};
+  if (digest_) damage_ = {cause_};
   // A copy is written all the same if the disk returns good bytes again, or if the bad ones stand for no offset.
   const auto needs_no_batch = [&](const DamagedRange& range) { return !range.overlaps(log_start_offset_, INT64_MAX); };
   improved_ = damage_.empty() || std::erase_if(damage_, needs_no_batch) > 0;

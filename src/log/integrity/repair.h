@@ -92,8 +92,6 @@ class RepairTask {
   // The leader epoch of the last batch before wanted(), or -1.
   int32_t last_epoch() const { return last_epoch_; }
   bool improved() const { return improved_; }
-  // The log is compacted, and this task can only bring the original bytes back. If it fails, Scope::log is left.
-  bool may_widen() const { return may_widen_; }
   // Offsets behind the end of a segment are missing on the other replica too. They no longer count as damage.
   bool accepted_gap() const { return accepted_gap_; }
   const std::string& file() const { return cause_.file; }
@@ -133,7 +131,6 @@ class RepairTask {
   RepairCopy copy_;
   int64_t skipped_ = 0;  // offsets in a row that the other replica could not supply
   int32_t last_epoch_ = epochs_.epoch_for_offset(next_ - 1).value_or(-1);
-  bool may_widen_ = false;
   bool improved_ = false;
   bool accepted_gap_ = false;
   bool needs_rescan_ = scope_ == Scope::log;  // A replay has missed what the producers' states need.

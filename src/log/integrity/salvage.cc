@@ -138,11 +138,6 @@ struct StandIns {
 
 }  // namespace
 
-std::string UnknownOutcome::text() const {
-  return fmt::format("The marker of producer {}'s transaction at offset {} may be lost. {}.", producer_id, offset,
-                     consequence);
-}
-
 Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options, bool apply) {
   // The topic's settings are in the metadata. With these no producer expires, and no valid batch is truncated.
   const LogConfig config{.flush_messages = 1, .producer_id_expiration_ms = INT64_MAX, .is_partition = true};

@@ -65,28 +65,9 @@ void EpochRecovery::drop_epochs_that_are_not_there(EpochEntry batch) {
   }
 }
 
-// A clean shutdown has synced the checkpoint. Not every checkpoint has a checksum, so two batches overrule it.
-Result<void> EpochRecovery::note_tail(std::span<const EpochEntry> batches, bool trusts_checkpoint) {
-  if (has_changed_) return {};  // load() has read these batches too.
-  const LeaderEpochCache stored = cache_;
+void EpochRecovery::note_tail(std::span<const EpochEntry> batches) {
+  if (has_changed_) return;  // load() has read these batches too.
   for (const EpochEntry& batch : batches) note(batch);
-  if (!trusts_checkpoint || !has_changed_) return {};
-  std::vector<EpochEntry> differing;
-  // The last segment may have only one batch.
-  for (const auto& [base, segment] : log_.segments | std::views::reverse | std::views::take(2)) {
-    TRY(const auto file, segment->file());
-    TRY_VOID(segment->scan(*file, 0, ScanDepth::headers).for_each([&](const record::BatchView& batch) {
-      const int32_t epoch = batch.leader_epoch();
-      // The checkpoint begins at the log start offset, which may lie inside a batch.
-      const bool differs = epoch >= 0 && stored.epoch_for_offset(batch.last_offset()).value_or(epoch) != epoch;
-      if (differs && differing.size() < 2) differing.push_back({epoch, batch.base_offset()});
-    }));
-  }
-  if (differing.size() != 1) return {};
-  report_damaged(differing.front());
-  cache_ = stored;
-  has_changed_ = false;
-  return {};
 }
 
 void EpochRecovery::note_scanned(const std::optional<record::BatchView>& next) {

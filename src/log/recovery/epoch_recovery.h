@@ -27,8 +27,8 @@ class EpochRecovery {
 
   // For each batch of a scan, and with nothing at the end of each segment.
   void note_scanned(const std::optional<record::BatchView>& next);
-  // For the last batches after a clean shutdown. Without `trusts_checkpoint` a single batch overrules it.
-  Result<void> note_tail(std::span<const EpochEntry> batches, bool trusts_checkpoint);
+  // For the last batches after a clean shutdown, if the checkpoint may be older than they are.
+  void note_tail(std::span<const EpochEntry> batches);
   // Hands the epochs between those offsets to the log. Returns whether they differ from the checkpoint's.
   Result<bool> finish(int64_t start_offset, int64_t end_offset);
 

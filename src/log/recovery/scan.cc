@@ -74,7 +74,8 @@ Result<void> Recovery::walk_tail() {
     else TRY_VOID(segment.index_batch(place_of(scanner, *batch), log_.config.index_interval_bytes));
     epochs.push_back({batch->leader_epoch(), batch->base_offset()});
   }
-  TRY_VOID(epochs_.note_tail(epochs, log_.config.is_partition && !findings_.has_stale_epochs));
+  // A partition's clean shutdown has synced its checkpoint.
+  if (!log_.config.is_partition || findings_.has_stale_epochs) epochs_.note_tail(epochs);
   log_.segments.set_end_offset(scanner.next_offset());
   for (const BadBytes& bad : scanner.bad()) {
     if (judge(last, bad) == Verdict::truncate) return truncate(last, bad);

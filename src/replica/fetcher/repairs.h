@@ -23,7 +23,7 @@ class Repairs {
       : context_(context), partitions_(partitions), leaders_(leaders) {}
 
   // For a follower with a leader. True when a repair is running, which it does instead of fetching.
-  bool start(store::Partition& partition) { return repairs_.contains(partition.id()) || begin(partition, {}); }
+  bool start(store::Partition& partition);
   // The partition has another leader, or no log any more.
   void cancel(const TopicIdPartition& id);
   void stop();
@@ -40,7 +40,6 @@ class Repairs {
   };
   using RepairPtr = std::shared_ptr<Repair>;
 
-  bool begin(store::Partition& partition, std::optional<log::RepairTask::Scope> scope);
   store::Partition* running(const RepairPtr& repair);
   void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step);
   void after_step(const RepairPtr& repair, const Result<void>& result);

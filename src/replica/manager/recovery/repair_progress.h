@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What has been tried to repair the damage of one replica (replica/fetcher/repairs.h). Values only.
+// What has been tried to repair the damage of one replica (replica/fetcher/repairs.h), and what its followers may copy
+// meanwhile (doc/internals/protocols/repair.md). Any reactor, with the partition locked.
 
 #pragma once
 
-#include "common/base/ids.h"
 #include "log/log.h"
+#include "metadata/image/cluster.h"
 
 namespace castellan::store {
+
+class Partition;
 
 struct RepairProgress {
   // For each broker, the offset below which that broker could not supply what is damaged here.
@@ -19,7 +22,7 @@ struct RepairProgress {
   };
   std::map<NodeId, Tried> repair_tried;
   // The lowest log end of each follower in this leader epoch, since this replica has damage. What a follower has behind
-  // that offset is a copy of this log (gap_copying.h).
+  // that offset is a copy of this log.
   std::map<NodeId, int64_t> follower_ends;
   // The followers that have asked for an offset of this replica's gaps in this leader epoch, in order to repair it.
   std::set<std::pair<NodeId, int64_t>> shared_gaps;
@@ -42,5 +45,10 @@ struct RepairProgress {
     return found == damage.end() ? nullptr : &*found;
   }
 };
+
+// A follower that has copied past its leader's gap later seems to confirm that those offsets never had records. So it
+// gets CORRUPT_MESSAGE while another replica may have them. It lacks `offset`, and its Fetch has read `data`.
+Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
+                               const log::FetchData& data, bool is_repair = false);
 
 }  // namespace castellan::store
