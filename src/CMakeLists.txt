@@ -63,10 +63,17 @@ castellan_library(tls LINK OpenSSL::SSL)
 castellan_library(sasl COLD LINK PkgConfig::KERBEROS ${CMAKE_DL_LIBS} nlohmann_json::nlohmann_json)
 castellan_library(client COLD APART records HOT records)
 castellan_library(quorum COLD LINK spdlog::spdlog FOR_TESTS testing.cc)
+castellan_library(catalog COLD)
+
+castellan_library(objects LINK OpenSSL::Crypto zstd::libzstd_shared nlohmann_json::nlohmann_json)
+
+castellan_library(stores COLD LINK OpenSSL::Crypto ${CMAKE_DL_LIBS} nlohmann_json::nlohmann_json)
+
 castellan_library(store LINK spdlog::spdlog)
 castellan_library(fetcher LINK spdlog::spdlog)
 castellan_library(coordinator COLD LINK spdlog::spdlog)
 castellan_library(share_fetch)
+castellan_library(tier COLD LINK spdlog::spdlog)
 castellan_library(broker RELEASE_FILES_AT_ONCE 24 LINK spdlog::spdlog)
 castellan_library(net LINK Boost::headers spdlog::spdlog Threads::Threads)
 file(GLOB WEB_FILES CONFIGURE_DEPENDS server/web_ui/web/*)

@@ -53,6 +53,10 @@ class ReplicaManager;
 class ReplicaListener;
 class Scrub;
 }
+namespace castellan::tier {
+class RemoteLogManager;
+struct Settings;
+}
 namespace castellan::client_metrics {
 class ClientMetrics;
 }
@@ -128,6 +132,8 @@ struct Options {
   std::function<void(const image::Image&, const config::ServerConfig&)> quotas_changed;
   // The node's authorizer, asked for with each image. Without it, where one is configured, only super users pass.
   std::function<security::AuthorizerPtr()> authorizer;
+  // It is null without tiered storage.
+  std::shared_ptr<tier::Settings> remote_storage;
 };
 
 class Broker {
@@ -228,12 +234,14 @@ class Broker {
   void apply_subscriptions();
   void publish();
   void make_processors(const Surroundings& surroundings);
+  void make_remote_logs(const Surroundings& surroundings);
   void set_recovery_threads();
   void on_applied(const std::function<void()>& applied);
 
   Options options_;
   std::unique_ptr<metrics::Registry> own_registry_;
   io::ParallelWorkers cleaners_, log_loaders_;
+  std::unique_ptr<io::ParallelWorkers> tier_workers_;
   std::unique_ptr<store::DirectoryThreads> directory_threads_;  // none without Surroundings::threads
   std::deque<io::ParallelWorkers> validators_;  // by tier
   std::atomic<bool> validations_cancelled_ = false;
@@ -271,6 +279,7 @@ class Broker {
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<TopicCreation> topic_creation_;
   std::unique_ptr<store::Scrub> scrub_;
+  std::shared_ptr<tier::RemoteLogManager> remote_logs_;  // null without tiered storage
   std::unique_ptr<Quotas> quotas_;
   security::AuthorizerPtr authorizer_;
   security::RecentDecisions recent_decisions_;

@@ -31,6 +31,10 @@ class TopicCreation {
   ErrorCode create_on_demand(const Request& client, const std::string& name);
   // The topic of a coordinator, in this broker's own name: who looks for a group needs no right to create topics.
   void create_for_coordinator(const std::string& name) { create_named(nullptr, name); }
+  // Likewise, with these settings.
+  void create_for_broker(Topic topic) {
+    if (!under_way_.contains(topic.name)) create(nullptr, {std::move(topic)});
+  }
   // In the client's name, the internal topics of a streams group; one that has failed is left alone for `pause`. Answers why the
   // last attempts have failed, empty when none has.
   std::string create_internal(const Request& client, std::vector<Topic> topics, Duration pause);

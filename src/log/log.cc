@@ -22,10 +22,12 @@ Log::~Log() = default;
 void Log::set_config(const LogConfig& config) {
   parts_.config = config;
   if (config.cleanup_compact) integrity().note_compacted();
+  // Without a remote tier the log starts at its local start. A partition's epochs change in memory only.
+  if (!config.is_tiered && std::exchange(parts_.remote_start, INT64_MAX) != INT64_MAX) std::ignore = epoch_file().keep_between(log_start_offset(), INT64_MAX);
 }
 
 void Log::set_high_watermark(int64_t offset) {
-  parts_.high_watermark = std::clamp(offset, log_start_offset(), log_end_offset());
+  parts_.high_watermark = std::clamp(offset, segments().start_offset(), log_end_offset());
   parts_.producers.on_high_watermark(parts_.high_watermark);
 }
 
@@ -86,7 +88,7 @@ Result<AppendResult> Log::append_as_follower(BytesView bytes, WallTime now, int3
     if (batch.leader_epoch() != record::no_leader_epoch && batch.leader_epoch() >= epoch_limit) break;
     if (batch.base_offset() < next_offset)
       return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "{}: a batch to append has base offset {}, below the next offset {} (log start offset {})", folder().directory(),
-                  batch.base_offset(), next_offset, log_start_offset());
+                  batch.base_offset(), next_offset, segments().start_offset());
     // One append goes to one segment.
     if (!batches_.empty() && batch.last_offset() - batches_.front().base_offset > INT32_MAX) break;
     next_offset = batch.next_offset();

@@ -29,7 +29,7 @@
 
 #include "log/compaction/log_cleaner.h"
 #include "log/flush_task.h"
-#include "log/log_parts.h"
+#include "log/local_tier.h"
 #include "log/open_options.h"
 #include "log/transaction_index.h"
 #include "protocol/record/batch.h"
@@ -101,7 +101,7 @@ class Log {
   Log(const Log&) = delete;
 
   // --- positions
-  int64_t log_start_offset() const { return parts_.segments.start_offset(); }
+  int64_t log_start_offset() const { return parts_.log_start_offset(); }  // It may lie below segments().start_offset().
   int64_t log_end_offset() const { return parts_.segments.end_offset(); }
   int64_t high_watermark() const { return parts_.high_watermark; }
   int64_t recovery_point() const { return parts_.recovery_point; }            // everything below is synced
@@ -159,11 +159,9 @@ class Log {
   // Moves the log start forward (DeleteRecords, snapshots); not beyond the high watermark. The caller has it in the directory's
   // checkpoint before it answers. Segments below are deleted by the next delete_old_segments.
   Result<void> advance_log_start(int64_t offset);
-  // Retention. Answers the number of segments deleted. What it is to be, without deleting any, is asked for by who does not
-  // want to wait for the indexes (system/io/cached_reads.h).
+  // Retention. Answers the number of segments deleted.
   // On a full disk the active segment goes too when all its records lie before the log start.
   Result<int> delete_old_segments(WallTime now, bool disk_full = false);
-  Result<int> count_old_segments(WallTime now, bool disk_full = false);
 
   void set_config(const LogConfig& config);
   const LogConfig& config() const { return parts_.config; }
@@ -177,6 +175,7 @@ class Log {
   Integrity& integrity() { return parts_.integrity; }
   const Integrity& integrity() const { return parts_.integrity; }
   LogCleaner& cleaner() { return cleaner_; }
+  LocalTier& local() { return local_; }
 
  private:
   Log(io::FileSystem& files, std::string directory, const LogConfig& config);
@@ -194,6 +193,7 @@ class Log {
 
   LogParts parts_;
   LogCleaner cleaner_{parts_};
+  LocalTier local_{parts_};
   std::vector<BatchPlace> batches_;  // of the append at hand
   int64_t last_flush_ms_ = 0;
 };

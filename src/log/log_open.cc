@@ -59,7 +59,7 @@ Result<void> Log::continue_at(int64_t known_end, WallTime now) {
                   fmt::format("{}: the records from offset {} to {} are gone, their files are not there any more; it "
                               "goes on at offset {}",
                               folder().directory(), log_end_offset(), known_end - 1, known_end));
-  if (log_end_offset() == log_start_offset()) return truncate_fully_and_start_at(known_end);
+  if (log_end_offset() == log_start_offset() && !config().is_tiered) return truncate_fully_and_start_at(known_end);
   // Consumers and new replicas learn from an empty batch, as compaction leaves them, that nothing comes before the
   // log's end.
   const int64_t last = known_end - 1;

@@ -31,10 +31,11 @@ struct LogParts {
     if (!steps && !failed) failed = steps.error();
     return steps;
   }
+  int64_t log_start_offset() const { return std::min(remote_start, segments.start_offset()); }
   // Retention does not wait for an open transaction.
   int64_t last_stable_offset() const {
     return std::min(high_watermark,
-                    std::max(segments.start_offset(), producers.first_unstable_offset().value_or(INT64_MAX)));
+                    std::max(log_start_offset(), producers.first_unstable_offset().value_or(INT64_MAX)));
   }
 
   LogConfig config;
@@ -45,6 +46,7 @@ struct LogParts {
   EpochFile epochs{folder};
   ProducerStates producers;
   ProducerSnapshots snapshots{folder};
+  int64_t remote_start = INT64_MAX;  // It is the log start if that lies below the segments (log/local_tier.h).
   int64_t high_watermark = 0;
   int64_t recovery_point = 0;  // All offsets below are synced.
   std::optional<Error> failed;

@@ -39,8 +39,8 @@ Result<Bytes> FetchData::load_checked() const {
 }
 
 Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, bool min_one_batch) {
-  if (offset < log_start_offset() || offset > log_end_offset())
-    return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "offset {} is not within the log's {} to {}", offset, log_start_offset(), log_end_offset());
+  if (offset < segments().start_offset() || offset > log_end_offset())
+    return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "offset {} is not within the log's {} to {}", offset, segments().start_offset(), log_end_offset());
   limit = std::min(limit, log_end_offset());
   FetchData data;
   if (offset >= limit) return data;

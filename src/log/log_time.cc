@@ -28,10 +28,10 @@ Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, con
 }  // namespace
 
 Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t timestamp, int64_t limit) {
-  for (auto segment = log.segments().holding(log.log_start_offset()); segment != log.segments().end(); ++segment) {
+  for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end(); ++segment) {
     TRY(const int64_t largest, segment->second->load_largest_timestamp());
     if (largest < timestamp) continue;
-    int64_t from = log.log_start_offset();
+    int64_t from = log.segments().start_offset();
     for (;;) {
       std::vector<BadBytes> bad;
       TRY(const auto place, segment->second->find_timestamp(timestamp, from, bad));
@@ -45,7 +45,7 @@ Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t ti
       for (;;) {
         TRY(const bool more, reader.next(record));
         if (!more) break;
-        if (record.timestamp < timestamp || record.offset < log.log_start_offset()) continue;
+        if (record.timestamp < timestamp || record.offset < log.segments().start_offset()) continue;
         if (record.offset >= limit) return std::nullopt;
         return TimestampOffset{record.timestamp, record.offset, reader.batch().leader_epoch()};
       }
@@ -60,7 +60,7 @@ Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
       .timestamp = INT64_MIN,
       .offset = 0};  // records without a time have -1, and the first of them counts when there are no others
   SegmentSet::Iterator holding = log.segments().end();
-  for (auto segment = log.segments().holding(log.log_start_offset()); segment != log.segments().end(); ++segment) {
+  for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end(); ++segment) {
     TRY(const TimeIndex::Entry entry, segment->second->largest());
     if (entry.timestamp <= best.timestamp) continue;
     best = entry;

@@ -24,14 +24,15 @@ Result<bool> Log::truncate_to(int64_t offset, WallTime now) {
   if (offset >= log_end_offset()) return false;
   const auto keeps_from = parts_.config.is_partition && offset < parts_.high_watermark ? std::optional(now) : std::nullopt;
   for (const DamagedRange& range : integrity().damaged_ranges())
-    if (range.is_gap() && range.first_offset < offset && offset < range.end_offset) offset = std::max(range.first_offset, std::min(offset, log_start_offset()));
+    if (range.is_gap() && range.first_offset < offset && offset < range.end_offset) offset = std::max(range.first_offset, std::min(offset, segments().start_offset()));
   TRY_VOID(cleaner_.finish_pending_swap());
-  if (offset >= log_start_offset()) {
+  if (offset >= segments().start_offset()) {
     TRY_VOID(parts_.or_fail(truncate_files(offset, keeps_from)));
     return true;
   }
-  if (keeps_from) TRY_VOID(parts_.or_fail(truncate_files(log_start_offset(), keeps_from)));
-  TRY_VOID(truncate_fully_and_start_at(offset));
+  if (keeps_from) TRY_VOID(parts_.or_fail(truncate_files(segments().start_offset(), keeps_from)));
+  // No producer snapshot is left for an offset in the remote tier, so the replica starts from that tier again.
+  TRY_VOID(truncate_fully_and_start_at(std::min(offset, log_start_offset())));
   return true;
 }
 
@@ -47,13 +48,13 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
   TRY(const auto place, segment.find(offset, bad));
   cut.position = place ? place->position : segment.size();
   // A batch goes whole, and the log ends where it began: what its first records held is to be written again.
-  if (place) cut.offset = std::min(offset, std::max(place->base_offset, log_start_offset()));
+  if (place) cut.offset = std::min(offset, std::max(place->base_offset, segments().start_offset()));
   // Inside damage: all of it goes.
   const int64_t end_outside_damage = cut.offset;
   for (const BadBytes& range : bad) {
     if (range.next_offset > offset || (range.good_follows && range.resumed_offset <= offset)) continue;
     cut.position = std::min(cut.position, range.position);
-    cut.offset = std::min(cut.offset, std::max(range.next_offset, log_start_offset()));
+    cut.offset = std::min(cut.offset, std::max(range.next_offset, segments().start_offset()));
   }
   parts_.recovery_point = std::min(parts_.recovery_point, cut.offset);
   TRY_VOID(truncate_segment(parts_, cut));
@@ -66,7 +67,7 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
   // The base offset of the batch that went may have been wrong. The batch before it tells where the log ends.
   if (place && parts_.config.is_partition) {
     TRY(const int64_t kept_end, segment.read_next_offset());
-    end = std::min(end, std::max(kept_end, log_start_offset()));
+    end = std::min(end, std::max(kept_end, segments().start_offset()));
     parts_.recovery_point = std::min(parts_.recovery_point, end);
   }
   std::vector<AbortedTransaction> kept;
@@ -116,6 +117,7 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   parts_.has_unsynced_truncation = false;
   parts_.producers.clear();
   integrity().drop_if([](const DamagedRange&) { return true; });
+  parts_.remote_start = INT64_MAX;
   parts_.segments.set_start_offset(offset);
   parts_.segments.set_end_offset(offset);
   parts_.high_watermark = offset;

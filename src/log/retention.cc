@@ -15,39 +15,60 @@ Result<void> Log::advance_log_start(int64_t offset) {
   if (offset > parts_.high_watermark)
     return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "cannot move the log start offset of {} to {}, beyond the high watermark {}", folder().directory(), offset, parts_.high_watermark);
   if (offset <= log_start_offset()) return {};
-  parts_.segments.set_start_offset(offset);
+  if (offset < parts_.segments.start_offset()) {
+    parts_.remote_start = offset;
+  } else {
+    parts_.remote_start = INT64_MAX;
+    parts_.segments.set_start_offset(offset);
+  }
   parts_.producers.on_log_start(offset);
   parts_.is_unchanged_since_clean_stop = false;
   return epoch_file().keep_between(offset, INT64_MAX);
 }
 
-Result<int> Log::count_old_segments(WallTime now, bool disk_full) {
-  TRY_VOID(parts_.usable());
-  if (cleaner_.is_swapping()) return 0;
-  int64_t excess = parts_.config.retention_bytes < 0 ? -1 : static_cast<int64_t>(parts_.segments.bytes()) - parts_.config.retention_bytes;
-  auto end = parts_.segments.begin();
-  for (; end != parts_.segments.end(); ++end) {
-    const bool is_active = std::next(end) == parts_.segments.end();
+Result<SegmentSet::Iterator> first_retained_segment(LogParts& log, WallTime now, int64_t retention_ms, int64_t retention_bytes, bool disk_full) {
+  int64_t excess = retention_bytes < 0 ? -1 : static_cast<int64_t>(log.segments.bytes()) - retention_bytes;
+  auto end = log.segments.begin();
+  for (; end != log.segments.end(); ++end) {
+    const bool is_active = std::next(end) == log.segments.end();
     Segment& segment = *end->second;
-    if (parts_.segments.end_of(end) > parts_.high_watermark || (is_active && (segment.size() == 0 || parts_.has_unsynced_truncation))) break;
-    bool due = (!is_active || disk_full) && parts_.segments.end_of(end) <= log_start_offset();
-    if (!due && parts_.config.cleanup_delete && parts_.config.retention_ms >= 0) {
-      const SealedSegment* entry = parts_.manifest.find(end->first);
+    if (log.segments.end_of(end) > log.high_watermark || (is_active && (segment.size() == 0 || log.has_unsynced_truncation))) break;
+    bool due = (!is_active || disk_full) && log.segments.end_of(end) <= log.log_start_offset();
+    if (!due && retention_ms >= 0) {
+      const SealedSegment* entry = log.manifest.find(end->first);
       TRY(int64_t newest, entry && entry->digest ? entry->largest_timestamp : segment.load_largest_timestamp());
       if (newest < 0) {
-        TRY(newest, folder().files().modified_ms(segment.path()));
+        TRY(newest, log.folder.files().modified_ms(segment.path()));
       }
-      due = saturating_subtract(now.milliseconds, newest) > parts_.config.retention_ms;
+      due = saturating_subtract(now.milliseconds, newest) > retention_ms;
     }
-    if (!due && parts_.config.cleanup_delete && excess >= 0 && excess >= static_cast<int64_t>(segment.size())) due = true;
+    if (!due && excess >= 0 && excess >= static_cast<int64_t>(segment.size())) due = true;
     if (!due) break;
     excess -= static_cast<int64_t>(segment.size());
   }
-  return static_cast<int>(std::distance(parts_.segments.begin(), end));
+  return end;
+}
+
+Result<void> remove_segments_below(LogParts& log, int64_t base_offset, WallTime now) {
+  TRY_VOID(log.manifest.void_below(base_offset));
+  PendingRemoval removal{now + std::chrono::milliseconds(log.config.file_delete_delay_ms), {}};
+  // The first segment goes first, so that a crash leaves no hole.
+  while (log.segments.first_offset() < base_offset) TRY_VOID(log.or_fail(log.segments.remove(log.segments.begin(), &removal)));
+  log.folder.remove_later(std::move(removal));
+  log.integrity.drop_if([base_offset](const DamagedRange& range) { return range.end_offset <= base_offset; });
+  return {};
+}
+
+Result<int> LocalTier::count_old_segments(WallTime now, bool disk_full) const {
+  const bool expires = log_.config.cleanup_delete && !log_.config.awaits_upload;
+  TRY(const auto end, first_retained_segment(log_, now, expires ? log_.config.retention_ms : -1, expires ? log_.config.retention_bytes : -1, disk_full));
+  return static_cast<int>(std::distance(log_.segments.begin(), end));
 }
 
 Result<int> Log::delete_old_segments(WallTime now, bool disk_full) {
-  TRY(int count, count_old_segments(now, disk_full));
+  TRY_VOID(parts_.usable());
+  if (cleaner_.is_swapping()) return 0;
+  TRY(int count, local_.count_old_segments(now, disk_full));
   if (count == 0) return 0;
   if (planted(Fault::retention_needs_space)) TRY_VOID(leader_epochs().write(folder().files(), folder().path(leader_epochs_name), true));
   if (static_cast<size_t>(count) == parts_.segments.count()) {  // a log has an active segment always
@@ -56,12 +77,7 @@ Result<int> Log::delete_old_segments(WallTime now, bool disk_full) {
   }
   const int64_t new_start = std::next(parts_.segments.begin(), count)->first;
   TRY_VOID(advance_log_start(new_start));
-  TRY_VOID(parts_.manifest.void_below(new_start));
-  PendingRemoval removal{now + std::chrono::milliseconds(parts_.config.file_delete_delay_ms), {}};
-  // The first segment goes first, so that a crash leaves no hole.
-  while (parts_.segments.first_offset() < new_start) TRY_VOID(parts_.or_fail(parts_.segments.remove(parts_.segments.begin(), &removal)));
-  folder().remove_later(std::move(removal));
-  integrity().drop_if([new_start](const DamagedRange& range) { return range.end_offset <= new_start; });
+  TRY_VOID(remove_segments_below(parts_, new_start, now));
   // Earlier releases take an epoch before the first segment for the trace of a lost one.
   TRY_VOID(epoch_file().write_if_possible());
   return count;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The segments of one log in the order of their offsets, and the offsets at which the log starts and ends.
+// The segments of one log in the order of their offsets, and the offsets at which its local records start and end.
 //
 // Invariants, once the log is open: there is at least one segment, and the last one is the active segment. Each
 // segment's offsets lie below the next one's base offset. first_offset() <= start_offset() <= end_offset().

@@ -91,6 +91,24 @@ bool can_read(const Partition& partition, const FetchTarget& target, const Fetch
   return target.offset >= partition.log()->log_start_offset() && target.offset <= partition.log()->log_end_offset();
 }
 
+// A failure does not end the wait of a fetch, because the client would only ask again at once.
+PartitionData read_remote(store::RemoteTier& tier, Partition& partition, const store::RemoteFetch& fetch, const FetchLimits& limits, PartitionData data, FetchResult& result) {
+  const auto read = tier.read(partition, fetch);
+  auto records = read ? records_of(read->data, limits, result) : unexpected(read.error());
+  if (!records) {
+    const ErrorCode error = records.error().code;
+    result.throttled |= error == ErrorCode::THROTTLING_QUOTA_EXCEEDED;
+    if (error == ErrorCode::THROTTLING_QUOTA_EXCEEDED || error == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;
+    if (error == ErrorCode::CORRUPT_MESSAGE) return refused(data.partition_index, error);
+    return refused(data.partition_index, limits.version <= 5 ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::KAFKA_STORAGE_ERROR);
+  }
+  for (const auto& transaction : read->aborted) data.aborted_transactions->push_back({.producer_id = transaction.producer_id, .first_offset = transaction.first_offset});
+  data.records = std::move(*records);
+  result.bytes += read->data.length;
+  result.at_once |= read->data.length > 0;
+  return data;
+}
+
 PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
   if (target.denied || target.topic.empty()) {
     result.at_once = true;
@@ -147,16 +165,23 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       return data;
     }
   }
+  const bool from_follower = limits.replica_id >= 0;
+  const bool is_remote = target.offset < log.local().start_offset();
+  if (is_remote && from_follower) {
+    result.at_once = true;
+    data.error_code = static_cast<int16_t>(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE);
+    return data;
+  }
   const int64_t limit = visible_end(log, limits);
   if (target.offset >= limit || limits.without_records) return data;
-  const bool from_follower = limits.replica_id >= 0;
+  const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
+  if (is_remote) return read_remote(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first, limits.read_committed}, limits, std::move(data), result);
   const bool copies = from_follower && !limits.compares;
   if (copies && !partition.damage().empty()) partition.repairs().note_follower_end(NodeId{limits.replica_id}, target.offset);
   if (from_follower && broker.replication().holds_back(processor.context(), partition, NodeId{limits.replica_id})) {
     result.throttled = true;
     return data;
   }
-  const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
   auto read = log.read(target.offset, most, limit, first);
   if (read && from_follower) {
     if (auto checked = check_first_batch(log, *read); !checked) read = unexpected(std::move(checked).error());

@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
+#include "broker/processor.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/list_offsets_request.h"
@@ -56,7 +57,13 @@ int64_t visible_end(const Partition& partition, log::Log& log, int32_t replica_i
   return isolation == 1 ? partition.last_stable_offset() : partition.high_watermark();
 }
 
-ErrorCode answer(Partition& partition, int64_t timestamp, int32_t replica_id, int8_t isolation, int16_t version, ListedPartition& response) {
+log::TimestampOffset with_epoch(const log::Log& log, int64_t offset) {
+  const auto& epochs = log.leader_epochs().entries();
+  const bool known = !epochs.empty() && epochs.front().start_offset <= offset;
+  return {-1, offset, known ? log.leader_epochs().epoch_for_offset(offset).value_or(epochs.front().epoch) : -1};
+}
+
+ErrorCode answer(store::RemoteTier* tier, Partition& partition, int64_t timestamp, int32_t replica_id, int8_t isolation, int16_t version, ListedPartition& response) {
   log::Log& log = *partition.log();
   const int64_t end = visible_end(partition, log, replica_id, isolation);
   // A new leader does not know how far the old one had come until its watermark reaches its own epoch (KIP-207).
@@ -70,18 +77,21 @@ ErrorCode answer(Partition& partition, int64_t timestamp, int32_t replica_id, in
       fill(response, {-1, end, partition.leader_epoch()});
       return ErrorCode::NONE;
     case earliest:
-    case earliest_local: {
-      const auto& epochs = log.leader_epochs().entries();
-      const bool known = !epochs.empty() && epochs.front().start_offset <= log.log_start_offset();
-      fill(response, {-1, log.log_start_offset(), known ? log.leader_epochs().epoch_for_offset(log.log_start_offset()).value_or(epochs.front().epoch) : -1});
+    case earliest_local:
+      fill(response, with_epoch(log, timestamp == earliest ? log.log_start_offset() : log.local().start_offset()));
+      return ErrorCode::NONE;
+    case latest_tiered:
+    case earliest_pending_upload: {
+      fill(response, {});
+      if (!log.config().is_tiered) return ErrorCode::NONE;
+      const auto progress = tier->upload_progress(partition);
+      if (!progress) return progress.error().code;
+      if (timestamp == earliest_pending_upload) fill(response, with_epoch(log, progress->first_pending));
+      else if (progress->uploaded_end >= 0) fill(response, with_epoch(log, progress->uploaded_end - 1));
       return ErrorCode::NONE;
     }
-    case latest_tiered:
-    case earliest_pending_upload:  // there is no tiered storage
-      fill(response, {});
-      return ErrorCode::NONE;
     default: {
-      auto found = timestamp == max_timestamp ? offset_of_max_timestamp(log) : offset_for_timestamp(log, timestamp, end);
+      auto found = timestamp == max_timestamp ? store::offset_of_max_timestamp(tier, partition) : store::offset_for_timestamp(tier, partition, timestamp, end);
       if (!found) return found.error().code;
       if (*found && (*found)->offset >= end) found->reset();
       if (unsure && !*found) return not_available;
@@ -125,7 +135,7 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
                     ? (found.partition->offline() ? ErrorCode::KAFKA_STORAGE_ERROR : found.partition->check_leader_epoch(asked.current_leader_epoch))
                     : found.partition->check_leader(asked.current_leader_epoch);
         if (error == ErrorCode::NONE) {
-          error = answer(*found.partition, asked.timestamp, body.replica_id, body.isolation_level, version, partition_response);
+          error = answer(broker.partitions().remote_tier(), *found.partition, asked.timestamp, body.replica_id, body.isolation_level, version, partition_response);
         }
       }
       if (error != ErrorCode::NONE) refuse(partition_response, error);
@@ -135,40 +145,63 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
   return response;
 }
 
+// A time is looked for in old segments, which may be cold or remote.
+class WaitingListOffsets : public std::enable_shared_from_this<WaitingListOffsets> {
+ public:
+  WaitingListOffsets(Broker& broker, RequestPtr request, wire::ListOffsetsRequest body) : broker_(broker), request_(std::move(request)), body_(std::move(body)) {}
+
+  void start() {
+    look(std::chrono::milliseconds(5));
+    if (!request_) return;
+    const auto configured = broker_.partitions().remote_tier() ? broker_.server().milliseconds("remote.list.offsets.request.timeout.ms") : broker_.server().milliseconds("request.timeout.ms");
+    const auto timeout = body_.timeout_ms > 0 ? std::chrono::milliseconds(body_.timeout_ms) : configured;
+    timeout_ = broker_.deadlines().add(broker_.now().monotonic + timeout, [self = shared_from_this()] { self->respond(); });
+  }
+
+ private:
+  static bool is_pending(const ListedPartition& partition) { return partition.error_code == static_cast<int16_t>(ErrorCode::OPERATION_NOT_ATTEMPTED); }
+
+  void look(Duration pause) {
+    store::look_up_without_waiting(
+        broker_.context(),
+        [this] {
+          if (request_) response_ = list_offsets(broker_, broker_.rights(*request_), request_->version(), body_);
+        },
+        [self = shared_from_this(), pause] { self->on_looked(pause); });
+  }
+
+  // What is still pending waits for the object store.
+  void on_looked(Duration pause) {
+    if (!request_) return;
+    if (std::ranges::none_of(response_.topics, [](const auto& topic) { return std::ranges::any_of(topic.partitions, is_pending); })) return respond();
+    const Duration next = std::min<Duration>(pause * 2, std::chrono::milliseconds(100));
+    broker_.deadlines().add(broker_.now().monotonic + pause, [self = shared_from_this(), next] {
+      if (!self->broker_.processor(0).is_stopped()) self->look(next);
+    });
+  }
+
+  // At a timeout, the partitions that did not have to wait have their offsets from the last look.
+  void respond() {
+    if (timeout_) broker_.deadlines().cancel(*timeout_);
+    for (auto& topic : response_.topics) {
+      for (auto& partition : topic.partitions) {
+        if (is_pending(partition)) refuse(partition, ErrorCode::REQUEST_TIMED_OUT);
+      }
+    }
+    reply(*std::exchange(request_, nullptr), response_);
+  }
+
+  Broker& broker_;
+  RequestPtr request_;
+  wire::ListOffsetsRequest body_;
+  wire::ListOffsetsResponse response_;
+  std::optional<Deadlines::Id> timeout_;
+};
+
 }  // namespace
 
 void handle_list_offsets(Broker& broker, RequestPtr request, wire::ListOffsetsRequest& body) {
-  struct Asked {
-    RequestPtr request;
-    wire::ListOffsetsRequest body;
-    wire::ListOffsetsResponse response;
-    std::optional<Deadlines::Id> timeout;
-
-    void respond() {
-      for (auto& topic : response.topics) {
-        for (auto& partition : topic.partitions) {
-          if (partition.error_code == static_cast<int16_t>(ErrorCode::OPERATION_NOT_ATTEMPTED)) refuse(partition, ErrorCode::REQUEST_TIMED_OUT);
-        }
-      }
-      reply(*std::exchange(request, nullptr), response);
-    }
-  };
-  auto asked = std::make_shared<Asked>(std::move(request), std::move(body));
-  // A time is looked for in old segments.
-  store::look_up_without_waiting(
-      broker.context(),
-      [&broker, asked] {
-        if (asked->request) asked->response = list_offsets(broker, broker.rights(*asked->request), asked->request->version(), asked->body);
-      },
-      [&broker, asked] {
-        if (!asked->request) return;
-        if (asked->timeout) broker.deadlines().cancel(*asked->timeout);
-        asked->respond();
-      });
-  if (!asked->request) return;
-  // The partitions that needed no disk have their offsets from the last look.
-  const auto timeout = asked->body.timeout_ms > 0 ? std::chrono::milliseconds(asked->body.timeout_ms) : broker.server().milliseconds("request.timeout.ms");
-  asked->timeout = broker.deadlines().add(broker.now().monotonic + timeout, [asked] { asked->respond(); });
+  std::make_shared<WaitingListOffsets>(broker, std::move(request), std::move(body))->start();
 }
 
 void handle_offset_for_leader_epoch(Broker& broker, RequestPtr request, wire::OffsetForLeaderEpochRequest& body) {

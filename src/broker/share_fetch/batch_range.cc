@@ -50,17 +50,25 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   const int64_t end = limits.read_committed ? log.last_stable_offset() : log.high_watermark();
   const int64_t offset = partition.next_offset().value_or(end);
   if (offset >= end) return stretch;
-  TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least));
+  const bool is_remote = offset < log.local().start_offset() && limits.read_remote;
+  std::vector<log::AbortedTransaction> aborted;
+  if (!is_remote) {
+    TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least));
+  } else if (auto read = limits.read_remote({offset, limits.bytes, end, limits.one_batch_at_least, limits.read_committed})) {
+    stretch.data = std::move(read->data);
+    aborted = std::move(read->aborted);
+  } else {
+    stretch.remote_error = std::move(read).error();
+  }
   stretch.is_final = stretch.data.first_batch_too_large;
   if (stretch.data.length == 0) return stretch;
 
-  std::vector<log::AbortedTransaction> aborted;
-  if (limits.read_committed) {
+  if (limits.read_committed && !is_remote) {
     TRY(aborted, log.aborted_transactions(offset, stretch.data));
-    std::ranges::sort(aborted);
   }
+  std::ranges::sort(aborted);
   TRY_VOID(find_batches(partition, offset, partition.allowance(limits.records), aborted, stretch));
-  stretch.is_final = log.segments().is_in_earlier_segment(offset, end);
+  stretch.is_final = is_remote || log.segments().is_in_earlier_segment(offset, end);
 
   const io::File& file = *stretch.data.file;
   const auto bytes = static_cast<uint64_t>(stretch.bytes());

@@ -10,6 +10,7 @@
 #include "coordinator/share/share_partition.h"
 #include "log/log.h"
 #include "protocol/wire/records.h"
+#include "replica/manager/remote_tier.h"
 
 namespace castellan::share_fetch {
 
@@ -19,6 +20,7 @@ struct BatchRange {
   std::vector<uint64_t> positions;  // the start of each batch, and the end of the last
   int64_t available = 0;            // records in them that nobody holds or is done with
   bool is_final = false;            // waiting would add nothing to it
+  std::optional<Error> remote_error;  // The remote tier has failed, or is still loading the batches.
 
   int64_t bytes() const { return batches.empty() ? 0 : static_cast<int64_t>(positions.back() - positions.front()); }
   // The batches from the first to the last of `acquired`, which is not empty.
@@ -30,6 +32,7 @@ struct BatchRangeLimits {
   uint32_t bytes = 0;
   bool one_batch_at_least = false;
   bool read_committed = false;
+  std::function<Result<store::RemoteRecords>(const store::RemoteFetch&)> read_remote;  // for a tiered log
 };
 
 // Errors are the log's.

@@ -10,7 +10,7 @@
 namespace castellan::share_fetch {
 namespace batch_range_test {
 
-constexpr BatchRangeLimits plenty{.records = 1000, .bytes = 1 << 20};
+const BatchRangeLimits plenty{.records = 1000, .bytes = 1 << 20};
 
 class BatchRangeTest : public testing::Test {
  protected:

@@ -46,7 +46,7 @@ class Post : public std::enable_shared_from_this<Post> {
     const auto origin = surroundings_.led({key_.topic, key_.partition});
     if (!origin || !settings_.dead_letters_copy) return;
     log::Log& log = *(*origin)->log();
-    const int64_t offset = std::max(letters_.front().first_offset, log.log_start_offset());
+    const int64_t offset = std::max(letters_.front().first_offset, log.local().start_offset());
     if (const auto data = log.read(offset, originals_bytes, log.log_end_offset(), true))
       originals_ = data->load_checked().value_or(Bytes{});
   }

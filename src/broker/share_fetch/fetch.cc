@@ -131,9 +131,14 @@ class WaitingShareFetch : public store::Waiting {
                                         {.records = records,
                                          .bytes = static_cast<uint32_t>(room),
                                          .one_batch_at_least = bytes == limits_.bytes_max,
-                                         .read_committed = queue->settings().read_committed});
+                                         .read_committed = queue->settings().read_committed,
+                                         .read_remote = [&](const store::RemoteFetch& fetch) {
+                                           return surroundings_.partitions.remote_tier()->read(**partition, fetch);
+                                         }});
       if (!target.stretch && target.stretch.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return;  // cold
       if (!target.stretch) continue;
+      if (const auto& error = target.stretch->remote_error; error && error->code == ErrorCode::CORRUPT_MESSAGE)
+        target.error = Error{error->code, "The partition cannot be read; the broker's log says why."};
       records -= target.stretch->available;
       bytes -= target.stretch->bytes();
     }

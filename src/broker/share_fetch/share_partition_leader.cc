@@ -8,6 +8,7 @@
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/partitions/partition.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::share_fetch {
 
@@ -69,7 +70,12 @@ Result<int64_t> SharePartitionLeader::reset_offset() const {
   if (settings_.reset == share::Settings::Reset::earliest) return log.log_start_offset();
   if (settings_.reset == share::Settings::Reset::latest) return log.high_watermark();
   const int64_t since = surroundings_.context.now().wall.milliseconds - settings_.reset_duration.count();
-  TRY(const auto found, offset_for_timestamp(log, std::max<int64_t>(since, 0), log.high_watermark()));
+  const auto found_or_error = store::offset_for_timestamp(surroundings_.partitions.remote_tier(), *partition,
+                                                          std::max<int64_t>(since, 0), log.high_watermark());
+  // The member tries again at this code.
+  if (!found_or_error && log.local().has_remote_prefix())
+    return fail(ErrorCode::OFFSET_NOT_AVAILABLE, "The start offset is being looked up in the remote tier.");
+  TRY(const auto found, found_or_error);
   return found ? found->offset : log.high_watermark();
 }
 

@@ -189,6 +189,11 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {balancer_ignores_running_moves, "balancer-ignores-running-moves", "The limit for each broker does not count the moves that are running."},
     {balancer_forgets_throttles, "balancer-forgets-throttles", "A new active controller does not look for the throttles of the previous one."},
     {balancer_waits_for_dead_broker, "balancer-waits-for-dead-broker", "A dead receiver stays in its reassignment."},
+    {local_deletion_at_copy_started, "local-deletion-at-copy-started", "A local segment is deleted when its upload has started."},
+    {remote_epochs_unchecked, "remote-epochs-unchecked", "A remote segment counts for a log whatever its leader epochs are."},
+    {retention_before_catalog_loaded, "retention-before-catalog-loaded", "A leader moves its log start to the first remote segment that it knows, before it has read all metadata."},
+    {restart_without_producer_snapshot, "restart-without-producer-snapshot", "A replica that starts from the remote tier ignores the producer snapshot."},
+    {local_deletion_unverified, "local-deletion-unverified", "A local segment is deleted without a look at its objects."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -202,6 +202,12 @@ enum class Fault : uint8_t {
   balancer_ignores_running_moves,
   balancer_forgets_throttles,
   balancer_waits_for_dead_broker,
+  // Tiered storage
+  local_deletion_at_copy_started,
+  remote_epochs_unchecked,
+  retention_before_catalog_loaded,
+  restart_without_producer_snapshot,
+  local_deletion_unverified,
   count_,
 };
 
@@ -214,8 +220,9 @@ struct PlantedFault {
   bool of_replicas() const { return fault >= Fault::replica_cut_to_high_watermark; }
   bool of_transactions() const { return fault >= Fault::markers_before_commit && fault < Fault::failed_append_kept; }
   // These need failing disks, background work or groups beside replication.
-  bool of_cluster() const { return fault >= Fault::failed_append_kept && !of_balancer(); }
-  bool of_balancer() const { return fault >= Fault::balancer_ignores_failure_time; }
+  bool of_cluster() const { return fault >= Fault::failed_append_kept && fault < Fault::balancer_ignores_failure_time; }
+  bool of_balancer() const { return fault >= Fault::balancer_ignores_failure_time && !of_tiered_storage(); }
+  bool of_tiered_storage() const { return fault >= Fault::local_deletion_at_copy_started; }
 };
 
 // All but `none`.

@@ -42,3 +42,5 @@ hidden("castellan.unclean.recovery.timeout.ms", INT, "30000", LOW, read_only, at
     "Time that the controller waits for replicas that are down before it elects the most complete of the other logs, when no replica is known to be complete."),
 hidden("castellan.logging.format", STRING, "text", LOW, read_only, one_of("text,json"),
     "Format of the node's log lines. json writes one object per line, with timestamp, level, logger, node id and message."),
+hidden("castellan.remote.upload.lag.max.ms", LONG, "-1", MEDIUM, cluster_wide, at_least(-1),
+    "Time after which the leader of a tiered partition rolls a segment with records and uploads it, whatever its size and the copy lag. -1 means never."),

@@ -71,4 +71,4 @@ key("remote.log.storage.manager.class.path", STRING, null, MEDIUM, read_only, an
 key("remote.log.storage.manager.impl.prefix", STRING, "rsm.config.", MEDIUM, read_only, not_empty(),
     "Prefix of the keys that are handed to the remote storage manager."),
 key("remote.log.storage.system.enable", BOOLEAN, "false", MEDIUM, read_only, any(),
-    "Whether topics may use tiered storage. A broker refuses true. A controller accepts it, for Apache Kafka brokers."),
+    "Whether topics may use tiered storage."),

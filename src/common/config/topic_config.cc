@@ -52,6 +52,18 @@ CompressionType parse_compression(std::string_view name) {
   return CompressionType::producer;
 }
 
+RemoteLogConfig remote_log_config(const Effective& settings, const TopicConfig& topic) {
+  const auto resolved = [](int64_t value, int64_t special, int64_t other) { return value == special ? other : value; };
+  RemoteLogConfig remote{.is_enabled = settings.boolean("remote.storage.enable"),
+                         .is_copy_disabled = settings.boolean("remote.log.copy.disable"),
+                         .deletes_on_disable = settings.boolean("remote.log.delete.on.disable")};
+  remote.local_retention_bytes = resolved(settings.integer("local.retention.bytes"), -2, topic.retention_bytes);
+  remote.local_retention_ms = resolved(settings.integer("local.retention.ms"), -2, topic.retention_ms);
+  remote.copy_lag_bytes = resolved(settings.integer("remote.copy.lag.bytes"), -1, remote.local_retention_bytes);
+  remote.copy_lag_ms = resolved(settings.integer("remote.copy.lag.ms"), -1, remote.local_retention_ms);
+  return remote;
+}
+
 }  // namespace
 
 Value broker_value_for_topic(const ServerConfig& server, std::string_view topic_key) {
@@ -103,6 +115,7 @@ TopicConfig topic_config(const ServerConfig& server, const ConfigMap& overrides)
   topic.segment_jitter_ms = settings.integer("segment.jitter.ms");
   topic.segment_ms = settings.integer("segment.ms");
   topic.unclean_leader_election_enable = settings.boolean("unclean.leader.election.enable");
+  topic.remote = remote_log_config(settings, topic);
   return topic;
 }
 

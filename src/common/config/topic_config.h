@@ -18,6 +18,20 @@ namespace castellan::config {
 
 enum class CompressionType : int8_t { uncompressed = 0, gzip = 1, snappy = 2, lz4 = 3, zstd = 4, producer = 127 };
 
+// Tiered storage. The special values that stand for another setting are resolved.
+struct RemoteLogConfig {
+  bool is_enabled = false;        // remote.storage.enable
+  bool is_copy_disabled = false;  // remote.log.copy.disable
+  bool deletes_on_disable = false;
+  int64_t local_retention_bytes = -1;
+  int64_t local_retention_ms = -1;
+  int64_t copy_lag_bytes = -1;
+  int64_t copy_lag_ms = 0;
+
+  bool copies() const { return is_enabled && !is_copy_disabled; }
+  friend bool operator==(const RemoteLogConfig&, const RemoteLogConfig&) = default;
+};
+
 struct TopicConfig {
   bool compact = false;                  // cleanup.policy
   bool delete_ = true;
@@ -47,6 +61,7 @@ struct TopicConfig {
   int64_t segment_jitter_ms = 0;
   int64_t segment_ms = 0;
   bool unclean_leader_election_enable = false;
+  RemoteLogConfig remote;
 
   friend bool operator==(const TopicConfig&, const TopicConfig&) = default;
 };

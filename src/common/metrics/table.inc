@@ -10,6 +10,7 @@
 
 #include "common/metrics/table_metadata.inc"
 #include "common/metrics/table_partitions.inc"
+#include "common/metrics/table_remote.inc"
 #include "common/metrics/table_requests.inc"
 #include "common/metrics/table_groups.inc"
 #include "common/metrics/table_process.inc"

@@ -23,7 +23,7 @@ RepairTask::RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, u
     : folder_(log.folder().files(), log.folder().directory(), true),
       scope_(scope),
       damage_(log.integrity().damaged_ranges()),
-      log_start_offset_(log.log_start_offset()),
+      log_start_offset_(log.segments().start_offset()),
       old_epochs_(log.leader_epochs()),
       sources_(std::move(sources)),
       copy_(folder_, next_, scope == Scope::log ? log.config().segment_bytes : INT64_MAX, max_bytes) {

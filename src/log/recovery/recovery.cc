@@ -21,6 +21,8 @@ Result<void> Recovery::restore() {
     log_.integrity.note_compacted();
   TRY_VOID(restore_segments());
   segments.set_start_offset(std::max(options_.log_start_offset, segments.first_offset()));
+  if (log_.config.is_tiered && options_.log_start_offset < segments.first_offset())
+    log_.remote_start = options_.log_start_offset;
   TRY_VOID(epochs_.load());
   known_end_ = options_.known_end;
   if (options_.only_replica) {
@@ -37,7 +39,8 @@ Result<void> Recovery::restore() {
   log_.recovery_point =
       plan_.scan_from ? std::min({plan_.recovery_point, plan_.rebuild_from.value_or(INT64_MAX), segments.end_offset()})
                       : segments.end_offset();
-  TRY(const bool epochs_changed, epochs_.finish(segments.start_offset(), std::max(segments.end_offset(), known_end_)));
+  const int64_t end = std::max(segments.end_offset(), known_end_);
+  TRY(const bool epochs_changed, epochs_.finish(log_.log_start_offset(), end));
   if (epochs_changed) log_.is_unchanged_since_clean_stop = false;
   // The process that ended may have left the file in the page cache only.
   if (plan_.scan_from && log_.config.is_partition && !log_.epochs.cache().entries().empty())

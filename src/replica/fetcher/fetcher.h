@@ -106,6 +106,10 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void fetch_again(Partition& partition);
   void find_place(const TopicIdPartition& id);
   void begin_at_leaders_start(const TopicIdPartition& id);
+  // --- remote_start.cc
+  void start_from_remote_tier(Partition& partition, int64_t leader_log_start);
+  Result<void> install_prefix(Partition& partition, log::RemotePrefix prefix);
+
   void ask_offset(Partition& partition, LeaderClient::Position position,
                   std::function<void(Partition&, int64_t offset)> done);
   void pause(const TopicIdPartition& id, Followed& followed, const Error& error);

@@ -22,7 +22,7 @@ class ReplicaListener {
   virtual void on_committed(Partition& /*partition*/) {}
   // The partition has another leader, leader epoch or log.
   virtual void on_new_leader(Partition& /*partition*/) {}
-  // Its topic begins or ceases to be compacted, or to sync its appends.
+  // Its topic begins or ceases to be compacted, to sync its appends, or to use the remote tier.
   virtual void on_reconfigured(Partition& /*partition*/) {}
   // The leader wants another ISR, so the controller must be asked.
   virtual void on_isr_wanted(Partition& /*partition*/, const partition::AlterPartition& /*wanted*/) {}

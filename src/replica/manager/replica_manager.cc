@@ -10,6 +10,7 @@
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/throttled_replicas.h"
+#include "replica/manager/topic_names.h"
 
 namespace castellan::store {
 
@@ -183,9 +184,15 @@ void ReplicaManager::apply_config(Partition& partition) {
   const auto& server = context_.server();
   const auto& settings = context_.image().configs.of_topic(partition.topic());
   if (std::tuple source{partition.id().topic, context_.image().last_offset, context_.settings};
-      source != last_config_.source)
+      source != last_config_.source) {
     last_config_ = {std::move(source), config::topic_config(server, settings)};
-  const auto traits = [&] { return std::pair(partition.config().compact, partition.syncs_appends()); };
+    // Their readers do not use the remote tier, and Apache Kafka ignores the setting for them too.
+    if (partition.is_internal() || partition.topic() == remote_log_metadata_topic) last_config_.config.remote = {};
+  }
+  const auto traits = [&config = partition.config(), &partition] {
+    return std::tuple(config.compact, partition.syncs_appends(), config.remote.is_enabled, config.remote.copies(),
+                      config.remote.deletes_on_disable);
+  };
   const auto traits_before = traits();
   partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
   if (traits() != traits_before) {

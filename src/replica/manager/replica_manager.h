@@ -28,6 +28,7 @@
 #include "replica/manager/maintenance/flusher.h"
 #include "replica/manager/partitions/partition_table.h"
 #include "replica/manager/recovery/log_recovery.h"
+#include "replica/manager/remote_tier.h"
 #include "replica/manager/replica_listener.h"
 
 namespace castellan::image {
@@ -48,6 +49,9 @@ class ReplicaManager {
   LogDirectories& directories() { return logs_.directories(); }
   const LogDirectories& directories() const { return logs_.directories(); }
   Flusher& flusher() { return flusher_; }
+  // It is null without tiered storage, and is set before the first image. Any reactor.
+  RemoteTier* remote_tier() const { return remote_tier_; }
+  void set_remote_tier(RemoteTier* tier) { remote_tier_ = tier; }
 
   // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
   // `done` is called when all is as `after` says. Not to be called again before that.
@@ -129,6 +133,8 @@ class ReplicaManager {
   void update_resignation(Partition& partition);
   // The task has finished. The partition is offline until its log is open again, with the repaired segment.
   void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
+  // The same for an empty log that continues behind the remote tier (log::install_remote_prefix).
+  void install_remote_prefix(Partition& partition, log::RemotePrefix prefix);
   // Replica::CheckpointsStored with this ticket ends every wait that has begun so far.
   uint64_t last_checkpoint_ticket() const { return last_checkpoint_ticket_; }
   // Hands the files that have left the log to the remover.
@@ -234,6 +240,7 @@ class ReplicaManager {
 
   Context& context_;
   ReplicaListener& listener_;
+  RemoteTier* remote_tier_ = nullptr;
   LogManager logs_;
   DirectoryAssignments assignments_;
   Flusher flusher_;

@@ -10,8 +10,6 @@
 //   full disk, damage          the same, until it is well again (replica/state/replica.h)
 //   eligible, and lacks some   the broker registers again, as after a crash (KIP-966): it is not eligible any more
 
-#include "common/base/trimmed.h"
-#include "common/base/words.h"
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
@@ -166,12 +164,10 @@ bool ReplicaManager::make_lost_folder(Partition& partition, const image::Partiti
 }
 
 std::optional<std::string> ReplicaManager::why_not_served(const Partition& partition) const {
-  const auto& settings = context_.image().configs.of_topic(partition.topic());
-  const auto tiered = settings.find(config::TopicKey<>("remote.storage.enable"));
-  if (tiered == settings.end() || words::lower_case(trimmed(tiered->second)) != "true") return std::nullopt;
+  if (remote_tier_ || !partition.config().remote.is_enabled) return std::nullopt;
   return fmt::format(
-      "topic {} has remote.storage.enable=true, and there is no tiered storage here. Reassign it to brokers of Apache "
-      "Kafka, or turn that off and restart this node",
+      "topic {} has remote.storage.enable=true, and this broker has no tiered storage. Set "
+      "remote.log.storage.system.enable=true and restart this node, or reassign the topic to other brokers",
       partition.topic());
 }
 

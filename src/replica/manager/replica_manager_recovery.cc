@@ -89,6 +89,17 @@ void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::R
                          install);
 }
 
+void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePrefix prefix) {
+  const auto install = [prefix = std::move(prefix)](Reopening& reopening) {
+    const log::LogFolder& folder = reopening.log->folder();
+    reopening.log->let_go();
+    const auto installed = log::install_remote_prefix(folder.files(), folder.directory(), prefix);
+    if (!installed) logging::server.error("{}", installed.error().message);
+    return false;
+  };
+  take_offline_to_reopen(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
+}
+
 void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
   const auto cause = io::is_shortage(error) ? Replica::Cause::failure : Replica::Cause::broken;
   const auto before = partition.replica().reopening_cause();

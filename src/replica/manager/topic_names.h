@@ -12,6 +12,8 @@ namespace castellan::store {
 inline constexpr std::string_view offsets_topic = "__consumer_offsets";
 inline constexpr std::string_view transactions_topic = "__transaction_state";
 inline constexpr std::string_view share_state_topic = "__share_group_state";
+// Apache Kafka does not mark this one as internal.
+inline constexpr std::string_view remote_log_metadata_topic = "__remote_log_metadata";
 
 inline bool is_internal_topic(std::string_view name) {
   return name == offsets_topic || name == transactions_topic || name == share_state_topic;

@@ -63,11 +63,17 @@ Result<std::shared_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& pa
     TRY_VOID(log::prepare_partition_folder(context_.files, folder, partition.id().topic));
     TRY(move->log, log::Log::open(context_.files, folder, partition.log()->config(),
                                   {.clean_shutdown = true, .now = context_.now().wall}));
-    return move->log->truncate_fully_and_start_at(partition.log()->log_start_offset());
+    return restart_copy(*move->log, *partition.log());
   }();
   if (made) return move;
   partitions_.logs().file_remover().remove_later(directory, {folder}, {});
   return unexpected(made.error());
+}
+
+Result<void> DirectoryMoves::restart_copy(log::Log& copy, log::Log& original) {
+  TRY(const auto prefix, original.local().remote_prefix());
+  TRY_VOID(copy.truncate_fully_and_start_at(original.local().start_offset()));
+  return prefix ? copy.local().adopt(*prefix, context_.now().wall) : Result<void>{};
 }
 
 DirectoryMoves::Continuation DirectoryMoves::then(const Move& move, Step step) {
@@ -140,8 +146,7 @@ Result<bool> DirectoryMoves::copy_slice(Partition& partition, Move& move) {
   log::Log& from = *partition.log();
   if (partition.may_have_gap()) return true;
   // What has been deleted meanwhile is not copied.
-  if (move.log->log_end_offset() < from.log_start_offset())
-    TRY_VOID(move.log->truncate_fully_and_start_at(from.log_start_offset()));
+  if (move.log->log_end_offset() < from.local().start_offset()) TRY_VOID(restart_copy(*move.log, from));
   if (move.log->log_end_offset() >= from.log_end_offset()) return false;
   TRY(const auto data, from.read(move.log->log_end_offset(), slice_bytes, from.log_end_offset(), true));
   TRY(const Bytes bytes, load_confirmed(from, data));

@@ -76,6 +76,7 @@ class DirectoryMoves {
   Result<void> copy(Partition& partition, Move& move);
   // True when more is left to copy.
   Result<bool> copy_slice(Partition& partition, Move& move);
+  Result<void> restart_copy(log::Log& copy, log::Log& original);
   static Result<void> truncate_copy(log::Log& copy, int64_t offset);
   void fail_move(TopicIdPartition id, const Error& error);
   void end(const TopicIdPartition& id);

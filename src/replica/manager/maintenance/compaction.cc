@@ -62,7 +62,7 @@ void Compaction::look() {
       [this] {
         for (Partition* partition : partitions_.unstalled(Periodic::compaction)) {
           if (partition->offline() || !partition->log()->config().cleanup_compact) continue;
-          std::ignore = partition->log()->count_old_segments(context_.now().wall);
+          std::ignore = partition->log()->local().count_old_segments(context_.now().wall);
           (void)candidate(*partition);
         }
       },

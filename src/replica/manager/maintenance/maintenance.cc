@@ -54,7 +54,7 @@ void Maintenance::apply_retention() {
         [this, is_elsewhere] {
           for (Partition* partition : partitions_.unstalled())
             if (!partition->offline() && !is_elsewhere(*partition) && !partition->log()->config().cleanup_compact)
-              std::ignore = partition->log()->count_old_segments(context_.now().wall);
+              std::ignore = partition->log()->local().count_old_segments(context_.now().wall);
         },
         [this, is_elsewhere] { delete_old_segments(false, [] {}, is_elsewhere); });
   }

@@ -98,7 +98,8 @@ class Partition {
   int32_t leader_epoch() const { return state_.leader_epoch(); }
   // The log's start as it is on disk: what lies before will not come back.
   int64_t stored_log_start() const {
-    return std::min(log_->log_start_offset(), std::max(stored_log_start_, log_->segments().first_offset()));
+    const int64_t shown_by_files = log_->config().is_tiered ? 0 : log_->segments().first_offset();
+    return std::min(log_->log_start_offset(), std::max(stored_log_start_, shown_by_files));
   }
   void set_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
   void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }

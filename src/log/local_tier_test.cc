@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "log/damage_testing.h"
+#include "log/log_testing.h"
+#include "log/segment.h"
+
+namespace castellan::log {
+namespace local_tier_test {
+
+using Epochs = std::vector<EpochEntry>;
+
+class LocalTierTest : public LogTest {
+ protected:
+  // Segments begin at 0, 2, 4 and 6. Producer 7 has written offsets 0 and 1. Epoch 3 begins at offset 4.
+  LocalTierTest() {
+    bench_.config = {.retention_bytes = 1, .is_partition = true, .is_tiered = true, .awaits_upload = true};
+    log_ = bench_.open();
+    for (int segment = 0; segment < 3; ++segment) {
+      Bytes batch = segment == 0 ? first_batch() : bench_.batch(2);
+      EXPECT_TRUE(log_->append_as_leader(batch, segment == 2 ? 3 : 0, now));
+      EXPECT_TRUE(log_->roll(now));
+    }
+    log_->set_high_watermark(6);
+    EXPECT_TRUE(log_->flush());
+  }
+
+  Bytes first_batch() const { return bench_.batch(2, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0}); }
+  std::string snapshot_at(int64_t offset) const { return bench_.path(segment_file_name(offset, snapshot_suffix)); }
+  void crash_and_open() {
+    log_.reset();
+    bench_.files.crash();
+    log_ = bench_.open();
+  }
+  static bool knows_producer(Log& log) { return log.producers().find(7) != nullptr; }
+
+  static constexpr WallTime now{1000};
+  std::unique_ptr<Log> log_;
+};
+
+TEST_F(LocalTierTest, retention_leaves_segments_that_await_their_upload_until_the_log_start_passes_them) {
+  EXPECT_EQ(log_->delete_old_segments(now), 0);
+  EXPECT_EQ(log_->local().expired_end(now, -1, 1), 4);
+  ASSERT_TRUE(log_->advance_log_start(3));
+  EXPECT_EQ(log_->delete_old_segments(now), 1);
+}
+
+TEST_F(LocalTierTest, a_local_deletion_keeps_the_log_start_the_epochs_and_the_producers_across_a_crash) {
+  ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
+  crash_and_open();
+  EXPECT_EQ(log_->log_start_offset(), 0);
+  EXPECT_EQ(log_->local().start_offset(), 6);
+  EXPECT_EQ(log_->leader_epochs().entries(), (Epochs{{0, 0}, {3, 4}}));
+  EXPECT_TRUE(knows_producer(*log_));
+  EXPECT_TRUE(log_->integrity().damaged_ranges().empty());
+  EXPECT_EQ(log_->read(5, 100, 6, true).error().code, ErrorCode::OFFSET_OUT_OF_RANGE);
+}
+
+TEST_F(LocalTierTest, the_log_start_moves_through_the_remote_prefix_into_the_local_segments) {
+  ASSERT_TRUE(log_->local().delete_below(4, now) && log_->advance_log_start(1));
+  EXPECT_EQ(log_->local().start_offset(), 4);
+  EXPECT_EQ(log_->leader_epochs().entries(), (Epochs{{0, 1}, {3, 4}}));
+  ASSERT_TRUE(log_->advance_log_start(5));
+  EXPECT_EQ(log_->local().start_offset(), 5);
+  EXPECT_FALSE(log_->local().has_remote_prefix());
+}
+
+TEST_F(LocalTierTest, a_transaction_that_begins_in_the_remote_prefix_holds_back_the_last_stable_offset) {
+  Bytes open = bench_.batch(2, {.producer_id = 8, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  ASSERT_TRUE(log_->append_as_leader(open, 3, now) && log_->roll(now));
+  log_->set_high_watermark(8);
+  ASSERT_TRUE(log_->local().delete_below(8, now));
+  EXPECT_EQ(log_->last_stable_offset(), 6);
+}
+
+TEST_F(LocalTierTest, a_log_that_is_no_longer_tiered_starts_at_its_local_start) {
+  ASSERT_TRUE(log_->local().delete_below(4, now));
+  log_->set_config({.is_partition = true});
+  EXPECT_EQ(log_->log_start_offset(), 4);
+  EXPECT_EQ(log_->leader_epochs().entries(), (Epochs{{3, 4}}));
+}
+
+TEST_F(LocalTierTest, a_truncation_keeps_the_prefix_unless_it_reaches_into_it) {
+  ASSERT_TRUE(log_->local().delete_below(4, now) && log_->advance_log_start(1));
+  ASSERT_TRUE(log_->truncate_to(4));
+  EXPECT_EQ(log_->log_start_offset(), 1);
+  EXPECT_TRUE(knows_producer(*log_));
+  ASSERT_TRUE(log_->truncate_to(3));
+  EXPECT_EQ(log_->log_start_offset(), 1);
+  EXPECT_EQ(log_->log_end_offset(), 1);
+}
+
+TEST_F(LocalTierTest, a_missing_or_damaged_snapshot_is_rebuilt_from_an_earlier_one_or_from_the_batches) {
+  const auto stored = log_->local().begin_snapshot(6).run();
+  ASSERT_TRUE(stored && !stored->was_rebuilt);
+  flip_bits(bench_.files, snapshot_at(6), 12, 1);
+  for (const int64_t removed : {4, 2}) {
+    ASSERT_TRUE(bench_.files.remove(snapshot_at(removed)));
+    const auto rebuilt = log_->local().begin_snapshot(6).run();
+    ASSERT_TRUE(rebuilt && rebuilt->was_rebuilt);
+    EXPECT_EQ(rebuilt->bytes, stored->bytes);
+  }
+  ASSERT_TRUE(log_->local().store_snapshot(6, stored->bytes));
+  EXPECT_FALSE(log_->local().begin_snapshot(6).run()->was_rebuilt);
+}
+
+TEST_F(LocalTierTest, a_snapshot_is_not_rebuilt_from_a_damaged_segment) {
+  ASSERT_TRUE(bench_.files.remove(snapshot_at(2)));
+  flip_bits(bench_.files, bench_.path(segment_file_name(0, log_suffix)), 70, 1);
+  EXPECT_EQ(log_->local().begin_snapshot(2).run().error().code, ErrorCode::CORRUPT_MESSAGE);
+}
+
+TEST_F(LocalTierTest, restored_epochs_join_those_of_the_batches) {
+  ASSERT_TRUE(log_->local().delete_below(2, now));
+  LeaderEpochCache from_batches;
+  from_batches.assign(0, 2);
+  from_batches.assign(3, 4);
+  log_->epoch_file().replace(from_batches);
+  log_->local().restore_epochs(Epochs{{0, 0}, {2, 3}});
+  EXPECT_EQ(log_->leader_epochs().entries(), (Epochs{{0, 0}, {3, 4}}));
+}
+
+TEST_F(LocalTierTest, a_copy_adopts_the_prefix) {
+  EXPECT_EQ(log_->local().remote_prefix()->has_value(), false);
+  ASSERT_TRUE(log_->local().delete_below(4, now));
+  const auto copy = bench_.open("copy-0");
+  ASSERT_TRUE(copy->truncate_fully_and_start_at(4) && copy->local().adopt(**log_->local().remote_prefix(), now));
+  EXPECT_EQ(copy->log_start_offset(), 0);
+  EXPECT_EQ(copy->leader_epochs().entries(), (Epochs{{0, 0}}));
+  EXPECT_TRUE(knows_producer(*copy));
+}
+
+TEST_F(LocalTierTest, a_crash_at_any_step_of_an_installation_leaves_the_empty_log_or_the_whole_prefix) {
+  ASSERT_TRUE(log_->local().delete_below(6, now));
+  const RemotePrefix prefix = **log_->local().remote_prefix();
+  Prng random(1);
+  for (int steps = 0, installed = 0; installed == 0; ++steps) {
+    LogBench other{.config = bench_.config};
+    other.open().reset();
+    int left = steps;
+    other.files.fail_when([&](auto, const std::string&) { return left-- > 0 ? std::nullopt : std::optional(EIO); });
+    installed = install_remote_prefix(other.files, other.directory, prefix) ? 1 : 0;
+    other.files.fail_when(nullptr);
+    other.files.crash(&random);
+    const auto log = other.open();
+    const bool has_prefix = log->log_end_offset() == 6;
+    EXPECT_TRUE(has_prefix || (installed == 0 && log->log_end_offset() == 0)) << steps;
+    EXPECT_EQ(log->log_start_offset(), 0);
+    EXPECT_EQ(knows_producer(*log), has_prefix) << steps;
+    EXPECT_EQ(log->leader_epochs().entries(), has_prefix ? prefix.epochs : Epochs{}) << steps;
+  }
+}
+
+TEST_F(LocalTierTest, a_damaged_snapshot_is_not_installed) {
+  LogBench other{.config = bench_.config};
+  other.open().reset();
+  const RemotePrefix prefix{.end_offset = 6, .producer_snapshot = Bytes(20, 1)};
+  EXPECT_EQ(install_remote_prefix(other.files, other.directory, prefix).error().code, ErrorCode::CORRUPT_MESSAGE);
+  EXPECT_EQ(other.open()->log_end_offset(), 0);
+}
+
+}  // namespace local_tier_test
+}  // namespace castellan::log

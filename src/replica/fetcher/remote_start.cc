@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A follower whose log ends in the leader's remote tier continues behind that tier.
+
+#include "common/logging/logger.h"
+#include "replica/fetcher/fetcher.h"
+#include "replica/manager/context.h"
+#include "replica/manager/replica_manager.h"
+
+namespace castellan::fetcher {
+
+void Fetcher::start_from_remote_tier(Partition& partition, int64_t leader_log_start) {
+  const TopicIdPartition id = partition.id();
+  store::RemoteTier* tier = partitions_.remote_tier();
+  if (!tier || !partition.config().remote.is_enabled || leader_log_start < 0) {
+    return pause(id, *followed(id),
+                 {ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE, "it has a remote tier that this broker does not know of"});
+  }
+  stop_asking(id);
+  const auto on_prefix = [weak = weak_from_this(), id, leader_epoch = partition.leader_epoch(),
+                          asked = position_of(partition)](Result<log::RemotePrefix> prefix) {
+    const auto self = weak.lock();
+    auto* follower = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
+    if (!follower) return;
+    if (!self->ends_as_in(*follower, asked)) return self->fetch_again(*follower);
+    const auto begun = prefix ? self->install_prefix(*follower, std::move(*prefix)) : unexpected(prefix.error());
+    if (!begun && self->followed(id)) self->pause(id, *self->followed(id), begun.error());
+  };
+  tier->find_prefix(partition, leader_log_start, on_prefix);
+}
+
+// The log is emptied at the leader's log start first. After a crash in that state, any leader sends the right records.
+Result<void> Fetcher::install_prefix(Partition& partition, log::RemotePrefix prefix) {
+  log::Log& log = *partition.log();
+  if (!log.config().is_tiered || log.cleaner().is_swapping() || prefix.end_offset <= log.log_end_offset())
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the log cannot restart at offset {} now", prefix.end_offset);
+  TRY_VOID(partitions_.seal(partition));
+  if (log.segments().first_offset() != prefix.log_start || log.log_end_offset() != prefix.log_start) {
+    if (auto emptied = log.truncate_fully_and_start_at(prefix.log_start); !emptied) {
+      partitions_.on_storage_error(partition, emptied.error());
+      return emptied;
+    }
+    partitions_.after_truncation(partition);
+  }
+  if (partition.offline()) return {};
+  if (waits_for_disk(partition))
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the checkpoints of the emptied log are not on disk yet");
+  logging::server.info("{}: offsets {} to {} of leader {} are in the remote tier. The local log restarts behind them",
+                       partition.name(), prefix.log_start, prefix.end_offset - 1, leader_);
+  partitions_.install_remote_prefix(partition, std::move(prefix));
+  return {};
+}
+
+}  // namespace castellan::fetcher

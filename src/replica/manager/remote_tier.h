@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What those who read or replicate a partition need of the remote tier. broker/tier implements it.
+//
+// No function waits for the object store. OPERATION_NOT_ATTEMPTED means that something is being loaded, and the
+// partition's waiting list gets a look when it has arrived. No error is OFFSET_OUT_OF_RANGE, which would make a
+// consumer skip records, and none concerns the local disk.
+//
+// Reactor 0, unless a function says otherwise. The partition is locked, and has a log.
+
+#pragma once
+
+#include "replica/manager/partitions/partition.h"
+#include "system/io/object_store.h"
+
+namespace castellan::store {
+
+struct RemoteFetch {
+  int64_t offset = 0;  // It lies between the log start and the local start.
+  uint32_t max_bytes = 0;
+  int64_t limit = 0;
+  bool min_one_batch = false;
+  bool read_committed = false;
+};
+
+struct RemoteRecords {
+  log::FetchData data;
+  std::vector<log::AbortedTransaction> aborted;
+};
+
+struct UploadProgress {
+  int64_t uploaded_end = -1;  // of the last remote segment, or -1
+  int64_t first_pending = 0;  // No local offset before it waits for an upload.
+};
+
+using FoundOffset = Result<std::optional<log::TimestampOffset>>;
+
+class RemoteTier {
+ public:
+  virtual ~RemoteTier() = default;
+
+  // Any reactor. THROTTLING_QUOTA_EXCEEDED brings no look.
+  virtual Result<RemoteRecords> read(Partition& partition, const RemoteFetch& fetch) = 0;
+  // These two search the offsets below the local start. The second ignores timestamps below `at_least`.
+  virtual FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) = 0;
+  virtual FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) = 0;
+  virtual Result<UploadProgress> upload_progress(Partition& partition) = 0;
+  // For a follower whose leader has responded with OFFSET_MOVED_TO_TIERED_STORAGE. `done` is called later.
+  virtual void find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) = 0;
+};
+
+// These search both tiers. `tier` is null on a broker without tiered storage.
+FoundOffset offset_for_timestamp(RemoteTier* tier, Partition& partition, int64_t timestamp, int64_t limit);
+FoundOffset offset_of_max_timestamp(RemoteTier* tier, Partition& partition);
+
+}  // namespace castellan::store
