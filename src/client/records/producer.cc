@@ -2,7 +2,7 @@
 // Castellan authors
 
 #include "client/records/producer.h"
-#include "client/records/key_hash.h"
+#include "common/base/key_hash.h"
 #include "common/base/varint.h"
 
 namespace castellan::client::records {

@@ -8,7 +8,7 @@
 
 #include "common/base/bytes.h"
 
-namespace castellan::client::records {
+namespace castellan {
 
 inline size_t partition_of_key(BytesView key, size_t partitions) {
   constexpr uint32_t multiplier = 0x5bd1e995;
@@ -27,4 +27,4 @@ inline size_t partition_of_key(BytesView key, size_t partitions) {
   return ((hash ^ hash >> 15) & 0x7fffffff) % partitions;
 }
 
-}  // namespace castellan::client::records
+}  // namespace castellan

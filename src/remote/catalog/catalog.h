@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The remote segments of a cluster, as the records of __remote_log_metadata describe them. Pure.
+//
+//   copy_started --> copy_finished --> delete_started --> delete_finished
+//        |                                   ^
+//        +-----------------------------------+
+//
+// A record may also repeat a segment's state. Every other record is dropped, as in Apache Kafka. Segments overlap,
+// because replicas roll at different offsets. The catalog keeps them all, and each lookup chooses by the caller's
+// History. Among equal choices it takes the one that finished last.
+//
+// Threads: const functions may run in parallel. The owner excludes them during apply().
+
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "remote/catalog/events.h"
+#include "remote/catalog/history.h"
+#include "remote/catalog/segment_index.h"
+
+namespace castellan::catalog {
+
+struct Readable {
+  SegmentPtr segment;
+  int64_t end_offset = 0;  // The segment stops agreeing here.
+};
+
+// A lookup by offset takes O(log n + overlap).
+class PartitionCatalog {
+ public:
+  // Each returns false if it has dropped the record.
+  bool add(RemoteSegment segment);
+  bool update(const SegmentUpdate& update);
+
+  // These four know the segments that are not delete_finished. The order is that of the start offsets.
+  bool empty() const { return by_id_.empty(); }
+  size_t size() const { return by_id_.size(); }
+  std::vector<SegmentPtr> all() const;
+  SegmentPtr find(const Uuid& id) const;
+
+  // The copy_finished segment that has `offset` in this history and agrees furthest. It may agree only in part.
+  std::optional<Readable> holding(const History& history, int64_t offset) const;
+  // The segment with the first readable offset at or above `offset`: the higher of `offset` and the segment's start.
+  std::optional<Readable> next_from(const History& history, int64_t offset) const;
+  // Valid segments that cover the offsets from `from` on without a gap, until they reach `until` or can go no further.
+  std::vector<SegmentPtr> covering(const History& history, int64_t from, int64_t until) const;
+  // Visits the fewest valid segments that have all validly uploaded offsets from `from` on, in order and across gaps,
+  // until `visit` returns false.
+  void visit_chain(const History& history, int64_t from, const std::function<bool(const SegmentPtr&)>& visit) const;
+  // The highest end of a valid segment, or -1 if none ends above the log start.
+  int64_t uploaded_end(const History& history) const;
+  // The offset up to which a leader has deleted this history's copy_finished segments, or -1. It is the evidence that
+  // the log start was raised on purpose. Duplicates and damaged segments are deleted too, so the result is never above
+  // the first readable offset of the remote tier. It can be above the first local offset.
+  int64_t deleted_end(const History& history) const;
+
+  // For a replica without a history: the copy_finished segments that have `offset`, in the order of their ends.
+  std::vector<SegmentPtr> finished_holding(int64_t offset) const;
+  // Whether a copy_finished segment of any history has an offset in [from, until).
+  bool has_finished_between(int64_t from, int64_t until) const;
+
+  const SegmentIndex::Ordered& finished() const { return finished_.by_start(); }
+  // The segments in copy_started and delete_started.
+  const SegmentIndex::Ordered& unfinished() const { return unfinished_; }
+
+ private:
+  static constexpr size_t remembered_deletions = 32;
+
+  void insert(RemoteSegment segment);
+  void erase(const RemoteSegment& segment);
+  void note_deletion(const RemoteSegment& segment);
+
+  std::map<Uuid, SegmentPtr> by_id_;
+  SegmentIndex finished_;
+  SegmentIndex::Ordered unfinished_;
+  std::map<int32_t, int64_t> deleted_ends_;  // by leader epoch
+  std::vector<Uuid> last_deleted_;           // A producer's late retry must not bring these back.
+};
+
+class Catalog {
+ public:
+  // Returns the partition that has changed, or nothing if the record was skipped or dropped. The errors are those of
+  // decode_event, and leave the catalog unchanged.
+  Result<std::optional<TopicIdPartition>> apply(BytesView value);
+  // For partitions whose records the topic has lost.
+  void forget_if(const std::function<bool(const TopicIdPartition&)>& is_lost);
+
+  // An unknown partition has an empty catalog.
+  const PartitionCatalog& of(const TopicIdPartition& partition) const;
+  // It includes partitions whose segments are all deleted.
+  const std::map<TopicIdPartition, PartitionCatalog>& partitions() const { return partitions_; }
+
+ private:
+  std::map<TopicIdPartition, PartitionCatalog> partitions_;
+};
+
+}  // namespace castellan::catalog
