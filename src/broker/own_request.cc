@@ -3,11 +3,30 @@
 
 #include "broker/own_request.h"
 
+#include <unistd.h>
+
 #include "common/base/check.h"
 
 namespace castellan::broker {
 
 namespace {
+
+// A Fetch response may refer to ranges of files. The handler has made sure that they are in the page cache.
+Result<Bytes> bytes_of_frame(const wire::OutputChain& frame) {
+  Bytes bytes;
+  bytes.reserve(frame.size());
+  for (const wire::OutputChain::Part& part : frame.parts()) {
+    bytes.insert(bytes.end(), part.memory.begin(), part.memory.end());
+    if (!part.file) continue;
+    const size_t start = bytes.size();
+    bytes.resize(start + part.file->length);
+    const ssize_t got =
+        ::pread(part.file->fd, &bytes[start], part.file->length, static_cast<off_t>(part.file->position));
+    if (std::cmp_not_equal(got, part.file->length))
+      return fail(ErrorCode::NETWORK_EXCEPTION, "the records of the response cannot be read from their file");
+  }
+  return bytes;
+}
 
 class OwnRequest : public Request {
  public:
@@ -22,7 +41,9 @@ class OwnRequest : public Request {
   uint64_t connection() const override { return UINT64_MAX; }
 
   void send(wire::OutputChain frame) override {
-    Bytes bytes = frame.to_bytes();
+    auto whole = bytes_of_frame(frame);
+    if (!whole) return done_(std::move(whole));
+    Bytes& bytes = *whole;
     wire::Reader reader(BytesView(bytes).subspan(sizeof(int32_t)));
     const auto header = wire::read_response_header(*start_.api, start_.version, reader);
     CHECK(header.has_value(), "{}", header.error().message);
