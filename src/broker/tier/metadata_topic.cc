@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/metadata_topic.h"
+
+#include "replica/manager/context.h"
+
+namespace castellan::tier {
+
+// A replica deletes synced segments because of a record in this topic. The record must therefore survive a power
+// failure of all brokers, and whatever the brokers' defaults are.
+std::map<std::string, std::string> metadata_topic_configs(const MetadataTopicSettings& settings) {
+  return {{"cleanup.policy", "delete"},
+          {"flush.messages", "1"},
+          {"min.insync.replicas", std::to_string(settings.min_isr)},
+          {"remote.storage.enable", "false"},
+          {"retention.bytes", "-1"},
+          {"retention.ms", std::to_string(settings.retention_ms)},
+          {"unclean.leader.election.enable", "false"}};
+}
+
+MetadataTopic::MetadataTopic(store::Context& context, coordinator::Peers& peers, MetadataTopicSettings settings,
+                             CreateTopic create_topic)
+    : context_(context),
+      settings_(settings),
+      create_topic_(std::move(create_topic)),
+      leaders_(context),
+      reader_(context, peers, leaders_, *this),
+      writer_(context, peers, leaders_, reader_) {}
+
+void MetadataTopic::start() {
+  leaders_.start();
+  on_image();
+}
+
+void MetadataTopic::on_image() {
+  if (!leaders_.is_running()) return;
+  const MetadataLeaders::Change change = leaders_.update();
+  if (change == MetadataLeaders::Change::topic) {
+    if (leaders_.count() > 0 && leaders_.count() != settings_.partitions) {
+      context_.lines.warn(fmt::format(
+          "{} has {} partitions, and this broker uses them all. Set rlmm.config.remote.log.metadata.topic.num."
+          "partitions from {} to that number, because Apache Kafka does not start otherwise. Never add partitions",
+          catalog::metadata_topic, leaders_.count(), settings_.partitions));
+    }
+    reader_.on_new_topic();
+  }
+  if (change != MetadataLeaders::Change::none) {
+    reader_.schedule();
+    writer_.schedule();
+  }
+  if (!next_creation_) create_if_missing();
+}
+
+void MetadataTopic::stop() {
+  leaders_.stop();
+  if (next_creation_) context_.deadlines.cancel(*next_creation_);
+  writer_.stop();
+}
+
+void MetadataTopic::create_if_missing() {
+  // The brokers of a new cluster start within some seconds of each other.
+  constexpr int silent_attempts = 30;
+  next_creation_.reset();
+  if (leaders_.count() > 0) {
+    failed_creations_ = 0;
+    return;
+  }
+  next_creation_ =
+      context_.deadlines.add(context_.now().monotonic + std::chrono::seconds(1), [this] { create_if_missing(); });
+  const auto brokers =
+      std::ranges::count_if(context_.image().cluster.brokers, [](const auto& entry) { return entry.value.active(); });
+  if (brokers < settings_.replication_factor) {
+    if (++failed_creations_ < silent_attempts) return;
+    return leaders_.complain(fmt::format(
+        "{} needs {} brokers and the cluster has {}, so no segment is uploaded. Start more brokers, or lower "
+        "rlmm.config.remote.log.metadata.topic.replication.factor",
+        catalog::metadata_topic, settings_.replication_factor, brokers));
+  }
+  wire::CreateTopicsRequest::CreatableTopic topic{.name = std::string(catalog::metadata_topic),
+                                                  .num_partitions = settings_.partitions,
+                                                  .replication_factor = settings_.replication_factor};
+  for (const auto& [name, value] : metadata_topic_configs(settings_)) topic.configs.push_back({name, value});
+  create_topic_(std::move(topic));
+}
+
+void MetadataTopic::catch_up(const TopicIdPartition& partition, std::function<void()> done) {
+  reader_.await(partition, std::nullopt, std::move(done));
+}
+
+bool MetadataTopic::is_loaded(const TopicIdPartition& partition) const {
+  const std::lock_guard guard(loaded_mutex_);
+  if (loaded_.empty()) return false;
+  return loaded_[static_cast<size_t>(catalog::metadata_partition(partition, static_cast<int32_t>(loaded_.size())))];
+}
+
+void MetadataTopic::publish(const catalog::RemoteSegment& segment, io::Done<> done) {
+  writer_.write(segment.partition, catalog::encode_event(segment), std::move(done));
+}
+
+bool MetadataTopic::leads_metadata_of(const TopicIdPartition& partition) const {
+  return leaders_.count() > 0 && leaders_.of(leaders_.index_of(partition)).id == context_.node_id;
+}
+
+Result<void> MetadataTopic::on_record(BytesView value) {
+  const std::lock_guard guard(catalog_mutex_);
+  TRY(const auto partition, catalog_.apply(value));
+  if (partition) changed_.insert(*partition);
+  return {};
+}
+
+void MetadataTopic::on_loaded(int32_t index) {
+  const std::lock_guard guard(loaded_mutex_);
+  loaded_[static_cast<size_t>(index)] = true;
+}
+
+void MetadataTopic::on_lost(std::optional<int32_t> index) {
+  const std::scoped_lock guard(catalog_mutex_, loaded_mutex_);
+  if (index) loaded_[static_cast<size_t>(*index)] = false;
+  else loaded_.assign(static_cast<size_t>(leaders_.count()), false);
+  catalog_.forget_if([&](const TopicIdPartition& partition) {
+    const bool is_lost = !index || leaders_.index_of(partition) == *index;
+    if (is_lost) changed_.insert(partition);
+    return is_lost;
+  });
+}
+
+void MetadataTopic::after_records() {
+  for (const TopicIdPartition& partition : std::exchange(changed_, {}))
+    if (on_changed && leaders_.is_running()) on_changed(partition);
+}
+
+}  // namespace castellan::tier

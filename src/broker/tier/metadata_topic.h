@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A broker's copy of __remote_log_metadata (doc/internals/formats/remote-log-metadata.md). It follows the committed
+// records of all partitions from their leaders, which may be this broker or Apache Kafka's, and it writes new records.
+//
+//   topic.catch_up(partition, [&] { decide(topic.catalog().of(partition)); });
+//   topic.publish(segment, [&](Result<void> result) { ... });
+//
+// If the topic is deleted or loses committed records, the catalog forgets what the topic no longer has. The affected
+// partitions are then not loaded until the topic has been read again.
+//
+// Reactor 0, unless a function says otherwise. No callback runs inside the call that passes it, under the mutex, or
+// after stop().
+
+#pragma once
+
+#include <shared_mutex>
+
+#include "broker/tier/metadata_reader.h"
+#include "broker/tier/metadata_writer.h"
+#include "protocol/wire/messages/create_topics_request.h"
+#include "remote/catalog/catalog.h"
+
+namespace castellan::tier {
+
+struct MetadataTopicSettings {
+  int32_t partitions = 50;
+  int16_t replication_factor = 3;
+  int32_t min_isr = 2;
+  int64_t retention_ms = -1;
+};
+
+// The settings with which the topic is created.
+std::map<std::string, std::string> metadata_topic_configs(const MetadataTopicSettings& settings);
+
+class MetadataTopic : private MetadataReader::Listener {
+ public:
+  using CreateTopic = std::function<void(wire::CreateTopicsRequest::CreatableTopic)>;
+  MetadataTopic(store::Context& context, coordinator::Peers& peers, MetadataTopicSettings settings,
+                CreateTopic create_topic);
+
+  // It creates the topic when enough brokers are unfenced, and tries again until the topic exists.
+  void start();
+  void on_image();
+  void stop();
+
+  // It runs after that partition's segments have changed, once for several records.
+  std::function<void(const TopicIdPartition&)> on_changed;
+
+  // Calls `done` once the catalog has every record of that partition that is committed now. It keeps trying through
+  // leader changes, and has no timeout. Many calls share one request.
+  void catch_up(const TopicIdPartition& partition, std::function<void()> done);
+  // Its metadata partition has been read to its end. Any reactor, with or without lock(). The result describes
+  // catalog() only for a caller that already holds lock(), or runs on reactor 0.
+  bool is_loaded(const TopicIdPartition& partition) const;
+  // After a success the record is committed, and the catalog has applied it or dropped it as an invalid transition.
+  // It retries for 30 s. After an error the record may still be committed later.
+  void publish(const catalog::RemoteSegment& segment, io::Done<> done);
+  // This broker leads that partition's metadata partition.
+  bool leads_metadata_of(const TopicIdPartition& partition) const;
+
+  const catalog::Catalog& catalog() const { return catalog_; }
+  // The other reactors hold this while they use catalog(). They take no partition lock meanwhile.
+  std::shared_lock<std::shared_mutex> lock() const { return std::shared_lock(catalog_mutex_); }
+
+ private:
+  void create_if_missing();
+
+  // MetadataReader::Listener
+  Result<void> on_record(BytesView value) override;
+  void on_loaded(int32_t index) override;
+  void on_lost(std::optional<int32_t> index) override;
+  void after_records() override;
+
+  store::Context& context_;
+  const MetadataTopicSettings settings_;
+  CreateTopic create_topic_;
+  MetadataLeaders leaders_;
+  MetadataReader reader_;
+  MetadataWriter writer_;
+  std::optional<Deadlines::Id> next_creation_;
+  int failed_creations_ = 0;
+  std::set<TopicIdPartition> changed_;  // on_changed has not run for these yet
+
+  mutable std::shared_mutex catalog_mutex_;
+  catalog::Catalog catalog_;
+  mutable std::mutex loaded_mutex_;
+  std::vector<bool> loaded_;  // by metadata partition
+};
+
+}  // namespace castellan::tier
