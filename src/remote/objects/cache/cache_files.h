@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The files in which the reader keeps downloaded batches. Each is unlinked at once, and lives while somebody holds it.
+// A file only grows, because sendfile hands its pages to sockets that may send them much later.
+//
+// Any thread but a reactor: it waits for the disk.
+
+#pragma once
+
+#include <mutex>
+
+#include "system/io/file.h"
+
+namespace castellan::objects {
+
+struct CacheFile {
+  uint64_t number = 0;  // A later file has a higher one.
+  std::shared_ptr<io::File> file;
+  bool is_in_memory = false;
+};
+
+class CacheFiles {
+ public:
+  struct Place {
+    std::shared_ptr<const CacheFile> file;
+    uint64_t position = 0;
+  };
+
+  // A file takes no more bytes once it has `file_bytes`, or once nobody holds it.
+  CacheFiles(io::FileSystem& files, std::string directory, uint64_t file_bytes)
+      : files_(files), directory_(std::move(directory)), file_bytes_(file_bytes) {}
+
+  // If the disk fails or is nearly full, the bytes get a file of their own in memory.
+  Place append(BytesView bytes);
+
+ private:
+  Result<Place> append_to_disk(BytesView bytes);
+  Result<std::shared_ptr<const CacheFile>> open();
+
+  io::FileSystem& files_;
+  const std::string directory_;
+  const uint64_t file_bytes_;
+  std::mutex mutex_;
+  std::weak_ptr<const CacheFile> current_;
+  uint64_t current_size_ = 0;
+  uint64_t last_number_ = 0;
+};
+
+}  // namespace castellan::objects

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "remote/objects/cache/piece.h"
+
+#include "remote/objects/format/keys.h"
+
+namespace castellan::objects {
+
+std::span<const Piece::Batch> Piece::batches_from(int64_t offset) const {
+  const auto end_of = [this](const Batch& batch) { return from_offset + batch.end_offset; };
+  return {std::ranges::upper_bound(batches, offset, {}, end_of), batches.end()};
+}
+
+ScanResult scan_block(Scan scan, ByteRange block, BytesView stored_bytes, const StoredSegment& stored,
+                      const catalog::RemoteSegment& segment, CacheFiles& files) {
+  Bytes buffer = std::exchange(scan.carry, {});
+  if (auto decoded = stored.decode_block(block, stored_bytes, buffer); !decoded) {
+    scan.suspect_end = block.end();
+    scan.suspicion = decoded.error().message;
+  }
+  const Cursor begin = scan.cursor;
+  // The first block of a scan may begin before the cursor.
+  const BytesView bytes = BytesView(buffer).last(block.end() - begin.position);
+
+  auto piece = std::make_shared<Piece>();
+  piece->from_offset = begin.offset;
+  const auto add = [&](const record::BatchView& batch, uint64_t position) {
+    if (begin.is_claimed && position == begin.position) piece->from_offset = batch.base_offset();
+    piece->max_timestamp = std::max(piece->max_timestamp, batch.max_timestamp());
+    piece->batches.push_back({.base_offset = static_cast<uint32_t>(batch.base_offset() - piece->from_offset),
+                              .end_offset = static_cast<uint32_t>(batch.next_offset() - piece->from_offset),
+                              .position = static_cast<uint32_t>(position - begin.position),
+                              .size = static_cast<uint32_t>(batch.size()),
+                              .max_timestamp = batch.max_timestamp()});
+  };
+  ScanResult result;
+  if (const auto walked = walk_batches(bytes, segment, scan.suspect_end, scan.cursor, add); !walked) {
+    const std::string cause = scan.cursor.position < scan.suspect_end ? " (" + scan.suspicion + ")" : "";
+    result.outcome =
+        fail(ErrorCode::CORRUPT_MESSAGE, "{}: {}{}", stored.key(log_suffix), walked.error().message, cause);
+  }
+  if (!piece->batches.empty()) {
+    piece->batches.shrink_to_fit();
+    piece->next = scan.cursor;
+    piece->place = files.append(bytes.first(piece->size()));
+    result.piece = std::move(piece);
+  }
+  // A batch of many blocks is not copied for each of them.
+  const BytesView rest = bytes.subspan(scan.cursor.position - begin.position);
+  if (result.outcome) scan.carry = rest.size() == buffer.size() ? std::move(buffer) : to_bytes(rest);
+  result.scan = std::move(scan);
+  return result;
+}
+
+}  // namespace castellan::objects

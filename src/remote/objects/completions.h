@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Brings the results of the store and of the workers to the loop, and drops them after stop(). So a handler may use the
+// object that owns this one. Any thread.
+
+#pragma once
+
+#include <atomic>
+
+#include "system/io/loop.h"
+#include "system/io/object_store.h"
+
+namespace castellan::objects {
+
+class Completions {
+ public:
+  Completions(io::Loop& loop, io::Workers& workers) : gate_(std::make_shared<Gate>(loop)), workers_(workers) {}
+  Completions(const Completions&) = delete;
+  Completions& operator=(const Completions&) = delete;
+  ~Completions() { stop(); }
+
+  void stop() { gate_->is_stopped = true; }
+  bool is_stopped() const { return gate_->is_stopped; }
+
+  void post(std::function<void()> handler) const { pass(gate_, std::move(handler)); }
+
+  // A callback for the store.
+  template <class T = void>
+  io::Done<T> on_loop(std::type_identity_t<io::Done<T>> handler) const {
+    return
+        [gate = gate_, handler = std::move(handler)](Result<T> result) { deliver(gate, handler, std::move(result)); };
+  }
+
+  // `work` must own what it uses. `handler` gets its result.
+  template <class Work, class Handler>
+  void on_worker(Work work, Handler handler) const {
+    workers_.run([gate = gate_, work = std::make_shared<Work>(std::move(work)), handler = std::move(handler)] {
+      if (!gate->is_stopped) deliver(gate, handler, (*work)());
+    });
+  }
+
+ private:
+  struct Gate {
+    explicit Gate(io::Loop& owner) : loop(owner) {}
+    io::Loop& loop;
+    std::atomic<bool> is_stopped = false;
+  };
+
+  static void pass(const std::shared_ptr<Gate>& gate, std::function<void()> handler) {
+    if (gate->is_stopped) return;
+    gate->loop.post([gate, handler = std::move(handler)] {
+      if (!gate->is_stopped) handler();
+    });
+  }
+
+  // The result is shared, because a queue may copy its tasks.
+  template <class Handler, class T>
+  static void deliver(const std::shared_ptr<Gate>& gate, const Handler& handler, T result) {
+    pass(gate, [handler, held = std::make_shared<T>(std::move(result))] { handler(std::move(*held)); });
+  }
+
+  std::shared_ptr<Gate> gate_;
+  io::Workers& workers_;
+};
+
+}  // namespace castellan::objects

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A local segment that is to be uploaded. Values.
+
+#pragma once
+
+#include <atomic>
+
+#include "log/leader_epochs.h"
+#include "log/transaction_index.h"
+
+namespace castellan::objects {
+
+struct SegmentSource {
+  std::shared_ptr<const io::File> file;  // a sealed segment that starts at RemoteSegment::start_offset
+  uint64_t size = 0;
+  std::optional<uint32_t> digest;  // log::extend_digest of all batches, if it is known
+  int32_t index_interval_bytes = 4096;
+  Bytes producer_snapshot;                     // the bytes of the file at the segment's end
+  std::vector<log::EpochEntry> leader_epochs;  // all up to the segment's end
+  std::vector<log::AbortedTransaction> aborted;
+  std::shared_ptr<const std::atomic<bool>> cancelled;  // It may be null.
+};
+
+}  // namespace castellan::objects
