@@ -43,10 +43,11 @@ pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(KERBEROS REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
 set_property(TARGET PkgConfig::KERBEROS PROPERTY INTERFACE_INCLUDE_DIRECTORIES "")  # its headers are in the usual place too
-pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # only its headers: it is loaded when needed (auth/sasl/oauth/http.h)
+pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # only its headers: it is loaded when needed (auth/tls/curl.h)
 pkg_check_modules(EDIT REQUIRED libedit)  # likewise (tools/shell/line_editor.h)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 set_property(TARGET PkgConfig::RE2 PROPERTY INTERFACE_COMPILE_OPTIONS "")  # it asks for C++11
+find_library(PUGIXML libpugixml.a REQUIRED)  # static, so the packages need no further library
 find_package(GTest REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 

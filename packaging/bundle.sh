@@ -26,7 +26,7 @@ bundle() {
   bundled+=("${files[@]}")
 }
 
-# bundle_libraries DIR PROGRAM...: all that they are linked with, and what is loaded on demand: libcurl for OAuth,
+# bundle_libraries DIR PROGRAM...: all that they are linked with, and what is loaded on demand: libcurl for OAuth and S3,
 # libedit for the metadata shell, and OpenSSL's ciphers for old keystores.
 bundle_libraries() {
   local linked on_demand=("$libraries/libcurl.so.4" "$libraries/libedit.so.2")
@@ -45,7 +45,7 @@ bundled_packages() {
 # bundle_licences DIR: theirs, and those of the libraries that are compiled into the program.
 bundle_licences() {
   local packages package
-  packages="$(bundled_packages) libboost1.81-dev libcli11-dev nlohmann-json3-dev libxxhash-dev"
+  packages="$(bundled_packages) libboost1.81-dev libcli11-dev nlohmann-json3-dev libxxhash-dev libpugixml-dev"
   mkdir -p "$1"
   cp -r "$sysroot/usr/share/common-licenses" "$1"
   for package in $packages; do cp "$sysroot/usr/share/doc/${package%:*}/copyright" "$1/${package%:*}"; done

@@ -59,15 +59,15 @@ castellan_library(group COLD LINK PkgConfig::RE2 FOR_TESTS fuzzing)
 castellan_library(io)
 castellan_library(log LINK OpenSSL::Crypto)
 castellan_library(java_compat COLD LINK PkgConfig::PCRE2)
-castellan_library(tls LINK OpenSSL::SSL)
-castellan_library(sasl COLD LINK PkgConfig::KERBEROS ${CMAKE_DL_LIBS} nlohmann_json::nlohmann_json)
+castellan_library(tls LINK OpenSSL::SSL ${CMAKE_DL_LIBS})
+castellan_library(sasl COLD LINK PkgConfig::KERBEROS nlohmann_json::nlohmann_json)
 castellan_library(client COLD APART records HOT records)
 castellan_library(quorum COLD LINK spdlog::spdlog FOR_TESTS testing.cc)
 castellan_library(catalog COLD)
 
 castellan_library(objects LINK OpenSSL::Crypto zstd::libzstd_shared nlohmann_json::nlohmann_json)
 
-castellan_library(stores COLD LINK OpenSSL::Crypto ${CMAKE_DL_LIBS} nlohmann_json::nlohmann_json)
+castellan_library(stores COLD LINK OpenSSL::Crypto ${PUGIXML} Threads::Threads nlohmann_json::nlohmann_json)
 
 castellan_library(store LINK spdlog::spdlog)
 castellan_library(fetcher LINK spdlog::spdlog)

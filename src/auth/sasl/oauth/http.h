@@ -3,9 +3,6 @@
 
 // One HTTP request to an identity provider or to the Kubernetes API, by libcurl. Redirects are not followed.
 //
-// libcurl is loaded on first use instead of being linked. It brings some twenty libraries, whose loading would add to
-// the start time and the memory of every node and every tool.
-//
 // Blocks. Any thread.
 
 #pragma once

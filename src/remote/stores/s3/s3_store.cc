@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "remote/stores/s3/s3_store.h"
+
+#include <algorithm>
+
+#include "common/base/parse_number.h"
+#include "common/logging/logger.h"
+#include "remote/stores/s3/multipart_upload.h"
+
+namespace castellan::stores {
+namespace {
+
+using Listed = std::vector<ListedObject>;
+
+// Tasks and callbacks refer to `this`: the destructor stops the transport.
+class S3Store final : public io::ObjectStore {
+ public:
+  S3Store(std::shared_ptr<S3Client> client, std::string probe_key)
+      : client_(std::move(client)), probe_key_(std::move(probe_key)) {
+    if (client_->settings().uses_only_md5) probe_ = Probe::needs_md5;
+  }
+  ~S3Store() override { stop(); }
+
+  void put(std::string key, Bytes content, io::Done<> done) override {
+    client_->post([this, key, body = std::make_shared<const Bytes>(std::move(content)), done] {
+      const Checksum kind = choose_checksum();
+      S3Request request{
+          .method = "PUT", .key = key, .headers = {{checksum_header(kind), checksum_of(kind, *body)}}, .body = body};
+      if (const auto& name = client_->settings().storage_class; !name.empty())
+        request.headers["x-amz-storage-class"] = name;
+      client_->call(std::move(request), [this, key, done](const S3Reply& reply) {
+        done(reply ? Result<void>() : client_->failure("upload", key, Refusal{.text = reply.error().text}));
+      });
+    });
+  }
+
+  std::shared_ptr<io::ObjectUpload> begin_upload(std::string key) override {
+    return make_multipart_upload(client_, std::move(key), [this] { return choose_checksum(); });
+  }
+
+  uint64_t part_bytes() const override { return client_->settings().part_bytes; }
+
+  void get(std::string key, uint64_t position, uint64_t length, io::Done<Bytes> done) override {
+    if (length == 0) {  // HTTP has no empty range.
+      return head(std::move(key),
+                  [done](const Result<uint64_t>& size) { done(size ? Result<Bytes>() : unexpected(size.error())); });
+    }
+    client_->post([=, this] {
+      client_->call(range_request(key, position, length), [=, this](S3Reply reply) {
+        if (!reply) return done(client_->failure("read", key, reply.error()));
+        auto bytes = range_of(std::move(*reply), position, length);
+        if (!bytes) return done(client_->failure("read", key, bytes.error()));
+        done(std::move(bytes));
+      });
+    });
+  }
+
+  void head(std::string key, io::Done<uint64_t> done) override {
+    client_->post([=, this] {
+      client_->call({.method = "HEAD", .key = key}, [=, this](const S3Reply& reply) {
+        if (!reply && reply.error().status / 100 == 4) return head_by_get(key, done);
+        if (!reply) return done(client_->failure("find", key, reply.error()));
+        report_size(key, reply->header("content-length"), done);
+      });
+    });
+  }
+
+  void remove(std::string key, io::Done<> done) override {
+    client_->post([=, this] {
+      // A DELETE without a key would be one of the bucket.
+      if (key.empty()) return done(client_->failure("delete", key, Refusal{.text = "the key is empty"}));
+      client_->call({.method = "DELETE", .key = key}, [=, this](const S3Reply& reply) {
+        done(reply || reply.error().code == "NoSuchKey" ? Result<void>()
+                                                        : client_->failure("delete", key, reply.error()));
+      });
+    });
+  }
+
+  void abort_uploads(std::string key, io::Done<> done) override {
+    client_->post([=, this] {
+      list_pages({{"uploads", ""}, {"prefix", key}}, std::make_shared<Listed>(), [=, this](Result<Listed> uploads) {
+        if (!uploads) return done(unexpected(uploads.error()));
+        std::erase_if(*uploads, [&](const ListedObject& upload) { return upload.info.key != key; });
+        abort_each(std::make_shared<Listed>(std::move(*uploads)), done);
+      });
+    });
+  }
+
+  void list(std::string prefix, io::Done<std::vector<io::ObjectInfo>> done) override {
+    const auto report = [done](Result<Listed> listed) {
+      if (!listed) return done(unexpected(listed.error()));
+      std::vector<io::ObjectInfo> found;
+      for (ListedObject& object : *listed) found.push_back(std::move(object.info));
+      std::ranges::stable_sort(found, {}, &io::ObjectInfo::key);
+      done(std::move(found));
+    };
+    client_->post([=, this] {
+      list_pages(
+          {{"list-type", "2"}, {"prefix", prefix}}, std::make_shared<Listed>(), [=, this](Result<Listed> objects) {
+            if (!objects) return report(std::move(objects));
+            list_pages({{"uploads", ""}, {"prefix", prefix}}, std::make_shared<Listed>(std::move(*objects)), report);
+          });
+    });
+  }
+
+  void stop() override { client_->stop(); }
+
+ private:
+  enum class Probe { due, running, checks_crc32c, needs_md5 };
+
+  static S3Request range_request(const std::string& key, uint64_t position, uint64_t length) {
+    constexpr uint64_t max_object_bytes = uint64_t{1} << 42, max_error_bytes = 64 << 10;
+    const std::string last = length < max_object_bytes ? std::to_string(position + length - 1) : "";
+    return {.method = "GET",
+            .key = key,
+            .headers = {{"range", fmt::format("bytes={}-{}", position, last)}},
+            .max_response_bytes = std::clamp<uint64_t>(length, max_error_bytes, UINT32_MAX)};
+  }
+
+  // A response to HEAD has no body. Only a body tells a missing object from a missing bucket, or names a reason.
+  void head_by_get(const std::string& key, const io::Done<uint64_t>& done) {
+    client_->call(range_request(key, 0, 1), [=, this](const S3Reply& reply) {
+      if (!reply) return done(client_->failure("find", key, reply.error()));
+      const std::string_view range = reply->header("content-range");
+      report_size(key, range.substr(range.rfind('/') + 1), done);
+    });
+  }
+
+  void report_size(const std::string& key, std::string_view text, const io::Done<uint64_t>& done) {
+    if (const auto size = parse_number<uint64_t>(text)) return done(*size);
+    done(client_->failure("find", key, Refusal{.text = "the response has no size"}));
+  }
+
+  // It adds the entries of this page and of all later ones to `found`.
+  void list_pages(const Query& query, const std::shared_ptr<Listed>& found, const io::Done<Listed>& done) {
+    const bool of_uploads = query.contains("uploads");
+    S3Request request{.method = "GET", .query = query};
+    request.result = of_uploads ? "ListMultipartUploadsResult" : "ListBucketResult";
+    client_->call(std::move(request), [=, this](const S3Reply& reply) {
+      if (!reply && of_uploads && hides_uploads(reply.error())) return done(std::move(*found));
+      const auto refuse = [&](const std::string& why) {
+        done(client_->failure(of_uploads ? "list the uploads of" : "list", query.at("prefix"), Refusal{.text = why}));
+      };
+      if (!reply) return refuse(reply.error().text);
+      auto page = of_uploads ? parse_uploads_page(reply->body) : parse_objects_page(reply->body);
+      if (!page) return refuse(page.error().message);
+      std::ranges::move(page->objects, std::back_inserter(*found));
+      if (page->next.empty()) return done(std::move(*found));
+      page->next.insert(query.begin(), query.end());
+      if (page->next == query) return refuse("the store repeats a page");
+      list_pages(page->next, found, done);
+    });
+  }
+
+  // Such a store must not block the deletion of segments. Aiven's plug-in never lists uploads.
+  bool hides_uploads(const Refusal& refusal) {
+    if (refusal.status != 501 && refusal.code != "AccessDenied") return false;
+    std::call_once(warned_of_uploads_, [&] {
+      logging::server.warn(
+          "the object store does not list multipart uploads ({}), so those that a crash leaves are not "
+          "removed. Allow s3:ListBucketMultipartUploads, or add a lifecycle rule",
+          refusal.text);
+    });
+    return true;
+  }
+
+  void abort_each(const std::shared_ptr<Listed>& uploads, const io::Done<>& done) {
+    if (uploads->empty()) return done({});
+    const ListedObject upload = std::move(uploads->back());
+    uploads->pop_back();
+    abort_upload(*client_, upload.info.key, upload.upload_id,
+                 [=, this](const Result<void>& aborted) { aborted ? abort_each(uploads, done) : done(aborted); });
+  }
+
+  // No write waits for the probe.
+  Checksum choose_checksum() {
+    if (probe_ == Probe::due) {
+      probe_ = Probe::running;
+      S3Request request{
+          .method = "PUT",
+          .key = probe_key_,
+          .headers = {{checksum_header(Checksum::crc32c), checksum_of(Checksum::crc32c, as_bytes("other"))}},
+          .body = std::make_shared<Bytes>(to_bytes("probe")),
+          .is_probe = true};
+      client_->call(std::move(request), [this](const S3Reply& reply) { on_probe(reply); });
+    }
+    return probe_ == Probe::checks_crc32c ? Checksum::crc32c : Checksum::md5;
+  }
+
+  void on_probe(const S3Reply& reply) {
+    const Refusal refusal = reply ? Refusal() : reply.error();
+    if (refusal.code == "BadDigest" || refusal.code == "XAmzContentChecksumMismatch") {
+      probe_ = Probe::checks_crc32c;
+    } else if (reply || refusal.status == 501 || refusal.code == "AccessDenied" ||
+               (refusal.status == 400 && !refusal.code.contains("Token") && refusal.code != "RequestTimeout")) {
+      probe_ = Probe::needs_md5;
+      logging::server.info("the object store has not rejected a wrong CRC-32C, so uploads use MD5");
+      if (reply) client_->call({.method = "DELETE", .key = probe_key_}, [](const S3Reply&) {});
+    } else {
+      probe_ = Probe::due;
+    }
+  }
+
+  const std::shared_ptr<S3Client> client_;
+  const std::string probe_key_;
+  Probe probe_ = Probe::due;  // It belongs to the transport's thread.
+  std::once_flag warned_of_uploads_;
+};
+
+}  // namespace
+
+std::unique_ptr<io::ObjectStore> make_s3_store(std::unique_ptr<Transport> transport, S3Settings settings,
+                                               CredentialSource source, const std::string& key_prefix, uint64_t seed) {
+  auto client = std::make_shared<S3Client>(std::move(transport), std::move(settings), std::move(source), seed);
+  return std::make_unique<S3Store>(std::move(client), key_prefix + "castellan/checksum-probe");
+}
+
+}  // namespace castellan::stores
