@@ -17,7 +17,8 @@ bool ends_with_secret_name(std::string_view text) {
   const std::string_view name =
       std::string_view(tail).substr(tail.find_last_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-") + 1);
   const auto ends_with = [name](std::string_view end) { return name.ends_with(end); };
-  constexpr std::string_view ends[] = {"password", "passwords", "passphrase", "secret", "secret.key"};
+  constexpr std::string_view ends[] = {"password",   "passwords",     "passphrase",        "secret",
+                                       "secret.key", "access.key.id", "secret.access.key", "session.token"};
   return name.starts_with("user_") || std::ranges::any_of(ends, ends_with);
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/config/remote_storage_checks.h"
 
+#include "common/base/trimmed.h"
 #include "common/config/topic_config.h"
 
 namespace castellan::config {
@@ -47,7 +48,35 @@ Result<void> check_retention(const Retention& keys, bool copies,
   return {};
 }
 
+std::string_view trimmed_setting(const ConfigMap& given, std::string_view key) {
+  const auto found = given.find(key);
+  return found == given.end() ? std::string_view() : trimmed(found->second, " \t\r\n");
+}
+
 }  // namespace
+
+Result<void> check_remote_classes(const ConfigMap& given) {
+  constexpr std::pair<std::string_view, std::string_view> built_in[] = {
+      {"remote.log.storage.manager.class.name", "io.aiven.kafka.tieredstorage.RemoteStorageManager"},
+      {"remote.log.metadata.manager.class.name",
+       "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager"}};
+  for (const auto& [key, known] : built_in) {
+    const std::string_view name = trimmed_setting(given, key);
+    if (name.empty() || name == known) continue;
+    return fail(ErrorCode::INVALID_CONFIG,
+                "{}={}: a Java class cannot be run here, so what it has stored cannot be read. Only {} is built in",
+                key, name, known);
+  }
+  return {};
+}
+
+bool is_remote_plugin_key(const ConfigMap& given, std::string_view key) {
+  for (const char* setting : {"remote.log.storage.manager.impl.prefix", "remote.log.metadata.manager.impl.prefix"}) {
+    const std::string_view prefix = trimmed_setting(given, setting);
+    if (!prefix.empty() && key.starts_with(prefix)) return true;
+  }
+  return key.starts_with("rsm.config.") || key.starts_with("rlmm.config.");
+}
 
 Result<void> check_remote_storage(const ConfigMap& before, const ConfigMap& after, const ServerConfig& server,
                                   const std::function<int64_t(std::string_view key)>& integer) {

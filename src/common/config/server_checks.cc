@@ -9,6 +9,7 @@
 #include "common/base/words.h"
 #include "common/config/http_address.h"
 #include "common/config/loggable_key.h"
+#include "common/config/remote_storage_checks.h"
 #include "common/config/security_settings.h"
 
 namespace castellan::config {
@@ -238,10 +239,6 @@ Result<void> ServerConfig::check_supported() const {
       if (!user.empty() && !user.contains(':')) return refuse("super.users", fmt::format("'{}' is no principal", user), "Write User:NAME, with semicolons between them");
     }
   }
-  // A controller only keeps the settings, for brokers that have it.
-  if (is_broker && values.boolean("remote.log.storage.system.enable")) {
-    return refuse("remote.log.storage.system.enable=true", "this version has no remote storage", "Remove the key; topics then keep all their data in log.dirs");
-  }
   for (const char* policy : {"create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class"}) {
     if (differs_from_default(*this, *find_key(Scope::broker, policy))) {
       return refuse(policy, "a Java class cannot be run here, so what it forbids would be allowed", "Remove the key");
@@ -256,7 +253,7 @@ void warn_about_keys(ServerConfig& server) {
   auto warn = [&](std::string text) { server.warnings.push_back(std::move(text)); };
   for (const auto& [name, value] : server.given) {
     if (find_key(Scope::broker, name)) continue;
-    if (starts_with_any(name, {"listener.name.", "rsm.config.", "rlmm.config.", "config.providers."})) continue;
+    if (starts_with_any(name, {"listener.name.", "config.providers."}) || is_remote_plugin_key(server.given, name)) continue;
     if (name == "super.users" || name == "allow.everyone.if.no.acl.found") continue;
     warn(fmt::format("unknown configuration key '{}': it is ignored", loggable_key(name)));
   }

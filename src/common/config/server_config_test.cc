@@ -183,7 +183,6 @@ TEST(ServerConfig, what_would_weaken_security_silently_stops_the_server_but_not_
       {"principal.builder.class", "my.Builder"},
       {"create.topic.policy.class.name", "my.Policy"},
       {"client.quota.callback.class", "my.Quota"},
-      {"remote.log.storage.system.enable", "true"},
       {"listener.name.plaintext.ssl.client.auth", "perhaps"},
       {"listener.name.plaintext.plain.sasl.server.callback.handler.class", "my.Directory"}};
   for (auto [key, value] : cases) {

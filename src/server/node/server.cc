@@ -164,6 +164,7 @@ void Server::shut_threads() {
     reactor.stop();
     thread.join();
   };
+  if (remote_storage_) remote_storage_->store->stop();  // Its callbacks post to the loops and the workers.
   shut(reactor_, reactor_thread_, broker_listeners_, broker_channel_.get());
   broker_threads_.stop_reactors();
   shut(quorum_reactor_, quorum_reactor_thread_, controller_listeners_, quorum_channel_.get());

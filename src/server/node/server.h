@@ -40,6 +40,7 @@
 #include "server/node/directories.h"
 #include "server/node/listeners/dynamic_listeners.h"
 #include "server/node/heartbeat_keeper.h"
+#include "server/node/remote_storage.h"
 #include "server/node/security/listener_security.h"
 #include "server/node/observability/observability.h"
 #include "server/node/threads/reactor_executor.h"
@@ -109,6 +110,8 @@ class Server : public io::Loop {
   std::unique_ptr<io::Entropy> entropy_;
   EventLoopMetrics loop_metrics_{*clock_};
   ClaimedDirectories directories_;
+  std::unique_ptr<io::FileSystem> remote_files_;    // The syncs of a store are not those of a log.
+  std::shared_ptr<tier::Settings> remote_storage_;  // It is null without tiered storage.
   std::unique_ptr<ListenerSecurity> security_;
 
   // The quorum's connections and its core have a reactor of their own: what the broker does on a disk never delays a vote.

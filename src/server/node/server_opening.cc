@@ -81,7 +81,10 @@ std::vector<config::Listener> Server::advertised(const std::vector<config::Liste
 
 Result<void> Server::open() {
   TRY_VOID(config_->check_supported());
-  for (const auto& warning : config_->warnings) spdlog::warn("{}", warning);
+  std::vector<std::string> warnings = config_->warnings;
+  remote_files_ = io::make_posix_file_system();
+  TRY(remote_storage_, open_remote_storage(*config_, *remote_files_, warnings));
+  for (const auto& warning : warnings) spdlog::warn("{}", warning);
   TRY(directories_, claim_directories(*files_, *entropy_, *config_, clock_->wall()));
   for (const auto& note : directories_.notes) spdlog::warn("{}", note);
   security_ = std::make_unique<ListenerSecurity>(config_, std::move(unresolved_), *clock_);
@@ -202,6 +205,7 @@ Result<void> Server::open_broker() {
   Prng prng(entropy_->next());
   broker::Options options;
   options.server = config_;
+  options.remote_storage = remote_storage_;
   options.cluster_id = directories_.cluster_id;
   options.incarnation = IncarnationId{prng.uuid()};
   options.seed = entropy_->next();
