@@ -280,6 +280,26 @@ groups:
           description: "They stay on a dead or cordoned broker, share a rack, or have a reassignment that does not end."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/balancer-stuck.md
 
+      - alert: CastellanRemoteStorageFailing
+        expr: increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{topic=""}[5m]) > 0
+          or increase(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic=""}[5m]) > 0
+          or increase(kafka_server_brokertopicmetrics_remotedeleteerrors_total{topic=""}[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps failing to upload, read or delete remote segments."
+          description: "Its disks keep what is not uploaded, and consumers of remote offsets wait."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/remote-storage.md
+
+      - alert: CastellanRemoteOffsetsMissing
+        expr: castellan_remote_missing_offsets{topic=""} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} offsets of the partitions that {{ $labels.instance }} leads are in neither tier."
+          description: "Consumers cannot read past them. The bucket may still have the records."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/remote-storage.md
+
       - alert: CastellanCleanerStuck
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
           or kafka_log_logcleanermanager_time_since_last_run_ms > 3600 * 1000

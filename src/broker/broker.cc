@@ -16,6 +16,7 @@
 #include "broker/quotas.h"
 #include "broker/produce/refused_batches.h"
 #include "broker/fetch/shared_fetch_sessions.h"
+#include "broker/tier/remote_log_manager.h"
 #include "broker/topic_creation.h"
 #include "common/base/planted_fault.h"
 #include "common/config/alter.h"
@@ -119,6 +120,7 @@ Broker::Broker(Surroundings surroundings, Options options)
       authorizer_(security::Authorizer::configured(*options_.server)),
       published_({context_.metadata, context_.settings, authorizer_}) {
   make_processors(surroundings);
+  if (options_.remote_storage) make_remote_logs(surroundings);
   coordinators_.push_back(share_states_.get());
   coordinators_.push_back(transactions_.get());
   coordinators_.push_back(groups_.get());
@@ -156,6 +158,21 @@ void Broker::make_processors(const Surroundings& surroundings) {
   for (const ValidationTier& tier : validation_tiers) validators_.emplace_back(threads_of(surroundings, tier.threads, nullptr)).set_threads(processors_.size());
   replication_ = std::make_unique<fetcher::Replication>(context_, *partitions_, std::move(fetch_reactors),
                                                             options_.metrics ? *options_.metrics : *own_registry_);
+}
+
+void Broker::make_remote_logs(const Surroundings& surroundings) {
+  tier_workers_ = std::make_unique<io::ParallelWorkers>(threads_of(surroundings, "tier", nullptr));
+  tier_workers_->set_threads(std::max<size_t>(2, processors_.size()));
+  remote_logs_ = std::make_shared<tier::RemoteLogManager>(
+      tier::Surroundings{.context = context_,
+                         .partitions = *partitions_,
+                         .peers = *peers_,
+                         .workers = *tier_workers_,
+                         .registry = options_.metrics ? *options_.metrics : *own_registry_,
+                         .create_topic = [this](TopicCreation::Topic topic) { topic_creation_->create_for_broker(std::move(topic)); },
+                         .has_lease = [this] { return lease_->is_held(now()); }},
+      options_.remote_storage);
+  partitions_->set_remote_tier(remote_logs_.get());
 }
 
 void Broker::publish() {
@@ -212,12 +229,14 @@ void Broker::on_image(ImagePtr image, std::function<void()> applied) {
     }
     replication_->on_image();
     queues_->on_image();
+    if (remote_logs_) remote_logs_->on_image();
     if (first) {
       replication_->on_settings_changed();  // they may have changed before this broker registered
       maintenance_->start();
       compaction_->start();
       scrub_->start();
       replication_->start();
+      if (remote_logs_) remote_logs_->start();
       for (const auto& [partition, directory] : partitions_->logs().unfinished_moves()) {
         if (auto* found = partitions_->find(partition.topic, partition.partition).partition) moves_->begin(*found, directory);
       }
@@ -332,6 +351,7 @@ void Broker::begin_shutdown(std::function<void()> done) {
         validations_cancelled_ = true;
         peers_->stop();
         replication_->stop();
+        if (remote_logs_) remote_logs_->stop();
         directory_balancer_->stop();
         moves_->stop();
         maintenance_->stop();

@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/membership/lifecycle.h"
+#include "broker/tier/remote_log_manager.h"
 #include "common/base/check.h"
 #include "coordinator/service/runtime.h"
 #include "replica/fetcher/replication.h"
@@ -30,8 +31,14 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
       for (auto* coordinator : broker_.coordinators_) coordinator->on_committed(*committed);
     });
   }
-  void on_new_leader(Partition& partition) override { broker_.replication_->on_new_leader(partition); }
-  void on_reconfigured(Partition& partition) override { broker_.replication_->on_reconfigured(partition); }
+  void on_new_leader(Partition& partition) override {
+    broker_.replication_->on_new_leader(partition);
+    if (broker_.remote_logs_) broker_.remote_logs_->on_replica_changed(partition.id());
+  }
+  void on_reconfigured(Partition& partition) override {
+    broker_.replication_->on_reconfigured(partition);
+    if (broker_.remote_logs_) broker_.remote_logs_->on_replica_changed(partition.id());
+  }
   void on_isr_wanted(Partition& partition, const partition::AlterPartition& wanted) override {
     broker_.replication_->isr_changes().ask(partition.id(), wanted);
   }
@@ -41,16 +48,27 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
     broker_.moves_->on_removed(id);
     broker_.compaction_->try_again(id);
     broker_.replication_->on_removed(id);
+    if (broker_.remote_logs_) broker_.remote_logs_->on_replica_removed(id);
   }
   void on_truncated(Partition& partition) override {
     broker_.moves_->on_truncated(partition);
     broker_.compaction_->try_again(partition.id());
+    if (broker_.remote_logs_) broker_.remote_logs_->on_log_changed(partition);
   }
-  void on_flushed(Partition& partition) override { broker_.replication_->on_flushed(partition); }
-  void on_damaged(Partition& partition) override { broker_.replication_->on_damaged(partition); }
+  void on_flushed(Partition& partition) override {
+    broker_.replication_->on_flushed(partition);
+    if (broker_.remote_logs_) broker_.remote_logs_->on_flushed(partition);
+  }
+  void on_damaged(Partition& partition) override {
+    broker_.replication_->on_damaged(partition);
+    if (broker_.remote_logs_) broker_.remote_logs_->on_log_changed(partition);
+  }
   void on_unverified(Partition& partition) override { broker_.scrub_->verify(partition.id()); }
 
-  void on_disk_full() override { broker_.maintenance_->make_room(); }
+  void on_disk_full() override {
+    broker_.maintenance_->make_room();
+    if (broker_.remote_logs_) broker_.remote_logs_->on_disk_full();
+  }
   void on_directory_failed(const std::string& path) override { broker_.lifecycle_->on_directory_failed(path); }
   void on_all_directories_failed(const std::string& reason) override {
     CHECK(broker_.failed_, "before the start, {}", reason);

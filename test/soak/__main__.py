@@ -19,10 +19,16 @@ def arguments():
     parser.add_argument("--minutes", type=float, default=20, help="no round begins later (default: 20)")
     parser.add_argument("--rounds", type=int, default=15, help="for each cluster (default: 15)")
     parser.add_argument("--kafka", type=int, choices=range(4), help="Apache Kafka nodes (default: 1 in each 4th seed)")
+    parser.add_argument("--tiered", action="store_true", help="tiered topics in each seed (default: in each 4th)")
     parser.add_argument("--faults", nargs="+", choices=faults.KINDS, default=list(faults.KINDS), metavar="FAULT")
     parser.add_argument("--file-system", choices=["ext4", "xfs"], default="ext4")
     parser.add_argument("--keep-going", action="store_true", help="continue with the next seed after a failure")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.tiered and options.kafka:
+        parser.error("--tiered needs --kafka 0, because Apache Kafka has no back end without a plug-in")
+    if options.faults == ["outage"] and not options.tiered:
+        parser.error("the fault outage needs --tiered")
+    return options
 
 
 def main():
@@ -32,9 +38,10 @@ def main():
     clusters = failures = rounds = power_failures = records = mixed_seconds = 0
     while time.monotonic() < deadline and (options.keep_going or not failures):
         seed, started = options.seed + clusters, time.monotonic()
-        kafka_nodes = int(seed % 4 == 0) if options.kafka is None else options.kafka
+        kafka_nodes = int(seed % 4 == 0 and not options.tiered) if options.kafka is None else options.kafka
         kinds = random.Random(seed).sample(["kafka"] * kafka_nodes + ["castellan"] * (4 - kafka_nodes), 4)
-        run = Run(seed, kinds, file_system=options.file_system, verbose=True)
+        is_tiered = options.tiered or (seed % 4 == 2 and not kafka_nodes)
+        run = Run(seed, kinds, file_system=options.file_system, verbose=True, is_tiered=is_tiered)
         try:
             with run:
                 while run.rounds < options.rounds and time.monotonic() < deadline:

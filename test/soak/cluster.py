@@ -12,6 +12,7 @@ from lib import messages, watching
 from lib.cluster import Cluster, Member
 from lib.loop_disk import LoopDisk, cut_power
 from lib.node import Node
+from soak.bucket import Bucket
 
 VOTERS = 3
 DISK_MEGABYTES = 320
@@ -41,6 +42,8 @@ ALARMS = {
     "castellan_committed_truncations_total": "truncation of committed records",
     "castellan_empty_replica_elections_total": "election of an empty replica",
     "kafka_controller_controllerstats_uncleanleaderelections_total": "unclean election",
+    "castellan_remote_bad_segments_total": "bad remote segment",
+    "castellan_remote_missing_offsets": "offset in neither tier",
 }
 
 
@@ -112,9 +115,10 @@ class Machine(Member):
 
 
 class SoakCluster(Cluster):
-    def __init__(self, folder, kinds, file_system="ext4"):
+    def __init__(self, folder, kinds, file_system="ext4", is_tiered=False):
         self.nodes = [Machine(kind, i + 1, folder / f"node-{i + 1}", file_system) for i, kind in enumerate(kinds)]
         self.is_mixed = any(kind != "castellan" for kind in kinds)
+        self.bucket = Bucket(folder) if is_tiered else None
         self.power_failures = 0
 
     def start(self):
@@ -123,6 +127,7 @@ class SoakCluster(Cluster):
         servers = ",".join(f"127.0.0.1:{n.controller_port}" for n in voters)
         for node in self.nodes:
             node.properties["controller.quorum.bootstrap.servers"] = servers
+            node.properties.update(self.bucket.properties() if self.bucket else {})
             node.initial = ["--initial-controllers", initial] if node in voters else []
             node.format()
         for node in self.nodes:
@@ -133,7 +138,7 @@ class SoakCluster(Cluster):
     def create_topic(self, topic, random):
         ids = [node.node_id for node in self.nodes]
         replicas = [random.sample(ids, 3) for _ in topic.partitions]
-        configs = {key: str(value) for key, value in topic.configs().items()}
+        configs = {key: str(value) for key, value in topic.configs(bool(self.bucket)).items()}
         created = (0, 36)  # or TOPIC_ALREADY_EXISTS
         self.ask(lambda c: c.create_topic(topic.name, configs=configs, replicas=replicas) in created, what=topic.name)
 

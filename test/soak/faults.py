@@ -74,6 +74,12 @@ def elect(run, nodes):
     yield
 
 
+def outage(run, nodes):
+    run.cluster.bucket.disconnect()
+    yield
+    run.cluster.bucket.reconnect()
+
+
 @dataclass(frozen=True)
 class Kind:
     act: Callable
@@ -95,6 +101,7 @@ KINDS = {
     "replace": Kind(replace, 2, crashes=True, loses_unsynced=True, copies_replicas=True),
     "reassign": Kind(reassign, 2, "none", copies_replicas=True),
     "elect": Kind(elect, 1, "none"),
+    "outage": Kind(outage, 5, "none"),
 }
 
 
@@ -137,6 +144,7 @@ def _is_survivable(faults, is_mixed):
 
 def choose(random, cluster, names):
     """One or two faults, in the order in which they begin. Requests to the controller come first."""
+    names = [name for name in names if name != "outage" or cluster.bucket]
     while True:
         faults = []
         for name in random.choices(names, [KINDS[name].weight for name in names], k=random.randint(1, 2)):

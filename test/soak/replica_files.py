@@ -29,6 +29,7 @@ class Copy(NamedTuple):
     owner: str
     records: list[Record]  # without those of aborted transactions
     size: int | None = None  # of the segments
+    start: int = 0  # the base offset of the first one
 
 
 def _batches(segment):
@@ -59,4 +60,4 @@ def read_replica(owner, folder):
             committed += ended if records[0][1] == COMMIT_KEY else []
     hanging = [records[0] for records in undecided.values() if records]
     assert not hanging, f"{folder} has a transaction without a marker from offset {hanging[0].offset}"
-    return Copy(owner, sorted(committed), sum(segment.stat().st_size for segment in segments))
+    return Copy(owner, sorted(committed), sum(segment.stat().st_size for segment in segments), int(segments[0].stem))

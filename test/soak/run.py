@@ -30,12 +30,14 @@ RECOVERY_SECONDS = 120  # after which a partition counts as stuck
 
 
 class Run:
-    def __init__(self, seed, kinds, producers=ALL_PRODUCERS, file_system="ext4", verbose=False, follows=True):
+    def __init__(
+        self, seed, kinds, producers=ALL_PRODUCERS, file_system="ext4", verbose=False, follows=True, is_tiered=False
+    ):
         self.seed, self.random, self.verbose = seed, random.Random(seed), verbose
         self.folder = Path(tempfile.mkdtemp(prefix=f"castellan-soak-{seed}-"))
         try:
             self.workload = Workload(self.folder, producers, follows)
-            self.cluster = SoakCluster(self.folder, kinds, file_system)
+            self.cluster = SoakCluster(self.folder, kinds, file_system, is_tiered)
         except BaseException:
             shutil.rmtree(self.folder, ignore_errors=True)
             raise
@@ -112,7 +114,7 @@ class Run:
             self.note(f"begin {fault}")
             active.append((fault, fault.kind.act(self, fault.nodes)))
             next(active[-1][1])
-            longest = 5 if fault.name in ("pause", "fill") else 1
+            longest = 5 if fault.name in ("pause", "fill", "outage") else 1
             time.sleep(self.random.choice([0, 0.1, 0.5, 2, longest]) if seconds is None else seconds)
         self.random.shuffle(active)
         for fault, steps in active:
@@ -168,10 +170,15 @@ class Run:
         self._check_alarms([])
         assignment = self.cluster.ask(lambda connection: connection.replicas())
         self._stop_nodes()
+        compacted = {partition for topic in self.workload.topics if topic.compacted for partition in topic.partitions}
         for partition, views in copies.items():
             topic, index = partition.rsplit("-", 1)
             for node in map(self.cluster.node, assignment[topic][int(index)][1]):
-                views.append(read_replica(f"node {node.node_id} ({node.kind})", node.data / partition))
+                local = read_replica(f"node {node.node_id} ({node.kind})", node.data / partition)
+                is_tiered = self.cluster.bucket and partition not in compacted
+                views.append(self.cluster.bucket.complete(partition, local, views[0]) if is_tiered else local)
+        if self.cluster.bucket:
+            assert all(copy.start > 0 for copy in copies["synced-0"][-3:]), "a replica has deleted no local segment"
         promises = Promises(self.workload.producers, self.workload.journal, self.history)
         violations = list(promises.violations(self.workload.topics, copies))
         (self.folder / "violations.txt").write_text("\n".join([*violations, str(self.history), ""]))

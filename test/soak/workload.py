@@ -11,6 +11,7 @@ from lib import clients
 
 SOURCES = Path(__file__).parent / "clients"
 RETENTION_BYTES = 200_000
+LOCAL_RETENTION_BYTES = 50_000
 
 
 @dataclass(frozen=True)
@@ -25,8 +26,10 @@ class Topic:
     def partitions(self):
         return [f"{self.name}-{index}" for index in range(self.count)]
 
-    def configs(self):
+    def configs(self, is_tiered):
+        remote = {"remote.storage.enable": "true", "local.retention.bytes": LOCAL_RETENTION_BYTES}
         return {
+            **(remote if is_tiered and not self.compacted else {}),
             "internal.segment.bytes": 32768,
             "flush.messages": 1 if self.synced else 2**63 - 1,
             "cleanup.policy": "compact" if self.compacted else "delete",

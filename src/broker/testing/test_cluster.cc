@@ -3,6 +3,7 @@
 
 #include "broker/testing/test_cluster.h"
 
+#include "broker/tier/settings.h"
 #include "log/directory/meta_properties.h"
 #include "protocol/wire/messages/allocate_producer_ids_request.h"
 #include "protocol/wire/messages/allocate_producer_ids_response.h"
@@ -18,6 +19,7 @@
 #include "protocol/wire/messages/partition_change_record.h"
 #include "protocol/wire/messages/partition_record.h"
 #include "protocol/wire/messages/register_broker_record.h"
+#include "protocol/wire/messages/remove_topic_record.h"
 #include "protocol/wire/messages/topic_record.h"
 
 namespace castellan::broker {
@@ -40,16 +42,20 @@ class TestCluster::Channel : public io::Channel {
     const int32_t broker = to.port - first_port;
     cluster_.last_versions[api_key] = api_version;
     const auto request = std::make_shared<Forwarded>(api_key, api_version, std::move(body));
-    request->arrived = [this, broker, api_version, api = request->start().api,
-                        done = std::move(done)](Result<Bytes> response) {
+    request->arrived = [this, broker, life = life_, done = std::move(done)](Result<Bytes> response) {
       if (lost(broker)) response = fail(ErrorCode::NETWORK_EXCEPTION, "the connection has ended");
-      cluster_.loop_.post([done, response = std::move(response)]() mutable { done(std::move(response)); });
+      cluster_.loop_.post([this, life, done, response = std::move(response)]() mutable {
+        if (life == life_) done(std::move(response));
+      });
     };
     cluster_.loop_.post([this, broker, request] {
       if (lost(broker)) return request->arrived(fail(ErrorCode::BROKER_NOT_AVAILABLE, "connection refused"));
       cluster_.at(broker).handle(request);
     });
   }
+
+  // Responses to the requests of the process that has ended are dropped.
+  void on_restart() { ++life_; }
 
  private:
   // The response goes back to the sender, without its header.
@@ -72,6 +78,7 @@ class TestCluster::Channel : public io::Channel {
 
   TestCluster& cluster_;
   int32_t from_;
+  int life_ = 0;
 };
 
 struct TestCluster::Node {
@@ -80,6 +87,7 @@ struct TestCluster::Node {
   io::MemoryFileSystem disk;
   TestController controller;
   Channel brokers;
+  std::shared_ptr<io::MemoryObjectStore> store;
   std::unique_ptr<Broker> broker;
 };
 
@@ -109,6 +117,7 @@ TestCluster::TestCluster(int brokers, const config::ConfigMap& settings) {
     options.metadata_current_as_of = [this, id](Offset /*applied*/) {
       return without_metadata_.contains(id) ? without_metadata_.at(id) : clock_.monotonic();
     };
+    add_remote_storage(node, options);
     node.controller.on_call = [this, id](const io::ControllerRequest& request) { return control(id, request); };
     node.broker = std::make_unique<Broker>(Surroundings{.files = node.disk,
                                                         .clock = clock_,
@@ -142,6 +151,8 @@ void TestCluster::restart(int32_t broker, const std::function<void()>& while_dow
   Node& node = *nodes_.at(broker);
   Options options = node.broker->options();
   node.broker.reset();
+  node.brokers.on_restart();
+  add_remote_storage(node, options);
   while_down();
   const Surroundings same{.files = node.disk,
                           .clock = clock_,
@@ -153,6 +164,23 @@ void TestCluster::restart(int32_t broker, const std::function<void()>& while_dow
   TestBroker::must(node.broker->open_directories());
   node.broker->start([] {}, [this, broker](const std::string& why) { ended.emplace(broker, why); });
   publish();
+}
+
+void TestCluster::add_remote_storage(Node& node, Options& options) {
+  if (!options.server->values.boolean("remote.log.storage.system.enable")) return;
+  if (node.store) node.store->stop();
+  node.store = std::make_shared<io::MemoryObjectStore>(bucket, [this](auto task) { loop_.post(std::move(task)); });
+  node.store->fault_when([this](auto operation, const std::string& key) {
+    return store_faults ? store_faults(operation, key) : io::MemoryObjectStore::Fault::none;
+  });
+  options.remote_storage = std::make_shared<tier::Settings>(
+      tier::Settings{.store = node.store, .metadata = {.partitions = 1, .replication_factor = 1, .min_isr = 1}});
+  options.seed *= 1000;  // A segment id must not repeat after a restart.
+}
+
+void TestCluster::release_stores() {
+  for (auto& [id, node] : nodes_) node->store->release();
+  settle();
 }
 
 Broker& TestCluster::at(int32_t broker) { return *nodes_.at(broker)->broker; }
@@ -223,6 +251,11 @@ void TestCluster::create_topic(const std::string& name, std::vector<int32_t> rep
                                   .partition_epoch = 0};
   for (const int32_t replica : replicas) partition.directories.push_back(directory_of(replica));
   apply(partition, 1);
+  publish();
+}
+
+void TestCluster::delete_topic(const std::string& name) {
+  apply(wire::RemoveTopicRecord{.topic_id = image.topics.by_name(name)->id.value}, 0);
   publish();
 }
 

@@ -18,6 +18,7 @@
 #include "broker/testing/test_broker.h"
 #include "broker/testing/test_requests.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/memory/memory_object_store.h"
 
 namespace castellan::broker {
 
@@ -31,6 +32,7 @@ class TestCluster {
   void set_metadata_version(int16_t level);
   int32_t leader(const std::string& topic) const;
   void create_topic(const std::string& name, std::vector<int32_t> replicas, const config::ConfigMap& settings = {});
+  void delete_topic(const std::string& name);
   void set_config(const std::string& topic, const std::string& name, const std::string& value);
   // Another leader, in the next leader epoch; and other in-sync replicas.
   void elect(const std::string& topic, int32_t leader, std::vector<int32_t> isr, std::vector<int32_t> elr = {});
@@ -50,6 +52,9 @@ class TestCluster {
   TestController& controller(int32_t broker);
   // kill -9 of a follower, and a start on the same disk.
   void restart(int32_t broker, const std::function<void()>& while_down);
+
+  // Store operations that a fault has held go on.
+  void release_stores();
 
   // Until it has a response, or a second has passed.
   ErrorCode produce(int32_t broker, const std::string& topic, std::string_view value, int16_t acks = -1);
@@ -76,6 +81,9 @@ class TestCluster {
   bool grants = true;   // those, and producer ids
   NodeId active_controller = no_node;
   std::map<int16_t, int16_t> last_versions;  // versions of the requests between brokers, by API key
+  // With remote.log.storage.system.enable=true, the brokers use this bucket and a metadata topic with one partition.
+  io::MemoryBucket bucket;
+  io::MemoryObjectStore::Hook store_faults;
 
  private:
   struct Node;
@@ -83,6 +91,7 @@ class TestCluster {
 
   template <class M>
   void apply(M record, int16_t version);
+  void add_remote_storage(Node& node, Options& options);
   void publish();
   void settle();
   Result<Bytes> assign_directories(int32_t broker, const io::ControllerRequest& request);

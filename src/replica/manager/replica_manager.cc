@@ -188,6 +188,8 @@ void ReplicaManager::apply_config(Partition& partition) {
     last_config_ = {std::move(source), config::topic_config(server, settings)};
     // Their readers do not use the remote tier, and Apache Kafka ignores the setting for them too.
     if (partition.is_internal() || partition.topic() == remote_log_metadata_topic) last_config_.config.remote = {};
+    // A replica deletes local segments on the strength of these records, so they must survive a power failure.
+    if (partition.topic() == remote_log_metadata_topic) last_config_.config.flush_messages = 1;
   }
   const auto traits = [&config = partition.config(), &partition] {
     return std::tuple(config.compact, partition.syncs_appends(), config.remote.is_enabled, config.remote.copies(),

@@ -3,6 +3,8 @@
 
 #include "server/web_ui/log_survey.h"
 
+#include "common/base/trimmed.h"
+#include "common/base/words.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
 #include "protocol/wire/messages/describe_log_dirs_response.h"
 #include "protocol/wire/messages/list_offsets_request.h"
@@ -13,6 +15,7 @@ namespace {
 
 // A broker handles a request in one turn of the loop that serves its clients.
 constexpr size_t partitions_per_request = 1000;
+constexpr int64_t latest = -1, earliest = -2, earliest_local = -4;
 
 template <class Number>
 void add_if_known(Number& sum, Number value) {
@@ -22,6 +25,12 @@ void add_if_known(Number& sum, Number value) {
 }
 
 }  // namespace
+
+bool is_tiered(const image::Image& image, const image::Topic& topic) {
+  const auto& settings = image.configs.of_topic(topic.name);
+  const auto found = settings.find("remote.storage.enable");
+  return found != settings.end() && words::lower_case(trimmed(found->second)) == "true";
+}
 
 int64_t Logs::Partition::bytes_at(NodeId broker) const {
   const auto found = std::ranges::find(replica_bytes, broker, &std::pair<NodeId, int64_t>::first);
@@ -77,7 +86,6 @@ Logs::Partition* LogSurvey::partition_named(const std::string& topic, int32_t in
 }
 
 void LogSurvey::tick(const Facts& facts, MonotonicTime now) {
-  constexpr int64_t latest = -1, earliest = -2;
   now_ = now;
   if (open_ > 0 || now < next_round_) return;
   round_ = {.image = facts.image, .begun = now};
@@ -88,6 +96,7 @@ void LogSurvey::tick(const Facts& facts, MonotonicTime now) {
   }
   ask_offsets(latest, &Logs::Partition::end);  // first, because the rate takes `now` for their time
   ask_offsets(earliest, &Logs::Partition::start);
+  ask_offsets(earliest_local, &Logs::Partition::local_start);
   for (const auto& [id, broker] : facts.image->cluster.brokers) {
     if (!broker.fenced) ask_directories(id);
   }
@@ -98,6 +107,7 @@ void LogSurvey::ask_offsets(int64_t timestamp, int64_t Logs::Partition::* field)
   std::map<NodeId, size_t> counts;
   std::map<std::pair<NodeId, size_t>, wire::ListOffsetsRequest> requests;  // each leader's, numbered
   for (const auto& [id, topic] : round_.image->topics.by_id) {
+    if (timestamp == earliest_local && !is_tiered(*round_.image, topic)) continue;
     for (const auto& [index, partition] : topic.partitions) {
       const NodeId leader = partition.leader();
       if (leader == no_node) continue;
@@ -109,7 +119,7 @@ void LogSurvey::ask_offsets(int64_t timestamp, int64_t Logs::Partition::* field)
   for (auto& [key, request] : requests) {
     const NodeId leader = key.first;
     request.replica_id = no_node.value;  // as a consumer: up to the high watermark
-    ask<wire::ListOffsetsResponse>(leader, std::move(request), 7, [this, leader, field](const auto& response) {
+    ask<wire::ListOffsetsResponse>(leader, std::move(request), 8, [this, leader, field](const auto& response) {
       for (const auto& topic : response.topics) {
         for (const auto& one : topic.partitions) {
           Logs::Partition* partition = partition_named(topic.name, one.partition_index);

@@ -3,7 +3,7 @@
 
 // The sizes, offsets and rates of all partitions, and the brokers' disks, collected in rounds:
 //
-//   ListOffsets (latest, earliest) at each leader, and DescribeLogDirs at each broker
+//   ListOffsets (latest, earliest, earliest local) at each leader, and DescribeLogDirs at each broker
 //
 // What could not be asked stays unknown and is named in a note. A rate is the growth of the high watermark since a
 // round that is a few seconds old.
@@ -22,6 +22,7 @@ namespace castellan::web_ui {
 struct Logs {
   struct Partition {
     int64_t start = -1, end = -1;
+    int64_t local_start = -1;  // at the leader of a tiered partition
     double records_per_second = -1;
     std::vector<std::pair<NodeId, int64_t>> replica_bytes;
 
@@ -60,6 +61,8 @@ struct Logs {
   std::set<std::string> notes;  // sentences
   MonotonicTime begun;
 };
+
+bool is_tiered(const image::Image& image, const image::Topic& topic);
 
 class LogSurvey {
  public:

@@ -29,6 +29,7 @@ Json partitions_json(const TopicHealth::Row& row, const Logs& logs, const Query&
             {"isr", ids_json(partition.isr())},
             {"trouble", trouble_json(trouble_of(partition, row.min_isr))},
             {"start", log.start},
+            {"local_start", log.local_start},
             {"end", log.end},
             {"bytes", log.bytes()},
             {"rate", log.records_per_second}};
@@ -97,6 +98,7 @@ Json topics_json(const TopicHealth& health, const Logs& logs, const Query& query
                   {"replication_factor", row.replication_factor},
                   {"min_isr", std::min(row.min_isr, row.replication_factor)},
                   {"trouble", trouble_json(row.trouble)},
+                  {"tiered", is_tiered(*health.image, *row.topic)},
                   {"bytes", log.bytes},
                   {"bytes_of_all_replicas", log.bytes_of_all_replicas},
                   {"records", log.records},

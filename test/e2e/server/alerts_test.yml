@@ -102,6 +102,11 @@ tests:
       - {series: 'castellan_stray_replicas{instance="bad"}', values: 1x70}
       - {series: 'castellan_balance_stuck_partitions{instance="good"}', values: 0x45 1x24}
       - {series: 'castellan_balance_stuck_partitions{instance="bad"}', values: 1x70}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopyerrors_total{instance="good"}', values: 0x60 1+1x9}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopyerrors_total{instance="bad"}', values: 0+1x70}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopyerrors_total{instance="bad",topic="t"}', values: 0+1x70}
+      - {series: 'castellan_remote_missing_offsets{instance="good"}', values: 0x67 9x2}
+      - {series: 'castellan_remote_missing_offsets{instance="bad"}', values: 9x70}
       - {series: 'castellan_metrics_omitted_series{instance="good"}', values: 0x70}
       - {series: 'castellan_metrics_omitted_series{instance="bad"}', values: 9x70}
       - {series: 'castellan_event_loop_busy_seconds_total{instance="good"}', values: 0+30x70}
@@ -121,6 +126,8 @@ tests:
           - {labels: '{alertname="CastellanLogRecoverySlow",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanStrayReplicas",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanBalancerStuck",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanRemoteStorageFailing",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanRemoteOffsetsMissing",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanSeriesOmitted",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanEventLoopSaturated",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanMetadataApplyErrors",instance="bad"}', value: 1}

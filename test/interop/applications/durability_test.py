@@ -29,6 +29,15 @@ class Durability(unittest.TestCase):
             run.check()
             self.assertGreater(run.cluster.power_failures, 0)
 
+    def test_tiered_topics_in_store_outages_and_power_failures(self):
+        with Run(3, ["castellan"] * 4, follows=False, is_tiered=True) as run:
+            nodes = run.cluster.nodes
+            run.round([Fault("outage", []), Fault("power", [run.cluster.leader("synced")])], seconds=2)
+            run.round([Fault("reassign", []), Fault("power-all", nodes)])
+            run.round([Fault("outage", []), Fault("replace", nodes[3:])], seconds=2)
+            run.round([Fault("fill", [run.cluster.leader("synced")])], seconds=3)
+            run.check()
+
 
 if __name__ == "__main__":
     unittest.main()

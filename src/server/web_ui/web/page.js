@@ -146,6 +146,7 @@ function showTopics({ topics, nodes, shows_records, is_broker }) {
       h("span", { class: troublesIn(row.trouble)[0]?.[2] }, row.isr.join(", ") || "none")],
     ["State", "wide", (row) => health(row.trouble, () => "")],
     ["Start offset", "number fold", (row) => number(row.start)],
+    ...(topic.tiered ? [["Local start", "number fold", (row) => number(row.local_start)]] : []),
     ["End offset", "number fold", (row) => number(row.end)],
     ["Size", "number fold", (row) => bytes(row.bytes)],
     ["Records/s", "number fold", (row) => rate(row.rate)],
@@ -153,6 +154,7 @@ function showTopics({ topics, nodes, shows_records, is_broker }) {
   const details = (topic) => [
     partitions(topic),
     topic.bytes >= 0 && aside(`All replicas together take ${bytes(topic.bytes_of_all_replicas)}.`),
+    topic.tiered && aside("The topic is tiered. Records before the local start are in the object store, and have no size here."),
     paged("settings", topic.settings, (row) => row.name, [
       ["Setting", "name", (row) => foreign(row.name)],
       ["Value", "", (row) => foreign(row.value)],

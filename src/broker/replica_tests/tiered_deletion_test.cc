@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// When remote segments are deleted and the log start moves, and when they must not.
+
+#include "broker/testing/test_tiered_cluster.h"
+#include "log/segment.h"
+
+namespace castellan::broker {
+namespace tiered_deletion_test {
+
+using namespace std::chrono_literals;
+
+class TieredDeletion : public TieredTest {
+ protected:
+  void offload(std::vector<int32_t> replicas = {1}) {
+    begin(replicas);
+    write_segments({"a", "b", "c"});
+    for (const int32_t broker : replicas) ASSERT_TRUE(eventually([&] { return is_offloaded(broker); }));
+  }
+  void restart(const std::vector<std::string>& lost_files) {
+    cluster_->restart(1, [&] {
+      for (const std::string& file : lost_files) ASSERT_TRUE(cluster_->disk(1).remove(file));
+    });
+    ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").offline(); }));
+  }
+  static constexpr int segment_bytes = 69;
+};
+
+TEST_F(TieredDeletion, retention_by_size_counts_both_tiers) {
+  offload();
+  ASSERT_EQ(log(1).segments().bytes(), uint64_t{segment_bytes});
+  cluster_->set_config("t", "retention.bytes", std::to_string(2 * segment_bytes));
+  ASSERT_TRUE(eventually([&] { return keys().size() == 3; }));
+  EXPECT_EQ(error_of(fetch_at(1, 1)), ErrorCode::OFFSET_OUT_OF_RANGE);
+  EXPECT_EQ(consume(1), (Values{"c", "-"}));
+}
+
+TEST_F(TieredDeletion, retention_by_time_empties_both_tiers_unless_the_cleanup_policy_is_empty) {
+  offload();
+  cluster_->set_config("t", "cleanup.policy", "");
+  cluster_->set_config("t", "retention.ms", "1");
+  cluster_->run_for(5s);
+  EXPECT_EQ(consume(1), (Values{"a", "b", "c", "-"}));
+  cluster_->set_config("t", "cleanup.policy", "delete");
+  EXPECT_TRUE(eventually([&] { return keys().empty() && log(1).log_start_offset() == 4; }));
+}
+
+TEST_F(TieredDeletion, a_new_leader_takes_the_log_start_from_the_deletions_of_the_old_one) {
+  offload({1, 2});
+  cluster_->withhold_metadata(2);
+  cluster_->elect("t", 1, {1});  // Broker 2 is fenced by its epoch, and hears of no log start.
+  cluster_->cut_off(2);
+  ASSERT_TRUE(log(1).advance_log_start(2));
+  ASSERT_TRUE(eventually([&] { return keys().size() == 3; }));
+  ASSERT_EQ(log(2).log_start_offset(), 0);
+  cluster_->cut_off(1);
+  cluster_->elect("t", 2, {2});
+  cluster_->reconnect(2);
+  cluster_->release_metadata(2);
+  ASSERT_TRUE(eventually([&] { return log(2).log_start_offset() == 2; }));
+  EXPECT_EQ(consume(2), (Values{"c", "-"}));
+}
+
+TEST_F(TieredDeletion, lost_metadata_records_move_no_log_start_and_skip_no_record) {
+  offload();
+  ASSERT_TRUE(cluster_->partition(3, "__remote_log_metadata").log()->advance_log_start(2));
+  restart({});
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(1).log_start_offset(), 0);
+  EXPECT_EQ(error_of(fetch_at(1, 0)), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(values_of(fetch_at(1, 1)), Values{"b"});
+  EXPECT_EQ(keys().size(), 9U);
+}
+
+TEST_F(TieredDeletion, a_fetch_waits_while_the_catalog_cannot_be_loaded) {
+  offload();
+  cluster_->cut_off(3);
+  restart({});
+  EXPECT_EQ(error_of(fetch_at(1, 0)), ErrorCode::NONE);
+  EXPECT_EQ(list_offset(1, -2), 0);
+  cluster_->reconnect(3);
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; }));
+}
+
+TEST_F(TieredDeletion, lost_leader_epochs_are_restored_from_the_remote_tier) {
+  offload();
+  std::vector<std::string> lost{"/data/t-0/leader-epoch-checkpoint"};
+  const auto entries = cluster_->disk(1).list("/data/t-0").value();
+  for (const auto& entry : entries) {
+    if (entry.name.contains("manifest")) lost.push_back("/data/t-0/" + entry.name);
+  }
+  restart(lost);
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; }));
+}
+
+TEST_F(TieredDeletion, a_log_that_was_trimmed_before_it_was_tiered_keeps_its_start_without_a_checkpoint) {
+  begin({1}, {{"remote.storage.enable", "false"}, {"retention.bytes", "100"}});
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return log(1).log_start_offset() == 2; }));
+  cluster_->set_config("t", "retention.bytes", "-1");
+  cluster_->set_config("t", "remote.storage.enable", "true");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  restart({"/data/log-start-offset-checkpoint"});
+  EXPECT_TRUE(eventually([&] { return log(1).log_start_offset() == 2; }));
+  EXPECT_EQ(consume(1), (Values{"c", "-"}));
+}
+
+TEST_F(TieredDeletion, disabling_empties_the_store_and_enabling_begins_at_the_local_start) {
+  offload();
+  cluster_->set_config("t", "remote.log.delete.on.disable", "true");
+  cluster_->set_config("t", "remote.storage.enable", "false");
+  EXPECT_EQ(log(1).log_start_offset(), 3);
+  ASSERT_TRUE(eventually([&] { return keys().empty(); }));
+  cluster_->set_config("t", "remote.storage.enable", "true");
+  write_segments({"d"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(consume(1), (Values{"-", "d", "-"}));
+}
+
+TEST_F(TieredDeletion, a_topic_that_is_deleted_during_an_outage_leaves_the_store_afterwards) {
+  offload();
+  fail_store(StoreFault::error);
+  cluster_->delete_topic("t");
+  cluster_->run_for(5s);
+  EXPECT_EQ(keys().size(), 9U);
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
+TEST_F(TieredDeletion, a_topic_that_the_metadata_has_lost_keeps_its_objects) {
+  offload();
+  cluster_->withhold_metadata(3);
+  cluster_->delete_topic("t");
+  cluster_->restart(3, [] {});
+  cluster_->release_metadata(3);
+  cluster_->run_for(120s);
+  EXPECT_EQ(keys().size(), 9U);
+}
+
+}  // namespace tiered_deletion_test
+}  // namespace castellan::broker

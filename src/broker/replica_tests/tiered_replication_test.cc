@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Followers of tiered partitions: their local retention, their start from the remote tier, and diverged histories.
+
+#include "broker/testing/test_tiered_cluster.h"
+
+namespace castellan::broker {
+namespace tiered_replication_test {
+
+using namespace std::chrono_literals;
+
+class TieredReplication : public TieredTest {
+ protected:
+  void leave_out(int32_t follower) {
+    cluster_->cut_off(follower);
+    cluster_->elect("t", 3 - follower, {3 - follower});
+  }
+  void rejoin(int32_t follower) {
+    cluster_->reconnect(follower);
+    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
+  }
+};
+
+TEST_F(TieredReplication, a_follower_deletes_what_the_leader_has_uploaded_and_serves_it) {
+  begin({1, 2});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+  EXPECT_EQ(consume(2), (Values{"a", "b", "-"}));
+  cluster_->elect("t", 2, {1, 2});
+  write_segments({"c"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(keys(".log").size(), 3U);
+}
+
+TEST_F(TieredReplication, a_new_leader_with_other_segments_uploads_the_one_that_is_uploaded_in_part) {
+  begin({1, 2});
+  append("a");
+  roll(1);
+  append("b");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->elect("t", 2, {1, 2});
+  write_segments({"c"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1) && is_offloaded(2); }));
+  EXPECT_EQ(consume(1), (Values{"a", "b", "c", "-"}));
+}
+
+TEST_F(TieredReplication, a_follower_that_is_behind_restarts_with_the_epochs_and_producers_of_the_remote_tier) {
+  begin({1, 2});
+  append("a");
+  leave_out(2);
+  append("b", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
+  write_segments({"c"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  fail_store(StoreFault::error);
+  cluster_->reconnect(2);
+  cluster_->run_for(3s);
+  EXPECT_EQ(log(2).log_end_offset(), 1);
+  heal_store();
+  rejoin(2);
+  EXPECT_EQ(log(2).local().start_offset(), 3);
+  EXPECT_EQ(log(2).leader_epochs().entries(), log(1).leader_epochs().entries());
+  EXPECT_NE(log(2).producers().find(7), nullptr);
+  cluster_->elect("t", 2, {2});
+  EXPECT_EQ(consume(2), (Values{"a", "b", "c", "-"}));
+}
+
+TEST_F(TieredReplication, an_empty_follower_can_skip_all_that_is_uploaded) {
+  for (const bool skips : {false, true}) {
+    begin({1, 2}, {{"local.retention.bytes", "200"}},
+          {{"follower.fetch.last.tiered.offset.enable", skips ? "true" : "false"}});
+    leave_out(2);
+    write_segments({"a", "b", "c"});
+    ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 3; }));
+    rejoin(2);
+    EXPECT_EQ(log(2).local().start_offset(), skips ? 3 : 1);
+  }
+}
+
+TEST_F(TieredReplication, after_an_unclean_election_no_replica_serves_the_abandoned_uploads) {
+  begin({1, 2});
+  write_segments({"a"});
+  leave_out(2);
+  write_segments({"lost", "lost"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->reconnect(2);
+  leave_out(1);
+  roll(2);
+  write_segments({"b", "c", "d"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+  const Values history{"a", "-", "b", "c", "d", "-"};
+  EXPECT_EQ(consume(2), history);
+  rejoin(1);
+  cluster_->elect("t", 1, {1, 2});
+  EXPECT_TRUE(eventually([&] { return consume(1) == history; }));
+}
+
+TEST_F(TieredReplication, the_upload_of_a_former_leader_is_deleted_once_its_offsets_are_covered) {
+  begin({1, 2});
+  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+  cluster_->store_faults = nullptr;
+  cluster_->elect("t", 2, {2});
+  cluster_->restart(1, [] {});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2) && keys().size() == 3; }));
+  EXPECT_EQ(consume(2), (Values{"a", "-"}));
+}
+
+}  // namespace tiered_replication_test
+}  // namespace castellan::broker

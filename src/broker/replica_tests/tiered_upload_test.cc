@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Uploads, local retention and reads on one broker, also with a store that fails.
+
+#include "broker/testing/test_tiered_cluster.h"
+#include "log/damage_testing.h"
+#include "log/segment.h"
+
+namespace castellan::broker {
+namespace tiered_upload_test {
+
+using namespace std::chrono_literals;
+
+class TieredUpload : public TieredTest {
+ protected:
+  static std::string segment_path(int64_t base, std::string_view suffix = log::log_suffix) {
+    return "/data/t-0/" + log::segment_file_name(base, suffix);
+  }
+  void end_transaction(int64_t producer_id, bool commits) {
+    auto& partition = cluster_->partition(1, "t");
+    ASSERT_TRUE(cluster_->at(1).partitions().append_marker(partition, producer_id, 0, {commits, 0}, 0));
+    cluster_->at(1).partitions().after_append(partition);
+  }
+  void append_transactional(int64_t producer_id) {
+    append("x", {.producer_id = producer_id, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  }
+  std::vector<int64_t> aborted_at(int64_t offset) {
+    std::vector<int64_t> producers;
+    const auto response = fetch_at(1, offset, true);
+    for (const auto& one : response.responses.at(0).partitions.at(0).aborted_transactions.value())
+      producers.push_back(one.producer_id);
+    return producers;
+  }
+};
+
+TEST_F(TieredUpload, sealed_segments_leave_the_disk_and_are_served_from_the_store) {
+  begin();
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(keys().size(), 9U);
+  EXPECT_EQ(metadata_records(), 6);
+  EXPECT_EQ(consume(1), (Values{"a", "b", "c", "-"}));
+  const std::vector<std::pair<int64_t, int64_t>> offsets{{-2, 0}, {-4, 3}, {-5, 2}, {-6, 3}, {-3, 3},
+                                                         {0, 0},  {first_timestamp + 1, 1}};
+  for (const auto& [timestamp, offset] : offsets) EXPECT_EQ(list_offset(1, timestamp), offset) << timestamp;
+}
+
+TEST_F(TieredUpload, the_largest_timestamp_is_found_in_a_remote_segment) {
+  begin();
+  timestamp_ += 100;
+  write_segments({"a", "b"});
+  roll(1);
+  timestamp_ = first_timestamp;
+  append("old");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(list_offset(1, -3), 2);
+}
+
+TEST_F(TieredUpload, an_outage_deletes_nothing_and_leaves_no_objects_behind) {
+  begin();
+  for (const StoreFault fault : {StoreFault::error, StoreFault::error_after_effect, StoreFault::hold}) {
+    const int64_t local_start = log(1).local().start_offset();
+    fail_store(fault);
+    write_segments({"a"});
+    cluster_->run_for(5s);
+    EXPECT_EQ(log(1).local().start_offset(), local_start);
+    heal_store();
+    ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  }
+  EXPECT_TRUE(eventually([&] { return keys().size() == 9; }));
+  EXPECT_EQ(consume(1), (Values{"a", "-", "a", "-", "a", "-"}));
+}
+
+TEST_F(TieredUpload, a_store_error_is_retriable_for_a_consumer) {
+  begin();
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  fail_store(StoreFault::hold);
+  EXPECT_EQ(error_of(fetch_at(1, 0)), ErrorCode::NONE);
+  EXPECT_EQ(list_offset(1, 0), -std::to_underlying(ErrorCode::REQUEST_TIMED_OUT));
+  fail_store(StoreFault::error);
+  cluster_->release_stores();
+  EXPECT_EQ(error_of(fetch_at(1, 0)), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(list_offset(1, 0), -std::to_underlying(ErrorCode::KAFKA_STORAGE_ERROR));
+  EXPECT_EQ(values_of(fetch_at(1, 1)), Values{"-"});
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "-"}; }));
+}
+
+TEST_F(TieredUpload, a_segment_whose_object_is_lost_is_uploaded_again_before_it_leaves_the_disk) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
+  cluster_->bucket.objects.erase(keys(".log").front());
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1) && keys().size() == 6; }));
+  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
+  EXPECT_EQ(log(1).log_start_offset(), 0);
+}
+
+TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded) {
+  begin({1}, {{"remote.log.copy.disable", "true"}});
+  write_segments({"a", "b"});
+  log::flip_bits(cluster_->disk(1), segment_path(1), 66, 1);
+  cluster_->set_config("t", "remote.log.copy.disable", "false");
+  ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").damage().empty(); }));
+  cluster_->run_for(5s);
+  EXPECT_EQ(keys(".rsm-manifest").size(), 1U);
+  EXPECT_EQ(log(1).local().start_offset(), 1);
+}
+
+TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
+  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
+  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1; }));
+  EXPECT_TRUE(cluster_->partition(1, "t").damage().empty());
+  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
+}
+
+TEST_F(TieredUpload, a_lost_producer_snapshot_is_rebuilt) {
+  begin({1}, {{"remote.log.copy.disable", "true"}});
+  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
+  write_segments({"b"});
+  ASSERT_TRUE(cluster_->disk(1).remove(segment_path(2, log::snapshot_suffix)));
+  cluster_->set_config("t", "remote.log.copy.disable", "false");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->restart(1, [] {});
+  ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").offline(); }));
+  EXPECT_NE(log(1).producers().find(7), nullptr);
+}
+
+TEST_F(TieredUpload, an_open_transaction_holds_uploads_back_and_its_abort_is_found_in_either_tier) {
+  begin();
+  append_transactional(7);
+  append_transactional(8);
+  write_segments({"a", "b"});
+  end_transaction(7, false);
+  roll(1);
+  cluster_->run_for(3s);
+  EXPECT_TRUE(keys().empty());
+  end_transaction(8, false);
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(aborted_at(0), (std::vector<int64_t>{7, 8}));
+  EXPECT_EQ(aborted_at(3), (std::vector<int64_t>{7, 8}));
+}
+
+TEST_F(TieredUpload, the_copy_lag_holds_the_newest_segments_back_unless_the_upload_lag_is_bounded) {
+  const config::ConfigMap lagging{
+      {"local.retention.bytes", "-1"}, {"remote.copy.lag.ms", "-1"}, {"remote.copy.lag.bytes", "100"}};
+  begin({1}, lagging);
+  write_segments({"a", "b"});
+  cluster_->run_for(10s);
+  EXPECT_EQ(list_offset(1, -5), 0);
+
+  begin({1}, lagging, {{"castellan.remote.upload.lag.max.ms", "4000"}});
+  append("a");
+  cluster_->run_for(2s);
+  EXPECT_EQ(list_offset(1, -5), -1);
+  cluster_->run_for(3s);
+  EXPECT_EQ(list_offset(1, -5), 0);
+}
+
+TEST_F(TieredUpload, an_idle_active_segment_is_rolled_and_offloaded_by_local_retention) {
+  begin({1}, {{"local.retention.bytes", "-1"}, {"local.retention.ms", "5000"}});
+  append("a");
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1; }));
+  EXPECT_EQ(consume(1), Values{"a"});
+}
+
+TEST_F(TieredUpload, the_quotas_hold_back_without_an_error) {
+  begin({1}, {},
+        {{"remote.log.manager.copy.max.bytes.per.second", "1"}, {"remote.log.manager.fetch.max.bytes.per.second", "1"}});
+  write_segments({"a", "b"});
+  cluster_->run_for(3s);
+  EXPECT_EQ(keys(".log").size(), 1U);
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(consume(1), Values{"a"});
+  EXPECT_EQ(error_of(fetch_at(1, 1)), ErrorCode::NONE);
+}
+
+}  // namespace tiered_upload_test
+}  // namespace castellan::broker

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A TestCluster with tiered storage, and one tiered topic "t" whose segments leave the disk once they are uploaded.
+// Broker 3 alone has the metadata topic, so a test may cut off or restart brokers 1 and 2.
+
+#pragma once
+
+#include "broker/testing/test_cluster.h"
+#include "remote/catalog/remote_segment.h"
+
+namespace castellan::broker {
+
+class TieredTest : public testing::Test {
+ protected:
+  using Values = std::vector<std::string>;
+  using StoreOperation = io::MemoryObjectStore::Operation;
+  using StoreFault = io::MemoryObjectStore::Fault;
+
+  void begin(std::vector<int32_t> replicas = {1}, config::ConfigMap topic = {}, config::ConfigMap brokers = {});
+  // Runs the cluster until the condition holds, for at most a minute of its time.
+  bool eventually(const std::function<bool()>& condition);
+  // The leader appends the value as one batch, and it is committed.
+  void append(const std::string& value, record::BatchOptions options = {});
+  void roll(int32_t broker);
+  // Each value gets a sealed segment of its own, on all replicas of the ISR. The active segment then gets "-".
+  void write_segments(const Values& values);
+  bool is_offloaded(int32_t broker) { return log(broker).segments().count() == 1; }
+  // It reads from the log start to the high watermark, or until an error or a fetch without records.
+  Values consume(int32_t broker);
+  wire::FetchResponse fetch_at(int32_t broker, int64_t offset, bool read_committed = false);
+  // It returns the offset, or minus the error code.
+  int64_t list_offset(int32_t broker, int64_t timestamp);
+  // Each operation on a key with that suffix meets the fault, on all brokers.
+  void fail_store(StoreFault fault, std::optional<StoreOperation> operation = {}, std::string suffix = "");
+  void heal_store();
+  std::vector<std::string> keys(std::string_view suffix = "") const;
+  // The number of records in the metadata topic.
+  int64_t metadata_records() { return cluster_->partition(3, "__remote_log_metadata").log()->log_end_offset(); }
+
+  log::Log& log(int32_t broker) { return *cluster_->partition(broker, "t").log(); }
+  int32_t leader() const { return cluster_->leader("t"); }
+
+  static constexpr int64_t first_timestamp = 1'700'000'000'000;
+  std::unique_ptr<TestCluster> cluster_;
+  int64_t timestamp_ = first_timestamp;  // of the next record
+};
+
+}  // namespace castellan::broker

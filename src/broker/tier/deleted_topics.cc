@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/deleted_topics.h"
+
+#include "common/logging/logger.h"
+#include "replica/manager/directories/deleted_replicas.h"
+
+namespace castellan::tier {
+
+bool DeletedTopics::is_deleted(const TopicIdPartition& id) {
+  Topic& topic = topics_[id.topic];
+  if (services_.context.image().topics.partition({id.topic, 0})) {
+    topic.has_existed = true;
+    return false;
+  }
+  if (topic.has_existed) return true;
+  if (services_.context.now().monotonic < topic.next_search || !services_.metadata.leads_metadata_of(id)) return false;
+  topic.next_search = MonotonicTime::never();
+  unsearched_.insert(id);
+  if (!std::exchange(is_searching_, true)) services_.context.loop.post([this] { search(); });
+  return false;
+}
+
+void DeletedTopics::keep_only(const std::set<TopicId>& topics) {
+  std::erase_if(topics_, [&](const auto& entry) { return !topics.contains(entry.first); });
+}
+
+void DeletedTopics::search() {
+  store::Context& context = services_.context;
+  is_searching_ = !unsearched_.empty() && !services_.is_stopped;
+  if (!is_searching_) return;
+  context.workers.run([this, &loop = context.loop, &files = context.files, searched = std::exchange(unsearched_, {}),
+                       folder = io::join(context.static_server().metadata_log_dir, "__cluster_metadata-0"),
+                       end = context.image().last_offset + 1] {
+    loop.post([this, searched, deleted = store::find_deleted_replicas(files, folder, end, no_node, searched)] {
+      if (!services_.is_stopped) on_searched(searched, deleted);
+    });
+  });
+}
+
+// The image may only be behind, so the search is repeated, ever more rarely.
+void DeletedTopics::on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicIdPartition>& deleted) {
+  constexpr int searches_before_warning = 6;
+  constexpr int max_doublings = 16;
+  for (const TopicIdPartition& id : searched) {
+    Topic& topic = topics_[id.topic];
+    topic.has_existed |= deleted.contains(id);
+    topic.next_search =
+        services_.context.now().monotonic + std::chrono::seconds(1 << std::min(topic.searches, max_doublings));
+    if (topic.has_existed) {
+      services_.visit_after(id, {});
+    } else if (const auto& segments = services_.segments_of(id);
+               ++topic.searches >= searches_before_warning && !segments.empty()) {
+      logging::server.warn(
+          "the remote segments of topic {} with id {} are kept. The topic does not exist, but no metadata record shows "
+          "that it was deleted. Remove its objects from the store if they are not needed",
+          segments.all().front()->topic, id.topic);
+    }
+  }
+  search();
+}
+
+}  // namespace castellan::tier

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/deletions.h"
+
+#include "common/logging/logger.h"
+
+namespace castellan::tier {
+
+void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments) {
+  constexpr size_t max_queued = 64;
+  if (segments.empty() || queues_.contains(id)) return;
+  // A segment whose objects cannot be removed must not hold up the others.
+  std::ranges::stable_partition(segments, [](const auto& one) { return one->state != SegmentState::delete_started; });
+  segments.resize(std::min(segments.size(), max_queued));
+  queues_[id].assign(segments.begin(), segments.end());
+  waiting_.push_back(id);
+  start_queues();
+}
+
+void Deletions::add_failed_upload(SegmentPtr segment) {
+  const TopicIdPartition id = segment->partition;
+  if (!queues_.contains(id)) return add(id, {std::move(segment)});
+  queues_[id].push_front(std::move(segment));
+}
+
+void Deletions::cancel(const TopicIdPartition& id) {
+  if (const auto found = queues_.find(id); found != queues_.end()) found->second.clear();
+}
+
+void Deletions::start_queues() {
+  const auto limit = services_.context.server().values.integer("remote.log.manager.expiration.thread.pool.size");
+  while (!waiting_.empty() && std::ssize(queues_) - std::ssize(waiting_) < limit) {
+    const TopicIdPartition id = waiting_.front();
+    waiting_.pop_front();
+    delete_next(id);
+  }
+}
+
+void Deletions::delete_next(const TopicIdPartition& id) {
+  auto& queue = queues_.at(id);
+  SegmentPtr segment;
+  for (; !segment && !queue.empty(); queue.pop_front()) segment = services_.segments_of(id).find(queue.front()->id);
+  if (!segment) {
+    queues_.erase(id);
+    return services_.visit_after(id, {});
+  }
+  services_.metrics.add(segment->topic, Count::delete_requests);
+  if (segment->state == SegmentState::delete_started) return remove_objects(segment);
+  // The record may be committed although its request fails.
+  services_.distrusted[id].insert(segment->id);
+  services_.publish(*segment, SegmentState::delete_started, [this, segment](const Result<void>& published) {
+    // The upload may have finished meanwhile, with custom metadata that names its objects.
+    const SegmentPtr started = published ? services_.find(*segment, SegmentState::delete_started) : nullptr;
+    if (started) remove_objects(started);
+    else on_ended(segment, published);
+  });
+}
+
+void Deletions::remove_objects(const SegmentPtr& segment) {
+  services_.writer.remove(segment, [this, segment](const Result<void>& removed) {
+    if (!removed) return on_ended(segment, removed);
+    logging::server.info("{}-{}: remote segment {} with offsets {} to {} is deleted", segment->topic,
+                         segment->partition.index, segment->id, segment->start_offset, segment->end_offset - 1);
+    services_.reader.forget(segment->id);
+    services_.publish(*segment, SegmentState::delete_finished, std::bind_front(&Deletions::on_ended, this, segment));
+  });
+}
+
+void Deletions::on_ended(const SegmentPtr& segment, const Result<void>& result) {
+  if (result) {
+    delete_next(segment->partition);
+  } else {
+    services_.metrics.add(segment->topic, Count::delete_errors);
+    services_.context.lines.warn(fmt::format("{}-{}: a remote segment is deleted later: {}", segment->topic,
+                                             segment->partition.index, result.error().message));
+    queues_.erase(segment->partition);
+  }
+  start_queues();
+}
+
+}  // namespace castellan::tier

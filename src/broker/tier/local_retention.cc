@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/local_retention.h"
+
+#include "common/base/planted_fault.h"
+#include "common/logging/logger.h"
+
+namespace castellan::tier {
+
+// A move copies the producer snapshot at the local start only once.
+bool LocalRetention::may_delete(const Partition& partition) {
+  return partition.log()->config().awaits_upload && !partition.replica().is_moving() &&
+         !partition.log()->has_unsynced_change() && !partition.log()->failed();
+}
+
+Result<int64_t> LocalRetention::expired_end(Partition& partition) const {
+  const config::RemoteLogConfig& config = partition.config().remote;
+  log::Log& log = *partition.log();
+  TRY(int64_t end,
+      log.local().expired_end(services_.context.now().wall, config.local_retention_ms, config.local_retention_bytes));
+  // The leader may have deleted those offsets from its disk, and could then not repair them.
+  for (const log::DamagedRange& range : partition.damage()) {
+    const auto segment = log.segments().holding(range.first_offset);
+    if (log.segments().is_sealed(segment)) end = std::max(end, log.segments().end_of(segment));
+  }
+  return end;
+}
+
+std::vector<SegmentPtr> LocalRetention::copies_below(const Partition& partition, int64_t offset) const {
+  catalog::History committed = services_.trusted_history(partition);
+  committed.log_end = partition.high_watermark();
+  return services_.segments_of(partition.id()).covering(committed, partition.log()->segments().start_offset(), offset);
+}
+
+void LocalRetention::start(Partition& partition, int64_t expired_end) {
+  constexpr size_t max_verified_at_once = 16;
+  if (running_.contains(partition.id()) || !may_delete(partition)) return;
+  log::Log& log = *partition.log();
+  const log::SegmentSet& local = log.segments();
+  // On a full disk a flush may fail until something is deleted. The remote tier has the leader epochs too.
+  auto& directories = services_.partitions.directories();
+  if (log.recovery_point() < expired_end && !directories.is_full(*directories.by_path(partition.directory())))
+    expired_end = log.recovery_point();
+  auto copies = copies_below(partition, local.holding(expired_end)->first);
+  if (copies.empty()) return;
+  // One local segment may need more copies than the limit.
+  const int64_t first_end = local.end_of(local.holding(local.start_offset()));
+  while (copies.size() > max_verified_at_once && copies.end()[-2]->end_offset >= first_end) copies.pop_back();
+  const int64_t local_start = local.holding(std::min(expired_end, copies.back()->end_offset))->first;
+  if (local_start <= local.start_offset()) return;
+
+  const auto round = std::make_shared<Round>(partition.log_id(), local.truncations(), local_start,
+                                             copies_below(partition, local_start));
+  running_.insert(partition.id());
+  const bool verifies = !planted(Fault::local_deletion_unverified) && !planted(Fault::local_deletion_at_copy_started);
+  round->unfinished_checks = 1 + (verifies ? round->copies.size() : 0);
+  for (const SegmentPtr& copy : round->copies) {
+    if (verifies) services_.writer.verify(copy, std::bind_front(&LocalRetention::on_verified, this, round, copy));
+  }
+  services_.read_snapshot(partition, log.local().begin_snapshot(local_start),
+                          std::bind_front(&LocalRetention::on_snapshot, this, round));
+}
+
+void LocalRetention::on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified) {
+  // Retention or another broker may have deleted it meanwhile.
+  if (!verified && services_.find(*segment, SegmentState::copy_finished)) {
+    const std::string line = fmt::format("{}-{}: offsets {} to {} stay on this disk: {}", segment->topic,
+                                         segment->partition.index, segment->start_offset, segment->end_offset - 1,
+                                         verified.error().message);
+    if (verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
+      services_.context.lines.warn(line);
+    } else {
+      services_.context.lines.complain(line);
+      services_.metrics.add(segment->topic, Count::bad_segments);
+      services_.distrusted[segment->partition].insert(segment->id);
+      services_.visit_after(segment->partition, {});
+    }
+  }
+  on_checked(round, verified.has_value());
+}
+
+// A rebuilt snapshot is stored now, and the next round syncs it.
+void LocalRetention::on_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot) {
+  Partition* partition = unchanged(*round);
+  Result<void> problem = snapshot ? Result<void>{} : unexpected(snapshot.error());
+  if (partition && snapshot && snapshot->was_rebuilt) {
+    problem = partition->log()->local().store_snapshot(round->local_start, snapshot->bytes);
+    if (problem) services_.visit_after(partition->id(), std::chrono::seconds(1));
+  }
+  if (partition && !problem) {
+    services_.context.lines.complain(fmt::format("{} keeps its uploaded segments, for lack of a producer snapshot: {}",
+                                                 partition->name(), problem.error().message));
+  }
+  on_checked(round, snapshot && !snapshot->was_rebuilt);
+}
+
+void LocalRetention::on_checked(const RoundPtr& round, bool has_passed) {
+  round->has_failed |= !has_passed;
+  if (--round->unfinished_checks > 0) return;
+  running_.erase(round->log.partition);
+  if (round->has_failed) return;
+  if (Partition* partition = unchanged(*round)) delete_segments(*partition, *round);
+  services_.visit_after(round->log.partition, {});
+}
+
+Partition* LocalRetention::unchanged(const Round& round) const {
+  Partition* partition = services_.partitions.still_with(round.log);
+  if (!partition || !may_delete(*partition)) return nullptr;
+  const log::SegmentSet& local = partition->log()->segments();
+  return local.truncations() == round.truncations && local.contains(round.local_start) ? partition : nullptr;
+}
+
+void LocalRetention::delete_segments(Partition& partition, const Round& round) {
+  const auto copies = copies_below(partition, round.local_start);
+  const auto was_verified = [&round](const SegmentPtr& copy) {
+    return std::ranges::any_of(round.copies, [&](const SegmentPtr& one) { return one->id == copy->id; });
+  };
+  if (copies.empty() || copies.back()->end_offset < round.local_start || !std::ranges::all_of(copies, was_verified))
+    return;
+  store::ReplicaManager& partitions = services_.partitions;
+  const bool was_damaged = !partition.damage().empty();
+  const auto deleted = partition.log()->local().delete_below(round.local_start, services_.context.now().wall);
+  partitions.collect_removals(partition);
+  if (!deleted) {
+    services_.context.lines.complain(fmt::format("local retention of {}: {}", partition.name(), deleted.error().message));
+    return partitions.on_storage_error(partition, deleted.error());
+  }
+  logging::server.info("local retention of {}: the local log starts at {} now", partition.name(), round.local_start);
+  if (was_damaged) partitions.note_damage(partition);
+}
+
+}  // namespace castellan::tier

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Deletes the local segments of a tiered replica by local.retention.*, and sealed segments that are damaged.
+//
+// A segment goes only when all of this holds, on each replica by itself:
+//   - Valid remote segments of this log's history have its offsets, and end at or below the high watermark.
+//   - The store has shown the objects of those segments just now.
+//   - The leader epochs, and the producer snapshot at the new local start, are on disk.
+//
+// Owner: RemoteLogManager. Reactor 0.
+
+#pragma once
+
+#include "broker/tier/services.h"
+
+namespace castellan::tier {
+
+class LocalRetention {
+ public:
+  explicit LocalRetention(Services& services) : services_(services) {}
+
+  // The offset below which the replica needs no local records. It may read the segments' indexes.
+  Result<int64_t> expired_end(Partition& partition) const;
+  // It does nothing while the partition's last round is running.
+  void start(Partition& partition, int64_t expired_end);
+
+ private:
+  struct Round {
+    store::LogId log;
+    uint64_t truncations = 0;
+    int64_t local_start = 0;        // the new one
+    std::vector<SegmentPtr> copies;  // of the segments below it
+    size_t unfinished_checks = 0;
+    bool has_failed = false;
+  };
+  using RoundPtr = std::shared_ptr<Round>;
+
+  static bool may_delete(const Partition& partition);
+  std::vector<SegmentPtr> copies_below(const Partition& partition, int64_t offset) const;
+  void on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified);
+  void on_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);
+  void on_checked(const RoundPtr& round, bool has_passed);
+  Partition* unchanged(const Round& round) const;
+  void delete_segments(Partition& partition, const Round& round);
+
+  Services& services_;
+  std::set<TopicIdPartition> running_;
+};
+
+}  // namespace castellan::tier

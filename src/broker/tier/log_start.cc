@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/log_start.h"
+
+#include "common/logging/logger.h"
+#include "log/segment.h"
+#include "remote/catalog/retention.h"
+
+namespace castellan::tier {
+
+namespace {
+
+void raise_log_start(Services& services, Partition& partition, int64_t offset, std::string_view why) {
+  log::Log& log = *partition.log();
+  offset = std::min(offset, log.high_watermark());
+  if (offset <= log.log_start_offset()) return;
+  if (const auto raised = log.advance_log_start(offset); !raised)
+    return services.partitions.on_storage_error(partition, raised.error());
+  logging::server.info("{} starts at offset {} now: {}", partition.name(), offset, why);
+  partition.waiting.look();
+  services.partitions.store_log_start(partition, [](const Result<void>& /*stored*/) {});
+}
+
+std::optional<int32_t> epoch_in(const catalog::RemoteSegment& segment, int64_t offset) {
+  const auto after = std::ranges::upper_bound(segment.epochs, offset, {}, &log::EpochEntry::start_offset);
+  if (after == segment.epochs.begin() || offset >= segment.end_offset) return std::nullopt;
+  return std::prev(after)->epoch;
+}
+
+// The segment with the offset before `known`. Of several histories, the latest one that fits has replaced the others.
+SegmentPtr segment_before(const catalog::PartitionCatalog& segments, log::EpochEntry known) {
+  SegmentPtr best;
+  int32_t best_epoch = -1;
+  for (const SegmentPtr& segment : segments.finished_holding(known.start_offset - 1)) {
+    const int32_t epoch = epoch_in(*segment, known.start_offset - 1).value_or(-1);
+    if (epoch > known.epoch || epoch <= best_epoch) continue;
+    if (known.epoch != INT32_MAX && epoch_in(*segment, known.start_offset).value_or(known.epoch) != known.epoch)
+      continue;
+    best = segment;
+    best_epoch = epoch;
+  }
+  return best;
+}
+
+// Returns false while a download is running, or has failed.
+bool restore_epochs(Services& services, Partition& partition) {
+  log::Log& log = *partition.log();
+  const auto& entries = log.leader_epochs().entries();
+  const log::EpochEntry known = entries.empty() ? log::EpochEntry{INT32_MAX, log.local().start_offset()} : entries[0];
+  const int64_t unknown_end = std::min(known.start_offset, log.local().start_offset());
+  if (unknown_end <= log.log_start_offset()) return true;
+  const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
+  if (!segments.has_finished_between(log.log_start_offset(), unknown_end)) {
+    // The checkpoint is from before the topic was tiered, when the first segment showed the log start.
+    raise_log_start(services, partition, unknown_end, "neither its leader epochs nor the remote tier begin earlier");
+    return true;
+  }
+  const SegmentPtr source = segment_before(segments, known);
+  if (!source) return true;
+  const auto indexes = services.reader.indexes(source);
+  if (!indexes) {
+    if (indexes.error().code != ErrorCode::OPERATION_NOT_ATTEMPTED) {
+      services.context.lines.complain(
+          fmt::format("{} lacks the leader epochs of its remote tier: {}", partition.name(), indexes.error().message));
+    }
+    return false;
+  }
+  log.local().restore_epochs((*indexes)->leader_epochs);
+  if (entries.empty() || entries.front().start_offset >= known.start_offset) return true;
+  logging::server.warn("{}: the leader epochs before offset {} are restored from the remote tier", partition.name(),
+                       known.start_offset);
+  services.partitions.flusher().flush(partition);
+  partition.waiting.look();
+  // That segment's writer may have lacked the earlier epochs too.
+  return restore_epochs(services, partition);
+}
+
+}  // namespace
+
+bool reconcile_log_start(Services& services, Partition& partition) {
+  if (!partition.log()->local().has_remote_prefix()) return true;
+  if (!restore_epochs(services, partition) || partition.offline()) return false;
+  log::Log& log = *partition.log();
+  const int64_t deleted_end = services.segments_of(partition.id()).deleted_end(history_of(log));
+  raise_log_start(services, partition, std::min(deleted_end, log.local().start_offset()),
+                  "a leader has deleted the remote segments before it");
+  return !partition.offline();
+}
+
+void apply_total_retention(Services& services, Partition& partition) {
+  const config::TopicConfig& config = partition.config();
+  if (!config.delete_) return;
+  const log::SegmentSet& local = partition.log()->segments();
+  catalog::RetentionInput input{.retention_ms = config.retention_ms,
+                                .retention_bytes = config.retention_bytes,
+                                .now = services.context.now().wall,
+                                .local_start = local.start_offset()};
+  const catalog::History history = services.trusted_history(partition);
+  const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
+  // A local segment that is uploaded in part does not count, so that no byte counts twice.
+  for (auto at = local.lower_bound(segments.uploaded_end(history)); at != local.end(); ++at)
+    input.local_bytes_not_uploaded += at->second->size();
+  raise_log_start(services, partition, catalog::retained_start(segments, history, input),
+                  "the remote segments before it have expired");
+}
+
+int64_t count_missing_offsets(const Services& services, const Partition& partition) {
+  const catalog::History history = history_of(*partition.log());
+  const int64_t end = partition.log()->segments().start_offset();
+  int64_t missing = 0;
+  for (int64_t offset = history.log_start; offset < end;) {
+    const auto next = services.segments_of(partition.id()).next_from(history, offset);
+    missing += std::clamp(next ? next->segment->start_offset : end, offset, end) - offset;
+    offset = next ? next->end_offset : end;
+  }
+  return missing;
+}
+
+void move_log_start_to_known_segments(Services& services, Partition& partition) {
+  const log::Log& log = *partition.log();
+  const auto first = services.segments_of(partition.id()).next_from(history_of(log), log.log_start_offset());
+  raise_log_start(services, partition, first ? first->segment->start_offset : log.segments().start_offset(),
+                  "no earlier remote segment is known");
+}
+
+}  // namespace castellan::tier

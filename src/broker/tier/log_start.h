@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Where a tiered log starts. The start moves only for a recorded reason: retention, DeleteRecords, or a deletion in the
+// catalog. It never moves because remote segments are merely unknown.
+//
+// The catalog must have all committed records. Reactor 0. An error of the disk can take the partition offline.
+
+#pragma once
+
+#include "broker/tier/services.h"
+
+namespace castellan::tier {
+
+// Brings the log start and the leader epochs of the remote prefix into agreement with the catalog, after a lost or
+// outdated checkpoint or a leader change. It returns false while the epochs are being downloaded.
+bool reconcile_log_start(Services& services, Partition& partition);
+
+// For a leader: retention.ms and retention.bytes over both tiers.
+void apply_total_retention(Services& services, Partition& partition);
+
+// The offsets between the log start and the local start that no remote segment has.
+int64_t count_missing_offsets(const Services& services, const Partition& partition);
+
+// For the planted fault retention_before_catalog_loaded.
+void move_log_start_to_known_segments(Services& services, Partition& partition);
+
+}  // namespace castellan::tier

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/metrics.h"
+
+#include <ranges>
+
+#include "common/metrics/table.h"
+
+namespace castellan::tier {
+
+namespace {
+
+using Counts = std::array<uint64_t, std::to_underlying(Count::kinds)>;
+
+// They are in the order of Count.
+constexpr std::array<const metrics::CounterDefinition*, std::to_underlying(Count::kinds)> counter_definitions{
+    &metric::kafka_server_brokertopicmetrics_remotecopybytes_total,
+    &metric::kafka_server_brokertopicmetrics_remotecopyrequests_total,
+    &metric::kafka_server_brokertopicmetrics_remotecopyerrors_total,
+    &metric::kafka_server_brokertopicmetrics_remotefetchbytes_total,
+    &metric::kafka_server_brokertopicmetrics_remotefetchrequests_total,
+    &metric::kafka_server_brokertopicmetrics_remotefetcherrors_total,
+    &metric::kafka_server_brokertopicmetrics_remotedeleterequests_total,
+    &metric::kafka_server_brokertopicmetrics_remotedeleteerrors_total,
+    &metric::kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total,
+    &metric::kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total,
+    &metric::castellan_remote_bad_segments_total,
+};
+
+constexpr std::array<std::pair<const metrics::GaugeDefinition*, int64_t Levels::*>, 8> gauge_definitions{{
+    {&metric::kafka_server_brokertopicmetrics_remotecopylagbytes, &Levels::copy_lag_bytes},
+    {&metric::kafka_server_brokertopicmetrics_remotecopylagsegments, &Levels::copy_lag_segments},
+    {&metric::kafka_server_brokertopicmetrics_remotedeletelagbytes, &Levels::delete_lag_bytes},
+    {&metric::kafka_server_brokertopicmetrics_remotedeletelagsegments, &Levels::delete_lag_segments},
+    {&metric::kafka_server_brokertopicmetrics_remotelogsizebytes, &Levels::remote_bytes},
+    {&metric::kafka_server_brokertopicmetrics_remotelogmetadatacount, &Levels::remote_segments},
+    {&metric::castellan_remote_missing_offsets, &Levels::missing_offsets},
+    {&metric::castellan_remote_upload_lag_seconds, &Levels::upload_lag_seconds},
+}};
+
+struct Series {
+  Counts counts{};
+  Levels levels;
+
+  void add(const Levels& more) {
+    const int64_t longest = std::max(levels.upload_lag_seconds, more.upload_lag_seconds);
+    for (const auto& [definition, field] : gauge_definitions) levels.*field += more.*field;
+    levels.upload_lag_seconds = longest;
+  }
+
+  void write(metrics::Readings& to, const metrics::Labels& labels) const {
+    const metrics::LabelText text(labels);
+    for (size_t i = 0; i < counts.size(); ++i) to.add(*counter_definitions[i], static_cast<double>(counts[i]), text);
+    for (const auto& [definition, field] : gauge_definitions)
+      to.add(*definition, static_cast<double>(levels.*field), text);
+  }
+};
+
+}  // namespace
+
+struct Metrics::State {
+  std::mutex mutex;
+  Counts totals{};
+  std::map<std::string, Counts> counts;
+  std::map<TopicIdPartition, std::pair<std::string, Levels>> levels;
+
+  void write(metrics::Readings& to, size_t max_series) {
+    std::map<std::string, Series> topics;
+    Series all;
+    {
+      const std::lock_guard lock(mutex);
+      all.counts = totals;
+      for (const auto& [topic, counted] : counts) topics[topic].counts = counted;
+      for (const auto& [id, entry] : levels) {
+        topics[entry.first].add(entry.second);
+        all.add(entry.second);
+      }
+    }
+    all.write(to, {});
+    const size_t max_topics = max_series / (counter_definitions.size() + gauge_definitions.size());
+    for (const auto& [topic, series] : topics | std::views::take(max_topics)) series.write(to, {{"topic", topic}});
+  }
+};
+
+Metrics::Metrics(metrics::Registry& registry, size_t max_series) : state_(std::make_shared<State>()) {
+  registry.on_read([weak = std::weak_ptr(state_), max_series](metrics::Readings& to) {
+    if (const auto state = weak.lock()) state->write(to, max_series);
+  });
+}
+
+void Metrics::add(const std::string& topic, Count count, uint64_t amount) {
+  const std::lock_guard lock(state_->mutex);
+  state_->totals[std::to_underlying(count)] += amount;
+  state_->counts[topic][std::to_underlying(count)] += amount;
+}
+
+void Metrics::set(const std::string& topic, const TopicIdPartition& partition, const Levels& levels) {
+  const std::lock_guard lock(state_->mutex);
+  state_->levels[partition] = {topic, levels};
+}
+
+void Metrics::clear(const TopicIdPartition& partition) {
+  const std::lock_guard lock(state_->mutex);
+  state_->levels.erase(partition);
+}
+
+void Metrics::keep_topics(const std::function<bool(const std::string&)>& exists) {
+  const std::lock_guard lock(state_->mutex);
+  std::erase_if(state_->counts, [&](const auto& entry) { return !exists(entry.first); });
+}
+
+}  // namespace castellan::tier

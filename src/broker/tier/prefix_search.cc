@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/prefix_search.h"
+
+#include "common/base/planted_fault.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/offset_for_leader_epoch_request.h"
+#include "protocol/wire/messages/offset_for_leader_epoch_response.h"
+
+namespace castellan::tier {
+
+namespace {
+
+constexpr int64_t earliest_local_timestamp = -4;
+constexpr int64_t earliest_pending_upload_timestamp = -6;
+
+template <class Response>
+auto only_partition_of(const Result<Response>& response)
+    -> Result<std::remove_cvref_t<decltype(response->topics[0].partitions[0])>> {
+  if (!response) return unexpected(response.error());
+  if (response->topics.size() != 1 || response->topics[0].partitions.size() != 1)
+    return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the leader's response names no partition");
+  const auto& partition = response->topics[0].partitions[0];
+  if (const auto error = static_cast<ErrorCode>(partition.error_code); error != ErrorCode::NONE)
+    return fail(error, "the leader responds with {}", error_name(error));
+  return partition;
+}
+
+struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
+  PrefixSearch(Services& shared, coordinator::Peers& brokers, const Partition& follower, int64_t leader_log_start,
+               io::Done<log::RemotePrefix> on_done)
+      : services(shared),
+        peers(brokers),
+        id(follower.id()),
+        topic(follower.topic()),
+        leader(follower.leader()),
+        leader_epoch(follower.leader_epoch()),
+        log_start(leader_log_start),
+        done(std::move(on_done)) {}
+
+  void ask_offset(int64_t timestamp) {
+    wire::ListOffsetsRequest request;
+    request.replica_id = services.context.node_id.value;
+    auto& asked = request.topics.emplace_back();
+    asked.name = topic;
+    asked.partitions.push_back(
+        {.partition_index = id.index, .current_leader_epoch = leader_epoch, .timestamp = timestamp});
+    peers.ask<wire::ListOffsetsResponse>(leader, request, [self = shared_from_this(), timestamp](const auto& response) {
+      const auto found = only_partition_of(response);
+      if (found && found->offset > self->log_start) return self->find_candidates(found->offset);
+      // Leaders before Apache Kafka 4.2 do not know the other timestamp.
+      if (timestamp != earliest_local_timestamp) return self->ask_offset(earliest_local_timestamp);
+      if (!found) return self->finish(unexpected(found.error()));
+      self->finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the leader's log has no remote tier any more"));
+    });
+  }
+
+  void find_candidates(int64_t offset) {
+    const auto found = services.segments_of(id).finished_holding(offset - 1);
+    candidates.assign(found.begin(), found.end());
+    std::erase_if(candidates, [](const SegmentPtr& one) { return one->epochs.empty(); });
+    try_next({ErrorCode::OPERATION_NOT_ATTEMPTED,
+              fmt::format("{} has no segment of the leader's log with offset {} yet", catalog::metadata_topic,
+                          offset - 1)});
+  }
+
+  void try_next(Error reason) {
+    if (candidates.empty()) return finish(unexpected(std::move(reason)));
+    const SegmentPtr segment = candidates.front();
+    candidates.pop_front();
+    wire::OffsetForLeaderEpochRequest request;
+    request.replica_id = services.context.node_id.value;
+    auto& asked = request.topics.emplace_back();
+    asked.topic = topic;
+    asked.partitions.push_back(
+        {.partition = id.index, .current_leader_epoch = leader_epoch, .leader_epoch = segment->epochs.back().epoch});
+    peers.ask<wire::OffsetForLeaderEpochResponse>(
+        leader, request, [self = shared_from_this(), segment, reason = std::move(reason)](const auto& response) {
+          const auto end = only_partition_of(response);
+          if (!end) return self->finish(unexpected(end.error()));
+          const bool is_leaders =
+              end->leader_epoch == segment->epochs.back().epoch && end->end_offset >= segment->end_offset;
+          if (is_leaders) self->download(segment);
+          else self->try_next(reason);
+        });
+  }
+
+  void download(const SegmentPtr& segment) {
+    const auto indexes = services.reader.indexes(segment);
+    if (!indexes && indexes.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED)
+      return finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the indexes of a remote segment are being downloaded"));
+    if (!indexes) return try_next(indexes.error());
+    log::RemotePrefix prefix{log_start, segment->end_offset, (*indexes)->leader_epochs, (*indexes)->producer_snapshot};
+    if (planted(Fault::restart_without_producer_snapshot)) prefix.producer_snapshot.clear();
+    finish(std::move(prefix));
+  }
+
+  void finish(Result<log::RemotePrefix> prefix) const {
+    if (prefix || prefix.error().code != ErrorCode::OPERATION_NOT_ATTEMPTED) {
+      services.metrics.add(topic, Count::replica_starts);
+      if (!prefix) services.metrics.add(topic, Count::replica_start_errors);
+    }
+    done(std::move(prefix));
+  }
+
+  Services& services;
+  coordinator::Peers& peers;
+  TopicIdPartition id;
+  std::string topic;
+  NodeId leader;
+  int32_t leader_epoch;
+  int64_t log_start;
+  io::Done<log::RemotePrefix> done;
+  std::deque<SegmentPtr> candidates;
+};
+
+}  // namespace
+
+void find_remote_prefix(Services& services, coordinator::Peers& peers, const Partition& follower,
+                        int64_t leader_log_start, io::Done<log::RemotePrefix> done) {
+  const bool is_empty = follower.log()->log_end_offset() == follower.log()->log_start_offset();
+  const bool skips_uploaded =
+      is_empty && services.context.server().values.boolean("follower.fetch.last.tiered.offset.enable");
+  std::make_shared<PrefixSearch>(services, peers, follower, leader_log_start, std::move(done))
+      ->ask_offset(skips_uploaded ? earliest_pending_upload_timestamp : earliest_local_timestamp);
+}
+
+}  // namespace castellan::tier

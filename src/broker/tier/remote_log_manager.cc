@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// When partitions are visited. visits.cc has what a visit does.
+
+#include "broker/tier/remote_log_manager.h"
+
+#include "broker/tier/prefix_search.h"
+
+namespace castellan::tier {
+
+namespace {
+
+objects::Surroundings object_surroundings(const Surroundings& surroundings, const Settings& settings) {
+  store::Context& context = surroundings.context;
+  return {.store = *settings.store,
+          .files = context.files,
+          .clock = context.clock,
+          .loop = context.loop,
+          .workers = surroundings.workers,
+          .deadlines = context.deadlines,
+          .settings = settings.objects};
+}
+
+// Apache Kafka expects a partition in every other folder of a log directory.
+std::string cache_directory_of(const config::ServerConfig& server) {
+  return io::join(server.log_dirs.front(), "remote-log-index-cache");
+}
+
+}  // namespace
+
+RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Settings> settings)
+    : surroundings_(std::move(surroundings)),
+      context_(surroundings_.context),
+      settings_(std::move(settings)),
+      metrics_(surroundings_.registry,
+               static_cast<size_t>(context_.server().values.integer("castellan.metrics.max.series"))),
+      metadata_(context_, surroundings_.peers, settings_->metadata, surroundings_.create_topic),
+      writer_(object_surroundings(surroundings_, *settings_)),
+      reader_(object_surroundings(surroundings_, *settings_), cache_directory_of(context_.server())),
+      services_{.context = context_,
+                .partitions = surroundings_.partitions,
+                .metadata = metadata_,
+                .writer = writer_,
+                .reader = reader_,
+                .metrics = metrics_,
+                .visit_after = std::bind_front(&RemoteLogManager::visit_after, this)},
+      uploads_(services_, deletions_, std::bind_front(&RemoteLogManager::uploader, this)) {
+  metadata_.on_changed = [this](const TopicIdPartition& id) { visit_after(id, {}); };
+  reader_.on_progress = [this](const TopicIdPartition& id) {
+    if (Partition* partition = online(id)) partition->waiting.look();
+  };
+}
+
+void RemoteLogManager::start() {
+  is_started_ = true;
+  metadata_.start();
+  run_pass();
+  run_visits();
+}
+
+void RemoteLogManager::on_image() {
+  reads_.set_max_bytes_per_second(context_.server().values.integer("remote.log.manager.fetch.max.bytes.per.second"));
+  if (is_started_) metadata_.on_image();
+}
+
+void RemoteLogManager::stop() {
+  services_.is_stopped = true;
+  metadata_.stop();
+  writer_.stop();
+  reader_.stop();
+  settings_->store->stop();
+}
+
+void RemoteLogManager::on_replica_changed(const TopicIdPartition& id) {
+  const Partition* partition = online(id);
+  const bool is_tiered = partition != nullptr && partition->config().remote.is_enabled;
+  if (!is_tiered && !replicas_.contains(id) && services_.segments_of(id).empty()) return;
+  deletions_.cancel(id);
+  // The same leader goes on with its upload in a new epoch.
+  if (!partition || !partition->leads() || !partition->config().remote.copies()) uploads_.cancel(id);
+  visit_after(id, {});
+}
+
+void RemoteLogManager::on_replica_removed(const TopicIdPartition& id) {
+  if (!replicas_.contains(id)) return;
+  deletions_.cancel(id);
+  uploads_.cancel(id);
+  visit_after(id, {});
+}
+
+void RemoteLogManager::on_flushed(const Partition& partition) {
+  const auto found = replicas_.find(partition.id());
+  if (found == replicas_.end() || partition.offline()) return;
+  const log::Log& log = *partition.log();
+  if (log.segments().holding(log.recovery_point())->first != found->second.flushed_segment)
+    visit_after(partition.id(), {});
+}
+
+void RemoteLogManager::on_log_changed(const Partition& partition) {
+  if (replicas_.contains(partition.id())) visit_after(partition.id(), {});
+}
+
+void RemoteLogManager::on_disk_full() {
+  for (const auto& [id, replica] : replicas_) visit_after(id, std::chrono::seconds(1));
+}
+
+void RemoteLogManager::run_pass() {
+  if (services_.is_stopped) return;
+  for (auto& [id, replica] : replicas_) {
+    replica.is_in_pass = true;
+    visit_after(id, {});
+  }
+  std::set<TopicId> topics;
+  for (const auto& [id, segments] : metadata_.catalog().partitions()) {
+    if (segments.empty()) continue;
+    topics.insert(id.topic);
+    if (deleted_topics_.is_deleted(id)) visit_after(id, {});
+  }
+  deleted_topics_.keep_only(topics);
+  std::erase_if(services_.distrusted, [this](auto& entry) {
+    const auto& segments = services_.segments_of(entry.first);
+    return std::ranges::none_of(entry.second, [&](const Uuid& one) { return segments.find(one) != nullptr; });
+  });
+  metrics_.keep_topics([this](const std::string& name) { return context_.image().topics.by_name(name) != nullptr; });
+
+  Duration interval = context_.server().milliseconds("remote.log.manager.task.interval.ms");
+  // A visit learns only that records have arrived since the last one.
+  if (const auto lag = context_.server().milliseconds("castellan.remote.upload.lag.max.ms"); lag.count() >= 0)
+    interval = std::min<Duration>(interval, std::max(lag / 4, std::chrono::milliseconds(100)));
+  context_.deadlines.add(context_.now().monotonic + interval, [this] { run_pass(); });
+}
+
+void RemoteLogManager::visit_after(const TopicIdPartition& id, Duration delay) {
+  const MonotonicTime time = context_.now().monotonic + delay;
+  const auto [known, is_new] = visit_times_.try_emplace(id, time);
+  if (!is_new && known->second <= time) return;
+  visits_.erase({std::exchange(known->second, time), id});
+  visits_.emplace(time, id);
+  if (!is_started_ || (visit_timer_ && visit_timer_->first <= time)) return;
+  if (visit_timer_) context_.deadlines.cancel(*visit_timer_);
+  visit_timer_ = context_.deadlines.add(time, [this] { context_.loop.post([this] { run_visits(); }); });
+}
+
+// Each visit keeps its partition locked until the handler returns, so one handler makes only a few.
+void RemoteLogManager::run_visits() {
+  constexpr int max_visits_at_once = 16;
+  const MonotonicTime now = context_.now().monotonic;
+  for (int count = 0; !services_.is_stopped && !visits_.empty() && visits_.begin()->first <= now; ++count) {
+    if (count == max_visits_at_once) return context_.loop.post([this] { run_visits(); });
+    const TopicIdPartition id = visits_.extract(visits_.begin()).value().second;
+    visit_times_.erase(id);
+    visit(id);
+  }
+  if (const auto timer = std::exchange(visit_timer_, std::nullopt)) context_.deadlines.cancel(*timer);
+  if (visits_.empty() || services_.is_stopped) return;
+  visit_timer_ =
+      context_.deadlines.add(visits_.begin()->first, [this] { context_.loop.post([this] { run_visits(); }); });
+}
+
+// It does not wait for a partition whose write has stalled on another reactor.
+Partition* RemoteLogManager::online(const TopicIdPartition& id) {
+  store::ReplicaManager& partitions = services_.partitions;
+  Partition* partition = services_.is_stopped || !partitions.table().find(id) ? nullptr : partitions.unstalled_from(id);
+  return partition != nullptr && partition->id() == id && !partition->offline() ? partition : nullptr;
+}
+
+Result<store::RemoteRecords> RemoteLogManager::read(Partition& partition, const store::RemoteFetch& fetch) {
+  return reads_.read(partition, fetch);
+}
+
+store::FoundOffset RemoteLogManager::offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) {
+  return reads_.offset_for_timestamp(partition, timestamp, limit);
+}
+
+store::FoundOffset RemoteLogManager::offset_of_max_timestamp(Partition& partition, int64_t at_least) {
+  return reads_.offset_of_max_timestamp(partition, at_least);
+}
+
+Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& partition) {
+  if (!metadata_.is_loaded(partition.id()))
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the metadata of the remote segments is being loaded");
+  return store::UploadProgress{
+      .uploaded_end = services_.segments_of(partition.id()).uploaded_end(services_.trusted_history(partition)),
+      .first_pending = services_.first_pending_upload(partition)};
+}
+
+void RemoteLogManager::find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) {
+  find_remote_prefix(services_, surroundings_.peers, follower, leader_log_start, std::move(done));
+}
+
+}  // namespace castellan::tier

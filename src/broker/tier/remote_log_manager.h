@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Tiered storage on one broker (doc/internals/protocols/tiered-storage.md): Apache Kafka's RemoteLogManager.
+//
+// A *visit* looks at one partition, and begins what is due: retention, deletions, an upload, a local deletion. It keeps
+// no list of work, so an event may ask for a visit at any time. Each partition also gets one per
+// remote.log.manager.task.interval.ms. After each change of its log or leader epoch, a replica decides nothing until
+// the catalog has caught up.
+//
+// Owner: Broker. Reactor 0, except RemoteTier::read.
+
+#pragma once
+
+#include "broker/tier/deleted_topics.h"
+#include "broker/tier/local_retention.h"
+#include "broker/tier/remote_reads.h"
+#include "broker/tier/settings.h"
+#include "broker/tier/uploads.h"
+
+namespace castellan::tier {
+
+// What it refers to outlives the manager.
+struct Surroundings {
+  store::Context& context;
+  store::ReplicaManager& partitions;
+  coordinator::Peers& peers;
+  io::Workers& workers;  // for checksums, compression and encryption
+  metrics::Registry& registry;
+  std::function<void(wire::CreateTopicsRequest::CreatableTopic)> create_topic;
+  std::function<bool()> has_lease;
+};
+
+class RemoteLogManager final : public store::RemoteTier {
+ public:
+  RemoteLogManager(Surroundings surroundings, std::shared_ptr<Settings> settings);
+
+  // After the first image has been applied to the partitions.
+  void start();
+  void on_image();
+  void stop();
+
+  // Its leader, its log or its topic's use of the remote tier has changed.
+  void on_replica_changed(const TopicIdPartition& id);
+  // It is deleted, or is about to go offline.
+  void on_replica_removed(const TopicIdPartition& id);
+  void on_flushed(const Partition& partition);
+  // Its damage or its log end has changed by other means than an append.
+  void on_log_changed(const Partition& partition);
+  void on_disk_full();
+
+  Result<store::RemoteRecords> read(Partition& partition, const store::RemoteFetch& fetch) override;
+  store::FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) override;
+  store::FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) override;
+  Result<store::UploadProgress> upload_progress(Partition& partition) override;
+  void find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) override;
+
+ private:
+  // A replica that is tiered, or whose partition still has remote segments.
+  struct Replica {
+    enum class Catalog : uint8_t { outdated, loading, current };
+
+    std::pair<uint64_t, int32_t> term;  // the number of its log, and its leader epoch
+    Catalog catalog = Catalog::outdated;
+    int64_t flushed_segment = -1;  // the base offset of the segment with the recovery point, at the last visit
+    bool is_in_pass = false;       // The periodic pass has asked for the next visit.
+    // For a leader: the last visit before each segment got its first record, by base offset.
+    std::map<int64_t, MonotonicTime> first_appends;
+    std::optional<MonotonicTime> visited_at;
+  };
+
+  void run_pass();
+  void visit_after(const TopicIdPartition& id, Duration delay);
+  void run_visits();
+  void visit(const TopicIdPartition& id);
+  // False while the catalog may lack records of earlier leaders.
+  bool catch_up(Partition& partition, Replica& replica);
+  void visit_replica(Partition& partition, Replica& replica, int64_t expired_end);
+  void visit_leader(Partition& partition, Replica& replica);
+  // Returns the base offset of the last segment that exceeds castellan.remote.upload.lag.max.ms, or -1.
+  int64_t track_upload_lag(Partition& partition, Replica& replica);
+  void note_levels(const Partition& partition, const Replica& replica, std::span<const SegmentPtr> garbage);
+  void store_log_start(Partition& partition);
+  void roll(Partition& partition);
+  Partition* online(const TopicIdPartition& id);
+  Partition* uploader(const TopicIdPartition& id);
+
+  Surroundings surroundings_;
+  store::Context& context_;
+  std::shared_ptr<Settings> settings_;
+  Metrics metrics_;
+  MetadataTopic metadata_;
+  objects::Writer writer_;
+  objects::Reader reader_;
+  Services services_;
+  Deletions deletions_{services_};
+  Uploads uploads_;
+  LocalRetention local_retention_{services_};
+  DeletedTopics deleted_topics_{services_};
+  RemoteReads reads_{services_};
+
+  std::map<TopicIdPartition, Replica> replicas_;
+  std::map<TopicIdPartition, MonotonicTime> visit_times_;
+  std::set<std::pair<MonotonicTime, TopicIdPartition>> visits_;
+  std::optional<Deadlines::Id> visit_timer_;
+  bool is_started_ = false;
+};
+
+}  // namespace castellan::tier

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/remote_reads.h"
+
+#include "log/segment.h"
+
+namespace castellan::tier {
+
+namespace {
+
+bool is_bad_copy(const Error& error) {
+  return error.code == ErrorCode::RESOURCE_NOT_FOUND || error.code == ErrorCode::CORRUPT_MESSAGE;
+}
+
+// Adds the entries that overlap [offset, end_offset). Returns true if no later entry can.
+bool take_aborted(std::span<const log::AbortedTransaction> entries, int64_t offset, int64_t end_offset,
+                  std::pair<int64_t, int64_t> markers, std::vector<log::AbortedTransaction>& found) {
+  for (const log::AbortedTransaction& entry : entries) {
+    // Segments overlap, and may end in another history.
+    if (entry.last_offset < markers.first || entry.last_offset >= markers.second) continue;
+    if (entry.last_offset >= offset && entry.first_offset < end_offset) found.push_back(entry);
+    if (entry.last_stable_offset >= end_offset) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+RemoteReads::RemoteReads(Services& services)
+    : services_(services),
+      rate_(static_cast<int>(services.context.server().values.integer("remote.log.manager.fetch.quota.window.num")),
+            std::chrono::seconds(
+                services.context.server().values.integer("remote.log.manager.fetch.quota.window.size.seconds"))),
+      lines_(services.context.clock) {}
+
+Result<void> RemoteReads::check_loaded(const Partition& partition) const {
+  if (services_.metadata.is_loaded(partition.id())) return {};
+  return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the metadata of the remote segments is being loaded");
+}
+
+Error RemoteReads::report(const Partition& partition, Error error) {
+  if (error.code == ErrorCode::OPERATION_NOT_ATTEMPTED) return error;
+  services_.metrics.add(partition.topic(), Count::fetch_requests);
+  services_.metrics.add(partition.topic(), Count::fetch_errors);
+  const std::lock_guard lock(mutex_);
+  lines_.complain(fmt::format("{} cannot be read from the remote tier: {}", partition.name(), error.message));
+  if (error.code != ErrorCode::CORRUPT_MESSAGE) error.code = ErrorCode::KAFKA_STORAGE_ERROR;
+  return error;
+}
+
+Result<catalog::Readable> RemoteReads::holding(const Partition& partition, int64_t offset,
+                                               const std::set<Uuid>* excluded) {
+  catalog::History history = history_of(*partition.log());
+  history.excluded = excluded;
+  const auto lock = services_.metadata.lock();
+  if (auto found = services_.segments_of(partition.id()).holding(history, offset)) return std::move(*found);
+  return fail(ErrorCode::KAFKA_STORAGE_ERROR,
+              "no remote segment has offset {}. If its records in {} are lost, DeleteRecords lets consumers continue",
+              offset, catalog::metadata_topic);
+}
+
+std::optional<catalog::Readable> RemoteReads::next_from(const Partition& partition, int64_t offset) {
+  if (offset >= partition.log()->segments().start_offset()) return std::nullopt;
+  const auto lock = services_.metadata.lock();
+  return services_.segments_of(partition.id()).next_from(history_of(*partition.log()), offset);
+}
+
+Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store::RemoteFetch& fetch) {
+  TRY_VOID(check_loaded(partition));
+  const io::Clock& clock = services_.context.clock;
+  if (const std::lock_guard lock(mutex_);
+      rate_.per_second(clock.monotonic()) > static_cast<double>(max_bytes_per_second_))
+    return fail(ErrorCode::THROTTLING_QUOTA_EXCEEDED, "remote.log.manager.fetch.max.bytes.per.second is reached");
+  auto records = read_records(partition, fetch);
+  if (!records) return unexpected(report(partition, std::move(records).error()));
+  services_.metrics.add(partition.topic(), Count::fetch_requests);
+  services_.metrics.add(partition.topic(), Count::fetch_bytes, records->data.length);
+  const std::lock_guard lock(mutex_);
+  rate_.add(clock.monotonic(), records->data.length);
+  return records;
+}
+
+Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, const store::RemoteFetch& fetch) {
+  log::Log& log = *partition.log();
+  store::RemoteRecords records;
+  std::set<Uuid> bad_copies;
+  std::optional<Error> first_error;
+  for (int64_t offset = fetch.offset; offset < log.local().start_offset();) {
+    if (offset >= fetch.limit) return records;
+    const auto source = holding(partition, offset, &bad_copies);
+    if (!source) return unexpected(first_error.value_or(source.error()));
+    const auto next = next_from(partition, source->end_offset);
+    auto read = services_.reader.read(source->segment, offset, fetch.max_bytes,
+                                      std::min(fetch.limit, source->end_offset), fetch.min_one_batch,
+                                      next ? next->segment : nullptr);
+    if (!read && !is_bad_copy(read.error())) return unexpected(std::move(read).error());
+    if (!read) {
+      bad_copies.insert(source->segment->id);
+      first_error = first_error.value_or(read.error());
+    } else if (read->data.length == 0 && !read->data.first_batch_too_large) {
+      offset = source->end_offset;  // The topic was compacted before it was tiered.
+    } else {
+      records.data = std::move(read->data);
+      if (fetch.read_committed && records.data.length > 0) {
+        TRY(records.aborted, collect_aborted(partition, *source, offset, read->end_offset));
+      }
+      return records;
+    }
+  }
+  const int64_t local_start = log.local().start_offset();
+  TRY(records.data, log.read(local_start, fetch.max_bytes, fetch.limit, fetch.min_one_batch));
+  if (fetch.read_committed) {
+    TRY(records.aborted, log.aborted_transactions(local_start, records.data));
+  }
+  return records;
+}
+
+// An entry is in the segment of its marker. A producer snapshot shows when no transaction is left to look for.
+Result<RemoteReads::Aborted> RemoteReads::collect_aborted(Partition& partition, catalog::Readable source,
+                                                          int64_t offset, int64_t end_offset) {
+  const log::SegmentSet& local = partition.log()->segments();
+  Aborted found;
+  int64_t searched_end = offset;
+  for (;;) {
+    TRY(const auto indexes, services_.reader.indexes(source.segment));
+    if (take_aborted(indexes->aborted, offset, end_offset, {searched_end, source.end_offset}, found)) return found;
+    searched_end = source.end_offset;
+    if (searched_end == source.segment->end_offset && indexes->stable_end.value_or(-1) >= end_offset) return found;
+    if (searched_end >= local.start_offset()) break;
+    TRY(source, holding(partition, searched_end));
+  }
+  for (auto at = local.holding(searched_end); at != local.end(); ++at) {
+    for (const log::DamagedRange& range : partition.damage()) {
+      if (range.kind != log::DamagedRange::Kind::headers && range.overlaps(searched_end, local.end_of(at)))
+        return fail(ErrorCode::CORRUPT_MESSAGE, "the outcome of a transaction is unknown: {}", range.text());
+    }
+    TRY(const auto* entries, at->second->aborted());
+    if (take_aborted(*entries, offset, end_offset, {searched_end, INT64_MAX}, found)) break;
+  }
+  return found;
+}
+
+store::FoundOffset RemoteReads::offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) {
+  TRY_VOID(check_loaded(partition));
+  limit = std::min(limit, partition.log()->local().start_offset());
+  for (int64_t offset = partition.log()->log_start_offset(); offset < limit;) {
+    const auto source = next_from(partition, offset);
+    if (!source) break;
+    if (source->segment->max_timestamp >= timestamp) {
+      auto found = services_.reader.find_time(source->segment, timestamp, offset, std::min(limit, source->end_offset));
+      if (!found) return unexpected(report(partition, std::move(found).error()));
+      if (*found) return found;
+    }
+    offset = source->end_offset;
+  }
+  return std::nullopt;
+}
+
+store::FoundOffset RemoteReads::offset_of_max_timestamp(Partition& partition, int64_t at_least) {
+  TRY_VOID(check_loaded(partition));
+  struct Candidate {
+    catalog::Readable source;
+    int64_t from = 0;
+  };
+  std::vector<Candidate> candidates;
+  for (int64_t offset = partition.log()->log_start_offset(); const auto source = next_from(partition, offset);) {
+    if (source->segment->max_timestamp >= at_least) candidates.push_back({*source, offset});
+    offset = source->end_offset;
+  }
+  std::ranges::stable_sort(candidates, std::greater{}, [](auto& one) { return one.source.segment->max_timestamp; });
+  // A segment's largest timestamp may be that of a record before the log start, or of another history.
+  for (const auto& [source, from] : candidates) {
+    auto found = services_.reader.find_time(source.segment, source.segment->max_timestamp, from, source.end_offset);
+    if (!found) return unexpected(report(partition, std::move(found).error()));
+    if (*found) return found;
+  }
+  return std::nullopt;
+}
+
+}  // namespace castellan::tier

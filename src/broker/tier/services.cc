@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/services.h"
+
+namespace castellan::tier {
+
+catalog::History Services::trusted_history(const Partition& partition) const {
+  catalog::History history = history_of(*partition.log());
+  if (const auto found = distrusted.find(partition.id()); found != distrusted.end()) history.excluded = &found->second;
+  return history;
+}
+
+int64_t Services::first_pending_upload(const Partition& partition) const {
+  const log::SegmentSet& local = partition.log()->segments();
+  const auto chain =
+      segments_of(partition.id()).covering(trusted_history(partition), local.start_offset(), local.end_offset());
+  return chain.empty() ? local.start_offset() : chain.back()->end_offset;
+}
+
+SegmentPtr Services::find(const catalog::RemoteSegment& segment, SegmentState state) const {
+  SegmentPtr found = segments_of(segment.partition).find(segment.id);
+  return found && found->state == state ? found : nullptr;
+}
+
+void Services::publish(catalog::RemoteSegment segment, SegmentState state, io::Done<> done) const {
+  segment.state = state;
+  segment.broker = context.node_id;
+  segment.event_timestamp = context.now().wall.milliseconds;
+  metadata.publish(segment, std::move(done));
+}
+
+void Services::read_snapshot(const Partition& partition, log::SnapshotTask task,
+                             io::Done<log::SnapshotTask::Snapshot> done) const {
+  context.workers_for(partition.directory(), store::DiskWork::background_sync)
+      .run([this, &loop = context.loop, task = std::move(task), lease = partition.lease_folder(),
+            done = std::move(done)]() mutable {
+        loop.post([this, snapshot = task.run(), lease = std::move(lease), done = std::move(done)]() mutable {
+          if (!is_stopped) done(std::move(snapshot));
+        });
+      });
+}
+
+}  // namespace castellan::tier

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What the parts of RemoteLogManager share.
+//
+// Owner: RemoteLogManager. Reactor 0, unless a member says otherwise.
+
+#pragma once
+
+#include "broker/tier/metadata_topic.h"
+#include "broker/tier/metrics.h"
+#include "remote/objects/reader.h"
+#include "remote/objects/writer.h"
+#include "replica/manager/context.h"
+#include "replica/manager/replica_manager.h"
+
+namespace castellan::tier {
+
+using catalog::SegmentPtr;
+using catalog::SegmentState;
+using store::Partition;
+
+// The log's history with all segments. Any reactor that has locked the partition.
+inline catalog::History history_of(const log::Log& log) {
+  return {.epochs = log.leader_epochs(), .log_start = log.log_start_offset(), .log_end = log.log_end_offset()};
+}
+
+struct Services {
+  store::Context& context;
+  store::ReplicaManager& partitions;
+  MetadataTopic& metadata;
+  objects::Writer& writer;
+  objects::Reader& reader;
+  Metrics& metrics;
+  // RemoteLogManager looks at that partition again after the delay, or earlier.
+  std::function<void(const TopicIdPartition&, Duration)> visit_after;
+  // These segments have failed a verification, or their deletion has begun. Nothing may rely on them.
+  std::map<TopicIdPartition, std::set<Uuid>> distrusted;
+  bool is_stopped = false;
+
+  const catalog::PartitionCatalog& segments_of(const TopicIdPartition& id) const { return metadata.catalog().of(id); }
+  // The history without the distrusted segments.
+  catalog::History trusted_history(const Partition& partition) const;
+  // Trusted remote segments have all local offsets below this one.
+  int64_t first_pending_upload(const Partition& partition) const;
+  // It is null if the catalog has dropped the segment, or has it in another state.
+  SegmentPtr find(const catalog::RemoteSegment& segment, SegmentState state) const;
+  // Publishes that this broker changes the segment's state now.
+  void publish(catalog::RemoteSegment segment, SegmentState state, io::Done<> done) const;
+  // Runs the task on a thread of the partition's log directory.
+  void read_snapshot(const Partition& partition, log::SnapshotTask task,
+                     io::Done<log::SnapshotTask::Snapshot> done) const;
+};
+
+}  // namespace castellan::tier

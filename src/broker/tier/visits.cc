@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What RemoteLogManager does at a visit of one partition.
+
+#include "broker/tier/log_start.h"
+#include "broker/tier/remote_log_manager.h"
+#include "common/base/planted_fault.h"
+#include "log/segment.h"
+#include "remote/catalog/retention.h"
+#include "replica/manager/partitions/cold_reads.h"
+
+namespace castellan::tier {
+
+namespace {
+
+constexpr std::chrono::milliseconds visit_retry_interval{500};
+
+std::pair<uint64_t, int32_t> term_of(const Partition& partition) {
+  return {partition.log_id().number, partition.leader_epoch()};
+}
+
+}  // namespace
+
+void RemoteLogManager::visit(const TopicIdPartition& id) {
+  const catalog::PartitionCatalog& segments = services_.segments_of(id);
+  if (!segments.empty() && deleted_topics_.is_deleted(id) && metadata_.leads_metadata_of(id))
+    deletions_.add(id, segments.all());
+  Partition* partition = online(id);
+  if (!partition || !partition->leads()) metrics_.clear(id);
+  if (!partition) {
+    // The next pass comes back to a replica that is offline or stalled.
+    if (services_.partitions.table().find(id)) replicas_.try_emplace(id);
+    else replicas_.erase(id);
+    return;
+  }
+  if (!partition->config().remote.is_enabled && segments.empty()) {
+    metrics_.clear(id);
+    replicas_.erase(id);
+    return;
+  }
+  if (partition->config().remote.is_enabled) store_log_start(*partition);
+  if (!catch_up(*partition, replicas_[id])) return;
+
+  // The age of a segment is in its index, which may be cold.
+  const auto expired_end = std::make_shared<Result<int64_t>>(-1);
+  const auto current = [this, id, term = term_of(*partition)] {
+    Partition* same = online(id);
+    return same != nullptr && term_of(*same) == term && replicas_.contains(id) ? same : nullptr;
+  };
+  store::look_up_without_waiting(
+      context_,
+      [this, current, expired_end] {
+        Partition* same = current();
+        *expired_end = same && same->config().remote.copies() ? local_retention_.expired_end(*same) : -1;
+      },
+      [this, id, current, expired_end] {
+        Partition* same = current();
+        if (!same) return;
+        if (!*expired_end)
+          context_.lines.complain(fmt::format("local retention of {}: {}", same->name(), expired_end->error().message));
+        visit_replica(*same, replicas_.at(id), expired_end->value_or(-1));
+      });
+}
+
+bool RemoteLogManager::catch_up(Partition& partition, Replica& replica) {
+  if (std::exchange(replica.term, term_of(partition)) != term_of(partition)) replica.catalog = Replica::Catalog::outdated;
+  // The metadata topic is read again after it has lost records.
+  if (replica.catalog == Replica::Catalog::current && !metadata_.is_loaded(partition.id()))
+    replica.catalog = Replica::Catalog::outdated;
+  if (replica.catalog != Replica::Catalog::outdated) return replica.catalog == Replica::Catalog::current;
+  replica.catalog = Replica::Catalog::loading;
+  metadata_.catch_up(partition.id(), [this, id = partition.id(), term = replica.term] {
+    const auto found = replicas_.find(id);
+    if (found == replicas_.end() || found->second.term != term) return;
+    found->second.catalog = Replica::Catalog::current;
+    if (Partition* loaded = online(id)) loaded->waiting.look();
+    visit_after(id, {});
+  });
+  if (planted(Fault::retention_before_catalog_loaded) && partition.leads())
+    move_log_start_to_known_segments(services_, partition);
+  return false;
+}
+
+void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int64_t expired_end) {
+  const bool is_in_pass = std::exchange(replica.is_in_pass, false);
+  log::Log& log = *partition.log();
+  replica.flushed_segment = log.segments().holding(log.recovery_point())->first;
+  if (!reconcile_log_start(services_, partition)) return visit_after(partition.id(), visit_retry_interval);
+  if (partition.leads()) {
+    visit_leader(partition, replica);
+  } else {
+    replica.first_appends.clear();
+    replica.visited_at.reset();
+    // Only a leader replaces a bad segment. A follower looks at it again.
+    if (is_in_pass) services_.distrusted.erase(partition.id());
+  }
+  if (partition.offline()) return;
+  // Otherwise a limit of 0 would roll the log after each append.
+  if (is_in_pass && expired_end == log.log_end_offset()) roll(partition);
+  if (!partition.offline()) local_retention_.start(partition, expired_end);
+}
+
+void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
+  const TopicIdPartition id = partition.id();
+  const config::RemoteLogConfig config = partition.config().remote;
+  const catalog::PartitionCatalog& segments = services_.segments_of(id);
+  // A broker without its lease may be a former leader with outdated settings.
+  const bool may_delete = surroundings_.has_lease();
+  if (!may_delete) visit_after(id, visit_retry_interval);
+  if (may_delete && config.is_enabled) apply_total_retention(services_, partition);
+  if (partition.offline()) return;
+  const auto garbage = !config.is_enabled && config.deletes_on_disable
+                           ? segments.all()
+                           : catalog::garbage(segments, services_.trusted_history(partition), uploads_.running(id));
+  if (may_delete) deletions_.add(id, garbage);
+  if (config.copies()) {
+    const int64_t overdue_from = track_upload_lag(partition, replica);
+    if (overdue_from == partition.log()->segments().active_offset()) roll(partition);
+    if (!partition.offline()) uploads_.start(partition, overdue_from);
+  } else {
+    replica.first_appends.clear();
+  }
+  if (!partition.offline()) note_levels(partition, replica, garbage);
+}
+
+int64_t RemoteLogManager::track_upload_lag(Partition& partition, Replica& replica) {
+  const log::SegmentSet& local = partition.log()->segments();
+  const MonotonicTime now = context_.now().monotonic;
+  const MonotonicTime last_visit = std::exchange(replica.visited_at, now).value_or(now);
+  const auto limit = context_.server().milliseconds("castellan.remote.upload.lag.max.ms");
+  const int64_t pending = services_.first_pending_upload(partition);
+  std::map<int64_t, MonotonicTime> first_appends;
+  int64_t overdue_from = -1;
+  for (auto at = local.holding(pending); at != local.end() && pending < local.end_offset(); ++at) {
+    if (at->second->size() == 0) continue;
+    const auto known = replica.first_appends.find(at->first);
+    const MonotonicTime since = known == replica.first_appends.end() ? last_visit : known->second;
+    first_appends[at->first] = since;
+    if (limit.count() >= 0 && now - since >= limit) overdue_from = at->first;
+  }
+  replica.first_appends = std::move(first_appends);
+  return overdue_from;
+}
+
+void RemoteLogManager::note_levels(const Partition& partition, const Replica& replica,
+                                   std::span<const SegmentPtr> garbage) {
+  const log::SegmentSet& local = partition.log()->segments();
+  const auto size = catalog::remote_size(services_.segments_of(partition.id()), services_.trusted_history(partition));
+  Levels levels{.delete_lag_segments = std::ssize(garbage),
+                .remote_bytes = static_cast<int64_t>(size.bytes),
+                .remote_segments = size.segments,
+                .missing_offsets = count_missing_offsets(services_, partition)};
+  for (const SegmentPtr& segment : garbage) levels.delete_lag_bytes += segment->size;
+  for (const auto& [base, since] : replica.first_appends) {
+    const auto lag = std::chrono::duration_cast<std::chrono::seconds>(context_.now().monotonic - since);
+    levels.upload_lag_seconds = std::max<int64_t>(levels.upload_lag_seconds, lag.count());
+    if (base == local.active_offset()) continue;
+    ++levels.copy_lag_segments;
+    levels.copy_lag_bytes += static_cast<int64_t>(local.holding(base)->second->size());
+  }
+  metrics_.set(partition.topic(), partition.id(), levels);
+  if (levels.missing_offsets == 0) return;
+  context_.lines.complain(fmt::format("{} has {} offsets between its log start {} and its local start {} in neither tier",
+                                      partition.name(), levels.missing_offsets, partition.log()->log_start_offset(),
+                                      local.start_offset()));
+}
+
+// The files of a tiered log do not show its start, so the checkpoint always has an entry for it.
+void RemoteLogManager::store_log_start(Partition& partition) {
+  const auto& noted = services_.partitions.directories().by_path(partition.directory())->state->log_starts;
+  const auto entry = noted.find(partition.topic_partition());
+  const int64_t start = partition.log()->log_start_offset();
+  if ((entry == noted.end() && start > 0) || partition.stored_log_start() < start)
+    services_.partitions.store_log_start(partition, [](const Result<void>& /*stored*/) {});
+}
+
+void RemoteLogManager::roll(Partition& partition) {
+  log::Log& log = *partition.log();
+  if (log.segments().active().size() == 0 || log.has_unsynced_change()) return;
+  if (const auto rolled = log.roll(context_.now().wall); !rolled) {
+    context_.lines.complain(fmt::format("{} cannot begin a new segment: {}", partition.name(), rolled.error().message));
+    return services_.partitions.on_storage_error(partition, rolled.error());
+  }
+  services_.partitions.flusher().flush(partition);
+}
+
+Partition* RemoteLogManager::uploader(const TopicIdPartition& id) {
+  Partition* partition = online(id);
+  const auto found = replicas_.find(id);
+  if (!partition || found == replicas_.end() || !partition->leads() || !partition->config().remote.copies())
+    return nullptr;
+  const bool is_current = found->second.term == term_of(*partition) && metadata_.is_loaded(id) &&
+                          found->second.catalog == Replica::Catalog::current;
+  return is_current ? partition : nullptr;
+}
+
+}  // namespace castellan::tier
