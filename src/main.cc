@@ -3,6 +3,9 @@
 
 // The program: a tool by the name it was started under (kafka-storage.sh) or by its first argument (castellan storage).
 
+#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/spdlog.h>
+
 #include <iostream>
 
 #include "tools/terminal.h"
@@ -11,6 +14,8 @@
 
 int main(int count, char** arguments) {
   castellan::cli::guard_standard_streams();
+  // A library that logs must not mix its lines into the output of a tool. The server sets up its own log.
+  spdlog::default_logger_raw()->sinks() = {std::make_shared<spdlog::sinks::stderr_sink_mt>()};
   auto files = castellan::io::make_posix_file_system();
   auto clock = castellan::io::make_system_clock();
   auto entropy = castellan::io::make_system_entropy();
