@@ -13,6 +13,8 @@ TEST(MaskSecrets, values_of_secrets_are_hidden_and_the_reason_stays) {
             "Invalid value 3ssl.key.password=[hidden] for configuration x");
   EXPECT_EQ(mask_secrets(R"(username="a" PASSWORD="b\" c" user_d='e f' clientSecret="open)"),
             R"(username="a" PASSWORD=[hidden] user_d=[hidden] clientSecret=[hidden])");
+  EXPECT_EQ(mask_secrets("aws.access.key.id=a aws.secret.access.key=b aws.session.token=c s3.region=d"),
+            "aws.access.key.id=[hidden] aws.secret.access.key=[hidden] aws.session.token=[hidden] s3.region=d");
 }
 
 TEST(MaskSecrets, blanks_around_the_sign_hide_nothing) {
