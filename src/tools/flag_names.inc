@@ -258,6 +258,7 @@
 "streams",
 "sync",
 "template",
+"test-upload",
 "threads",
 "throttle",
 "throughput",

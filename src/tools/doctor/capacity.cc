@@ -112,10 +112,11 @@ void check_min_isr(const Subject& subject, Report& report) {
 }  // namespace
 
 void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report) {
-  const std::string_view users = topic == "__consumer_offsets"    ? "consumer groups"
-                                 : topic == "__transaction_state" ? "transactions"
-                                 : topic == "__share_group_state" ? "share groups"
-                                                                  : "";
+  const std::string_view users = topic == "__consumer_offsets"      ? "consumer groups"
+                                 : topic == "__transaction_state"   ? "transactions"
+                                 : topic == "__share_group_state"   ? "share groups"
+                                 : topic == "__remote_log_metadata" ? "uploads"
+                                                                    : "";
   if (users.empty() || replicas > 1 || brokers < 2) return;
   report.warning("single-replica",
                  fmt::format("{} has partitions with one replica, although there are {} brokers. If one broker fails, "

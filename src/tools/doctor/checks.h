@@ -8,7 +8,7 @@
 
 #include <optional>
 
-#include "client/cluster.h"
+#include "client/admin/admin.h"
 #include "common/config/server_config.h"
 #include "tools/doctor/report.h"
 #include "tools/doctor/stored_metadata.h"
@@ -70,6 +70,11 @@ void check_quorum_settings(const Subject& subject, Report& report);
 void check_quorum(Subject& subject, Report& report);
 void check_brokers(const Subject& subject, Report& report);
 void check_capacity(const Subject& subject, Report& report);
+// It reads the catalog of remote segments from `cluster`, or else from the brokers that the running node knows.
+// Only `tests_upload` makes it write: one object, which it deletes again.
+void check_tiered_storage(const Subject& subject, std::optional<client::ClusterOptions> cluster, bool tests_upload,
+                          Report& report);
+void check_remote_metadata_settings(client::admin::Admin& admin, Report& report);
 // `replicas` is the fewest that a partition of the topic has.
 void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report);
 

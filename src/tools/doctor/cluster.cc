@@ -10,6 +10,7 @@
 #include "protocol/wire/messages/api_versions_request.h"
 #include "protocol/wire/messages/api_versions_response.h"
 #include "protocol/wire/messages/describe_quorum_request.h"
+#include "remote/catalog/events.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/compatibility.h"
 #include "tools/doctor/controller_probe.h"
@@ -74,7 +75,8 @@ void check_throttles(Admin& admin, const std::vector<std::string>& throttled, Re
                  "Run castellan balance cancel. They slow down a replica that must catch up");
 }
 
-void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::string>& throttled, Report& report) {
+void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::string>& throttled,
+                std::vector<std::string>& untiered_brokers, Report& report) {
   const std::string name = fmt::format("{} {}", admin.options().controllers ? "Controller" : "Broker", node.id);
   const auto versions = versions_of(node.address, admin.options());
   if (!versions) {
@@ -95,6 +97,7 @@ void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::
       check_dynamic_setting(setting.name, name, report);
   }
   check_compatibility(settings, !admin.options().controllers, name, report);
+  if (!is_enabled(settings, "remote.log.storage.system.enable")) untiered_brokers.push_back(std::to_string(node.id));
 }
 
 void check_partitions(const client::admin::Topics& topics, Report& report) {
@@ -117,7 +120,8 @@ void check_partitions(const client::admin::Topics& topics, Report& report) {
   }
 }
 
-void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& throttled, Report& report) {
+void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& throttled,
+                  const std::vector<std::string>& untiered_brokers, Report& report) {
   const auto topics = all_topics(admin);
   if (!topics) return report_incomplete("The topics", topics.error(), admin, report);
   check_partitions(*topics, report);
@@ -139,7 +143,8 @@ void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& thrott
     if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
     if (std::ranges::any_of(*described[i], is_balancers_throttle)) throttled.push_back("topic " + topics->names[i]);
   }
-  report_tiered_topics(tiered, report);
+  report_tiered_topics(tiered, untiered_brokers, report);
+  if (topics->by_name.contains(std::string(catalog::metadata_topic))) check_remote_metadata_settings(admin, report);
 }
 
 void check_voters(Admin& admin, Report& report) {
@@ -180,9 +185,9 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
   size_t distinct = 0;
   for (const client::admin::Node& node : *nodes) distinct += addresses.add(node.id, node.address, report) ? 1 : 0;
   if (distinct < nodes->size()) return;  // Further requests would reach the wrong node.
-  std::vector<std::string> throttled;
-  for (const client::admin::Node& node : *nodes) check_node(admin, node, throttled, report);
-  if (!options.controllers) check_topics(admin, nodes->size(), throttled, report);
+  std::vector<std::string> throttled, untiered_brokers;
+  for (const client::admin::Node& node : *nodes) check_node(admin, node, throttled, untiered_brokers, report);
+  if (!options.controllers) check_topics(admin, nodes->size(), throttled, untiered_brokers, report);
   check_throttles(admin, throttled, report);
   check_voters(admin, report);
 }

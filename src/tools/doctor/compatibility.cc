@@ -9,6 +9,7 @@
 
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
+#include "common/config/remote_storage_checks.h"
 #include "common/config/security_settings.h"
 #include "common/config/synonyms.h"
 
@@ -64,6 +65,11 @@ bool is_ignored_value(const config::Key& key, const std::string& value) {
 
 }  // namespace
 
+bool is_enabled(const config::ConfigMap& settings, std::string_view key) {
+  const auto found = settings.find(key);
+  return found != settings.end() && words::lower_case(trimmed(found->second)) == "true";
+}
+
 std::string some_of(const std::vector<std::string>& names) {
   constexpr size_t shown_max = 20;
   const auto shown = std::span(names).first(std::min(names.size(), shown_max));
@@ -89,16 +95,18 @@ std::vector<std::string> check_compatibility(const config::ConfigMap& settings, 
                          "Kafka. Without an authorizer every client may do everything"
                        : "Remove the plugin or use a built-in one, or keep this node on Apache Kafka");
       refused.push_back(name);
-    } else if (name == "remote.log.storage.system.enable" && is_broker && words::lower_case(value) == "true") {
-      report.error("tiered-storage", fmt::format("{}: {}=true. Castellan has no tiered storage", where, name),
-                   "Disable tiered storage for all topics and remove the key, or keep this broker on Apache Kafka");
-      refused.push_back(name);
     } else if (is_ignored_class(name, value)) {
       report.warning("ignored-plugin", fmt::format("{}: Castellan ignores the Java plugin {}={}", where, name, value),
                      "Remove the key. For metrics, set castellan.http.address and scrape /metrics");
     } else if (is_ignored_value(*key, value)) {
       ignored.push_back(name);
     }
+  }
+  if (const auto classes = config::check_remote_classes(settings);
+      !classes && is_broker && is_enabled(settings, "remote.log.storage.system.enable")) {
+    report.error("tiered-storage", fmt::format("{}: {}", where, classes.error().message),
+                 "Copy the records that you need to other topics and disable tiered storage, or keep this broker on "
+                 "Apache Kafka");
   }
   if (!ignored.empty()) {
     report.note("ignored-setting", fmt::format("{}: Castellan ignores {}", where, some_of(ignored)),
@@ -116,28 +124,27 @@ void check_dynamic_setting(std::string_view key, std::string_view where, Report&
                      : "Put the setting in server.properties, or give it a listener's prefix. Then delete it");
 }
 
-void report_tiered_topics(const std::vector<std::string>& topics, Report& report) {
-  if (topics.empty()) return;
+void report_tiered_topics(const std::vector<std::string>& topics, const std::vector<std::string>& brokers,
+                          Report& report) {
+  if (topics.empty() || brokers.empty()) return;
   report.error("tiered-topic",
-               fmt::format("These topics have remote.storage.enable=true, and Castellan cannot read their remote "
-                           "segments: {}",
-                           some_of(topics)),
-               "Copy the records that you need to other topics and disable tiered storage, or keep the brokers of "
-               "these topics on Apache Kafka");
+               fmt::format("These topics have remote.storage.enable=true: {}. These brokers have no tiered storage, "
+                           "and cannot serve them: {}",
+                           some_of(topics), some_of(brokers)),
+               "Set remote.log.storage.system.enable=true and the same rsm.config.* on every broker");
 }
 
-void check_stored_settings(const image::Image& image, NodeId node, Report& report) {
-  for (const auto* settings : {&image.configs.of_cluster(), &image.configs.of_broker(node)}) {
+void check_stored_settings(const image::Image& image, const config::ServerConfig& server, Report& report) {
+  for (const auto* settings : {&image.configs.of_cluster(), &image.configs.of_broker(server.node_id)}) {
     for (const auto& [key, value] : *settings) check_dynamic_setting(key, "the cluster's metadata", report);
     check_compatibility(*settings, true, "the cluster's metadata", report);
   }
   std::vector<std::string> tiered;
   for (const auto& [name, id] : image.topics.ids) {
-    const config::ConfigMap& settings = image.configs.of_topic(name);
-    const auto found = settings.find("remote.storage.enable");
-    if (found != settings.end() && words::lower_case(trimmed(found->second)) == "true") tiered.push_back(name);
+    if (is_enabled(image.configs.of_topic(name), "remote.storage.enable")) tiered.push_back(name);
   }
-  report_tiered_topics(tiered, report);
+  if (!is_enabled(server.given, "remote.log.storage.system.enable"))
+    report_tiered_topics(tiered, {std::to_string(server.node_id.value)}, report);
 }
 
 }  // namespace castellan::cli::doctor

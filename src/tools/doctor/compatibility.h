@@ -5,7 +5,7 @@
 
 #pragma once
 
-#include "common/config/properties.h"
+#include "common/config/server_config.h"
 #include "metadata/image/image.h"
 #include "tools/doctor/report.h"
 
@@ -18,10 +18,14 @@ std::vector<std::string> check_compatibility(const config::ConfigMap& settings, 
 // Broker settings that are stored in the cluster's metadata.
 void check_dynamic_setting(std::string_view key, std::string_view where, Report& report);
 
-void report_tiered_topics(const std::vector<std::string>& topics, Report& report);
+// `brokers` are the ids of those without tiered storage.
+void report_tiered_topics(const std::vector<std::string>& topics, const std::vector<std::string>& brokers,
+                          Report& report);
 
 // The checks above, for the metadata in a node's directory.
-void check_stored_settings(const image::Image& image, NodeId node, Report& report);
+void check_stored_settings(const image::Image& image, const config::ServerConfig& server, Report& report);
+
+bool is_enabled(const config::ConfigMap& settings, std::string_view key);
 
 // "a, b, c and 7 more".
 std::string some_of(const std::vector<std::string>& names);

@@ -168,7 +168,7 @@ void check_directories(Subject& subject, Report& report) {
                  "If the other controllers have a leader, replace this node's metadata as "
                  "doc/operations/runbooks/failed-disk.md describes. Otherwise restore a backup");
   }
-  if (subject.config.is_broker) check_stored_settings(subject.stored.image, subject.config.node_id, report);
+  if (subject.config.is_broker) check_stored_settings(subject.stored.image, subject.config, report);
 }
 
 }  // namespace castellan::cli::doctor

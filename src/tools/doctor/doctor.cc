@@ -32,6 +32,8 @@ CommandLine doctor_command_line() {
             {"--command-config", "", Kind::value, false, 0, "Client properties for the connection to that cluster."},
             {"--timeout-ms", "", Kind::value, false, 0, "How long to wait for each peer. Default: 5000.",
              Option::Type::int32},
+            {"--test-upload", "", Kind::flag, false, 0,
+             "Also uploads, reads and deletes one small object in the store of tiered storage."},
             json_option}}}};
 }
 
@@ -43,14 +45,15 @@ std::vector<std::string> with_config_option(std::span<const std::string> given) 
     const bool is_option = argument.starts_with('-');
     arguments.push_back(is_option || is_value ? argument : "--config=" + argument);
     const bool has_value = argument.starts_with("--") ? argument.contains('=') : argument.size() > 2;
-    const bool is_flag =
-        std::string_view("--json").starts_with(argument) || std::string_view("--offline").starts_with(argument);
+    constexpr std::string_view flags[] = {"--json", "--offline", "--test-upload"};
+    const bool is_flag = std::ranges::any_of(flags, [&](std::string_view flag) { return flag.starts_with(argument); });
     is_value = is_option && !has_value && !is_flag;
   }
   return arguments;
 }
 
-void examine_node(const Parsed& parsed, Duration timeout, Environment& environment, doctor::Report& report) {
+void examine_node(const Parsed& parsed, const std::optional<client::ClusterOptions>& cluster, Duration timeout,
+                  Environment& environment, doctor::Report& report) {
   ServerArguments arguments{.file = *parsed.value("--config")};
   for (const std::string& setting : parsed.values("--override")) {
     const size_t equals = setting.find('=');
@@ -70,6 +73,7 @@ void examine_node(const Parsed& parsed, Duration timeout, Environment& environme
     check_quorum(subject, report);
     check_brokers(subject, report);
   }
+  check_tiered_storage(subject, cluster, parsed.has("--test-upload"), report);
   check_capacity(subject, report);
   check_pitfalls(subject, report);
 }
@@ -91,14 +95,19 @@ int run_doctor(std::span<const std::string> arguments, Environment& environment)
   const std::chrono::milliseconds timeout(parsed.number("--timeout-ms", 5000));
   if (timeout.count() <= 0) return refuse("--timeout-ms must be positive");
 
-  doctor::Report report;
-  if (parsed.has("--config")) examine_node(parsed, timeout, environment, report);
+  if (parsed.has("--test-upload") && (parsed.has("--offline") || !parsed.has("--config")))
+    return refuse("--test-upload needs a server.properties file, and does not work with --offline");
+  std::optional<client::ClusterOptions> cluster;
   if (has_cluster) {
     auto connection = read_connection(parsed, "castellan-doctor", environment.files);
     if (!connection) return refuse(connection.error().message);
-    connection->options.timeout = connection->options.one_attempt = timeout;
-    doctor::check_cluster(connection->options, report);
+    cluster = std::move(connection->options);
+    cluster->timeout = cluster->one_attempt = timeout;
   }
+
+  doctor::Report report;
+  if (parsed.has("--config")) examine_node(parsed, cluster, timeout, environment, report);
+  if (cluster) doctor::check_cluster(*cluster, report);
   environment.out << (parsed.has("--json") ? report.json() : report.text());
   return report.exit_code();
 }

@@ -8,6 +8,7 @@
 #include "auth/java_compat/providers.h"
 #include "common/base/words.h"
 #include "common/config/loggable_key.h"
+#include "common/config/remote_storage_checks.h"
 #include "tools/directory_spelling.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/compatibility.h"
@@ -111,9 +112,9 @@ bool check_each_key(const std::string& file, const config::ConfigMap& settings, 
                        : "Correct the value. doc/reference/configuration.md lists the valid values");
       continue;
     }
-    constexpr std::string_view known_prefixes[] = {"listener.name.", "rsm.config.",
-                                                   "rlmm.config.",   "config.providers.",
-                                                   "super.users",    "allow.everyone.if.no.acl.found"};
+    if (config::is_remote_plugin_key(settings, name)) continue;
+    constexpr std::string_view known_prefixes[] = {"listener.name.", "config.providers.", "super.users",
+                                                   "allow.everyone.if.no.acl.found"};
     if (std::ranges::none_of(known_prefixes, [&name](std::string_view prefix) { return name.starts_with(prefix); }))
       report_unknown_key(file, name, report);
   }

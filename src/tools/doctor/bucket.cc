@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/doctor/bucket.h"
+
+#include <future>
+#include <set>
+
+#include "remote/objects/format/keys.h"
+#include "remote/objects/format/stored_segment.h"
+#include "tools/doctor/compatibility.h"
+#include "tools/doctor/remote_catalog.h"
+
+namespace castellan::cli::doctor {
+namespace {
+
+using Listing = std::vector<io::ObjectInfo>;
+
+constexpr std::string_view object_suffixes[] = {objects::log_suffix, objects::indexes_suffix, objects::manifest_suffix};
+
+// Without a timeout it relies on the store, which bounds each request. A listing may need many of them.
+template <class T, class Start>
+Result<T> from_store(std::optional<Duration> timeout, Start start) {
+  auto promise = std::make_shared<std::promise<Result<T>>>();
+  auto future = promise->get_future();
+  start([promise](Result<T> result) { promise->set_value(std::move(result)); });
+  if (timeout && future.wait_for(*timeout) != std::future_status::ready)
+    return fail(ErrorCode::REQUEST_TIMED_OUT, "there was no response within --timeout-ms");
+  return future.get();
+}
+
+Result<void> try_upload(io::ObjectStore& store, const std::string& key, Duration timeout) {
+  const Bytes content = to_bytes("castellan doctor\n");
+  TRY_VOID(from_store<void>(timeout, [&](auto done) { store.put(key, content, done); }));
+  const auto read = from_store<Bytes>(timeout, [&](auto done) { store.get(key, 0, content.size(), done); });
+  const auto removed = from_store<void>(timeout, [&](auto done) { store.remove(key, done); });
+  if (!read) return unexpected(read.error());
+  if (*read != content) return fail(ErrorCode::CORRUPT_MESSAGE, "{} has other bytes than were uploaded", key);
+  return removed;
+}
+
+void report_store_error(const Error& error, Report& report) {
+  report.error("object-store", "The object store cannot be used: " + error.message,
+               "Check rsm.config.storage.*, and run the doctor with the node's environment. "
+               "doc/operations/tiered-storage.md lists the permissions");
+}
+
+// The custom metadata of a segment may name an earlier key.prefix.
+Result<Listing> list_bucket(const tier::Settings& settings, const std::vector<catalog::SegmentPtr>& segments) {
+  std::set<std::string> prefixes{settings.objects.key_prefix};
+  for (const auto& segment : segments) {
+    const std::string stem = objects::key_stem(*segment, settings.objects.key_prefix);
+    if (!stem.starts_with(settings.objects.key_prefix)) prefixes.insert(stem.substr(0, stem.rfind('/') + 1));
+  }
+  Listing all;
+  for (const std::string& prefix : prefixes) {
+    TRY(Listing listed, from_store<Listing>({}, [&](auto done) { settings.store->list(prefix, done); }));
+    std::ranges::move(listed, std::back_inserter(all));
+  }
+  return all;
+}
+
+// It is empty for an object that is not part of a segment.
+std::string_view stem_of(std::string_view key) {
+  for (const std::string_view suffix : object_suffixes) {
+    if (key.ends_with(suffix)) return key.substr(0, key.size() - suffix.size());
+  }
+  return {};
+}
+
+// It returns the segments that have all their objects.
+std::vector<catalog::SegmentPtr> check_missing(const std::vector<catalog::SegmentPtr>& finished, const Listing& listing,
+                                               const std::string& prefix, Report& report) {
+  std::set<std::string_view> keys;
+  for (const io::ObjectInfo& object : listing) {
+    if (!object.is_unfinished) keys.insert(object.key);
+  }
+  std::vector<std::string> missing;
+  std::vector<catalog::SegmentPtr> whole;
+  for (const auto& segment : finished) {
+    const size_t before = missing.size();
+    for (const std::string_view suffix : object_suffixes) {
+      std::string key = objects::key_stem(*segment, prefix).append(suffix);
+      if (!keys.contains(key)) missing.push_back(std::move(key));
+    }
+    if (missing.size() == before) whole.push_back(segment);
+  }
+  if (!missing.empty()) {
+    report.error("missing-objects",
+                 fmt::format("{} of {} remote segments lack objects: {}", finished.size() - whole.size(),
+                             finished.size(), some_of(missing)),
+                 "Check that all brokers have the same bucket and rsm.config.key.prefix, and that no lifecycle rule "
+                 "expires objects. Restore them from the bucket's versions or from a backup");
+  }
+  return whole;
+}
+
+void check_leftovers(const Listing& listing, const std::set<std::string, std::less<>>& known_stems,
+                     const std::set<std::string, std::less<>>& uploading_stems, Report& report) {
+  std::vector<std::string> orphans, uploads;
+  uint64_t orphan_bytes = 0;
+  for (const io::ObjectInfo& object : listing) {
+    const std::string_view stem = stem_of(object.key);
+    if (stem.empty()) continue;
+    if (object.is_unfinished && !uploading_stems.contains(stem)) uploads.push_back(object.key);
+    if (object.is_unfinished || known_stems.contains(stem)) continue;
+    orphans.push_back(object.key);
+    orphan_bytes += object.size;
+  }
+  if (!orphans.empty()) {
+    report.warning("orphan-objects",
+                   fmt::format("{} objects with {} bytes belong to no segment of this cluster: {}", orphans.size(),
+                               orphan_bytes, some_of(orphans)),
+                   "No broker deletes them. Delete them only if no other cluster uses this prefix, and if they are not "
+                   "the only copy of a lost cluster");
+  }
+  if (!uploads.empty()) {
+    report.warning("unfinished-uploads",
+                   fmt::format("{} uploads were neither completed nor aborted: {}", uploads.size(), some_of(uploads)),
+                   "They take space. On S3, add a lifecycle rule that aborts incomplete multipart uploads. In a "
+                   "directory, delete their files, which end with .unfinished");
+  }
+}
+
+// The oldest and the newest manifest show whether this broker may read objects, and has the key pairs.
+void check_manifests(const tier::Settings& settings, const std::vector<catalog::SegmentPtr>& segments, Report& report) {
+  if (segments.empty()) return;
+  const auto [oldest, newest] = std::ranges::minmax(segments, {}, &catalog::RemoteSegment::event_timestamp);
+  for (const auto& segment : {oldest, newest}) {
+    const std::string key = objects::key_stem(*segment, settings.objects.key_prefix).append(objects::manifest_suffix);
+    const auto bytes =
+        from_store<Bytes>({}, [&](auto done) { settings.store->get(key, 0, objects::max_manifest_bytes, done); });
+    // Retention may have deleted it since the listing.
+    if (!bytes && bytes.error().code == ErrorCode::RESOURCE_NOT_FOUND) continue;
+    if (!bytes) return report_store_error(bytes.error(), report);
+    const auto opened = objects::StoredSegment::open(*bytes, *segment, settings.objects);
+    if (opened) continue;
+    report.error("unreadable-segment", "This broker cannot read a remote segment: " + opened.error().message,
+                 "Keep every key pair that segments use in rsm.config.encryption.key.pairs. Restore a damaged manifest "
+                 "from the bucket's versions or from a backup");
+  }
+}
+
+}  // namespace
+
+bool try_bucket(const tier::Settings& settings, const std::optional<std::string>& probe_name, Duration timeout,
+                Report& report) {
+  const std::string prefix = settings.objects.key_prefix + "castellan/" + probe_name.value_or("doctor");
+  const auto listed = from_store<Listing>(timeout, [&](auto done) { settings.store->list(prefix, done); });
+  const Result<void> tried = !listed      ? unexpected(listed.error())
+                             : probe_name ? try_upload(*settings.store, prefix, timeout)
+                                          : Result<void>();
+  if (!tried) report_store_error(tried.error(), report);
+  return tried.has_value();
+}
+
+void verify_bucket(const tier::Settings& settings, client::admin::Admin& admin, Report& report) {
+  RemoteCatalog remote(admin);
+  const auto catch_up = [&] {
+    const auto read = remote.catch_up();
+    if (read) return true;
+    report.warning("incomplete",
+                   fmt::format("The bucket could not be compared with {}: {}", catalog::metadata_topic,
+                               admin.trouble().empty() ? read.error().message : admin.trouble()),
+                   "Use a principal that may read that topic, or raise --timeout-ms");
+    return false;
+  };
+  // The listing lies between two reads of the catalog. A finding must hold for both.
+  if (!catch_up()) return;
+  std::vector<catalog::SegmentPtr> segments = remote.segments();
+  const auto listing = list_bucket(settings, segments);
+  if (!listing) return report_store_error(listing.error(), report);
+  if (!catch_up()) return;
+
+  const std::string& prefix = settings.objects.key_prefix;
+  std::set<std::string, std::less<>> known, uploading;
+  for (const auto& segment : remote.begun_meanwhile()) known.insert(objects::key_stem(segment, prefix));
+  uploading = known;
+  for (const auto& segment : segments) {
+    const std::string& stem = *known.insert(objects::key_stem(*segment, prefix)).first;
+    if (segment->state != catalog::SegmentState::copy_finished) uploading.insert(stem);
+  }
+  check_leftovers(*listing, known, uploading, report);
+  std::erase_if(segments, [&](const catalog::SegmentPtr& segment) {
+    return segment->state != catalog::SegmentState::copy_finished || !remote.is_finished(*segment);
+  });
+  check_manifests(settings, check_missing(segments, *listing, prefix, report), report);
+}
+
+}  // namespace castellan::cli::doctor

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The doctor's checks of an object store. They block. Any one thread.
+
+#pragma once
+
+#include "broker/tier/settings.h"
+#include "client/admin/admin.h"
+#include "tools/doctor/report.h"
+
+namespace castellan::cli::doctor {
+
+// It lists a few keys. With `probe_name` it also uploads, reads and deletes an object of that name below castellan/.
+// Each request gets `timeout`. It returns false after a finding.
+bool try_bucket(const tier::Settings& settings, const std::optional<std::string>& probe_name, Duration timeout,
+                Report& report);
+
+// It compares a listing with the cluster's catalog, while the brokers go on uploading and deleting.
+void verify_bucket(const tier::Settings& settings, client::admin::Admin& admin, Report& report);
+
+}  // namespace castellan::cli::doctor
