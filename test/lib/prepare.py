@@ -8,7 +8,7 @@ import os
 import subprocess
 import unittest
 
-from lib import clients, kubernetes, maven
+from lib import clients, kubernetes, maven, object_stores
 
 
 def prepare():
@@ -18,6 +18,7 @@ def prepare():
         (maven.libraries, maven.VERSION, "applications"),
         *((clients.client, name) for name in clients.NAMES),
         (kubernetes.programs,),
+        (object_stores.programs,),
     ]
     for step, *arguments in steps:
         with contextlib.suppress(unittest.SkipTest, subprocess.TimeoutExpired):

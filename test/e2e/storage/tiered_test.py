@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""Tiered storage with the file system back end: a cluster, an outage of the store, and refused settings."""
+
+import shutil
+import unittest
+from pathlib import Path
+
+from lib import tiered
+from lib.cluster import Cluster
+from lib.node import Node, wait_until
+from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, local_segments
+
+
+def thread_names(node):
+    return {(task / "comm").read_text().strip() for task in Path(f"/proc/{node.process.pid}/task").iterdir()}
+
+
+class Tiered(TieredCase):
+    def test_each_leader_serves_the_remote_records_and_an_empty_replica_copies_only_the_rest(self):
+        cluster = self.enterContext(Cluster(properties=folder_settings(self.root, replicas=3)))
+        cluster.create("t", **tiered.TOPIC)
+        first = cluster.leader("t")
+        self.write_segments(first, "t", 4)
+        for node in cluster.nodes:
+            wait_until(lambda node=node: local_segments(node, "t") == [9], 60, node.log_tail)
+        self.assertEqual(len(self.objects()), 3 * 3)
+        self.assert_serves(first, "t")
+
+        first.stop()
+        shutil.rmtree(first.data / "t-0")
+        second = cluster.leader("t")
+        self.write_segments(second, "t", 2)
+        self.wait_offloaded(second, "t")
+        self.assert_serves(second, "t")
+
+        first.start()
+        cluster.wait_in_sync("t")
+        self.assertEqual(local_segments(first, "t"), [15])
+        self.assertEqual(cluster.ask(lambda connection: [connection.delete_topic("t")]), [0])
+        wait_until(lambda: not self.objects(), 60, self.objects)
+
+    def test_an_outage_stops_no_producer_deletes_nothing_and_skips_no_record(self):
+        store, away = self.root / "store", self.root / "away"
+        store.mkdir()
+        node = self.enterContext(Node("castellan", folder_settings(store)))
+        node.create_topic("t", **tiered.TOPIC)
+        self.write_segments(node, "t", 2)
+        self.wait_offloaded(node, "t")
+
+        store.rename(away)
+        self.write_segments(node, "t", 2)
+        wait_until(lambda: f"the root {store} is not a directory" in node.log_text(), 30, node.log_tail)
+        with node.connect() as connection:
+            wait_until(lambda: connection.fetch("t", 0, 0)[0] == tiered.STORE_ERROR, 30, node.log_tail)
+            self.assertEqual(connection.list_offset("t", 0, -2), (0, 0))
+        self.assertEqual(local_segments(node, "t"), [3, 6, 9])
+
+        away.rename(store)
+        self.wait_offloaded(node, "t")
+        node.kill()
+        self.assert_serves(node.start(), "t")
+        self.assertEqual(node.stop(), 0)
+
+    def test_a_node_without_tiered_storage_has_no_thread_or_library_for_it(self):
+        settings = tiered.s3_settings("http://127.0.0.1:9") | {"remote.log.storage.system.enable": "false"}
+        node = self.enterContext(Node("castellan", settings))
+        self.assertEqual([name for name in thread_names(node) if name.startswith(("remote", "tier"))], [])
+        self.assertNotIn("libcurl", Path(f"/proc/{node.process.pid}/maps").read_text())
+
+    def test_a_start_with_unusable_settings_names_them(self):
+        node = self.enterContext(Node("castellan", start=False))
+        node.format()
+        usable = node.properties | folder_settings(self.root)
+        for key, value in [
+            (STORAGE + "backend.class", BACK_ENDS + "gcs.GcsStorage"),
+            (STORAGE + "backend.class", BACK_ENDS + "azure.AzureBlobStorage"),
+            (STORAGE + "root", str(self.root / "absent")),
+            ("remote.log.storage.manager.class.name", "com.example.Storage"),
+        ]:
+            node.properties = usable | {key: value}
+            self.assertEqual(node.start(wait=False).process.wait(30), 1)
+            self.assertRegex(node.log_tail(3), f"{key}.*{value}")
+
+
+if __name__ == "__main__":
+    unittest.main()
