@@ -2,7 +2,7 @@
 # Castellan authors
 #
 #   make run                  builds, and starts one node on localhost:9092
-#   make cluster              builds, and starts three nodes on localhost:9092, 9094 and 9096
+#   make cluster              builds, and starts three nodes on localhost:9092, 9094 and 9096; CASTELLAN_TIERED=1 adds tiered storage
 #   make test                 unit tests, simulator seeds and test/e2e; needs only Debian packages
 #   make interop              the tests against Apache Kafka and other projects' clients
 #   make test-all             both, in one pool of jobs and with one total

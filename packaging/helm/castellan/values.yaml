@@ -80,6 +80,17 @@ external:
   annotations: {}       # of each Service, with the same placeholders
   loadBalancerSourceRanges: []
 
+tieredStorage:
+  # An existing S3 bucket. Empty: no tiered storage.
+  bucket: ""
+  region: us-east-1
+  # The URL of a server other than Amazon's. The bucket is then part of the path.
+  endpoint: ""
+  # The beginning of each key. Give each cluster its own, and do not change it.
+  keyPrefix: ""
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the role of the ServiceAccount or of the machine.
+  secretName: ""
+
 maintenance:
   # These pods keep their volume but do not start their node, from their next start on. For offline tools.
   pods: []

@@ -72,8 +72,10 @@ class MigrationGuide(unittest.TestCase):
 
     def assert_checks_find_obstacles(self, node):
         config = self.folder / "unsupported.properties"
-        config.write_text("authorizer.class.name=com.example.Authorizer\nremote.log.storage.system.enable=true\n")
-        self.assertEqual("".join(self.findings(node, CONFIG=str(config))), config.read_text())
+        back_end = "rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage."
+        obstacles = f"authorizer.class.name=com.example.Authorizer\n{back_end}gcs.GcsStorage\n"
+        config.write_text(f"{obstacles}{back_end}s3.S3Storage\n")
+        self.assertEqual("".join(self.findings(node, CONFIG=str(config))), obstacles)
 
     def sees_full_isr(self, node):
         with contextlib.suppress(OSError), node.connect() as connection:

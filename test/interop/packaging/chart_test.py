@@ -17,6 +17,7 @@ from lib.paths import ROOT, castellan_binary
 EVERYTHING = (
     "controllers.dedicated=true,tls.secretName=tls,sasl.usersSecretName=users,authorization.enabled=true,"
     "external.type=NodePort,rack.nodeLabel=zone,refuseDirectScaleDown=true,"
+    "tieredStorage.bucket=logs,tieredStorage.secretName=store,"
     "monitoring.podMonitor.enabled=true,monitoring.prometheusRule.enabled=true"
 )
 
@@ -47,6 +48,8 @@ class Chart(unittest.TestCase):
             ("tls.nodeSubjects={CN=kafka}", "tls.nodeSubjects needs tls.secretName"),
             ("tls.secretName=tls,tls.nodeSubjects={/CN=kafka}", "nodeSubjects"),
             ("sasl.usersSecretName=users", "sasl.nodeSecretName"),
+            ("tieredStorage.secretName=store", "needs tieredStorage.bucket"),
+            ("tieredStorage.bucket=logs,tieredStorage.endpoint=store:9000", "endpoint"),
             ("tls.clientAuth=required", "needs tls.secretName"),
             ("authorization.enabled=true", "User:ANONYMOUS"),
         ]:
@@ -62,6 +65,15 @@ class Chart(unittest.TestCase):
             "external.type=NodePort,external.host=kafka.example.com",
         ]:
             self.assertIn("--external-host=", self.render("--set", values))
+
+    def test_only_brokers_get_the_keys_of_the_object_store(self):
+        values = f"{EVERYTHING},tieredStorage.endpoint=http://127.0.0.1:9000"
+        manifests = self.render("--show-only", "templates/statefulsets.yaml", "--set", values)
+        controllers, brokers = manifests.split("kind: StatefulSet")[1:]
+        self.assertIn("remote.log.storage.system.enable=true", controllers)
+        self.assertNotIn("AWS_SECRET_ACCESS_KEY", controllers)
+        for part in ("s3.bucket.name=logs", "s3.endpoint.url=http://127.0.0.1:9000", "key: AWS_SECRET_ACCESS_KEY"):
+            self.assertIn(part, brokers)
 
     def test_the_manifests_do_not_depend_on_chance_or_on_the_kind_of_deployment(self):
         self.assertEqual(self.render("--set", EVERYTHING), self.render("--set", EVERYTHING, "--is-upgrade"))

@@ -56,6 +56,18 @@ downwardAPI:
     {{- end }}
 {{- end -}}
 
+{{/* A broker's variables, as JSON: the keys of the object store, and `extraEnv`. */}}
+{{- define "castellan.brokerEnv" -}}
+{{- $variables := list -}}
+{{- with (default (dict) .Values.tieredStorage).secretName -}}
+  {{- $secret := . -}}
+  {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" -}}
+    {{- $variables = append $variables (dict "name" . "valueFrom" (dict "secretKeyRef" (dict "name" $secret "key" .))) -}}
+  {{- end -}}
+{{- end -}}
+{{- concat $variables (default (list) .Values.extraEnv) | default (list) | toJson -}}
+{{- end -}}
+
 {{/* A node's mounts, without its Secrets and the list of members. */}}
 {{- define "castellan.nodeMounts" -}}
 - {name: data, mountPath: /var/lib/kafka/data}

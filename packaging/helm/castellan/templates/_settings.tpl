@@ -132,6 +132,20 @@ transaction.state.log.min.isr: {{ $inSync }}
 share.coordinator.state.topic.replication.factor: {{ $replicas }}
 share.coordinator.state.topic.min.isr: {{ $inSync }}
 castellan.balance.mode: {{ (include "castellan.balance" . | fromYaml).mode | quote }}
+{{- $tiered := default (dict) .Values.tieredStorage }}
+{{- if $tiered.bucket }}
+remote.log.storage.system.enable: true
+rlmm.config.remote.log.metadata.topic.replication.factor: {{ $replicas }}
+rlmm.config.remote.log.metadata.topic.min.isr: {{ $inSync }}
+rsm.config.key.prefix: {{ default "" $tiered.keyPrefix | quote }}
+rsm.config.storage.backend.class: io.aiven.kafka.tieredstorage.storage.s3.S3Storage
+rsm.config.storage.s3.bucket.name: {{ quote $tiered.bucket }}
+rsm.config.storage.s3.region: {{ default "us-east-1" $tiered.region | quote }}
+{{- with $tiered.endpoint }}
+rsm.config.storage.s3.endpoint.url: {{ quote . }}
+rsm.config.storage.s3.path.style.access.enabled: true
+{{- end }}
+{{- end }}
 {{- if or .Values.sasl.usersSecretName (eq .Values.tls.clientAuth "required") }}
 castellan.http.page.enable: false
 {{- end }}

@@ -13,6 +13,10 @@
 {{- if and .Values.authorization.enabled (not (or $tls $sasl)) }}
   {{- fail "authorization.enabled needs tls.secretName or sasl.usersSecretName. Otherwise every client is User:ANONYMOUS, as the nodes are" }}
 {{- end }}
+{{- $tiered := default (dict) .Values.tieredStorage }}
+{{- if and (not $tiered.bucket) (or $tiered.endpoint $tiered.keyPrefix $tiered.secretName) }}
+  {{- fail "tieredStorage needs tieredStorage.bucket" }}
+{{- end }}
 {{- $host := .Values.external.host }}
 {{- $hostDiffers := regexMatch "@(ORDINAL|POD_NAME|NODE_ID)@|\\$\\(\\w+\\)" $host }}
 {{- if and (eq .Values.external.type "LoadBalancer") $host (not $hostDiffers) (gt (int .Values.replicaCount) 1) }}

@@ -21,7 +21,7 @@ of a node, so that config providers find their values. Each placeholder gets a v
 {{- range list "data" "run" "tmp" }}{{ $volumes = append $volumes (dict "name" . "emptyDir" (dict)) }}{{ end }}
 {{- $hook := dict "root" . "name" "check-settings" "container" "check-settings" "event" "pre-upgrade" "annotations" $files }}
 {{- $_ := set $hook "command" (list "sh" "-ec" (.Files.Get "files/check-settings.sh")) }}
-{{- $_ := set $hook "env" .Values.extraEnv }}
+{{- $_ := set $hook "env" (include "castellan.brokerEnv" . | fromJsonArray) }}
 {{- $_ := set $hook "mounts" (include "castellan.nodeMounts" . | fromYamlArray) }}
 {{- $_ := set $hook "volumes" (concat $volumes (default (list) .Values.extraVolumes)) }}
 {{- /* A CSI volume may need the nodes' identity. A pod cannot name a ServiceAccount that does not exist yet. */}}

@@ -92,7 +92,7 @@ spec:
         - name: castellan
           {{- include "castellan.container" $ | nindent 10 }}
           command: [/opt/kafka/bin/castellan, server, /run/castellan/server.properties]
-          {{- with $.Values.extraEnv }}
+          {{- with ternary (include "castellan.brokerEnv" $ | fromJsonArray) $.Values.extraEnv $isBroker }}
           env: {{- toYaml . | nindent 12 }}
           {{- end }}
           ports:
