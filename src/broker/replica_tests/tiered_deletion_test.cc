@@ -128,12 +128,32 @@ TEST_F(TieredDeletion, a_topic_that_is_deleted_during_an_outage_leaves_the_store
   EXPECT_TRUE(eventually([&] { return keys().empty(); }));
 }
 
+// The leader of the metadata partition may be Apache Kafka, which leaves that to the last leader.
+TEST_F(TieredDeletion, the_last_leader_of_a_deleted_topic_empties_the_store_without_a_pass) {
+  begin({1}, {}, {{"remote.log.manager.task.interval.ms", "3600000"}});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return keys().size() == 6; }));
+  cluster_->delete_topic("t");
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
+TEST_F(TieredDeletion, the_leader_of_the_metadata_partition_takes_over_from_a_last_leader_that_has_restarted) {
+  offload();
+  fail_store(StoreFault::error);
+  cluster_->delete_topic("t");
+  cluster_->restart(1, [] {});
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
 TEST_F(TieredDeletion, a_topic_that_the_metadata_has_lost_keeps_its_objects) {
   offload();
-  cluster_->withhold_metadata(3);
+  for (const int32_t broker : {1, 3}) cluster_->withhold_metadata(broker);
   cluster_->delete_topic("t");
-  cluster_->restart(3, [] {});
-  cluster_->release_metadata(3);
+  for (const int32_t broker : {1, 3}) {
+    cluster_->restart(broker, [] {});
+    cluster_->release_metadata(broker);
+  }
   cluster_->run_for(120s);
   EXPECT_EQ(keys().size(), 9U);
 }

@@ -22,8 +22,29 @@ bool DeletedTopics::is_deleted(const TopicIdPartition& id) {
   return false;
 }
 
-void DeletedTopics::keep_only(const std::set<TopicId>& topics) {
+void DeletedTopics::on_changed(const TopicIdPartition& id) {
+  if (services_.context.image().topics.partition({id.topic, 0})) topics_[id.topic].has_existed = true;
+}
+
+void DeletedTopics::on_leader_removed(const TopicIdPartition& id) {
+  if (!services_.context.image().topics.partition({id.topic, 0})) deleted_here_.insert(id);
+}
+
+void DeletedTopics::run_pass() {
+  std::set<TopicId> topics;
+  const auto before = std::exchange(segments_at_last_pass_, {});
+  for (const auto& [id, segments] : services_.metadata.catalog().partitions()) {
+    if (segments.empty()) continue;
+    topics.insert(id.topic);
+    if (!is_deleted(id)) continue;
+    segments_at_last_pass_[id] = segments.size();
+    const auto earlier = before.find(id);
+    if (earlier != before.end() && segments.size() >= earlier->second && services_.metadata.leads_metadata_of(id))
+      deleted_here_.insert(id);
+  }
   std::erase_if(topics_, [&](const auto& entry) { return !topics.contains(entry.first); });
+  std::erase_if(deleted_here_, [&](const TopicIdPartition& id) { return !topics.contains(id.topic); });
+  for (const TopicIdPartition& id : deleted_here_) services_.visit_after(id, {});
 }
 
 void DeletedTopics::search() {
@@ -48,10 +69,8 @@ void DeletedTopics::on_searched(const std::set<TopicIdPartition>& searched, cons
     topic.has_existed |= deleted.contains(id);
     topic.next_search =
         services_.context.now().monotonic + std::chrono::seconds(1 << std::min(topic.searches, max_doublings));
-    if (topic.has_existed) {
-      services_.visit_after(id, {});
-    } else if (const auto& segments = services_.segments_of(id);
-               ++topic.searches >= searches_before_warning && !segments.empty()) {
+    const auto& segments = services_.segments_of(id);
+    if (!topic.has_existed && ++topic.searches >= searches_before_warning && !segments.empty()) {
       logging::server.warn(
           "the remote segments of topic {} with id {} are kept. The topic does not exist, but no metadata record shows "
           "that it was deleted. Remove its objects from the store if they are not needed",

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Decides which topics of the catalog are deleted, so that their remote segments may go.
+// Decides which topics of the catalog are deleted, and whether this broker deletes their remote segments.
+//
+// As in Apache Kafka, a partition's last leader does that. It may be down or give up, so the leader of the metadata
+// partition takes over when no segment has gone between two passes.
 //
 // A topic that the image lacks may also be new, or may have been lost with the end of the metadata log. The bucket may
 // then have its only copy. So this needs evidence: the topic was in an earlier image of this process, or this node's
@@ -19,10 +22,13 @@ class DeletedTopics {
  public:
   explicit DeletedTopics(Services& services) : services_(services) {}
 
-  // For a partition of the catalog. Without evidence it may begin a search, and a later call has the result.
-  bool is_deleted(const TopicIdPartition& id);
-  // It drops what it knows of all other topics.
-  void keep_only(const std::set<TopicId>& topics);
+  // The partition has a new record in the catalog.
+  void on_changed(const TopicIdPartition& id);
+  // This broker led the partition until its replica was removed.
+  void on_leader_removed(const TopicIdPartition& id);
+  // Once per pass. It asks for a visit of each partition that this broker deletes.
+  void run_pass();
+  bool is_deleted_here(const TopicIdPartition& id) const { return deleted_here_.contains(id); }
 
  private:
   struct Topic {
@@ -31,11 +37,15 @@ class DeletedTopics {
     MonotonicTime next_search{INT64_MIN};
   };
 
+  // Without evidence it may begin a search, and a later call has the result.
+  bool is_deleted(const TopicIdPartition& id);
   void search();
   void on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicIdPartition>& deleted);
 
   Services& services_;
   std::map<TopicId, Topic> topics_;
+  std::set<TopicIdPartition> deleted_here_;
+  std::map<TopicIdPartition, size_t> segments_at_last_pass_;  // of deleted partitions
   std::set<TopicIdPartition> unsearched_;
   bool is_searching_ = false;
 };

@@ -46,7 +46,10 @@ RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Se
                 .metrics = metrics_,
                 .visit_after = std::bind_front(&RemoteLogManager::visit_after, this)},
       uploads_(services_, deletions_, std::bind_front(&RemoteLogManager::uploader, this)) {
-  metadata_.on_changed = [this](const TopicIdPartition& id) { visit_after(id, {}); };
+  metadata_.on_changed = [this](const TopicIdPartition& id) {
+    deleted_topics_.on_changed(id);
+    visit_after(id, {});
+  };
   reader_.on_progress = [this](const TopicIdPartition& id) {
     if (Partition* partition = online(id)) partition->waiting.look();
   };
@@ -83,7 +86,9 @@ void RemoteLogManager::on_replica_changed(const TopicIdPartition& id) {
 }
 
 void RemoteLogManager::on_replica_removed(const TopicIdPartition& id) {
-  if (!replicas_.contains(id)) return;
+  const auto found = replicas_.find(id);
+  if (found == replicas_.end()) return;
+  if (found->second.leads) deleted_topics_.on_leader_removed(id);
   deletions_.cancel(id);
   uploads_.cancel(id);
   visit_after(id, {});
@@ -111,13 +116,7 @@ void RemoteLogManager::run_pass() {
     replica.is_in_pass = true;
     visit_after(id, {});
   }
-  std::set<TopicId> topics;
-  for (const auto& [id, segments] : metadata_.catalog().partitions()) {
-    if (segments.empty()) continue;
-    topics.insert(id.topic);
-    if (deleted_topics_.is_deleted(id)) visit_after(id, {});
-  }
-  deleted_topics_.keep_only(topics);
+  deleted_topics_.run_pass();
   std::erase_if(services_.distrusted, [this](auto& entry) {
     const auto& segments = services_.segments_of(entry.first);
     return std::ranges::none_of(entry.second, [&](const Uuid& one) { return segments.find(one) != nullptr; });

@@ -63,6 +63,7 @@ class RemoteLogManager final : public store::RemoteTier {
     std::pair<uint64_t, int32_t> term;  // the number of its log, and its leader epoch
     Catalog catalog = Catalog::outdated;
     int64_t flushed_segment = -1;  // the base offset of the segment with the recovery point, at the last visit
+    bool leads = false;            // at the last visit
     bool is_in_pass = false;       // The periodic pass has asked for the next visit.
     // For a leader: the last visit before each segment got its first record, by base offset.
     std::map<int64_t, MonotonicTime> first_appends;

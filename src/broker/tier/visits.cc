@@ -24,8 +24,7 @@ std::pair<uint64_t, int32_t> term_of(const Partition& partition) {
 
 void RemoteLogManager::visit(const TopicIdPartition& id) {
   const catalog::PartitionCatalog& segments = services_.segments_of(id);
-  if (!segments.empty() && deleted_topics_.is_deleted(id) && metadata_.leads_metadata_of(id))
-    deletions_.add(id, segments.all());
+  if (deleted_topics_.is_deleted_here(id)) deletions_.add(id, segments.all());
   Partition* partition = online(id);
   if (!partition || !partition->leads()) metrics_.clear(id);
   if (!partition) {
@@ -40,6 +39,7 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
     return;
   }
   if (partition->config().remote.is_enabled) store_log_start(*partition);
+  replicas_[id].leads = partition->leads();
   if (!catch_up(*partition, replicas_[id])) return;
 
   // The age of a segment is in its index, which may be cold.
