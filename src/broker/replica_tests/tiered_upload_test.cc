@@ -72,6 +72,17 @@ TEST_F(TieredUpload, an_outage_deletes_nothing_and_leaves_no_objects_behind) {
   EXPECT_EQ(consume(1), (Values{"a", "-", "a", "-", "a", "-"}));
 }
 
+TEST_F(TieredUpload, a_long_outage_adds_few_segments_to_the_catalog_and_does_not_need_deletions_to_end) {
+  begin();
+  fail_store(StoreFault::error);
+  write_segments({"a"});
+  cluster_->run_for(120s);
+  EXPECT_EQ(metadata_records(), 3 * 2);
+  fail_store(StoreFault::error, StoreOperation::remove);
+  cluster_->run_for(540s);
+  EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
+}
+
 TEST_F(TieredUpload, a_store_error_is_retriable_for_a_consumer) {
   begin();
   write_segments({"a"});

@@ -15,6 +15,9 @@ namespace {
 constexpr std::chrono::milliseconds quota_poll_interval{100};
 // A segment that was sealed just now is committed a moment later, and nothing reports that.
 constexpr std::chrono::milliseconds commit_poll_interval{500};
+constexpr int failures_of_an_outage = 3;
+// Uploads must also go on with a store that refuses only deletions.
+constexpr std::chrono::minutes outage_retry_interval{10};
 
 // As in Apache Kafka, a segment without timestamps has the time of its file.
 Result<int64_t> largest_timestamp_of(log::Log& log, log::Segment& segment) {
@@ -48,8 +51,12 @@ void Uploads::start(Partition& partition, int64_t overdue_from) {
   leader.overdue_from = overdue_from;
   if (leader.is_waiting || running_.contains(id)) return;
   if (services_.first_pending_upload(partition) >= partition.log()->segments().active_offset()) return;
-  if (const MonotonicTime now = services_.context.now().monotonic; now < leader.retry_at)
-    return services_.visit_after(id, leader.retry_at - now);
+  // During an outage, each attempt would add a segment to the catalog. The end of its deletion brings a visit.
+  const bool store_is_down = leader.failures >= failures_of_an_outage && leader.failed_attempt &&
+                             services_.segments_of(id).find(*leader.failed_attempt);
+  const MonotonicTime retry_at = store_is_down ? leader.retry_at + outage_retry_interval : leader.retry_at;
+  if (const MonotonicTime now = services_.context.now().monotonic; now < retry_at)
+    return services_.visit_after(id, retry_at - now);
   leader.is_waiting = true;
   waiting_.push_back(id);
   start_waiting();
@@ -242,6 +249,7 @@ void Uploads::fail_upload(const UploadPtr& upload, const Error& error) {
     services_.metrics.add(segment.topic, Count::copy_errors);
     services_.context.lines.complain(
         fmt::format("{}-{}: a segment is uploaded later: {}", segment.topic, segment.partition.index, error.message));
+    leader->second.failed_attempt = segment.id;
     delay = backoff(++leader->second.failures);
     leader->second.retry_at = services_.context.now().monotonic + delay;
     Partition* partition = services_.partitions.still_with(upload->log);

@@ -43,6 +43,7 @@ class Uploads {
     int64_t overdue_from = -1;
     int failures = 0;  // in a row
     MonotonicTime retry_at{INT64_MIN};
+    std::optional<Uuid> failed_attempt;  // the last one
     bool is_waiting = false;
   };
 
