@@ -3,7 +3,7 @@
 # Each NAME_fuzz.cc is a libFuzzer target of its own; scripts/fuzz runs them. A target may use any of the libraries below.
 # Without clang's fuzzer they are only compiled, so that a change which breaks one is seen at once.
 
-set(LIBRARIES castellan_catalog castellan_log castellan_image castellan_group castellan_transaction castellan_share castellan_config castellan_record castellan_wire castellan_base)
+set(LIBRARIES castellan_objects castellan_catalog castellan_log castellan_image castellan_group castellan_transaction castellan_share castellan_config castellan_record castellan_wire castellan_base)
 file(GLOB_RECURSE TARGETS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
 if(NOT CASTELLAN_FUZZ)
   add_library(fuzz_targets OBJECT ${TARGETS})

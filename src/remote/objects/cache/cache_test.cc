@@ -143,9 +143,8 @@ TEST(Cache, many_consumers_get_their_batches_through_a_cache_of_any_size) {
     Prng random(seed);
     rig.settings.cache_bytes = std::array{0, 3000, 10000, 40000, 1 << 20}[seed % 5];
     rig.settings.compresses = seed % 2 == 1;
-    std::vector<catalog::SegmentPtr> segments;
-    for (const LocalSegment& local : locals) segments.push_back(rig.uploaded(local));
-    segments.emplace_back();
+    const std::array<catalog::SegmentPtr, 4> segments = {rig.uploaded(locals[0]), rig.uploaded(locals[1]),
+                                                         rig.uploaded(locals[2]), nullptr};
     std::vector<int64_t> offsets(8);
     for (int64_t& offset : offsets) offset = random.between(100, 539);
     for (int round = 0; !offsets.empty(); ++round) {
