@@ -248,7 +248,8 @@ Bytes encode_manifest(const Manifest& manifest) {
 Result<Manifest> decode_manifest(BytesView bytes) {
   Json json;
   if (bytes.size() < max_manifest_bytes && is_shallow(bytes)) json = Json::parse(as_text(bytes), nullptr, false);
-  if (!json.is_object()) return fail(ErrorCode::CORRUPT_MESSAGE, "it is no JSON object of a manifest's size and depth");
+  if (!json.is_object())
+    return fail(ErrorCode::CORRUPT_MESSAGE, "its {} bytes are no JSON object, or one that is too large", bytes.size());
   std::string error;
   const Fields top(json, error);
   if (const std::string version = top.text("version"); error.empty() && version != "1")
