@@ -87,7 +87,7 @@ target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
 castellan_library(sim EXCLUDE main.cc command_line.cc
   APART cluster workloads)
 castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json
-  APART admin balance container doctor groups pod records HOT records)
+  APART admin balance container doctor groups pod records restore HOT records)
 
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)

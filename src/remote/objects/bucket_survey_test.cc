@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "remote/objects/bucket_survey.h"
+
+#include <thread>
+
+#include "remote/objects/format/keys.h"
+#include "remote/objects/test_rig.h"
+
+namespace castellan::objects::testing::bucket_survey_test {
+
+using Ranges = std::vector<std::pair<int64_t, int64_t>>;
+
+struct Surveys : ::testing::Test {
+  // `history` has the leader epochs of the log that uploads the segment.
+  catalog::SegmentPtr upload(int64_t start, int64_t end, const std::vector<log::EpochEntry>& history = {{0, 0}}) {
+    LocalSegment local(start);
+    local.add_batches(1, static_cast<int>(end - start), 1);
+    local.segment.id = ids.uuid();
+    local.segment.partition = partition;
+    local.source.leader_epochs = history;
+    local.source.producer_snapshot = snapshot;
+    log::LeaderEpochCache epochs;
+    for (const log::EpochEntry& entry : history) epochs.assign(entry.epoch, entry.start_offset);
+    epochs.truncate_from_start(start);
+    local.segment.epochs = epochs.entries();
+    return rig.uploaded(local);
+  }
+  void erase(const catalog::SegmentPtr& segment, std::string_view suffix) {
+    rig.bucket.objects.erase(key_stem(*segment, "tiered/") + std::string(suffix));
+  }
+  Result<BucketSurvey> survey(const PartitionFilter& is_wanted = [](const auto&, const auto&) { return true; }) {
+    std::vector<std::jthread> threads;
+    io::MemoryObjectStore store(rig.bucket, [&](std::function<void()> task) { threads.emplace_back(std::move(task)); });
+    store.fault_when(hook);
+    return survey_bucket(store, rig.settings, is_wanted);
+  }
+  FoundPartition only_partition() {
+    found = must(survey());
+    EXPECT_EQ(found.topics.size(), 1u);
+    return found.topics.at(0).partitions.at(partition.index);
+  }
+  static Ranges ranges_of(const FoundPartition& one) {
+    Ranges ranges;
+    for (const auto& segment : one.segments) ranges.emplace_back(segment.start_offset, segment.end_offset);
+    return ranges;
+  }
+
+  Rig rig;
+  Prng ids{1};
+  TopicIdPartition partition{TopicId(ids.uuid()), 2};
+  Bytes snapshot;
+  io::MemoryObjectStore::Hook hook;
+  BucketSurvey found;
+};
+
+TEST_F(Surveys, the_last_segment_gives_the_end_and_all_epochs) {
+  for (int64_t start = 10; start < 400; start += 10) upload(start, start + 10);
+  upload(395, 410, {{0, 0}, {4, 400}});
+  const FoundPartition one = only_partition();
+  EXPECT_EQ(one.segments.size(), 40u);
+  EXPECT_EQ(one.prefix.log_start, 10);
+  EXPECT_EQ(one.prefix.end_offset, 410);
+  EXPECT_EQ(one.prefix.epochs, (std::vector<log::EpochEntry>{{0, 0}, {4, 400}}));
+  EXPECT_EQ(found.topics[0].name, "orders");
+  EXPECT_EQ(found.topics[0].highest_epoch, 4);
+  EXPECT_TRUE(one.gaps.empty() && found.left_out.empty());
+}
+
+TEST_F(Surveys, the_history_with_the_highest_epoch_wins_also_if_it_is_shorter) {
+  for (const int64_t start : {0, 10, 20, 30}) upload(start, start + 10);
+  upload(15, 25, {{0, 0}, {2, 15}});
+  const FoundPartition one = only_partition();
+  EXPECT_EQ(ranges_of(one), (Ranges{{0, 10}, {10, 20}, {15, 25}}));
+  EXPECT_EQ(one.prefix.end_offset, 25);
+  EXPECT_TRUE(one.gaps.empty());
+  ASSERT_EQ(found.left_out.size(), 2u);
+  EXPECT_TRUE(found.left_out[0].ends_with("a later leader has replaced its records"));
+}
+
+TEST_F(Surveys, records_below_the_last_known_log_start_stay_deleted) {
+  upload(0, 10);
+  upload(10, 20);
+  upload(20, 30, {{0, 13}});
+  const FoundPartition one = only_partition();
+  EXPECT_EQ(one.prefix.log_start, 13);
+  EXPECT_EQ(ranges_of(one), (Ranges{{10, 20}, {20, 30}}));
+}
+
+TEST_F(Surveys, an_incomplete_segment_leaves_a_gap) {
+  upload(0, 10);
+  upload(20, 30);
+  for (const std::string_view suffix : {log_suffix, indexes_suffix, manifest_suffix}) erase(upload(10, 20), suffix);
+  rig.object(*upload(10, 20), log_suffix).pop_back();
+  rig.object(*upload(10, 20), manifest_suffix).pop_back();
+  rig.object(*upload(10, 20), manifest_suffix).clear();
+  EXPECT_EQ(only_partition().gaps, (std::vector<FoundPartition::Gap>{{10, 20}}));
+  EXPECT_EQ(found.left_out.size(), 6u);
+}
+
+TEST_F(Surveys, the_log_ends_before_last_segments_whose_state_is_damaged) {
+  upload(0, 10);
+  rig.object(*upload(10, 20), indexes_suffix).back() ^= 1;
+  snapshot = {1, 2, 3};
+  upload(20, 30, {{0, 0}, {7, 25}});
+  EXPECT_EQ(only_partition().prefix.end_offset, 10);
+  EXPECT_EQ(found.topics[0].highest_epoch, 7);
+  EXPECT_EQ(found.left_out.size(), 2u);
+}
+
+TEST_F(Surveys, a_failed_or_damaged_download_leaves_nothing_out) {
+  upload(0, 10);
+  upload(10, 20);
+  for (int failing = 0; failing < 4; ++failing) {
+    hook = [failing, gets = std::make_shared<std::atomic<int>>()](Operation operation, const std::string&) {
+      return operation == Operation::get && (*gets)++ == failing ? StoreFault::flip : StoreFault::none;
+    };
+    EXPECT_EQ(ranges_of(only_partition()), (Ranges{{0, 10}, {10, 20}})) << failing;
+  }
+  for (const std::string_view suffix : {std::string_view("tiered/"), manifest_suffix, indexes_suffix}) {
+    hook = [=](Operation, const std::string& key) {
+      return key.ends_with(suffix) ? StoreFault::error : StoreFault::none;
+    };
+    EXPECT_EQ(code_of(survey()), ErrorCode::KAFKA_STORAGE_ERROR) << suffix;
+  }
+}
+
+TEST_F(Surveys, a_missing_key_pair_of_any_segment_is_an_error) {
+  add_key_pair(rig.settings, "first", 1);
+  upload(0, 10);
+  add_key_pair(rig.settings, "second", 2);
+  upload(10, 20);
+  EXPECT_EQ(only_partition().segments.size(), 2u);
+  rig.settings.key_pairs.erase("first");
+  EXPECT_EQ(code_of(survey()), ErrorCode::KAFKA_STORAGE_ERROR);
+}
+
+TEST_F(Surveys, other_prefixes_other_objects_and_remains_of_deleted_topics_are_no_topics) {
+  upload(0, 10);
+  const TopicIdPartition kept = partition;
+  partition.topic = TopicId(ids.uuid());
+  erase(upload(0, 10), manifest_suffix);
+  for (const char* prefix : {"tiered/other/", "tiered/other-"}) {
+    rig.settings.key_prefix = prefix;
+    upload(10, 20);
+  }
+  rig.settings.key_prefix = "tiered/";
+  rig.bucket.objects["tiered/castellan/probe"] = {1};
+  partition = kept;
+  EXPECT_EQ(ranges_of(only_partition()), (Ranges{{0, 10}}));
+  EXPECT_TRUE(must(survey([](const auto&, const TopicIdPartition& id) { return id.index != 2; })).topics.empty());
+}
+
+}  // namespace castellan::objects::testing::bucket_survey_test

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/restore/restore.h"
+
+#include <ostream>
+
+#include "common/base/parse_number.h"
+#include "common/base/trimmed.h"
+#include "common/base/words.h"
+#include "remote/catalog/events.h"
+#include "tools/command_line.h"
+#include "tools/input_file.h"
+#include "tools/restore/folders.h"
+#include "tools/restore/plan.h"
+#include "tools/restore/stopped_node.h"
+
+namespace castellan::cli {
+namespace restore {
+namespace {
+
+// The lost cluster has also given out ids that no snapshot shows. Their producers may still be running.
+constexpr int64_t skipped_producer_ids = 1'000'000'000;
+
+CommandLine restore_command_line() {
+  using Kind = Option::Kind;
+  const auto option = [](std::string_view name, Kind kind, bool required, std::string_view help) {
+    return Option{.name = name, .kind = kind, .required = required, .help = help};
+  };
+  const Option config = option("--config", Kind::value, true, "The configuration file of this node, which is stopped.");
+  const Option yes = option("--yes", Kind::flag, false, "Writes the partitions. Without it they are only listed.");
+  return {"castellan restore",
+          "Restores tiered topics from their bucket. It never writes to the bucket.",
+          {{"cluster",
+            "Writes the topics on one broker of a newly formatted cluster, and a plan for the controllers.",
+            {config,
+             option("--broker-list", Kind::value, true, "The ids of the brokers that get a replica of each partition."),
+             option("--output", Kind::value, true, "The file to write the plan to."),
+             option("--topic", Kind::repeated, false, "Restores only this topic: NAME, or NAME-ID as in the bucket."),
+             yes}},
+           {"controller",
+            "Adds the topics of a plan to a newly formatted controller.",
+            {config},
+            "PLAN",
+            "The file that `restore cluster` has written."},
+           {"replica",
+            "Writes partitions of an existing topic on one of their brokers, after all their replicas were lost.",
+            {config,
+             option("--topic", Kind::value, true, "The topic: NAME, or NAME-ID as in the bucket."),
+             {.name = "--partition",
+              .kind = Kind::several,
+              .required = true,
+              .help = "The numbers of the partitions.",
+              .type = Option::Type::int32},
+             yes}}}};
+}
+
+std::unexpected<Error> only_listed() {
+  return fail(ErrorCode::INVALID_REQUEST, "nothing was written; run again with --yes");
+}
+
+Result<std::vector<int32_t>> parse_broker_ids(std::string_view list) {
+  std::vector<int32_t> ids;
+  for (const std::string_view word : words::split(list, ',')) {
+    const auto id = parse_number<int32_t>(trimmed(word));
+    if (!id) return fail(ErrorCode::INVALID_REQUEST, "--broker-list {} is no list of node ids, such as 1,2,3", list);
+    ids.push_back(*id);
+  }
+  return ids;
+}
+
+// Nothing expires until the operator has set the retention again. An unclean election could choose an empty replica.
+void add_found_topics(const objects::BucketSurvey& survey, Plan& plan) {
+  for (const objects::FoundTopic& topic : survey.topics) {
+    plan.topics.push_back({topic.name,
+                           topic.id,
+                           topic.partitions.rbegin()->first + 1,
+                           topic.highest_epoch + 1,
+                           {{"cleanup.policy", "delete"},
+                            {"remote.storage.enable", "true"},
+                            {"retention.bytes", "-1"},
+                            {"retention.ms", "-1"},
+                            {"unclean.leader.election.enable", "false"}}});
+    for (const auto& [index, found] : topic.partitions) {
+      const log::ProducerStates producers = producers_of(found);
+      for (const auto& [id, state] : producers.all()) {
+        // A client can make up any id. The controller never reaches one that is so high.
+        if (id < INT64_MAX / 2) plan.next_producer_id = std::max(plan.next_producer_id, id + skipped_producer_ids);
+      }
+    }
+  }
+}
+
+Plan::Topic catalog_topic(tier::MetadataTopicSettings settings, const Plan& plan, io::Entropy& entropy) {
+  settings.min_isr = std::min(settings.min_isr, static_cast<int32_t>(plan.brokers.size()));
+  return {std::string(catalog::metadata_topic), TopicId(random_uuid(entropy)), settings.partitions, 0,
+          tier::metadata_topic_configs(settings)};
+}
+
+// The plan has the survey's topics in their order, and then __remote_log_metadata.
+Result<void> write_cluster_folders(const objects::BucketSurvey& survey, const Plan& plan, Folders& folders) {
+  const Plan::Topic& metadata = plan.topics.back();
+  std::vector<std::vector<const catalog::RemoteSegment*>> segments(metadata.partitions);
+  const objects::FoundPartition empty;
+  for (size_t i = 0; i < survey.topics.size(); ++i) {
+    const Plan::Topic& topic = plan.topics[i];
+    for (int32_t index = 0; index < topic.partitions; ++index) {
+      const auto listed = survey.topics[i].partitions.find(index);
+      const objects::FoundPartition& found = listed == survey.topics[i].partitions.end() ? empty : listed->second;
+      TRY_VOID(folders.add_tiered({topic.name, index}, topic.id, found.prefix, topic.leader_epoch));
+      for (const catalog::RemoteSegment& segment : found.segments)
+        segments[catalog::metadata_partition(segment.partition, metadata.partitions)].push_back(&segment);
+    }
+  }
+  for (int32_t index = 0; index < metadata.partitions; ++index)
+    TRY_VOID(folders.add_catalog(index, metadata.id, segments[index]));
+  return {};
+}
+
+Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& node, Environment& environment) {
+  Plan plan{.cluster_id = node.cluster_id,
+            .restored_broker = node.server.node_id.value,
+            .next_producer_id = skipped_producer_ids};
+  TRY(plan.brokers, parse_broker_ids(*parsed.value("--broker-list")));
+  TRY_VOID(check_plan(plan));
+  TRY(const auto bucket, node.open_bucket(environment));
+  TRY_VOID(node.check_never_started(environment.files));
+  TRY(auto folders, Folders::open(node.server, environment));
+  if (const auto path = folders.existing())
+    return fail(ErrorCode::INVALID_REQUEST, "{} exists; a cluster is restored on newly formatted nodes", *path);
+
+  const auto& wanted = parsed.values("--topic");
+  const auto is_wanted = [&](const std::string& name, const TopicIdPartition& partition) {
+    return wanted.empty() ||
+           std::ranges::any_of(wanted, [&](const auto& given) { return names_topic(given, name, partition.topic); });
+  };
+  TRY(const auto survey, survey_and_print(*bucket, is_wanted, environment));
+  for (const std::string& given : wanted) {
+    if (std::ranges::none_of(survey.topics, [&](const auto& one) { return names_topic(given, one.name, one.id); }))
+      return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of topic {}", given);
+  }
+  if (survey.topics.empty()) {
+    return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment under rsm.config.key.prefix={}",
+                bucket->objects.key_prefix);
+  }
+  add_found_topics(survey, plan);
+  plan.topics.push_back(catalog_topic(bucket->metadata, plan, environment.entropy));
+  TRY_VOID(check_plan(plan));
+  if (!parsed.has("--yes")) return only_listed();
+
+  const std::string output = *parsed.value("--output");
+  TRY_VOID(write_cluster_folders(survey, plan, folders));
+  // A wrong path must fail while the command can still be repeated.
+  TRY_VOID(environment.files.replace_file(output, {}));
+  TRY_VOID(folders.commit());
+  TRY_VOID(environment.files.replace_file(output, as_bytes(plan_text(plan))));
+  return fmt::format(
+      "Restored {} topic(s). Before you start any node, run `castellan restore controller` with {} on "
+      "each controller.\n",
+      survey.topics.size(), output);
+}
+
+Result<std::string> restore_controller(const Parsed& parsed, const StoppedNode& node, Environment& environment) {
+  if (parsed.positionals.size() != 1) return fail(ErrorCode::INVALID_REQUEST, "name exactly one plan");
+  if (!node.server.is_controller)
+    return fail(ErrorCode::INVALID_CONFIG, "{} is not the file of a controller", node.config_file);
+  const std::string& path = parsed.positionals.front();
+  TRY(const std::string text, read_input(path, environment.files));
+  const auto plan = parse_plan(text);
+  if (!plan) return fail(plan.error().code, "{} is no plan of `restore cluster`: {}", path, plan.error().message);
+  if (plan->cluster_id != node.cluster_id) {
+    return fail(ErrorCode::INCONSISTENT_CLUSTER_ID, "{} is for the cluster {}, but this node is formatted for {}", path,
+                plan->cluster_id, node.cluster_id);
+  }
+  TRY_VOID(node.check_never_started(environment.files));
+  TRY_VOID(add_to_bootstrap_snapshot(*plan, node.metadata_folder(), environment));
+  return fmt::format("Controller {} has the restored topics.\n", node.server.node_id);
+}
+
+// It writes no marker. A lost replica might return, and have other records with the same offset and epoch.
+Result<std::string> restore_replica(const Parsed& parsed, const StoppedNode& node, Environment& environment) {
+  const std::string given = *parsed.value("--topic");
+  std::set<int32_t> indexes;
+  for (const std::string& word : parsed.values("--partition")) indexes.insert(parse_number<int32_t>(word).value_or(-1));
+  TRY(const auto bucket, node.open_bucket(environment));
+  TRY(auto folders, Folders::open(node.server, environment));
+  const auto is_wanted = [&](const std::string& name, const TopicIdPartition& partition) {
+    return names_topic(given, name, partition.topic) && indexes.contains(partition.index);
+  };
+  TRY(auto survey, survey_and_print(*bucket, is_wanted, environment));
+  for (const int32_t index : indexes) {
+    if (survey.topics.size() != 1 || survey.topics.front().partitions[index].segments.empty())
+      return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of partition {} of {}", index, given);
+    if (const auto path = folders.existing(log::TopicPartition{survey.topics.front().name, index}))
+      return fail(ErrorCode::INVALID_REQUEST, "{} exists; move it out of the log directory if it is of no use", *path);
+  }
+  if (!parsed.has("--yes")) return only_listed();
+  const objects::FoundTopic& topic = survey.topics.front();
+  for (const auto& [index, found] : topic.partitions)
+    TRY_VOID(folders.add_tiered({topic.name, index}, topic.id, found.prefix, std::nullopt));
+  TRY_VOID(folders.commit());
+  return fmt::format("Restored {} partition(s) of {} on broker {}.\n", indexes.size(), topic.name, node.server.node_id);
+}
+
+Result<std::string> run_restore_command(const Parsed& parsed, Environment& environment) {
+  TRY(const auto node, StoppedNode::open(*parsed.value("--config"), environment));
+  if (parsed.command == "cluster") return restore_cluster(parsed, node, environment);
+  if (parsed.command == "controller") return restore_controller(parsed, node, environment);
+  return restore_replica(parsed, node, environment);
+}
+
+}  // namespace
+}  // namespace restore
+
+Manual restore_manual() { return restore::restore_command_line().manual(); }
+
+int run_restore(std::span<const std::string> arguments, Environment& environment) {
+  const Parsed parsed = restore::restore_command_line().parse(arguments, environment.files);
+  if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
+  const auto text = restore::run_restore_command(parsed, environment);
+  if (!text) return end_with(1, fmt::format("castellan restore: {}\n", text.error().message), environment);
+  return end_with(0, *text, environment);
+}
+
+}  // namespace castellan::cli
