@@ -11,8 +11,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;
   using namespace castellan::stores;
   const std::string_view text = as_text({data, size});
-  (void)parse_iso_time(text);
-  (void)parse_http_time(text);
+  std::ignore = parse_iso_time(text);
+  std::ignore = parse_http_time(text);
   CHECK(parse_url("http://store/" + percent_encoded(text, "/")));
   const auto url = parse_url(text);
   if (!url) return 0;

@@ -31,9 +31,9 @@ Result<T> from_store(std::optional<Duration> timeout, Start start) {
 
 Result<void> try_upload(io::ObjectStore& store, const std::string& key, Duration timeout) {
   const Bytes content = to_bytes("castellan doctor\n");
-  TRY_VOID(from_store<void>(timeout, [&](auto done) { store.put(key, content, done); }));
-  const auto read = from_store<Bytes>(timeout, [&](auto done) { store.get(key, 0, content.size(), done); });
-  const auto removed = from_store<void>(timeout, [&](auto done) { store.remove(key, done); });
+  TRY_VOID(from_store<void>(timeout, [&](const auto& done) { store.put(key, content, done); }));
+  const auto read = from_store<Bytes>(timeout, [&](const auto& done) { store.get(key, 0, content.size(), done); });
+  const auto removed = from_store<void>(timeout, [&](const auto& done) { store.remove(key, done); });
   if (!read) return unexpected(read.error());
   if (*read != content) return fail(ErrorCode::CORRUPT_MESSAGE, "{} has other bytes than were uploaded", key);
   return removed;
@@ -54,7 +54,7 @@ Result<Listing> list_bucket(const tier::Settings& settings, const std::vector<ca
   }
   Listing all;
   for (const std::string& prefix : prefixes) {
-    TRY(Listing listed, from_store<Listing>({}, [&](auto done) { settings.store->list(prefix, done); }));
+    TRY(Listing listed, from_store<Listing>({}, [&](const auto& done) { settings.store->list(prefix, done); }));
     std::ranges::move(listed, std::back_inserter(all));
   }
   return all;
@@ -128,8 +128,8 @@ void check_manifests(const tier::Settings& settings, const std::vector<catalog::
   const auto [oldest, newest] = std::ranges::minmax(segments, {}, &catalog::RemoteSegment::event_timestamp);
   for (const auto& segment : {oldest, newest}) {
     const std::string key = objects::key_stem(*segment, settings.objects.key_prefix).append(objects::manifest_suffix);
-    const auto bytes =
-        from_store<Bytes>({}, [&](auto done) { settings.store->get(key, 0, objects::max_manifest_bytes, done); });
+    const auto bytes = from_store<Bytes>(
+        {}, [&](const auto& done) { settings.store->get(key, 0, objects::max_manifest_bytes, done); });
     // Retention may have deleted it since the listing.
     if (!bytes && bytes.error().code == ErrorCode::RESOURCE_NOT_FOUND) continue;
     if (!bytes) return report_store_error(bytes.error(), report);
@@ -146,7 +146,7 @@ void check_manifests(const tier::Settings& settings, const std::vector<catalog::
 bool try_bucket(const tier::Settings& settings, const std::optional<std::string>& probe_name, Duration timeout,
                 Report& report) {
   const std::string prefix = settings.objects.key_prefix + "castellan/" + probe_name.value_or("doctor");
-  const auto listed = from_store<Listing>(timeout, [&](auto done) { settings.store->list(prefix, done); });
+  const auto listed = from_store<Listing>(timeout, [&](const auto& done) { settings.store->list(prefix, done); });
   const Result<void> tried = !listed      ? unexpected(listed.error())
                              : probe_name ? try_upload(*settings.store, prefix, timeout)
                                           : Result<void>();

@@ -77,7 +77,7 @@ Result<void> RemoteCatalog::apply_batches(BytesView batches, int64_t& position) 
       if (!has_record) break;
       if (record.offset < position || !record.value) continue;
       // Brokers skip a record that they cannot decode, too.
-      (void)catalog_.apply(*record.value);
+      std::ignore = catalog_.apply(*record.value);
       if (!has_read_) continue;
       auto event = catalog::decode_event(*record.value).value_or(catalog::Event());
       if (auto* begun = std::get_if<catalog::RemoteSegment>(&event)) begun_meanwhile_.push_back(std::move(*begun));

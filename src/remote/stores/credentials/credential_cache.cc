@@ -16,7 +16,7 @@ constexpr std::chrono::minutes refresh_margin{5};
 
 }  // namespace
 
-void CredentialCache::get(io::Done<Credentials> done) {
+void CredentialCache::get(const io::Done<Credentials>& done) {
   const MonotonicTime now = transport_.now().monotonic;
   const bool is_usable = now < usable_until_;
   if (!is_usable) waiting_.push_back(done);

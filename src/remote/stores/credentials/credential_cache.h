@@ -17,7 +17,7 @@ class CredentialCache {
   // The transport is stopped before this object is destroyed.
   CredentialCache(Transport& transport, CredentialSource source) : transport_(transport), source_(std::move(source)) {}
 
-  void get(io::Done<Credentials> done);
+  void get(const io::Done<Credentials>& done);
   // The store has refused these. The next request waits for the source.
   void refused(const Credentials& credentials);
   // It drops the callbacks that wait. The transport has stopped.

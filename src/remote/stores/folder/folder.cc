@@ -59,7 +59,7 @@ Result<void> Folder::finish(const std::string& key, uint64_t id, io::File& file)
   return files_.sync_directory(root_);
 }
 
-void Folder::abandon(const std::string& key, uint64_t id) const { (void)remove(unfinished_name(key, id)); }
+void Folder::abandon(const std::string& key, uint64_t id) const { std::ignore = remove(unfinished_name(key, id)); }
 
 Result<std::shared_ptr<io::File>> Folder::open(const std::string& key) const {
   TRY(const std::string path, path_of(key));

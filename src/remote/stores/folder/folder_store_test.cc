@@ -16,22 +16,23 @@ using Operation = io::MemoryFileSystem::Operation;
 struct FolderObjects : testing::Test {
   void SetUp() override { ASSERT_TRUE(files.make_directories("/root") && files.sync_directory("/")); }
   Result<void> put(const std::string& key) {
-    return await(future_of<void>([&](auto done) { store->put(key, to_bytes("123456789"), done); }));
+    return await(future_of<void>([&](const auto& done) { store->put(key, to_bytes("123456789"), done); }));
   }
   Result<Bytes> get(const std::string& key, uint64_t position = 0, uint64_t length = UINT64_MAX) {
-    return await(future_of<Bytes>([&](auto done) { store->get(key, position, length, done); }));
+    return await(future_of<Bytes>([&](const auto& done) { store->get(key, position, length, done); }));
   }
   Result<void> remove(const std::string& key) {
-    return await(future_of<void>([&](auto done) { store->remove(key, done); }));
+    return await(future_of<void>([&](const auto& done) { store->remove(key, done); }));
   }
   static Result<void> add(io::ObjectUpload& upload, std::string_view part) {
-    return await(future_of<void>([&](auto done) { upload.add_part(to_bytes(part), done); }));
+    return await(future_of<void>([&](const auto& done) { upload.add_part(to_bytes(part), done); }));
   }
   static Result<void> complete(io::ObjectUpload& upload) {
-    return await(future_of<void>([&](auto done) { upload.complete(done); }));
+    return await(future_of<void>([&](const auto& done) { upload.complete(done); }));
   }
   std::string list(const std::string& prefix) {
-    const auto listed = await(future_of<std::vector<io::ObjectInfo>>([&](auto done) { store->list(prefix, done); }));
+    const auto listed =
+        await(future_of<std::vector<io::ObjectInfo>>([&](const auto& done) { store->list(prefix, done); }));
     std::string text;
     for (const auto& o : listed.value()) text += fmt::format("{}:{}{} ", o.key, o.size, o.is_unfinished ? "?" : "");
     return text;
@@ -102,7 +103,7 @@ TEST_F(FolderObjects, AnotherProcessAbortsAnUpload) {
   const auto upload = store->begin_upload("p/a"), other = store->begin_upload("p/a2");
   ASSERT_TRUE(add(*upload, "1") && add(*other, "2"));
   store = make_folder_store(files, "/root", 100);
-  EXPECT_TRUE(await(future_of<void>([&](auto done) { store->abort_uploads("p/a", done); })));
+  EXPECT_TRUE(await(future_of<void>([&](const auto& done) { store->abort_uploads("p/a", done); })));
   EXPECT_EQ(list(""), "p/a2:1? ");
 }
 

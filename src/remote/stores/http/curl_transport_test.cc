@@ -30,7 +30,7 @@ struct CurlHttp : testing::Test {
 
   std::future<Result<HttpResponse>> send(HttpRequest request = {}) {
     request.url = url;
-    return future_of<HttpResponse>([&](auto done) { net->post([=, this] { net->send(request, done); }); });
+    return future_of<HttpResponse>([&](const auto& done) { net->post([=, this] { net->send(request, done); }); });
   }
   static bool is_readable(int socket) {
     pollfd wanted{socket, POLLIN};
@@ -78,7 +78,7 @@ TEST_F(CurlHttp, RequestThatHangsDelaysNoOtherAndEndsAtStop) {
   serve("HTTP/1.1 204 No Content\r\n\r\n");
   EXPECT_TRUE(await(std::move(other)));
   net->stop();
-  EXPECT_THROW((void)hanging.get(), std::future_error);
+  EXPECT_THROW(std::ignore = hanging.get(), std::future_error);
   net->post([] { ADD_FAILURE(); });
 }
 
@@ -105,7 +105,7 @@ TEST_F(CurlHttp, HeaderWithALineBreakIsNotSent) {
 }
 
 TEST_F(CurlHttp, TimersRunInOrder) {
-  const auto first = [&](auto done) {
+  const auto first = [&](const auto& done) {
     net->post([=, this] {
       net->after(1h, [] { ADD_FAILURE(); });
       net->after(5ms, [done] { done(Result<void>()); });

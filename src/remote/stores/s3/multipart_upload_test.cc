@@ -14,10 +14,10 @@ HttpResponse stored(const std::string& etag) { return respond(200, "", {{"etag",
 struct S3Upload : ScriptedS3 {
   Result<void> add(std::string_view part) {
     if (!upload) upload = store().begin_upload("k");
-    return net.result_of<void>([&](auto done) { upload->add_part(to_bytes(part), done); });
+    return net.result_of<void>([&](const auto& done) { upload->add_part(to_bytes(part), done); });
   }
   Result<void> complete() {
-    return net.result_of<void>([&](auto done) { upload->complete(done); });
+    return net.result_of<void>([&](const auto& done) { upload->complete(done); });
   }
   void drop() {
     upload.reset();
@@ -73,7 +73,7 @@ TEST_F(S3Upload, UploadWithAFailedPartIsAbortedAndNeverCompleted) {
 
 TEST_F(S3Upload, AbortWaitsForThePartsInFlight) {
   script({created, std::nullopt, respond(204)});
-  (void)add("1");
+  std::ignore = add("1");
   drop();
   EXPECT_EQ(net.requests.size(), 2U);
   std::exchange(net.held, {}).at(0)(stored("e"));

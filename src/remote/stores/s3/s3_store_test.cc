@@ -97,7 +97,7 @@ TEST_F(S3Objects, ListingFollowsThePagesOfObjectsAndUploads) {
           uploads("<IsTruncated>true</IsTruncated><NextKeyMarker>p/a</NextKeyMarker>"
                   "<NextUploadIdMarker>0</NextUploadIdMarker>"),
           uploads("<Upload><Key>p/b</Key><UploadId>1</UploadId></Upload>")});
-  const auto listed = net.result_of<std::vector<io::ObjectInfo>>([&](auto done) { store().list("p/", done); });
+  const auto listed = net.result_of<std::vector<io::ObjectInfo>>([&](const auto& done) { store().list("p/", done); });
   Lines found;
   for (const auto& o : listed.value())
     found.push_back(fmt::format("{} {} {} {}", o.key, o.size, o.modified_ms, o.is_unfinished));
@@ -112,13 +112,13 @@ TEST_F(S3Objects, ListingThatIsNotWholeFails) {
         objects("<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"),
         respond(200, "<ListBucketResult><Contents>"), s3_error(200, "InternalError"), s3_error(403, "AccessDenied")}) {
     script({page});
-    EXPECT_ERROR(net.result_of<std::vector<io::ObjectInfo>>([&](auto done) { store().list("", done); }),
+    EXPECT_ERROR(net.result_of<std::vector<io::ObjectInfo>>([&](const auto& done) { store().list("", done); }),
                  KAFKA_STORAGE_ERROR, "cannot list s3://b/");
   }
 }
 
 TEST_F(S3Objects, AbortEndsOnlyTheUploadsOfThatKey) {
-  const auto abort = [&] { return net.result_of<void>([&](auto done) { store().abort_uploads("k", done); }); };
+  const auto abort = [&] { return net.result_of<void>([&](const auto& done) { store().abort_uploads("k", done); }); };
   const auto listing = uploads(
       "<Upload><Key>k</Key><UploadId>1</UploadId></Upload><Upload><Key>k</Key><UploadId>2</UploadId></Upload>"
       "<Upload><Key>k2</Key><UploadId>3</UploadId></Upload>");

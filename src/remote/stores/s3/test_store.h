@@ -33,16 +33,16 @@ struct ScriptedS3 : testing::Test {
   }
 
   Result<void> put(const std::string& key = "k") {
-    return net.result_of<void>([&](auto done) { store().put(key, to_bytes("123456789"), done); });
+    return net.result_of<void>([&](const auto& done) { store().put(key, to_bytes("123456789"), done); });
   }
   Result<Bytes> get(uint64_t position, uint64_t length) {
-    return net.result_of<Bytes>([&](auto done) { store().get("k", position, length, done); });
+    return net.result_of<Bytes>([&](const auto& done) { store().get("k", position, length, done); });
   }
   Result<uint64_t> head() {
-    return net.result_of<uint64_t>([&](auto done) { store().head("k", done); });
+    return net.result_of<uint64_t>([&](const auto& done) { store().head("k", done); });
   }
   Result<void> remove(const std::string& key = "k") {
-    return net.result_of<void>([&](auto done) { store().remove(key, done); });
+    return net.result_of<void>([&](const auto& done) { store().remove(key, done); });
   }
 
   S3Settings settings{.bucket = "b", .region = "r", .bucket_url = *parse_url("http://store/b"), .uses_only_md5 = true};

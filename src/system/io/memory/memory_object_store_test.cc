@@ -79,7 +79,7 @@ TEST_F(MemoryStore, UploadExistsOnlyWhenItIsComplete) {
   store.set_part_bytes(2);
   const auto upload = store.begin_upload("a");
   ASSERT_TRUE(add(*upload, "12") && add(*upload, "3"));
-  const auto listed = call<std::vector<ObjectInfo>>([&](auto done) { store.list("", done); })->value();
+  const auto listed = call<std::vector<ObjectInfo>>([&](const auto& done) { store.list("", done); })->value();
   ASSERT_EQ(listed.size(), 1U);
   EXPECT_TRUE(listed[0].is_unfinished);
   ASSERT_TRUE(complete(*upload));
