@@ -65,6 +65,22 @@ TEST_F(TieredReplication, a_follower_that_is_behind_restarts_with_the_epochs_and
   EXPECT_EQ(consume(2), (Values{"a", "b", "c", "-"}));
 }
 
+TEST_F(TieredReplication, a_follower_joins_although_the_leader_deletes_a_segment_in_each_of_its_backoffs) {
+  begin({1, 2});
+  leave_out(2);
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  fail_store(StoreFault::error);
+  cluster_->reconnect(2);
+  cluster_->run_for(10s);  // Its backoff is a second now.
+  heal_store();
+  for (int round = 0; round < 20 && cluster_->isr("t").size() < 2; ++round) {
+    write_segments({"b"});
+    cluster_->run_for(500ms);
+  }
+  EXPECT_EQ(cluster_->isr("t").size(), 2U);
+}
+
 TEST_F(TieredReplication, an_empty_follower_can_skip_all_that_is_uploaded) {
   for (const bool skips : {false, true}) {
     begin({1, 2}, {{"local.retention.bytes", "200"}},
