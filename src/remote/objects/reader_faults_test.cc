@@ -6,6 +6,7 @@
 #include "remote/objects/format/keys.h"
 #include "remote/objects/format/manifest.h"
 #include "remote/objects/test_rig.h"
+#include "system/io/open_file_cache.h"
 
 namespace castellan::objects::testing::reader_faults_test {
 
@@ -172,6 +173,21 @@ TEST(ReaderFaults, a_segment_that_is_forgotten_wakes_its_waiting_lookups) {
   rig.store.release();
   rig.settle();
   EXPECT_EQ(woken, std::vector{segment->partition});
+}
+
+TEST(ReaderFaults, batches_whose_cache_file_was_closed_are_downloaded_again) {
+  Rig rig;
+  auto open_files = std::make_unique<io::OpenFileCache>(rig.files, io::OpenFileCache::Options{.capacity = 2});
+  io::OpenFileCache& cache = *open_files;
+  rig.reader_files = std::move(open_files);
+  // Only half of the capacity is kept for removed files, and this one takes it.
+  const auto removed = must(cache.open("/removed", io::OpenMode::create));
+  must(cache.remove("/removed"));
+  const LocalSegment local = usual_segment();
+  const auto segment = rig.uploaded(local);
+  EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
+  ASSERT_TRUE(cache.close_one());
+  EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
 }
 
 }  // namespace castellan::objects::testing::reader_faults_test

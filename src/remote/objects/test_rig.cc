@@ -94,7 +94,8 @@ Writer& Rig::writer() {
 
 Reader& Rig::reader() {
   if (reader_) return *reader_;
-  reader_.emplace(Surroundings{store, files, *this, *this, *this, deadlines, settings}, "/cache");
+  reader_.emplace(Surroundings{store, reader_files ? *reader_files : files, *this, *this, *this, deadlines, settings},
+                  "/cache");
   reader_->on_progress = [this](const TopicIdPartition& /*partition*/) { ++progress_count_; };
   return *reader_;
 }

@@ -108,6 +108,7 @@ class Rig : private io::Loop, private io::Workers, private io::Clock {
 
   Settings settings;
   io::MemoryFileSystem files;
+  std::unique_ptr<io::FileSystem> reader_files;  // If it is set, the reader uses it in place of `files`.
   io::MemoryBucket bucket;
   Deadlines deadlines;
   std::vector<Request> requests;

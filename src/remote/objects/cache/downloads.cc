@@ -26,8 +26,12 @@ Downloads::Downloads(ReadContext& context, MetadataCache& metadata, const std::s
 
 Result<PieceCache::PiecePtr> Downloads::piece(const catalog::SegmentPtr& segment, int64_t offset) {
   if (auto found = pieces_.holding(segment->id, offset)) {
-    if (pieces_.unprotect(segment->id, offset)) wake();
-    return found;
+    // A broker that is short of descriptors may have closed the file, which has no name to be opened by again.
+    if (found->place.file->file->size()) {
+      if (pieces_.unprotect(segment->id, offset)) wake();
+      return found;
+    }
+    forget(segment->id);
   }
   TRY(const StreamPtr stream, stream_towards(segment, offset));
   if (stream->failure) return unexpected(stream->failure->error);
