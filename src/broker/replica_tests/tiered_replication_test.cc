@@ -81,6 +81,25 @@ TEST_F(TieredReplication, a_follower_joins_although_the_leader_deletes_a_segment
   EXPECT_EQ(cluster_->isr("t").size(), 2U);
 }
 
+TEST_F(TieredReplication, a_follower_that_cannot_write_the_remote_prefix_backs_off) {
+  begin({1, 2});
+  leave_out(2);
+  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
+  write_segments({"b"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  int attempts = 0;
+  cluster_->disk(2).fail_when([&](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::write && path.ends_with(".snapshot.deleted");
+    return fails && ++attempts < 100 ? std::optional(ENOSPC) : std::nullopt;
+  });
+  cluster_->reconnect(2);
+  ASSERT_TRUE(eventually([&] { return attempts > 0; }));
+  cluster_->run_for(3s);
+  cluster_->disk(2).fail_when(nullptr);
+  EXPECT_LT(attempts, 10);
+  rejoin(2);
+}
+
 TEST_F(TieredReplication, an_empty_follower_can_skip_all_that_is_uploaded) {
   for (const bool skips : {false, true}) {
     begin({1, 2}, {{"local.retention.bytes", "200"}},

@@ -94,7 +94,11 @@ void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePref
     const log::LogFolder& folder = reopening.log->folder();
     reopening.log->let_go();
     const auto installed = log::install_remote_prefix(folder.files(), folder.directory(), prefix);
-    if (!installed) logging::server.error("{}", installed.error().message);
+    if (installed) return false;
+    logging::server.error("{}", installed.error().message);
+    // The follower would fetch and fail again at once. A step that is left makes on_reopened wait for the backoff.
+    reopening.backoff = std::chrono::milliseconds(250);
+    reopening.step = [](Reopening& /*again*/) { return false; };
     return false;
   };
   take_offline_to_reopen(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
@@ -125,8 +129,8 @@ void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
 
 bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
   auto* directory = directories().by_path(partition.directory());
-  if (!directory->online() || why_not_served(partition)) return false;
   const Reopening& reopening = *partition.reopening();
+  if (!directory->online() || why_not_served(partition) || reopening.step) return false;
   if (reopening.log && reopening.log->folder().sync_failed() &&
       log->log_end_offset() < reopening.log->log_end_offset()) {
     const Error lost{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} has lost the offsets from {} on in a failed sync",
