@@ -75,10 +75,11 @@ bool leave_out_disturbance(Options& options, const std::string& name) {
 std::optional<Options> options_of(const Arguments& arguments) {
   Options options{.seed = arguments.seed};
   constexpr std::pair<std::string_view, Profile> profiles[] = {{"short", Profile::brief}, {"long", Profile::extended}, {"replicas", Profile::replicas},
-                                                               {"transactions", Profile::transactions}, {"cluster", Profile::cluster}, {"balance", Profile::balance}};
+                                                               {"transactions", Profile::transactions}, {"cluster", Profile::cluster}, {"balance", Profile::balance},
+                                                               {"tiered", Profile::tiered}};
   const auto profile = std::ranges::find(profiles, arguments.profile, &std::pair<std::string_view, Profile>::first);
   if (profile == std::end(profiles)) {
-    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas, transactions, balance and cluster\n", arguments.profile.c_str());
+    std::fprintf(stderr, "castellan-sim: --profile %s: there are short, long, replicas, transactions, balance, cluster and tiered\n", arguments.profile.c_str());
     return std::nullopt;
   }
   options.profile = profile->second;
@@ -86,7 +87,7 @@ std::optional<Options> options_of(const Arguments& arguments) {
   if (arguments.reactors > 0) options.reactors = arguments.reactors;
   for (size_t at = 0; at < arguments.without.size();) {
     const size_t end = std::min(arguments.without.find(',', at), arguments.without.size());
-    if (options.profile == Profile::cluster) {
+    if (runs_whole_cluster(options.profile)) {
       if (!leave_out_disturbance(options, arguments.without.substr(at, end - at))) return std::nullopt;
       at = end + 1;
       continue;
@@ -190,7 +191,7 @@ int run(const Arguments& arguments) {
                 WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "exit", replay_command(failed, arguments).c_str());
   }
   const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
-  if (options->profile == Profile::cluster) {
+  if (runs_whole_cluster(options->profile)) {
     for (int job = 1; job < jobs; ++job) shared.coverage[0].add(shared.coverage[job]);
     fmt::print("{}", shared.coverage[0].text());
   }
@@ -228,7 +229,7 @@ int main(int count, char** arguments) {
   app.require_subcommand(1);
   Arguments given;
   const auto common = [&](CLI::App* command) {
-    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions, balance: with brokers; cluster: everything")->capture_default_str();
+    command->add_option("--profile", given.profile, "short: seconds of storm; long: minutes; replicas, transactions, balance: with brokers; cluster: everything; tiered: cluster with tiered storage")->capture_default_str();
     command->add_option("--fault", given.fault, "with this mistake planted; see faults");
     command->add_option("--reactors", given.reactors, "of each broker, instead of 1 to 4 by the seed");
     command->add_option("--without", given.without, "kinds of trouble to leave out, separated by commas");

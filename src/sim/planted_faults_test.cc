@@ -13,6 +13,7 @@
 
 #include "common/base/planted_fault.h"
 #include "sim/run.h"
+#include "sim/tiered/tiered_plan.h"
 
 namespace castellan::sim {
 namespace planted_faults_test {
@@ -37,6 +38,7 @@ bool may_find(Fault fault, uint64_t seed) {
   using enum cluster::Disturbance;
   using cluster::Ending;
   const cluster::Plan plan = cluster::make_plan(seed, {}, 3);
+  const cluster::Plan tiered = cluster::make_tiered_plan(seed, {});
   const bool shortage = plan.has(full_disk) || plan.has(descriptor_limit);
   switch (fault) {
     case Fault::failed_append_kept: return plan.has(full_disk) && plan.index_interval_bytes == 1 && plan.high_rate;
@@ -64,6 +66,9 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
     case Fault::transaction_checked_early: return plan.races_produce() && plan.transactions;
+    case Fault::remote_epochs_unchecked: return tiered.has(unclean_election);
+    case Fault::restart_without_producer_snapshot: return tiered.pipelining && (tiered.has(reassignment) || tiered.has(new_disk));
+    case Fault::local_deletion_unverified: return tiered.has(lost_object);
     default: return true;
   }
 }
@@ -71,7 +76,7 @@ bool may_find(Fault fault, uint64_t seed) {
 class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
-  const Profile profile = GetParam().of_balancer() ? Profile::balance : GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
+  const Profile profile = GetParam().of_tiered_storage() ? Profile::tiered : GetParam().of_balancer() ? Profile::balance : GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
   // The other faults need no changes of levels, and keep the seeds on their page without them.
   const bool of_levels = GetParam().fault >= Fault::downgrade_keeps_credentials && GetParam().fault <= Fault::downgrade_keeps_segments;
   const Troubles without = Troubles().set(static_cast<size_t>(Trouble::levels), !of_levels);

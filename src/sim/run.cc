@@ -238,7 +238,7 @@ std::vector<std::unique_ptr<Run>>& abandoned() {
 }  // namespace
 
 Outcome run_seed(const Options& options) {
-  if (options.profile == Profile::cluster) return cluster::run_cluster(options);
+  if (runs_whole_cluster(options.profile)) return cluster::run_cluster(options);
   if (options.profile >= Profile::replicas) return run_replicas(options);
   Plan plan = make_plan(options.seed, options.profile, options.without);
   if (options.steps) plan.steps = *options.steps;
@@ -269,10 +269,10 @@ Options shrink(Options options) {
     if (!plan.has(static_cast<Trouble>(i)) || !fails(smaller)) continue;
     options = smaller;
   }
-  for (size_t i = 0; options.profile == Profile::cluster && i < cluster::disturbance_count; ++i) {
+  for (size_t i = 0; runs_whole_cluster(options.profile) && i < cluster::disturbance_count; ++i) {
     Options smaller = options;
     smaller.without_disturbances.set(i);
-    if (cluster::make_plan(options.seed, options.without_disturbances).has(static_cast<cluster::Disturbance>(i)) && fails(smaller)) options = smaller;
+    if (cluster::plan_of(options).has(static_cast<cluster::Disturbance>(i)) && fails(smaller)) options = smaller;
   }
   for (int steps = options.steps.value_or(run_seed(options).steps); steps > 0;) {
     Options smaller = options;
@@ -291,6 +291,7 @@ std::string replay_command(const Options& options) {
   if (options.profile == Profile::transactions) command += " --profile transactions";
   if (options.profile == Profile::cluster) command += " --profile cluster";
   if (options.profile == Profile::balance) command += " --profile balance";
+  if (options.profile == Profile::tiered) command += " --profile tiered";
   std::string without;
   for (size_t i = 0; i < cluster::disturbance_count; ++i) {
     if (options.without_disturbances.test(i)) without += fmt::format("{}{}", without.empty() ? "" : ",", name_of(static_cast<cluster::Disturbance>(i)));

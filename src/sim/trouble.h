@@ -53,7 +53,9 @@ std::string_view name_of(Trouble trouble);
 std::optional<Trouble> find_trouble(std::string_view name);
 
 // replicas: a world of brokers and their partitions (sim/replicas/); transactions: the same with other clients (sim/transactions/); the others are of the quorum.
-enum class Profile : uint8_t { brief, extended, replicas, transactions, cluster, balance };
+enum class Profile : uint8_t { brief, extended, replicas, transactions, cluster, balance, tiered };
+// Both use sim/cluster/.
+constexpr bool runs_whole_cluster(Profile profile) { return profile == Profile::cluster || profile == Profile::tiered; }
 
 // What a seed decides before anything happens.
 struct Plan {

@@ -22,6 +22,7 @@ SOAK_SEEDS = {
     "balance": effort(200, 2_000),
     "transactions": effort(400, 1_500),
     "cluster": effort(150, 2_000),
+    "tiered": effort(30, 1_000),
 }
 
 

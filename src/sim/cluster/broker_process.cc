@@ -103,7 +103,8 @@ class BrokerProcess::Thread final : public io::Workers {
     while (now - failed_tasks_.front().first > std::chrono::seconds(1)) failed_tasks_.pop_front();
     // With flush.messages=1 each Produce request asks for a flush of its own.
     const Plan& plan = process_.environment_.plan;
-    const uint64_t requested = plan.flushes ? failed_tasks_.back().second - failed_tasks_.front().second : 0;
+    const uint64_t requested =
+        plan.has_flushed_topic() ? failed_tasks_.back().second - failed_tasks_.front().second : 0;
     if (failed_tasks_.size() <= failed_tasks_per_second_max + requested || (plan.high_rate && plan.flushes)) return;
     process_.environment_.report.violate("backoff",
                                          "{} tasks of the {} thread of broker {} have failed within a second",
@@ -152,6 +153,8 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
   options.seed = environment_.random.next();
   options.advertised_listeners = config_->advertised_broker_listeners;
   options.metadata_current_as_of = [this](Offset applied) { return observer_.metadata().current_as_of(applied); };
+  if (environment_.plan.tiered)
+    options.remote_storage = store_.emplace(environment_, observer_.id(), alive_).settings();
   io::FileSystem& files = environment_.plan.open_files > 0 ? static_cast<io::FileSystem&>(open_files_) : disk_;
   broker::Surroundings surroundings{.files = files,
                                     .clock = observer_.clock(),
@@ -173,6 +176,7 @@ BrokerProcess::~BrokerProcess() {
   halt();
   disk_.before_operation = nullptr;
   if (images_) observer_.metadata().remove_reader(images_.get());
+  if (store_) store_->close();
   loop_.reset();
   reactors_->stop();
   reactors_->end_handler();
@@ -302,11 +306,12 @@ void BrokerProcess::before_file_operation(FileOperation operation, FileKind kind
   if (slow) stalled_until_ = std::max(stalled_until_, now + time);
   if (!running_thread_) return loop_->hold_until(now + time);
   // The files of a log directory are written under a mutex, which this thread would wait for in vain.
-  // So are the names that the cache of open files claims.
+  // So are the cache of remote segments, and the names that the cache of open files claims.
   const bool may_claim_name =
       environment_.plan.open_files > 0 && (operation == FileOperation::open || operation == FileOperation::list ||
                                            operation == FileOperation::remove || operation == FileOperation::rename);
-  const bool may_hold_lock = may_claim_name || kind == FileKind::log_directory || kind == FileKind::log_directory_file;
+  const bool may_hold_lock = may_claim_name || kind == FileKind::log_directory ||
+                             kind == FileKind::log_directory_file || kind == FileKind::remote_cache;
   // A task runs at one instant, so hundreds of its syncs could be slow although the disk would have recovered
   // meanwhile.
   constexpr std::chrono::seconds slow_task_max{20};

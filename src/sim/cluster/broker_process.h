@@ -15,6 +15,7 @@
 #include "sim/cluster/connections.h"
 #include "sim/cluster/data_disk.h"
 #include "sim/node.h"
+#include "sim/tiered/store_connection.h"
 #include "system/io/open_file_cache.h"
 
 namespace castellan::sim::cluster {
@@ -78,6 +79,7 @@ class BrokerProcess final : public io::Loop {
   MonotonicTime alarm_ = MonotonicTime::never();
   MonotonicTime paused_until_;
   MonotonicTime stalled_until_;
+  std::optional<StoreConnection> store_;
   std::unique_ptr<node::ActiveController> controller_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<quorum::ImageReader> images_;

@@ -9,6 +9,7 @@
 #include "sim/cluster/recovery.h"
 #include "sim/cluster/watchdog.h"
 #include "sim/guarded.h"
+#include "sim/tiered/tiered_plan.h"
 
 namespace castellan::sim::cluster {
 
@@ -58,6 +59,7 @@ struct ClusterRun {
     });
     if (!environment.report.clean()) return;
     workloads.start();
+    tier.start();
     trace_partitions();
     environment.run_for(std::chrono::milliseconds(500));
     for (int step = 1; step <= environment.plan.steps && environment.report.clean(); ++step)
@@ -66,7 +68,7 @@ struct ClusterRun {
     if (Prng random(seed * 1000); random.chance(0.5))
       environment.run_for(std::chrono::milliseconds(random.between(0, 6000)));
     storm.calm();
-    check_recovery(environment, cluster, workloads);
+    check_recovery(environment, cluster, workloads, tier);
   }
 
   // Only reads, and schedules the same events with and without a trace.
@@ -108,6 +110,7 @@ struct ClusterRun {
   Workloads workloads{environment, cluster, Prng(seed ^ 0x9b05688c2b3e6c1fULL)};
   Storm storm{environment, cluster, workloads};
   Watchdog watchdog{environment, cluster, storm};
+  TierChecker tier{cluster, workloads};
   std::map<TopicPartition, int32_t> traced_epochs;
 };
 
@@ -119,8 +122,13 @@ std::vector<std::unique_ptr<ClusterRun>>& abandoned_runs() {
 
 }  // namespace
 
+Plan plan_of(const Options& options) {
+  const auto make = options.profile == Profile::tiered ? make_tiered_plan : make_plan;
+  return make(options.seed, options.without_disturbances, options.reactors);
+}
+
 Outcome run_cluster(const Options& options) {
-  Plan plan = make_plan(options.seed, options.without_disturbances, options.reactors);
+  Plan plan = plan_of(options);
   if (options.steps) plan.steps = *options.steps;
   auto run = std::make_unique<ClusterRun>(options, std::move(plan));
   Environment& environment = run->environment;

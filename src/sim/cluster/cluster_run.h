@@ -10,5 +10,6 @@
 namespace castellan::sim::cluster {
 
 Outcome run_cluster(const Options& options);
+Plan plan_of(const Options& options);
 
 }  // namespace castellan::sim::cluster

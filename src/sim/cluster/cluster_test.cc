@@ -14,18 +14,17 @@ namespace castellan::sim::cluster {
 namespace cluster_test {
 
 TEST(ClusterRun, a_seed_repeats_line_for_line_and_a_trace_does_not_change_it) {
-  for (const uint64_t seed : {1U, 2U}) {
+  for (const auto& [profile, seed] : {std::pair(Profile::cluster, 1U), {Profile::cluster, 2U}, {Profile::tiered, 1U}}) {
     std::array<std::vector<std::string>, 2> lines;
     uint64_t events = 0;
     for (auto& trace : lines) {
-      events = run_seed({.seed = seed,
-                         .profile = Profile::cluster,
-                         .trace = [&](const std::string& line) { trace.push_back(line); }})
-                   .events;
+      events =
+          run_seed({.seed = seed, .profile = profile, .trace = [&](const std::string& line) { trace.push_back(line); }})
+              .events;
     }
     EXPECT_GT(lines[0].size(), 500U);
     EXPECT_TRUE(lines[0] == lines[1]);
-    EXPECT_EQ(run_seed({.seed = seed, .profile = Profile::cluster}).events, events);
+    EXPECT_EQ(run_seed({.seed = seed, .profile = profile}).events, events);
   }
 }
 

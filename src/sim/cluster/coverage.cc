@@ -12,12 +12,19 @@ namespace castellan::sim::cluster {
 namespace {
 
 constexpr std::array<std::string_view, static_cast<size_t>(Feature::count_)> feature_names{
-    "acknowledged-records", "consumed-records",    "committed-transactions", "pipelined-requests",
-    "interleaved-steps",    "preempted-reactors",  "segments-created",       "segments-deleted",
-    "segments-compacted",   "moves-finished",      "records-deleted",        "topics-deleted",
-    "reassignments",        "classic-generations", "static-member-restarts", "consumer-heartbeats",
-    "share-heartbeats",     "streams-heartbeats",  "share-acknowledgements", "offset-commits",
-    "leader-epochs",        "quorum-epochs",       "failed-starts"};
+    "acknowledged-records",    "consumed-records",
+    "committed-transactions",  "pipelined-requests",
+    "interleaved-steps",       "preempted-reactors",
+    "segments-created",        "segments-deleted",
+    "segments-compacted",      "moves-finished",
+    "records-deleted",         "topics-deleted",
+    "reassignments",           "classic-generations",
+    "static-member-restarts",  "consumer-heartbeats",
+    "share-heartbeats",        "streams-heartbeats",
+    "share-acknowledgements",  "offset-commits",
+    "leader-epochs",           "quorum-epochs",
+    "failed-starts",           "segments-uploaded",
+    "remote-segments-deleted", "downloads"};
 constexpr std::array<std::string_view, static_cast<size_t>(FileOperation::count_)> operation_names{
     "open", "read", "write", "truncate", "sync", "list", "mkdir", "remove", "rename"};
 constexpr std::array<std::string_view, static_cast<size_t>(FileKind::count_)> kind_names{".log",
@@ -33,6 +40,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(FileKind::count_)> ki
                                                                                          "partition folder",
                                                                                          "file of a log directory",
                                                                                          "log directory",
+                                                                                         "cache of remote segments",
                                                                                          "other file"};
 
 }  // namespace
@@ -41,6 +49,7 @@ FileKind kind_of_file(std::string_view path) {
   const auto depth = std::ranges::count(path, '/');
   const std::string_view name = path.substr(path.rfind('/') + 1);
   if (depth <= 1) return FileKind::log_directory;
+  if (path.contains("/remote-log-index-cache")) return FileKind::remote_cache;
   if (depth == 2) {
     const bool is_folder = name.ends_with("-delete") || name.ends_with("-future") || name.ends_with("-stray") ||
                            (!name.empty() && name.back() >= '0' && name.back() <= '9');

@@ -37,6 +37,9 @@ enum class Feature : uint8_t {
   leader_epochs,
   quorum_epochs,
   failed_starts,
+  segments_uploaded,
+  remote_segments_deleted,
+  downloads,
   count_,
 };
 
@@ -55,6 +58,7 @@ enum class FileKind : uint8_t {
   partition_folder,
   log_directory_file,
   log_directory,
+  remote_cache,
   other,
   count_,
 };

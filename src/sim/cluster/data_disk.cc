@@ -4,6 +4,7 @@
 #include "sim/cluster/data_disk.h"
 
 #include "log/directory/partition_folder.h"
+#include "sim/node.h"
 
 #include <cerrno>
 
@@ -90,6 +91,10 @@ bool DataDisk::is_failing() const {
          });
 }
 
+bool DataDisk::is_metadata(const std::string& path) const {
+  return metadata_files != nullptr && path.starts_with(Node::directory);
+}
+
 DataDisk::Target DataDisk::target(const std::string& path) {
   return {path, kind_of_file(path), faults_[path.substr(0, path.find('/', 1))]};
 }
@@ -146,6 +151,7 @@ void DataDisk::release_pages(Faults& faults, uint64_t pages) {
 }
 
 Result<std::unique_ptr<io::File>> DataDisk::open(const std::string& path, io::OpenMode mode) {
+  if (is_metadata(path)) return metadata_files->open(path, mode);
   const Target file = target(path);
   TRY_VOID(take_descriptor(FileOperation::open, file));
   if (file.kind == FileKind::segment && !memory_.exists(path)) environment_.coverage.count(Feature::segments_created);
@@ -154,6 +160,7 @@ Result<std::unique_ptr<io::File>> DataDisk::open(const std::string& path, io::Op
 }
 
 Result<std::vector<io::DirectoryEntry>> DataDisk::list(const std::string& path) const {
+  if (is_metadata(path)) return metadata_files->list(path);
   auto& self = const_cast<DataDisk&>(*this);  // a failure is counted
   TRY_VOID(self.take_descriptor(FileOperation::list, self.target(path)));
   return memory_.list(path);

@@ -37,6 +37,8 @@ class DataDisk final : public io::FileSystem {
   std::optional<int> changes_until_kill;
   // The process has been killed: whatever its code still does has no effect.
   bool detached = false;
+  // If it is set, the broker can read its metadata log, which is on the disk of its sim::Node.
+  io::FileSystem* metadata_files = nullptr;
   std::function<void()> on_kill;
   std::function<void(FileOperation, FileKind)> before_operation;
 
@@ -62,6 +64,7 @@ class DataDisk final : public io::FileSystem {
     Faults& faults;
   };
 
+  bool is_metadata(const std::string& path) const;
   Target target(const std::string& path);
   Result<void> begin(FileOperation operation, const Target& target);
   Result<void> take_descriptor(FileOperation operation, const Target& target);

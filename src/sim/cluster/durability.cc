@@ -17,8 +17,9 @@ void cut_power_and_check(Environment& environment, Cluster& cluster, BrokerMachi
     if (!log || log->failed() || log->config().cleanup_compact) continue;
     auto& batches = synced[log->folder().directory()] =
         find_batches(files, environment.flipped_headers, log->folder().directory());
+    const int64_t start = std::max(log->log_start_offset(), log->segments().start_offset());
     std::erase_if(batches, [&](const BatchPosition& batch) {
-      return !batch.intact || batch.base_offset < log->log_start_offset() || batch.base_offset >= log->recovery_point();
+      return !batch.intact || batch.base_offset < start || batch.base_offset >= log->recovery_point();
     });
   }
   broker.lose_power();

@@ -15,6 +15,7 @@
 #include "sim/cluster/flipped_headers.h"
 #include "sim/cluster/segment_writes.h"
 #include "sim/network.h"
+#include "sim/tiered/bucket.h"
 
 namespace castellan::sim::cluster {
 
@@ -41,6 +42,7 @@ class Environment {
   Coverage coverage;
   SegmentWrites segment_writes;
   FlippedHeaders flipped_headers;
+  Bucket bucket;
   int log_start_failures = 0;  // failures of the brokers' operations on that checkpoint
   bool calm = false;           // the storm has ended
   int running_broker = 0;      // whose code runs now, for its lines in the trace

@@ -105,6 +105,7 @@ void BrokerMachine::start() {
   may_fail = std::ranges::any_of(environment_.plan.directories(), [&](const std::string& directory) {
     return disk_.faults(directory).io_error > 0 || disk_.faults(directory).sync_failure > 0;
   });
+  if (environment_.plan.tiered) disk_.metadata_files = &node_.disk().memory();
   process_ = std::make_unique<BrokerProcess>(environment_, node_, disk_, config_,
                                              std::bind_front(&BrokerMachine::on_failure, this));
   starting_ = true;
@@ -145,7 +146,8 @@ void BrokerMachine::lose_power() {
   end_process();
   node_.crash(&environment_.random);
   // Where every append is synced, a hole in the last one counts as damage (doc/internals/protocols/repair.md).
-  disk_.memory().crash(&environment_.random, environment_.plan.flushes ? 0 : environment_.plan.page_bytes);
+  const Plan& plan = environment_.plan;
+  disk_.memory().crash(&environment_.random, plan.has_flushed_topic() ? 0 : plan.page_bytes);
 }
 
 void BrokerMachine::stop(std::function<void()> ended) {

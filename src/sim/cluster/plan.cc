@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <span>
+
 #include "common/base/prng.h"
 #include "replica/manager/topic_names.h"
 #include "sim/broker_reactors.h"
@@ -40,7 +42,13 @@ constexpr std::array<std::string_view, disturbance_count> disturbance_names{"kil
                                                                             "config-change",
                                                                             "new-disk",
                                                                             "outage",
-                                                                            "metadata-stall"};
+                                                                            "metadata-stall",
+                                                                            "store-error",
+                                                                            "slow-store",
+                                                                            "lost-object",
+                                                                            "flipped-download",
+                                                                            "unclean-election",
+                                                                            "tiering-change"};
 
 template <class T>
 T one_of(Prng& random, std::initializer_list<T> choices) {
@@ -90,7 +98,8 @@ void plan_disturbances(Plan& plan, Prng& random) {
   using enum Disturbance;
   const auto weight = [&](Disturbance disturbance) -> int& { return plan.weights[static_cast<size_t>(disturbance)]; };
   const double share = one_of(random, {0.15, 0.3, 0.6});
-  for (int& each : plan.weights) each = random.chance(share) ? static_cast<int>(random.between(1, 4)) : 0;
+  for (int& each : std::span(plan.weights).first(static_cast<size_t>(store_error)))
+    each = random.chance(share) ? static_cast<int>(random.between(1, 4)) : 0;
   if (random.chance(0.3)) weight(full_disk) = 5;
   if (random.chance(0.3)) weight(random.chance(0.5) ? kill : stop) = 3;
   if (random.chance(0.15)) weight(move) = weight(config_change) = 4;
@@ -156,7 +165,8 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
 }
 
 std::string Plan::quorum_properties() const {
-  return "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\n"
+  return std::string(tiered ? "remote.log.storage.system.enable=true\n" : "") +
+         "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\n"
          "controller.quorum.election.timeout.ms=400\ncontroller.quorum.fetch.timeout.ms=1000\n"
          "controller.quorum.election.backoff.max.ms=400\ncontroller.quorum.request.timeout.ms=1000\n"
          "metadata.log.max.record.bytes.between.snapshots=8000\n";
@@ -170,6 +180,12 @@ std::string Plan::broker_properties() const {
   text += fmt::format("log.cleaner.threads={0}\nnum.recovery.threads.per.data.dir={0}\n", reactors);
   // Such a run can have thousands of segments, and the scrub must reach them all before the end.
   if (high_rate) text += "castellan.log.scrub.bytes.per.second=67108864\n";
+  if (tiered) {
+    text += fmt::format(
+        "remote.log.manager.task.interval.ms={}\nremote.list.offsets.request.timeout.ms=1000\n"
+        "follower.fetch.last.tiered.offset.enable={}\ncastellan.remote.upload.lag.max.ms={}\n",
+        period * 2, tiered->skips_uploaded, tiered->limits_upload_lag ? 500 : -1);
+  }
   for (const char* key : {"log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.segment.delete.delay.ms",
                           "transaction.abort.timed.out.transaction.cleanup.interval.ms"})
     text += fmt::format("{}={}\n", key, period);
@@ -202,6 +218,10 @@ std::string Plan::text() const {
       "{} controllers, {} brokers with {} reactors and {} log directories, replication factor {}, pages of {} bytes;",
       controllers, brokers, reactors, log_directories, replication_factor, page_bytes);
   if (open_files > 0) text += fmt::format(" {} open files;", open_files);
+  if (tiered) {
+    text += fmt::format(" blocks of {} bytes in a cache of {}{};", tiered->block_bytes, tiered->cache_bytes,
+                        tiered->skips_uploaded ? ", new replicas skip uploaded segments" : "");
+  }
   for (size_t kind = 0; kind < disturbance_count; ++kind) {
     if (weights[kind] > 0) text += fmt::format(" {}", disturbance_names[kind]);
   }

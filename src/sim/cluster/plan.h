@@ -43,6 +43,13 @@ enum class Disturbance : uint8_t {
   new_disk,
   outage,
   metadata_stall,
+  // Only the tiered profile has the following ones.
+  store_error,
+  slow_store,
+  lost_object,
+  flipped_download,
+  unclean_election,
+  tiering_change,
   count_,
 };
 inline constexpr size_t disturbance_count = static_cast<size_t>(Disturbance::count_);
@@ -63,6 +70,19 @@ struct TopicPlan {
   std::string name;
   int32_t partitions = 1;
   std::map<std::string, std::string> configs;
+};
+
+struct TieredPlan {
+  int32_t metadata_partitions = 1;
+  int64_t local_retention_ms = -2;  // One of these two is set.
+  int64_t local_retention_bytes = -2;
+  bool deletes_unclean_topic = false;  // That topic has the retention of the events, and its tiering may be disabled.
+  bool skips_uploaded = false;         // follower.fetch.last.tiered.offset.enable
+  bool limits_upload_lag = false;
+  bool records_custom_metadata = false;
+  uint32_t part_bytes = 65536;
+  uint32_t block_bytes = 4096;
+  uint32_t cache_bytes = 1 << 20;
 };
 
 struct Plan {
@@ -89,6 +109,7 @@ struct Plan {
   int64_t retention_bytes = -1;
   bool keeps_tombstones = true;  // else delete.retention.ms=0
   std::vector<TopicPlan> topics;
+  std::optional<TieredPlan> tiered;
 
   int producers = 1;
   bool acks_one = false;        // one more producer, whose records may be lost
@@ -108,6 +129,8 @@ struct Plan {
 
   bool has(Disturbance disturbance) const { return weights[static_cast<size_t>(disturbance)] > 0; }
   bool damages_records() const { return has(Disturbance::bit_flip) || has(Disturbance::bit_rot); }
+  // Some topic has flush.messages=1. A broker creates __remote_log_metadata with it.
+  bool has_flushed_topic() const { return flushes || tiered.has_value(); }
   // Lines of server.properties.
   std::string quorum_properties() const;
   std::string broker_properties() const;

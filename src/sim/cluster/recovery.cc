@@ -15,8 +15,8 @@ constexpr std::chrono::seconds recovery_time_max{60};
 
 class Recovery {
  public:
-  Recovery(Environment& environment, Cluster& cluster, Workloads& workloads)
-      : environment_(environment), cluster_(cluster), workloads_(workloads) {}
+  Recovery(Environment& environment, Cluster& cluster, Workloads& workloads, TierChecker& tier)
+      : environment_(environment), cluster_(cluster), workloads_(workloads), tier_(tier) {}
 
   void check() {
     workloads_.clients.calm = true;
@@ -24,6 +24,7 @@ class Recovery {
       cluster_.start_all();
       return workloads_.admin.idle() ? cluster_.unhealthy_because() : "an admin request has no response";
     });
+    await(environment_, "recovery", [&] { return tier_.resume_uploads(); });
     workloads_.expect_progress();
     await(environment_, "progress", [&] { return workloads_.lacks_progress(); });
     workloads_.finish();
@@ -31,8 +32,7 @@ class Recovery {
     check_transactions();
     workloads_.check_offsets();
     await(environment_, "progress", [&] { return workloads_.unfinished(); });
-    await_files("equal replicas", [&] { return difference(); });
-    if (environment_.report.clean()) check_records();
+    compare_replicas();
     await_files("cleanup", [&] { return leftovers(); });  // a restart would remove them, or rename them as stray
     if (environment_.report.clean() && environment_.plan.ending == Ending::power) {
       for (const auto& broker : cluster_.brokers) cut_power_and_check(environment_, cluster_, *broker);
@@ -54,8 +54,19 @@ class Recovery {
   }
 
   ReplicaFiles files_of(NodeId broker, const TopicPartition& name) {
-    return read_replica(cluster_.broker(broker.value).disk().memory(), environment_.flipped_headers,
-                        *cluster_.log_of(broker.value, name));
+    log::Log& log = *cluster_.log_of(broker.value, name);
+    ReplicaFiles files = read_replica(cluster_.broker(broker.value).disk().memory(), environment_.flipped_headers, log);
+    tier_.add_remote_records(name, log, files);
+    return files;
+  }
+
+  void compare_replicas() {
+    await_files("equal replicas", [&] { return difference(); });
+    if (environment_.report.clean()) check_records();
+    if (!environment_.plan.tiered) return;
+    await_files("equal producers", [&] { return tier_.different_producers(); });
+    if (environment_.report.clean()) tier_.reader.read_everything();
+    await(environment_, "progress", [&] { return tier_.reader.unfinished(); });
   }
 
   void restart_brokers() {
@@ -69,8 +80,7 @@ class Recovery {
       cluster_.start_all();
       return cluster_.unhealthy_because();
     });
-    await_files("equal replicas", [&] { return difference(); });
-    if (environment_.report.clean()) check_records();
+    compare_replicas();
   }
 
   void check_transactions() {
@@ -139,7 +149,7 @@ class Recovery {
         if (!text.empty()) return fmt::format("{} of broker {}: {}", name.text(), id, text);
       }
     }
-    return {};
+    return tier_.pending_cleanup();
   }
 
   std::string pending_retention(const log::Log& log, const TopicPartition& name) {
@@ -148,7 +158,8 @@ class Recovery {
     const int64_t deleted = workloads_.ledger(name.topic, name.index).deleted_up_to();
     if (log.log_start_offset() < deleted)
       return fmt::format("it starts at {}, and DeleteRecords was acknowledged for {}", log.log_start_offset(), deleted);
-    if (plan.retention_ms >= 0 && log.segments().bytes() > 0) return "retention.ms has not deleted its records";
+    if (plan.retention_ms >= 0 && (log.segments().bytes() > 0 || log.log_start_offset() < segments.front().base_offset))
+      return "retention.ms has not deleted its records";
     if (segments.size() < 2) return {};
     if (segments.front().end_offset <= log.log_start_offset()) return "a segment before its start is not deleted";
     const bool too_large = plan.retention_bytes >= 0 &&
@@ -196,6 +207,7 @@ class Recovery {
   Environment& environment_;
   Cluster& cluster_;
   Workloads& workloads_;
+  TierChecker& tier_;
 };
 
 }  // namespace
@@ -206,8 +218,8 @@ void await(Environment& environment, std::string_view checker, const std::functi
   environment.report.violate(checker, "after {} s of calm: {}", recovery_time_max.count(), text);
 }
 
-void check_recovery(Environment& environment, Cluster& cluster, Workloads& workloads) {
-  Recovery(environment, cluster, workloads).check();
+void check_recovery(Environment& environment, Cluster& cluster, Workloads& workloads, TierChecker& tier) {
+  Recovery(environment, cluster, workloads, tier).check();
 }
 
 }  // namespace castellan::sim::cluster

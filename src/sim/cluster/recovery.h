@@ -7,6 +7,7 @@
 #pragma once
 
 #include "sim/cluster/cluster.h"
+#include "sim/tiered/tier_checker.h"
 #include "sim/workloads/workloads.h"
 
 namespace castellan::sim::cluster {
@@ -14,6 +15,6 @@ namespace castellan::sim::cluster {
 // Runs until `obstacle` returns an empty string. If it does not in time, its last text is a violation of `checker`.
 void await(Environment& environment, std::string_view checker, const std::function<std::string()>& obstacle);
 
-void check_recovery(Environment& environment, Cluster& cluster, Workloads& workloads);
+void check_recovery(Environment& environment, Cluster& cluster, Workloads& workloads, TierChecker& tier);
 
 }  // namespace castellan::sim::cluster

@@ -57,6 +57,12 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
     case new_disk: return replace_disk(victim);
     case outage: return crash_all(victim);
     case metadata_stall: return stall_metadata(cluster_, workloads_.clients, random_);
+    case store_error:
+    case slow_store:
+    case lost_object:
+    case flipped_download: disturb_store(disturbance, victim); return true;
+    case unclean_election: elect_uncleanly(); return true;
+    case tiering_change: change_tiering(); return true;
     case idle_clients: workloads_.clients.idle_until = environment_.schedule.now() + up_to(4000); return true;
     case full_disk:
     case descriptor_limit:
@@ -180,6 +186,7 @@ void Storm::calm() {
   if (environment_.trace) environment_.trace("storm: calm");
   environment_.network.heal();
   environment_.network.weather = {};
+  environment_.bucket.faults = {};
   for (const auto& broker : cluster_.brokers) {
     broker->disk().clear_faults();
     if (!broker->running()) continue;

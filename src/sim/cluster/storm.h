@@ -54,6 +54,11 @@ class Storm {
   void install_new_disk(BrokerMachine& victim);
   bool crash_all(BrokerMachine& victim);
 
+  // --- sim/tiered/storm_tiered.cc
+  void disturb_store(Disturbance disturbance, const BrokerMachine& victim);
+  void elect_uncleanly();
+  void change_tiering();
+
   Environment& environment_;
   Cluster& cluster_;
   Workloads& workloads_;

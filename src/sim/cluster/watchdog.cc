@@ -67,6 +67,8 @@ void Watchdog::check_waiting_fetches(BrokerMachine& broker) {
     const TopicPartition name{fetch.topics.front().topic, asked.partition};
     const log::Log* log = name.topic == events_topic ? cluster_.log_of(broker.id(), name) : nullptr;
     if (!log || log->high_watermark() <= asked.fetch_offset || storm_.was_damaged(name)) continue;
+    if (environment_.plan.tiered && asked.fetch_offset < log->segments().start_offset())
+      continue;  // It awaits the store.
     environment_.report.violate("no lost wake-up", "a Fetch waits at offset {} of {}, but broker {} has committed {}",
                                 asked.fetch_offset, name.text(), broker.id(), log->high_watermark());
   }
@@ -103,6 +105,7 @@ void Watchdog::check_idle_followers(BrokerMachine& broker) {
 
 // On a full disk too.
 void Watchdog::check_retention(BrokerMachine& broker) {
+  if (environment_.plan.tiered) return;  // A segment stays until it is uploaded.
   const int64_t retention_ms = environment_.plan.retention_ms;
   // More than twice log.retention.check.interval.ms.
   const std::chrono::milliseconds retention_delay_max{environment_.plan.slow_timers ? 4500 : 1500};
@@ -131,8 +134,10 @@ void Watchdog::check_retention(BrokerMachine& broker) {
 void Watchdog::check_reported_damage(BrokerMachine& broker) {
   const Plan& plan = environment_.plan;
   // A failed sync leaves holes, which count as damage where every append is synced.
-  if (plan.flushes && (plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error))) return;
+  const bool has_holes = plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error);
+  if (plan.flushes && has_holes) return;
   for (const TopicPartition& name : cluster_.partitions()) {
+    if (has_holes && name.topic == store::remote_log_metadata_topic) continue;
     const log::Log* log = cluster_.log_of(broker.id(), name);
     if (!log || storm_.was_damaged(name)) continue;
     for (const log::DamagedRange& range : log->integrity().damaged_ranges())

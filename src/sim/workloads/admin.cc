@@ -20,8 +20,11 @@
 #include "protocol/wire/messages/incremental_alter_configs_response.h"
 #include "protocol/wire/messages/produce_request.h"
 #include "protocol/wire/messages/produce_response.h"
+#include "sim/tiered/tiered_plan.h"
 
 namespace castellan::sim::cluster {
+
+constexpr int8_t topic_resource = 2;
 
 template <class Response, class Request>
 void Admin::send(int broker, const Request& request, int16_t version, std::function<void(const Response&)> done) {
@@ -80,7 +83,12 @@ bool Admin::has_planned_topics() const {
 
 void Admin::churn_topic() {
   const std::string name = fmt::format("scratch{}", scratch_topic_);
-  if (!clients_.metadata.image()->topics.by_name(name)) return create({{name, 1, {{"flush.messages", "1"}}}});
+  if (!clients_.metadata.image()->topics.by_name(name)) {
+    TopicPlan topic{name, 1, {{"flush.messages", "1"}}};
+    if (clients_.environment.plan.tiered)
+      topic.configs.merge(tiering_configs({.local_retention_ms = 1}, Tiering::copies));
+    return create({topic});
+  }
   if (clients_.random.chance(0.6)) {
     record::BatchBuilder builder({});
     builder.append(clients_.environment.wall_ms(), std::nullopt, as_bytes(name));
@@ -107,6 +115,12 @@ void Admin::elect_preferred_leaders() {
   send<wire::ElectLeadersResponse>(any_broker(), wire::ElectLeadersRequest{.topic_partitions = std::nullopt}, 2);
 }
 
+void Admin::elect_uncleanly(int broker, const TopicPartition& name) {
+  wire::ElectLeadersRequest request{.election_type = 1, .timeout_ms = 600};
+  request.topic_partitions = {{{.topic = name.topic, .partitions = {name.index}}}};
+  send<wire::ElectLeadersResponse>(broker, request, 2);
+}
+
 void Admin::move(int broker, const std::string& topic, int32_t index) {
   const auto directories = clients_.environment.plan.directories();
   wire::AlterReplicaLogDirsRequest request;
@@ -116,7 +130,6 @@ void Admin::move(int broker, const std::string& topic, int32_t index) {
 }
 
 void Admin::change_segment_size() {
-  constexpr int8_t topic_resource = 2;
   wire::IncrementalAlterConfigsRequest request;
   for (const std::string_view topic : {events_topic, table_topic}) {
     const std::string bytes = std::to_string(1024 << clients_.random.below(4));
@@ -124,6 +137,19 @@ void Admin::change_segment_size() {
         {topic_resource, std::string(topic), {{.name = "internal.segment.bytes", .value = bytes}}});
   }
   send<wire::IncrementalAlterConfigsResponse>(any_broker(), request, 1);
+}
+
+void Admin::configure(const std::string& topic, const std::map<std::string, std::string>& configs,
+                      std::function<void()> on_success) {
+  wire::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({topic_resource, topic, {}});
+  for (const auto& [key, value] : configs) request.resources[0].configs.push_back({.name = key, .value = value});
+  send<wire::IncrementalAlterConfigsResponse>(
+      any_broker(), request, 1, [on_success = std::move(on_success)](const auto& response) {
+        const auto& result = response.responses.at(0);
+        CHECK(error_of(&result) != ErrorCode::INVALID_CONFIG, "{}", result.error_message.value_or(""));
+        if (result.error_code == 0 && on_success) on_success();
+      });
 }
 
 std::optional<int32_t> Admin::epoch_with_full_isr(const RecordLedger& ledger) const {

@@ -8,6 +8,7 @@
 
 #include <deque>
 
+#include "common/base/topic_partition.h"
 #include "sim/workloads/clients.h"
 #include "sim/workloads/record_ledger.h"
 
@@ -23,11 +24,14 @@ class Admin {
   void churn_topic();
   void reassign(const std::string& topic, int32_t index);
   void elect_preferred_leaders();
+  void elect_uncleanly(int broker, const TopicPartition& name);
   // To a log directory of that broker, which may be the one that has it.
   void move(int broker, const std::string& topic, int32_t index);
   void delete_records();
   // This applies to the events and table topics.
   void change_segment_size();
+  void configure(const std::string& topic, const std::map<std::string, std::string>& configs,
+                 std::function<void()> on_success = nullptr);
 
   bool idle() const { return in_flight_ == 0; }
 

@@ -43,6 +43,7 @@ class RecordLedger {
 
   bool compacted() const { return topic == table_topic; }
   int64_t end_offset() const { return committed_.empty() ? 0 : committed_.rbegin()->first + 1; }
+  int64_t deletable_up_to() const { return deletable_; }
   int64_t deleted_up_to() const { return deleted_; }
 
   const std::string topic;

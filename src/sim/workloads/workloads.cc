@@ -3,6 +3,7 @@
 
 #include "sim/workloads/workloads.h"
 
+#include "sim/tiered/tiered_plan.h"
 #include "sim/workloads/classic_member.h"
 #include "sim/workloads/heartbeat_member.h"
 
@@ -39,6 +40,10 @@ void Workloads::start() {
   if (plan.acks_one)
     producers_.emplace_back(clients, connections_.emplace_back(ClientConnection{"acks1"}), ledgers_.front(),
                             std::nullopt);
+  if (plan.tiered) {
+    producers_.emplace_back(clients, connections_.emplace_back(ClientConnection{"unclean"}),
+                            unclean_ledger_.emplace(environment, unclean_topic, 0), std::nullopt);
+  }
   if (plan.pipelining) pipelining_.emplace(clients, ledgers_, first_producer_id + plan.producers);
   for (RecordLedger& ledger : ledgers_) consumers_.emplace_back(clients, ledger);
   if (plan.transactions) {

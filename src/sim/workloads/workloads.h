@@ -40,6 +40,7 @@ class Workloads {
   std::string wrong_assignment(const std::string& group) const;
 
   std::deque<ClientConnection> connections_;
+  std::optional<RecordLedger> unclean_ledger_;  // It only names the partition.
   std::deque<Producer> producers_;
   std::optional<PipeliningProducer> pipelining_;
   std::deque<Consumer> consumers_;

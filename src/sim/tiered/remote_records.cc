@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/tiered/remote_records.h"
+
+namespace castellan::sim::cluster {
+
+void RemoteRecords::update() {
+  constexpr std::string_view log_suffix = ".log";
+  const auto& objects = environment_.bucket.contents.objects;
+  std::map<std::string, std::vector<Uploaded*>> whole;
+  for (auto at = objects.lower_bound(key_prefix_); at != objects.end() && at->first.starts_with(key_prefix_); ++at) {
+    const auto& [key, bytes] = *at;
+    if (!key.ends_with(log_suffix)) continue;
+    const std::string stem = key.substr(0, key.size() - log_suffix.size());
+    if (!objects.contains(stem + ".indexes") || !objects.contains(stem + ".rsm-manifest")) continue;
+    if (auto known = segments_.extract(key)) whole.insert(std::move(known));
+    else whole.emplace(key, read_segment(key, bytes));
+  }
+  for (const auto& [key, records] : std::exchange(segments_, std::move(whole))) {
+    for (Uploaded* record : records) --record->copies;
+    environment_.coverage.count(Feature::remote_segments_deleted);
+  }
+}
+
+std::vector<RemoteRecords::Uploaded*> RemoteRecords::read_segment(const std::string& key, BytesView batches) {
+  const FlippedHeaders& flipped = environment_.flipped_headers;
+  environment_.coverage.count(Feature::segments_uploaded);
+  std::vector<Uploaded*> found;
+  record::BatchScanner scanner(batches);
+  for (auto next = scanner.next(); !next || *next; next = scanner.next()) {
+    if (!next || !(*next)->crc_valid() || flipped.find((*next)->bytes()) ||
+        flipped.original_epoch(**next) != (*next)->leader_epoch()) {
+      environment_.report.violate("no damage uploaded", "{} has a damaged batch", key);
+      break;
+    }
+    record::RecordReader reader(**next);
+    for (record::Record record; reader.next(record).value();) {
+      const StoredRecord stored = StoredRecord::of(record);
+      Uploaded& uploaded =
+          records_.try_emplace({record.offset, (*next)->leader_epoch()}, Uploaded{stored}).first->second;
+      if (uploaded.record != stored)
+        environment_.report.violate("one record in both tiers", "{} has another record at {}", key, record.offset);
+      if (ledger_) ledger_->committed(record.offset, stored);
+      ++uploaded.copies;
+      found.push_back(&uploaded);
+    }
+  }
+  return found;
+}
+
+const RemoteRecords::Uploaded* RemoteRecords::find(int64_t offset, const log::LeaderEpochCache& epochs) const {
+  const std::optional<int32_t> epoch = epochs.epoch_for_offset(offset);
+  const Uploaded* best = nullptr;
+  for (auto at = records_.lower_bound({offset, 0}); at != records_.end() && at->first.first == offset; ++at) {
+    if (epoch.value_or(at->first.second) == at->first.second && (!best || best->copies == 0)) best = &at->second;
+  }
+  return best;
+}
+
+}  // namespace castellan::sim::cluster

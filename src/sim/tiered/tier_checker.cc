@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/tiered/tier_checker.h"
+
+#include "sim/tiered/tiered_plan.h"
+
+namespace castellan::sim::cluster {
+
+void TierChecker::start() {
+  if (!environment_.plan.tiered) return;
+  std::vector<TopicPartition> partitions;
+  for (const TopicPartition& name : cluster_.partitions()) {
+    if (name.topic != events_topic && name.topic != unclean_topic && name.topic != ClientSide::topic) continue;
+    const Uuid id = workloads_.clients.id_of(name.topic);
+    remote_.try_emplace(name, environment_, fmt::format("{}{}-{}/{}/", Bucket::key_prefix, name.topic, id, name.index),
+                        name.topic == events_topic ? &workloads_.ledger(name.topic, name.index) : nullptr);
+    partitions.push_back(name);
+  }
+  unresumed_ = {std::string(events_topic), std::string(unclean_topic)};
+  reader.start(std::move(partitions));
+  check();
+}
+
+void TierChecker::check() {
+  for (auto& [name, remote] : remote_) {
+    remote.update();
+    for (const auto& broker : cluster_.brokers) {
+      const log::Log* log = cluster_.log_of(broker->id(), name);
+      if (!log) continue;
+      if (name.topic == events_topic)
+        workloads_.ledger(name.topic, name.index).check_log_start(broker->id(), log->log_start_offset());
+      check_copies(broker->id(), name, *log, false);
+    }
+  }
+  environment_.at_top_level(std::chrono::milliseconds(250), [this] { check(); });
+}
+
+// It holds for each replica by itself, because any of them may be the last one.
+void TierChecker::check_copies(int broker, const TopicPartition& name, const log::Log& log, bool is_current) {
+  RemoteRecords& remote = remote_.at(name);
+  for (int64_t offset = log.log_start_offset(); offset < log.segments().start_offset(); ++offset) {
+    const RemoteRecords::Uploaded* uploaded = remote.find(offset, log.leader_epochs());
+    if ((uploaded && uploaded->copies > 0) || is_due_for_deletion(name, offset, uploaded)) continue;
+    if (!is_current) {  // The world may have run while this checker waited for the partition's lock.
+      remote.update();
+      return check_copies(broker, name, log, true);
+    }
+    return environment_.report.violate("a copy in one tier",
+                                       "{} of broker {} starts at {} and locally at {}, and the bucket {} offset {}",
+                                       name.text(), broker, log.log_start_offset(), log.segments().start_offset(),
+                                       uploaded ? "no longer has" : "never had", offset);
+  }
+}
+
+// A replica learns of a higher log start some time after the leader has deleted the objects.
+bool TierChecker::is_due_for_deletion(const TopicPartition& name, int64_t offset,
+                                      const RemoteRecords::Uploaded* uploaded) {
+  const Plan& plan = environment_.plan;
+  if (name.topic != events_topic) return name.topic == unclean_topic && plan.tiered->deletes_unclean_topic;
+  if (offset < workloads_.ledger(name.topic, name.index).deletable_up_to() || plan.retention_bytes >= 0) return true;
+  return plan.retention_ms >= 0 &&
+         (!uploaded || uploaded->record.timestamp + plan.retention_ms < environment_.wall_ms());
+}
+
+std::string TierChecker::resume_uploads() {
+  if (unresumed_.empty()) return {};
+  const std::string topic = *unresumed_.begin();
+  if (workloads_.admin.idle()) {
+    workloads_.admin.configure(topic, tiering_configs(*environment_.plan.tiered, Tiering::copies),
+                               [this, topic] { unresumed_.erase(topic); });
+  }
+  return fmt::format("the settings of {} cannot be changed", topic);
+}
+
+void TierChecker::add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files) {
+  const auto remote = remote_.find(name);
+  if (remote == remote_.end()) return;
+  remote->second.update();
+  for (int64_t offset = files.start_offset; offset < log.segments().start_offset(); ++offset) {
+    if (const auto* uploaded = remote->second.find(offset, log.leader_epochs()))
+      files.records[offset] = uploaded->record;
+  }
+}
+
+// A replica that lacks a producer's last batch would append a retry of it again.
+std::string TierChecker::different_producers() {
+  for (const auto& [name, remote] : remote_) {
+    const std::vector<NodeId> replicas = cluster_.metadata(name).state().replicas;
+    int64_t start = 0;
+    for (const NodeId id : replicas) start = std::max(start, cluster_.log_of(id.value, name)->log_start_offset());
+    for (size_t index = 0; index < replicas.size(); ++index) {
+      const NodeId one = replicas[index], other = replicas[(index + 1) % replicas.size()];
+      const log::ProducerStates& others = cluster_.log_of(other.value, name)->producers();
+      for (const auto& [id, producer] : cluster_.log_of(one.value, name)->producers().all()) {
+        const log::ProducerState* same = others.find(id);
+        if (producer.last_offset() < start || (same && same->last_offset() == producer.last_offset())) continue;
+        return fmt::format("broker {} knows that producer {} wrote offset {} of {} last, and broker {} does not", one,
+                           id, producer.last_offset(), name.text(), other);
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace castellan::sim::cluster

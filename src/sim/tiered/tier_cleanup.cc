@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What tiered storage must have deleted some time after the storm.
+
+#include "remote/catalog/catalog.h"
+#include "remote/objects/format/keys.h"
+#include "sim/tiered/tier_checker.h"
+
+namespace castellan::sim::cluster {
+
+namespace {
+
+const log::Log& leader_log(Cluster& cluster, const TopicPartition& name) {
+  return *cluster.log_of(cluster.metadata(name).leader().value, name);
+}
+
+// It reads the leaders' files, so it does not depend on what a broker has made of them.
+catalog::Catalog read_catalog(Cluster& cluster, const FlippedHeaders& flipped) {
+  catalog::Catalog all;
+  for (const TopicPartition& name : cluster.partitions()) {
+    if (name.topic != catalog::metadata_topic) continue;
+    const int leader = cluster.metadata(name).leader().value;
+    const ReplicaFiles files =
+        read_replica(cluster.broker(leader).disk().memory(), flipped, *cluster.log_of(leader, name));
+    for (const auto& [offset, record] : files.records) CHECK(all.apply(as_bytes(record.value.value())).has_value());
+  }
+  return all;
+}
+
+// Why the segment should be gone. It is empty if the segment may stay.
+std::string_view reason_to_delete(Cluster& cluster, const catalog::RemoteSegment& segment) {
+  if (segment.state == catalog::SegmentState::delete_started) return "its deletion has begun";
+  if (!cluster.image()->topics.topic(segment.partition.topic)) return "its topic is deleted";
+  const log::Log& log = leader_log(cluster, {segment.topic, segment.partition.index});
+  if (segment.end_offset <= log.log_start_offset()) return "it ends before the log start";
+  const bool is_replaced =
+      segment.state == catalog::SegmentState::copy_started && segment.end_offset <= log.segments().start_offset();
+  return is_replaced ? "it is unfinished, and other segments have its offsets" : "";
+}
+
+}  // namespace
+
+std::string TierChecker::pending_cleanup() {
+  if (!environment_.plan.tiered) return {};
+  for (const auto& [name, remote] : remote_) {
+    if (std::string text = pending_local_retention(name); !text.empty()) return text;
+  }
+  return orphan();
+}
+
+std::string TierChecker::pending_local_retention(const TopicPartition& name) {
+  const TieredPlan& plan = *environment_.plan.tiered;
+  const int64_t uploaded_end = leader_log(cluster_, name).segments().active_offset();
+  for (const NodeId id : cluster_.metadata(name).state().replicas) {
+    const log::SegmentSet& local = cluster_.log_of(id.value, name)->segments();
+    const log::SegmentInfo oldest = local.list().front();
+    const bool is_due = plan.local_retention_ms >= 0
+                            ? local.bytes() > 0
+                            : !oldest.active && oldest.end_offset <= uploaded_end &&
+                                  std::cmp_greater_equal(local.bytes() - oldest.size, plan.local_retention_bytes);
+    if (is_due) return fmt::format("broker {} keeps the local segment {} of {}", id, oldest.base_offset, name.text());
+  }
+  return {};
+}
+
+std::string TierChecker::orphan() {
+  const catalog::Catalog all = read_catalog(cluster_, environment_.flipped_headers);
+  std::set<std::string> stems;
+  for (const auto& [partition, segments] : all.partitions()) {
+    for (const catalog::SegmentPtr& segment : segments.all()) {
+      std::string stem = objects::key_stem(*segment, Bucket::key_prefix);
+      if (const std::string_view reason = reason_to_delete(cluster_, *segment); !reason.empty())
+        return fmt::format("the remote segment {} is kept, although {}", stem, reason);
+      stems.insert(std::move(stem));
+    }
+  }
+  const Bucket& bucket = environment_.bucket;
+  const auto is_orphan = [&](const std::string& key) {
+    return !stems.contains(key.substr(0, key.rfind('.'))) && !bucket.written_late.contains(key);
+  };
+  for (const auto& [key, bytes] : bucket.contents.objects) {
+    if (is_orphan(key)) return fmt::format("the object {} belongs to no segment", key);
+  }
+  for (const auto& [number, upload] : bucket.contents.uploads) {
+    if (is_orphan(upload.key)) return fmt::format("the unfinished upload of {} belongs to no segment", upload.key);
+  }
+  return {};
+}
+
+}  // namespace castellan::sim::cluster
