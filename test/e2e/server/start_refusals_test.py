@@ -59,7 +59,10 @@ class Refusals(unittest.TestCase):
         self.assertGreater(len(refused), 10)
         for key, kind in refused:
             with self.subTest(key):
-                self.refused_properties(key, **{key: "true" if kind == "boolean" else "com.example.Plugin"})
+                settings = {key: "true" if kind == "boolean" else "com.example.Plugin"}
+                if key.startswith("remote.log."):  # These classes count only with tiered storage.
+                    settings["remote.log.storage.system.enable"] = "true"
+                self.refused_properties(key, **settings)
 
     # -- directories
 
