@@ -52,9 +52,11 @@ void Uploads::start(Partition& partition, int64_t overdue_from) {
   if (leader.is_waiting || running_.contains(id)) return;
   if (services_.first_pending_upload(partition) >= partition.log()->segments().active_offset()) return;
   // During an outage, each attempt would add a segment to the catalog. The end of its deletion brings a visit.
-  const bool store_is_down = leader.failures >= failures_of_an_outage && leader.failed_attempt &&
-                             services_.segments_of(id).find(*leader.failed_attempt);
-  const MonotonicTime retry_at = store_is_down ? leader.retry_at + outage_retry_interval : leader.retry_at;
+  const bool is_outage = leader.failures >= failures_of_an_outage && leader.failed_attempt;
+  const SegmentPtr undeleted = is_outage ? services_.segments_of(id).find(*leader.failed_attempt) : nullptr;
+  // A failed deletion drops the rest of its queue, and an attempt that nothing covers is not garbage.
+  if (undeleted && undeleted->state == SegmentState::copy_started) deletions_.add(id, {undeleted});
+  const MonotonicTime retry_at = undeleted ? leader.retry_at + outage_retry_interval : leader.retry_at;
   if (const MonotonicTime now = services_.context.now().monotonic; now < retry_at)
     return services_.visit_after(id, retry_at - now);
   leader.is_waiting = true;
