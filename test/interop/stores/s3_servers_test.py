@@ -11,11 +11,13 @@ from urllib.parse import quote
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import object_stores, tiered
 from lib.doctor import doctor
+from lib.effort import FULL
 from lib.node import Node, wait_until
 from lib.object_stores import listed_keys, request
 from lib.tiered import STORAGE, TieredCase, s3_settings
 
 PREFIX = "zone a=1+b/"  # Each of these characters needs care in a signature.
+ORPHANS = 1001 if FULL else 2  # A page of a listing has 1,000 keys.
 STORE_CHECKS = ("object-store", "missing-objects", "unreadable-segment", "orphan-objects", "incomplete")
 
 
@@ -57,9 +59,8 @@ class S3Servers(TieredCase):
             self.assertEqual(connection.delete_topic("t"), 0)
         wait_until(lambda: not listed_keys() and not listed_keys(uploads), 60, node.log_tail, interval=0.1)
 
-        # A page has 1,000 keys.
-        self.assertTrue(request("PUT", f"/{quote(PREFIX)}[1-1001].log", "x"))
-        self.assertIn("1001 objects", self.findings(node)["orphan-objects"])
+        self.assertTrue(request("PUT", f"/{quote(PREFIX)}[1-{ORPHANS}].log", "x"))
+        self.assertIn(f"{ORPHANS} objects", self.findings(node)["orphan-objects"])
         for key, value, code in [
             ("aws.secret.access.key", "wrong", "SignatureDoesNotMatch"),
             ("s3.bucket.name", "absent", "NoSuchBucket"),
