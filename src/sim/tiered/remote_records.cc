@@ -29,16 +29,16 @@ std::vector<RemoteRecords::Uploaded*> RemoteRecords::read_segment(const std::str
   std::vector<Uploaded*> found;
   record::BatchScanner scanner(batches);
   for (auto next = scanner.next(); !next || *next; next = scanner.next()) {
-    if (!next || !(*next)->crc_valid() || flipped.find((*next)->bytes()) ||
-        flipped.original_epoch(**next) != (*next)->leader_epoch()) {
+    if (!next || !(*next)->crc_valid() || flipped.find((*next)->bytes())) {
       environment_.report.violate("no damage uploaded", "{} has a damaged batch", key);
       break;
     }
+    // The digest does not show an epoch that has changed before its segment was sealed.
+    const int32_t epoch = flipped.original_epoch(**next);
     record::RecordReader reader(**next);
     for (record::Record record; reader.next(record).value();) {
       const StoredRecord stored = StoredRecord::of(record);
-      Uploaded& uploaded =
-          records_.try_emplace({record.offset, (*next)->leader_epoch()}, Uploaded{stored}).first->second;
+      Uploaded& uploaded = records_.try_emplace({record.offset, epoch}, Uploaded{stored}).first->second;
       if (uploaded.record != stored)
         environment_.report.violate("one record in both tiers", "{} has another record at {}", key, record.offset);
       if (ledger_) ledger_->committed(record.offset, stored);
