@@ -83,6 +83,19 @@ TEST_F(TieredUpload, a_long_outage_adds_few_segments_to_the_catalog_and_does_not
   EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
 }
 
+TEST_F(TieredUpload, uploads_go_on_after_an_outage_in_which_a_deletion_was_slow_to_fail) {
+  begin();
+  cluster_->store_faults = [](StoreOperation operation, const std::string& /*key*/) {
+    return operation == StoreOperation::remove ? StoreFault::hold : StoreFault::error;
+  };
+  write_segments({"a"});
+  cluster_->run_for(10s);
+  fail_store(StoreFault::error);
+  cluster_->release_stores();
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
+}
+
 TEST_F(TieredUpload, a_store_error_is_retriable_for_a_consumer) {
   begin();
   write_segments({"a"});
