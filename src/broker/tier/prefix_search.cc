@@ -62,9 +62,9 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
     const auto found = services.segments_of(id).finished_holding(offset - 1);
     candidates.assign(found.begin(), found.end());
     std::erase_if(candidates, [](const SegmentPtr& one) { return one->epochs.empty(); });
-    try_next({ErrorCode::OPERATION_NOT_ATTEMPTED,
-              fmt::format("{} has no segment of the leader's log with offset {} yet", catalog::metadata_topic,
-                          offset - 1)});
+    try_next(
+        {ErrorCode::OPERATION_NOT_ATTEMPTED,
+         fmt::format("{} has no segment of the leader's log with offset {} yet", catalog::metadata_topic, offset - 1)});
   }
 
   void try_next(Error reason) {

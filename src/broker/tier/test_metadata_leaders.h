@@ -267,7 +267,7 @@ class MetadataTopicFixture : public testing::Test,
                             }};
 
  protected:
-  MetadataTopic topic_{context_, peers_, {.partitions = 3}, [this](auto topic) { creations_.push_back(topic); }};
+  MetadataTopic topic_{context_, peers_, {.partitions = 3}, [this](const auto& topic) { creations_.push_back(topic); }};
 };
 
 }  // namespace castellan::tier

@@ -46,8 +46,8 @@ template <class Record>
 Result<Record> decode_body(BytesView body) {
   auto record = wire::decode_exactly<Record>(0, body);
   if (!record) return fail(ErrorCode::CORRUPT_MESSAGE, "{}", record.error().message);
-  const int state = record->remote_log_segment_state;
-  if (state < 0 || state > static_cast<int>(SegmentState::delete_finished)) {
+  const int8_t state = record->remote_log_segment_state;
+  if (state < 0 || state > static_cast<int8_t>(SegmentState::delete_finished)) {
     return fail(ErrorCode::CORRUPT_MESSAGE, "segment {} has the unknown state {}", record->remote_log_segment_id.id,
                 state);
   }

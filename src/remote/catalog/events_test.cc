@@ -122,7 +122,8 @@ TEST(Events, truncated_and_changed_records_are_survived) {
     for (int round = 0; round < 500; ++round) {
       Bytes changed = value;
       changed[prng.below(changed.size())] = static_cast<uint8_t>(prng.next());
-      (void)catalog.apply(changed);
+      const auto applied = catalog.apply(changed);
+      EXPECT_TRUE(applied || !applied.error().message.empty());
     }
   }
   for (const auto& [partition, segments] : catalog.partitions()) {
