@@ -20,6 +20,17 @@ std::pair<uint64_t, int32_t> term_of(const Partition& partition) {
   return {partition.log_id().number, partition.leader_epoch()};
 }
 
+// A segment may only seem bad, and other replicas may rely on it. So it stays until its replacement has passed the
+// verification that precedes this replica's local deletion.
+std::vector<SegmentPtr> garbage_of(const Services& services, const Partition& partition, std::optional<Uuid> upload) {
+  auto garbage = catalog::garbage(services.segments_of(partition.id()), services.trusted_history(partition), upload);
+  const int64_t local_start = partition.log()->segments().start_offset();
+  std::erase_if(garbage, [local_start](const SegmentPtr& segment) {
+    return segment->state == SegmentState::copy_finished && segment->end_offset > local_start;
+  });
+  return garbage;
+}
+
 }  // namespace
 
 void RemoteLogManager::visit(const TopicIdPartition& id) {
@@ -64,7 +75,8 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
 }
 
 bool RemoteLogManager::catch_up(Partition& partition, Replica& replica) {
-  if (std::exchange(replica.term, term_of(partition)) != term_of(partition)) replica.catalog = Replica::Catalog::outdated;
+  if (std::exchange(replica.term, term_of(partition)) != term_of(partition))
+    replica.catalog = Replica::Catalog::outdated;
   // The metadata topic is read again after it has lost records.
   if (replica.catalog == Replica::Catalog::current && !metadata_.is_loaded(partition.id()))
     replica.catalog = Replica::Catalog::outdated;
@@ -112,7 +124,7 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   if (partition.offline()) return;
   const auto garbage = !config.is_enabled && config.deletes_on_disable
                            ? segments.all()
-                           : catalog::garbage(segments, services_.trusted_history(partition), uploads_.running(id));
+                           : garbage_of(services_, partition, uploads_.running(id));
   if (may_delete) deletions_.add(id, garbage);
   if (config.copies()) {
     const int64_t overdue_from = track_upload_lag(partition, replica);
@@ -161,9 +173,9 @@ void RemoteLogManager::note_levels(const Partition& partition, const Replica& re
   }
   metrics_.set(partition.topic(), partition.id(), levels);
   if (levels.missing_offsets == 0) return;
-  context_.lines.complain(fmt::format("{} has {} offsets between its log start {} and its local start {} in neither tier",
-                                      partition.name(), levels.missing_offsets, partition.log()->log_start_offset(),
-                                      local.start_offset()));
+  context_.lines.complain(
+      fmt::format("{} has {} offsets between its log start {} and its local start {} in neither tier", partition.name(),
+                  levels.missing_offsets, partition.log()->log_start_offset(), local.start_offset()));
 }
 
 // The files of a tiered log do not show its start, so the checkpoint always has an entry for it.
