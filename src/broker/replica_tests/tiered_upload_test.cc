@@ -41,8 +41,8 @@ TEST_F(TieredUpload, sealed_segments_leave_the_disk_and_are_served_from_the_stor
   EXPECT_EQ(keys().size(), 9U);
   EXPECT_EQ(metadata_records(), 6);
   EXPECT_EQ(consume(1), (Values{"a", "b", "c", "-"}));
-  const std::vector<std::pair<int64_t, int64_t>> offsets{{-2, 0}, {-4, 3}, {-5, 2}, {-6, 3}, {-3, 3},
-                                                         {0, 0},  {first_timestamp + 1, 1}};
+  const std::vector<std::pair<int64_t, int64_t>> offsets{
+      {-2, 0}, {-4, 3}, {-5, 2}, {-6, 3}, {-3, 3}, {0, 0}, {first_timestamp + 1, 1}};
   for (const auto& [timestamp, offset] : offsets) EXPECT_EQ(list_offset(1, timestamp), offset) << timestamp;
 }
 
@@ -211,8 +211,9 @@ TEST_F(TieredUpload, an_idle_active_segment_is_rolled_and_offloaded_by_local_ret
 }
 
 TEST_F(TieredUpload, the_quotas_hold_back_without_an_error) {
-  begin({1}, {},
-        {{"remote.log.manager.copy.max.bytes.per.second", "1"}, {"remote.log.manager.fetch.max.bytes.per.second", "1"}});
+  begin(
+      {1}, {},
+      {{"remote.log.manager.copy.max.bytes.per.second", "1"}, {"remote.log.manager.fetch.max.bytes.per.second", "1"}});
   write_segments({"a", "b"});
   cluster_->run_for(3s);
   EXPECT_EQ(keys(".log").size(), 1U);
