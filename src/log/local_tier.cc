@@ -137,8 +137,8 @@ Result<void> install_remote_prefix(io::FileSystem& files, const std::string& dir
   for (const std::string_view suffix : {index_suffix, time_index_suffix})
     TRY_VOID(files.remove(file_in(directory, prefix.log_start, suffix)));
   TRY_VOID(epochs_of(prefix).write(files, io::join(directory, leader_epochs_name), true));
-  TRY_VOID(
-      files.rename(file_in(directory, prefix.log_start, log_suffix), file_in(directory, prefix.end_offset, log_suffix)));
+  TRY_VOID(files.rename(file_in(directory, prefix.log_start, log_suffix),
+                        file_in(directory, prefix.end_offset, log_suffix)));
   return files.sync_directory(directory);
 }
 

@@ -28,7 +28,8 @@ Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, con
 }  // namespace
 
 Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t timestamp, int64_t limit) {
-  for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end(); ++segment) {
+  for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end();
+       ++segment) {
     TRY(const int64_t largest, segment->second->load_largest_timestamp());
     if (largest < timestamp) continue;
     int64_t from = log.segments().start_offset();
@@ -60,7 +61,8 @@ Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
       .timestamp = INT64_MIN,
       .offset = 0};  // records without a time have -1, and the first of them counts when there are no others
   SegmentSet::Iterator holding = log.segments().end();
-  for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end(); ++segment) {
+  for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end();
+       ++segment) {
     TRY(const TimeIndex::Entry entry, segment->second->largest());
     if (entry.timestamp <= best.timestamp) continue;
     best = entry;

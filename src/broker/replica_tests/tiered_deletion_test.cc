@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 class TieredDeletion : public TieredTest {
  protected:
-  void offload(std::vector<int32_t> replicas = {1}) {
+  void offload(const std::vector<int32_t>& replicas = {1}) {
     begin(replicas);
     write_segments({"a", "b", "c"});
     for (const int32_t broker : replicas) ASSERT_TRUE(eventually([&] { return is_offloaded(broker); }));

@@ -54,7 +54,8 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   std::vector<log::AbortedTransaction> aborted;
   if (!is_remote) {
     TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least));
-  } else if (auto read = limits.read_remote({offset, limits.bytes, end, limits.one_batch_at_least, limits.read_committed})) {
+  } else if (auto read =
+                 limits.read_remote({offset, limits.bytes, end, limits.one_batch_at_least, limits.read_committed})) {
     stretch.data = std::move(read->data);
     aborted = std::move(read->aborted);
   } else {

@@ -32,11 +32,12 @@ void TieredTest::append(const std::string& value, record::BatchOptions options) 
   builder.append(timestamp_++, std::nullopt, as_bytes(value));
   Bytes batch = builder.finish();
   store::ReplicaManager& partitions = cluster_->at(leader()).partitions();
-  ASSERT_TRUE(partitions.append(cluster_->partition(leader(), "t"), batch, WallTime{timestamp_}, log::AppendOrigin::client));
+  ASSERT_TRUE(
+      partitions.append(cluster_->partition(leader(), "t"), batch, WallTime{timestamp_}, log::AppendOrigin::client));
   partitions.after_append(cluster_->partition(leader(), "t"));
   ASSERT_TRUE(eventually([&] {
-    return std::ranges::all_of(cluster_->isr("t"),
-                               [&](int32_t one) { return log(one).high_watermark() == log(leader()).log_end_offset(); });
+    return std::ranges::all_of(
+        cluster_->isr("t"), [&](int32_t one) { return log(one).high_watermark() == log(leader()).log_end_offset(); });
   }));
 }
 
@@ -77,7 +78,7 @@ int64_t TieredTest::list_offset(int32_t broker, int64_t timestamp) {
   return found.error_code == 0 ? found.offset : -found.error_code;
 }
 
-void TieredTest::fail_store(StoreFault fault, std::optional<StoreOperation> operation, std::string suffix) {
+void TieredTest::fail_store(StoreFault fault, std::optional<StoreOperation> operation, const std::string& suffix) {
   cluster_->store_faults = [=](StoreOperation asked, const std::string& key) {
     return operation.value_or(asked) == asked && key.ends_with(suffix) ? fault : StoreFault::none;
   };

@@ -32,7 +32,7 @@ class TieredTest : public testing::Test {
   // It returns the offset, or minus the error code.
   int64_t list_offset(int32_t broker, int64_t timestamp);
   // Each operation on a key with that suffix meets the fault, on all brokers.
-  void fail_store(StoreFault fault, std::optional<StoreOperation> operation = {}, std::string suffix = "");
+  void fail_store(StoreFault fault, std::optional<StoreOperation> operation = {}, const std::string& suffix = "");
   void heal_store();
   std::vector<std::string> keys(std::string_view suffix = "") const;
   // The number of records in the metadata topic.

@@ -65,11 +65,11 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
 void LocalRetention::on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified) {
   // Retention or another broker may have deleted it meanwhile.
   if (!verified && services_.find(*segment, SegmentState::copy_finished)) {
-    const std::string line = fmt::format("{}-{}: offsets {} to {} stay on this disk: {}", segment->topic,
-                                         segment->partition.index, segment->start_offset, segment->end_offset - 1,
-                                         verified.error().message);
+    const std::string line =
+        fmt::format("{}-{}: offsets {} to {} stay on this disk: {}", segment->topic, segment->partition.index,
+                    segment->start_offset, segment->end_offset - 1, verified.error().message);
     if (verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
-      services_.context.lines.warn(line);
+      if (!std::exchange(round->store_is_down, true)) services_.context.lines.warn(line);
     } else {
       services_.context.lines.complain(line);
       services_.metrics.add(segment->topic, Count::bad_segments);
@@ -98,6 +98,15 @@ void LocalRetention::on_snapshot(const RoundPtr& round, const Result<log::Snapsh
 void LocalRetention::on_checked(const RoundPtr& round, bool has_passed) {
   round->has_failed |= !has_passed;
   if (--round->unfinished_checks > 0) return;
+  if (round->store_is_down) {
+    store::Context& context = services_.context;
+    const Duration pause = context.server().milliseconds("remote.log.manager.task.interval.ms");
+    context.deadlines.add(context.now().monotonic + pause, [this, id = round->log.partition] {
+      running_.erase(id);
+      services_.visit_after(id, {});
+    });
+    return;
+  }
   running_.erase(round->log.partition);
   if (round->has_failed) return;
   if (Partition* partition = unchanged(*round)) delete_segments(*partition, *round);
@@ -123,7 +132,8 @@ void LocalRetention::delete_segments(Partition& partition, const Round& round) {
   const auto deleted = partition.log()->local().delete_below(round.local_start, services_.context.now().wall);
   partitions.collect_removals(partition);
   if (!deleted) {
-    services_.context.lines.complain(fmt::format("local retention of {}: {}", partition.name(), deleted.error().message));
+    services_.context.lines.complain(
+        fmt::format("local retention of {}: {}", partition.name(), deleted.error().message));
     return partitions.on_storage_error(partition, deleted.error());
   }
   logging::server.info("local retention of {}: the local log starts at {} now", partition.name(), round.local_start);

@@ -22,17 +22,18 @@ class LocalRetention {
 
   // The offset below which the replica needs no local records. It may read the segments' indexes.
   Result<int64_t> expired_end(Partition& partition) const;
-  // It does nothing while the partition's last round is running.
+  // It does nothing while the partition's last round is running, or for a task interval after a store error.
   void start(Partition& partition, int64_t expired_end);
 
  private:
   struct Round {
     store::LogId log;
     uint64_t truncations = 0;
-    int64_t local_start = 0;        // the new one
+    int64_t local_start = 0;         // the new one
     std::vector<SegmentPtr> copies;  // of the segments below it
     size_t unfinished_checks = 0;
     bool has_failed = false;
+    bool store_is_down = false;
   };
   using RoundPtr = std::shared_ptr<Round>;
 

@@ -91,9 +91,9 @@ Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, con
     const auto source = holding(partition, offset, &bad_copies);
     if (!source) return unexpected(first_error.value_or(source.error()));
     const auto next = next_from(partition, source->end_offset);
-    auto read = services_.reader.read(source->segment, offset, fetch.max_bytes,
-                                      std::min(fetch.limit, source->end_offset), fetch.min_one_batch,
-                                      next ? next->segment : nullptr);
+    auto read =
+        services_.reader.read(source->segment, offset, fetch.max_bytes, std::min(fetch.limit, source->end_offset),
+                              fetch.min_one_batch, next ? next->segment : nullptr);
     if (!read && !is_bad_copy(read.error())) return unexpected(std::move(read).error());
     if (!read) {
       bad_copies.insert(source->segment->id);

@@ -34,10 +34,14 @@ MadeStore s3_store_of(Properties& properties, const std::string& key_prefix, io:
                        io::make_system_entropy()->next());
 }
 
-MadeStore folder_store_of(Properties& properties, const std::string& key_prefix, io::FileSystem& files) {
+MadeStore folder_store_of(Properties& properties, const std::string& key_prefix, io::FileSystem& files,
+                          std::vector<std::string>& warnings) {
   TRY(std::string root, properties.required("root", "a directory that all brokers share"));
-  if (!files.is_directory(root))
-    return properties.refuse("root", fmt::format("{} is not a directory. Create it, or mount it", root));
+  // A mount that is missing after a reboot is an outage of the store, which must not stop the local tier.
+  if (!files.is_directory(root)) {
+    warnings.push_back(fmt::format("{}: {} is not a directory, so the remote tier is down. Create it, or mount it",
+                                   properties.name_of("root"), root));
+  }
   if (!stays_in_folder(key_prefix + "x")) {
     return fail(ErrorCode::INVALID_CONFIG,
                 "rsm.config.key.prefix: '{}' leads out of {}. Use a relative path without ..",
@@ -63,7 +67,7 @@ MadeStore make_store(const std::map<std::string, std::string>& given, const std:
                                                           words::printable(name), what, choice));
   }
   TRY(auto store, name == s3_class ? s3_store_of(properties, key_prefix, files, warnings)
-                                   : folder_store_of(properties, key_prefix, files));
+                                   : folder_store_of(properties, key_prefix, files, warnings));
   for (const std::string& key : properties.unused())
     warnings.push_back(fmt::format("{} is not a setting of this back end, and is ignored", config::loggable_key(key)));
   return store;

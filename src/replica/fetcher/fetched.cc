@@ -81,7 +81,8 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   const TopicIdPartition id = partition.id();
   const auto error = static_cast<ErrorCode>(data.error_code);
   if (error == ErrorCode::OFFSET_OUT_OF_RANGE) return find_place(id);
-  if (error == ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE) return start_from_remote_tier(partition, data.log_start_offset);
+  if (error == ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE)
+    return start_from_remote_tier(partition, data.log_start_offset);
   if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
   const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
   const auto taken = diverges ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})

@@ -55,7 +55,7 @@ TEST_F(RemoteStorageSettings, RefusalNamesTheKeyAndTheValue) {
                                                     {"remote.log.metadata.manager.class.name", "com.example.Metadata"},
                                                     {"rlmm.config.remote.log.metadata.topic.num.partitions", "-3"},
                                                     {"rsm.config.chunk.size", "large"},
-                                                    {"rsm.config.storage.root", "/absent"}}) {
+                                                    {"rsm.config.storage.overwrite.enabled", "perhaps"}}) {
     const auto settings = open({{key, value}});
     ASSERT_FALSE(settings) << key;
     EXPECT_TRUE(settings.error().message.contains(key) && settings.error().message.contains(value))

@@ -49,6 +49,7 @@ class Tiered(TieredCase):
         self.wait_offloaded(node, "t")
 
         store.rename(away)
+        node.restart()
         self.write_segments(node, "t", 2)
         wait_until(lambda: f"the root {store} is not a directory" in node.log_text(), 30, node.log_tail)
         with node.connect() as connection:
@@ -75,7 +76,6 @@ class Tiered(TieredCase):
         for key, value in [
             (STORAGE + "backend.class", BACK_ENDS + "gcs.GcsStorage"),
             (STORAGE + "backend.class", BACK_ENDS + "azure.AzureBlobStorage"),
-            (STORAGE + "root", str(self.root / "absent")),
             ("remote.log.storage.manager.class.name", "com.example.Storage"),
         ]:
             node.properties = usable | {key: value}

@@ -65,6 +65,7 @@ Result<std::shared_ptr<io::File>> Folder::open(const std::string& key) const {
   TRY(const std::string path, path_of(key));
   auto file = files_.open(path, io::OpenMode::read_only);
   if (file) return std::move(*file);
+  TRY_VOID(path_of(key));  // The mount may have gone since the first look.
   return fail(io::is_not_found(file.error()) ? ErrorCode::RESOURCE_NOT_FOUND : ErrorCode::KAFKA_STORAGE_ERROR, "{}",
               file.error().message);
 }
@@ -90,6 +91,7 @@ Result<void> Folder::remove(const std::string& key) const {
   TRY(const std::string path, path_of(key));
   if (key.empty()) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "cannot delete from {}: the key is empty", root_);
   TRY_VOID(files_.remove(path));
+  TRY_VOID(path_of(key));  // A removal succeeds without its file, also when the mount has just gone.
   if (auto synced = files_.sync_directory(io::parent(path)); !synced && !io::is_not_found(synced.error()))
     return synced;
   // This fails at the first directory that is not empty.

@@ -124,11 +124,12 @@ TEST_F(FolderObjects, SettingsAreChecked) {
   EXPECT_ERROR(make({{"backend.class", package + "azure.AzureBlobStorage"}}), INVALID_CONFIG, "Azure Blob Storage");
   EXPECT_ERROR(make({{"backend.class", "com.example.Own"}}), INVALID_CONFIG, "com.example.Own");
   EXPECT_ERROR(make({{"backend.class", name}}), INVALID_CONFIG, "rsm.config.storage.root");
-  EXPECT_ERROR(make({{"backend.class", name}, {"root", "/none"}}), INVALID_CONFIG, "/none");
   EXPECT_ERROR(make({{"backend.class", name}, {"root", "/root"}}, "../"), INVALID_CONFIG, "key.prefix");
   EXPECT_TRUE(make({{"backend.class", name}, {"root", "/root"}, {"overwrite.enabled", "true"}, {"rot", "x"}}));
-  ASSERT_EQ(warnings.size(), 1U);
+  EXPECT_TRUE(make({{"backend.class", name}, {"root", "/none"}}));
+  ASSERT_EQ(warnings.size(), 2U);
   EXPECT_TRUE(warnings[0].starts_with("rsm.config.storage.rot "));
+  EXPECT_TRUE(warnings[1].starts_with("rsm.config.storage.root: /none is not a directory"));
 }
 
 }  // namespace castellan::stores::folder_store_test
