@@ -101,7 +101,8 @@ void TopicCreation::complain(const std::string& name, std::string why) {
 
 ErrorCode TopicCreation::create_on_demand(const Request& client, const std::string& name) {
   if (!store::is_valid_topic_name(name)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
-  create_named(&client, name);
+  // The brokers create that topic with its own settings.
+  if (name != store::remote_log_metadata_topic) create_named(&client, name);
   return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
 }
 

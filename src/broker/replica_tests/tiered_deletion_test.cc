@@ -70,6 +70,8 @@ TEST_F(TieredDeletion, lost_metadata_records_move_no_log_start_and_skip_no_recor
   EXPECT_EQ(log(1).log_start_offset(), 0);
   EXPECT_EQ(error_of(fetch_at(1, 0)), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(values_of(fetch_at(1, 1)), Values{"b"});
+  EXPECT_EQ(list_offset(1, first_timestamp), -static_cast<int>(ErrorCode::KAFKA_STORAGE_ERROR));
+  EXPECT_EQ(list_offset(1, first_timestamp + 2), 2);
   EXPECT_EQ(keys().size(), 9U);
 }
 
@@ -92,6 +94,28 @@ TEST_F(TieredDeletion, lost_leader_epochs_are_restored_from_the_remote_tier) {
   }
   restart(lost);
   EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; }));
+}
+
+TEST_F(TieredDeletion, an_only_replica_that_loses_all_its_segments_still_serves_the_remote_tier) {
+  offload();
+  restart({"/data/t-0/00000000000000000003.log"});
+  EXPECT_EQ(log(1).local().start_offset(), 3);
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c"}; }));
+}
+
+TEST_F(TieredDeletion, an_only_replica_serves_a_lost_segment_from_the_remote_tier) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
+  restart({"/data/t-0/00000000000000000001.log"});
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; }));
+}
+
+TEST_F(TieredDeletion, the_metadata_topic_does_not_inherit_the_retention_of_its_broker) {
+  begin({1}, {}, {{"log.retention.bytes", "1000"}});
+  const log::LogConfig& config = cluster_->partition(3, "__remote_log_metadata").log()->config();
+  EXPECT_EQ(config.retention_bytes, -1);
+  EXPECT_EQ(config.flush_messages, 1);
 }
 
 TEST_F(TieredDeletion, a_log_that_was_trimmed_before_it_was_tiered_keeps_its_start_without_a_checkpoint) {

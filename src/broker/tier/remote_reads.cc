@@ -143,14 +143,23 @@ Result<RemoteReads::Aborted> RemoteReads::collect_aborted(Partition& partition, 
 
 store::FoundOffset RemoteReads::offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) {
   TRY_VOID(check_loaded(partition));
-  limit = std::min(limit, partition.log()->local().start_offset());
-  for (int64_t offset = partition.log()->log_start_offset(); offset < limit;) {
+  log::Log& log = *partition.log();
+  const int64_t local_start = log.local().start_offset();
+  // If the first record behind missing offsets is late enough, the wanted one may be among them.
+  const auto unless_behind_gap = [&](store::FoundOffset found, int64_t offset, int64_t next) -> store::FoundOffset {
+    if (!found || !*found || offset >= next || (*found)->offset > next) return found;
+    const auto why = fmt::format("no remote segment has the offsets {} to {}", offset, next - 1);
+    return unexpected(report(partition, {ErrorCode::KAFKA_STORAGE_ERROR, why}));
+  };
+  for (int64_t offset = log.log_start_offset(); offset < std::min(limit, local_start);) {
     const auto source = next_from(partition, offset);
-    if (!source) break;
+    if (!source || source->segment->start_offset >= local_start)
+      return unless_behind_gap(log::offset_for_timestamp(log, timestamp, limit), offset, local_start);
     if (source->segment->max_timestamp >= timestamp) {
-      auto found = services_.reader.find_time(source->segment, timestamp, offset, std::min(limit, source->end_offset));
+      const int64_t end = std::min({limit, local_start, source->end_offset});
+      auto found = services_.reader.find_time(source->segment, timestamp, offset, end);
       if (!found) return unexpected(report(partition, std::move(found).error()));
-      if (*found) return found;
+      if (*found) return unless_behind_gap(found, offset, source->segment->start_offset);
     }
     offset = source->end_offset;
   }

@@ -26,6 +26,7 @@ struct Findings {
   std::map<int64_t, std::optional<uint32_t>> transaction_indexes;  // their checksums, or nothing for an invalid file
   // The log has reached this offset, by the names of producer snapshots and by an index without a segment.
   int64_t witnessed_end = 0;
+  std::optional<int64_t> first_snapshot;
   bool has_failed_sync = false;
   std::set<int64_t> rescans;  // A repair has replaced these segments.
 
@@ -60,6 +61,9 @@ struct Plan {
 };
 
 Plan decide(const Findings& findings, const OpenOptions& options, const LogConfig& config);
+
+// The base offset of the new segment of a folder that has none.
+int64_t restart_offset(const Findings& findings, const OpenOptions& options, const LogConfig& config);
 
 struct Flaw {
   enum class Kind : uint8_t { invalid_bytes, missing_offsets };

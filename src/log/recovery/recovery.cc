@@ -16,7 +16,8 @@ Result<void> remove_orphan(LogFolder& folder, const std::string& path) {
 
 Result<void> Recovery::restore() {
   SegmentSet& segments = log_.segments;
-  if (options_.only_replica) log_.integrity.accept_losses();
+  // The remote tier may have a copy of what is lost.
+  if (options_.only_replica && !log_.config.awaits_upload) log_.integrity.accept_losses();
   if (options_.was_compacted || options_.compacted_end > 0 || log_.config.cleanup_compact)
     log_.integrity.note_compacted();
   TRY_VOID(restore_segments());
@@ -78,7 +79,7 @@ Result<void> Recovery::restore_segments() {
         Notice::Level::error,
         fmt::format("{} has held records, but none of its segment files is there any more", log_.folder.directory()));
   }
-  return segments.create(options_.log_start_offset, options_.now);
+  return segments.create(restart_offset(findings_, options_, log_.config), options_.now);
 }
 
 Result<void> Recovery::remove_orphan_indexes() {

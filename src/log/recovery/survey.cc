@@ -54,6 +54,7 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
       TRY_VOID(read_transaction_index(folder, *base, findings));
     } else if (suffix == snapshot_suffix) {
       findings.witnessed_end = *base;
+      findings.first_snapshot = findings.first_snapshot.value_or(*base);
     } else if (suffix == rescan_suffix) {
       findings.rescans.insert(*base);
     } else if (suffix.ends_with(truncated_suffix)) {

@@ -87,14 +87,6 @@ std::vector<SegmentPtr> garbage(const PartitionCatalog& catalog, const History& 
     if (segment->start_offset >= history.log_start) break;
     if (segment->end_offset <= history.log_start && can_judge(*segment)) found.push_back(segment);
   }
-  if (history.excluded != nullptr) {
-    for (const Uuid& id : *history.excluded) {
-      const SegmentPtr segment = catalog.find(id);
-      if (!segment || segment->state != SegmentState::copy_finished || segment->end_offset <= history.log_start)
-        continue;
-      if (can_judge(*segment) && is_covered(catalog, history, *segment)) found.push_back(segment);
-    }
-  }
   for (const SegmentPtr& segment : catalog.unfinished() | std::views::values) {
     if (segment->state == SegmentState::delete_started ||
         (can_judge(*segment) && is_covered(catalog, history, *segment))) {

@@ -37,9 +37,10 @@ RemoteSize remote_size(const PartitionCatalog& catalog, const History& history);
 // What the leader deletes now, in the order of the start offsets:
 // - segments in delete_started;
 // - segments of any history that end at or below the log start;
-// - copy_started segments and excluded ones, if valid segments cover their offsets from the log start on.
+// - copy_started segments, if valid segments cover their offsets from the log start on.
 // The last two leave out `own_upload`, and segments with a later epoch than the history's latest. The caller is then a
 // former leader, whose log says nothing about them.
+// An excluded segment stays. The caller may only be looking in the wrong bucket.
 std::vector<SegmentPtr> garbage(const PartitionCatalog& catalog, const History& history,
                                 std::optional<Uuid> own_upload);
 

@@ -86,7 +86,7 @@ TEST_F(Retention, an_unfinished_upload_is_garbage_once_valid_segments_cover_it) 
   EXPECT_EQ(ids_of(garbage(*catalog_, history(60), Uuid{1, 1})), Ids{2});
 }
 
-TEST_F(Retention, an_excluded_segment_counts_as_absent_and_is_garbage_once_it_is_replaced) {
+TEST_F(Retention, an_excluded_segment_counts_as_absent_and_stays_until_the_log_start_passes_it) {
   catalog_.add(test_segment(1, 0, 100));
   const std::set<Uuid> excluded{{1, 1}, {1, 9}};
   const History without{epochs_, 0, 1000, &excluded};
@@ -97,7 +97,7 @@ TEST_F(Retention, an_excluded_segment_counts_as_absent_and_is_garbage_once_it_is
   EXPECT_EQ(ids_of(catalog_->covering(without, 0, 100)), Ids{2});
   EXPECT_EQ(ids_of(garbage(*catalog_, without, {})), Ids{});
   catalog_.add(test_segment(3, 99, 120));
-  EXPECT_EQ(ids_of(garbage(*catalog_, without, {})), Ids{1});
+  EXPECT_EQ(ids_of(garbage(*catalog_, without, {})), Ids{});
   EXPECT_EQ(ids_of(garbage(*catalog_, {epochs_, 100, 1000, &excluded}, {})), (Ids{1, 2}));
 }
 

@@ -180,6 +180,14 @@ void ReplicaManager::on_settings_changed() {
   make_room_if_full();
 }
 
+// Remote segments are found only by the records of __remote_log_metadata, and local segments are deleted on their
+// strength. So they must survive a power failure, and a default of the broker must not expire them.
+static void protect_catalog(config::TopicConfig& config, const config::ConfigMap& settings) {
+  config.flush_messages = 1;
+  if (!settings.contains("retention.ms")) config.retention_ms = -1;
+  if (!settings.contains("retention.bytes")) config.retention_bytes = -1;
+}
+
 void ReplicaManager::apply_config(Partition& partition) {
   const auto& server = context_.server();
   const auto& settings = context_.image().configs.of_topic(partition.topic());
@@ -188,8 +196,7 @@ void ReplicaManager::apply_config(Partition& partition) {
     last_config_ = {std::move(source), config::topic_config(server, settings)};
     // Their readers do not use the remote tier, and Apache Kafka ignores the setting for them too.
     if (partition.is_internal() || partition.topic() == remote_log_metadata_topic) last_config_.config.remote = {};
-    // A replica deletes local segments on the strength of these records, so they must survive a power failure.
-    if (partition.topic() == remote_log_metadata_topic) last_config_.config.flush_messages = 1;
+    if (partition.topic() == remote_log_metadata_topic) protect_catalog(last_config_.config, settings);
   }
   const auto traits = [&config = partition.config(), &partition] {
     return std::tuple(config.compact, partition.syncs_appends(), config.remote.is_enabled, config.remote.copies(),

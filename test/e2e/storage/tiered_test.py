@@ -6,7 +6,7 @@ import shutil
 import unittest
 from pathlib import Path
 
-from lib import tiered
+from lib import messages, tiered
 from lib.cluster import Cluster
 from lib.node import Node, wait_until
 from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, local_segments
@@ -39,6 +39,12 @@ class Tiered(TieredCase):
         self.assertEqual(local_segments(first, "t"), [15])
         self.assertEqual(cluster.ask(lambda connection: [connection.delete_topic("t")]), [0])
         wait_until(lambda: not self.objects(), 60, self.objects)
+
+    def test_no_client_creates_the_metadata_topic_automatically(self):
+        asked = [{"Name": "__remote_log_metadata"}, {"Name": "other"}]
+        with Node("castellan") as node, node.connect() as connection:
+            messages.ask(connection, "Metadata", 4, Topics=asked, AllowAutoTopicCreation=True)
+            self.assertEqual(list(wait_until(connection.replicas, 30, "a topic")), ["other"])
 
     def test_an_outage_stops_no_producer_deletes_nothing_and_skips_no_record(self):
         store, away = self.root / "store", self.root / "away"
