@@ -73,6 +73,15 @@ TEST_F(LocalTierTest, a_transaction_that_begins_in_the_remote_prefix_holds_back_
   EXPECT_EQ(log_->last_stable_offset(), 6);
 }
 
+TEST_F(LocalTierTest, without_uploads_an_old_local_segment_does_not_expire_the_remote_prefix) {
+  ASSERT_TRUE(log_->local().delete_below(4, now));
+  log_->set_config({.retention_ms = 1, .is_partition = true, .is_tiered = true});
+  const WallTime later{INT64_MAX / 2};
+  EXPECT_EQ(log_->delete_old_segments(later), 0);
+  ASSERT_TRUE(log_->advance_log_start(4));
+  EXPECT_EQ(log_->delete_old_segments(later), 1);
+}
+
 TEST_F(LocalTierTest, a_log_that_is_no_longer_tiered_starts_at_its_local_start) {
   ASSERT_TRUE(log_->local().delete_below(4, now));
   log_->set_config({.is_partition = true});

@@ -61,7 +61,9 @@ Result<void> remove_segments_below(LogParts& log, int64_t base_offset, WallTime 
 
 Result<int> LocalTier::count_old_segments(WallTime now, bool disk_full) const {
   const bool expires = log_.config.cleanup_delete && !log_.config.awaits_upload;
-  TRY(const auto end, first_retained_segment(log_, now, expires ? log_.config.retention_ms : -1, expires ? log_.config.retention_bytes : -1, disk_full));
+  // The remote segments before an old local one may be younger. They expire first.
+  const int64_t retention_ms = expires && !has_remote_prefix() ? log_.config.retention_ms : -1;
+  TRY(const auto end, first_retained_segment(log_, now, retention_ms, expires ? log_.config.retention_bytes : -1, disk_full));
   return static_cast<int>(std::distance(log_.segments.begin(), end));
 }
 

@@ -118,6 +118,11 @@ TEST_F(TieredDeletion, the_metadata_topic_does_not_inherit_the_retention_of_its_
   EXPECT_EQ(config.flush_messages, 1);
 }
 
+TEST_F(TieredDeletion, a_default_of_the_broker_does_not_compact_a_tiered_topic) {
+  begin({1}, {}, {{"log.cleanup.policy", "compact"}});
+  EXPECT_FALSE(log(1).config().cleanup_compact);
+}
+
 TEST_F(TieredDeletion, a_log_that_was_trimmed_before_it_was_tiered_keeps_its_start_without_a_checkpoint) {
   begin({1}, {{"remote.storage.enable", "false"}, {"retention.bytes", "100"}});
   write_segments({"a", "b", "c"});

@@ -112,6 +112,16 @@ TEST_F(TieredReplication, an_empty_follower_can_skip_all_that_is_uploaded) {
   }
 }
 
+TEST_F(TieredReplication, a_follower_starts_behind_a_later_segment_if_the_one_at_the_local_start_is_unusable) {
+  begin({1, 2}, {{"local.retention.bytes", "200"}});
+  leave_out(2);
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 3; }));
+  cluster_->bucket.objects.erase(keys(".indexes").front());
+  rejoin(2);
+  EXPECT_EQ(log(2).local().start_offset(), 3);
+}
+
 TEST_F(TieredReplication, after_an_unclean_election_no_replica_serves_the_abandoned_uploads) {
   begin({1, 2});
   write_segments({"a"});

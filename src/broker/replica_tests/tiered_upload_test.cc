@@ -155,6 +155,7 @@ TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
   begin({1}, {{"local.retention.bytes", "-1"}});
   write_segments({"a", "b"});
   ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
+  cluster_->set_config("t", "remote.log.copy.disable", "true");  // That must not stop it.
   log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
   cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
   ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1; }));

@@ -8,7 +8,7 @@
 namespace castellan::tier {
 
 void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments) {
-  constexpr size_t max_queued = 64;
+  constexpr size_t max_queued = 1024;
   if (segments.empty() || queues_.contains(id)) return;
   // A segment whose objects cannot be removed must not hold up the others.
   std::ranges::stable_partition(segments, [](const auto& one) { return one->state != SegmentState::delete_started; });

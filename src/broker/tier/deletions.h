@@ -22,6 +22,7 @@ class Deletions {
 
   // It does nothing while the partition has a queue, and takes only the first few segments.
   void add(const TopicIdPartition& id, std::vector<SegmentPtr> segments);
+  bool has_queue(const TopicIdPartition& id) const { return queues_.contains(id); }
   // For an upload of this process that has ended without COPY_SEGMENT_FINISHED.
   void add_failed_upload(SegmentPtr segment);
   // The reason for the queued deletions may no longer hold. One that has begun goes on.

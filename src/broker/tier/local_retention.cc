@@ -10,15 +10,18 @@ namespace castellan::tier {
 
 // A move copies the producer snapshot at the local start only once.
 bool LocalRetention::may_delete(const Partition& partition) {
-  return partition.log()->config().awaits_upload && !partition.replica().is_moving() &&
+  return partition.log()->config().is_tiered && !partition.replica().is_moving() &&
          !partition.log()->has_unsynced_change() && !partition.log()->failed();
 }
 
 Result<int64_t> LocalRetention::expired_end(Partition& partition) const {
   const config::RemoteLogConfig& config = partition.config().remote;
   log::Log& log = *partition.log();
-  TRY(int64_t end,
-      log.local().expired_end(services_.context.now().wall, config.local_retention_ms, config.local_retention_bytes));
+  int64_t end = -1;
+  if (config.copies()) {
+    const WallTime now = services_.context.now().wall;
+    TRY(end, log.local().expired_end(now, config.local_retention_ms, config.local_retention_bytes));
+  }
   // The leader may have deleted those offsets from its disk, and could then not repair them.
   for (const log::DamagedRange& range : partition.damage()) {
     const auto segment = log.segments().holding(range.first_offset);
@@ -35,7 +38,7 @@ std::vector<SegmentPtr> LocalRetention::copies_below(const Partition& partition,
 
 void LocalRetention::start(Partition& partition, int64_t expired_end) {
   constexpr size_t max_verified_at_once = 16;
-  if (running_.contains(partition.id()) || !may_delete(partition)) return;
+  if (expired_end < 0 || running_.contains(partition.id()) || !may_delete(partition)) return;
   log::Log& log = *partition.log();
   const log::SegmentSet& local = log.segments();
   // On a full disk a flush may fail until something is deleted. The remote tier has the leader epochs too.

@@ -42,6 +42,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
         done(std::move(on_done)) {}
 
   void ask_offset(int64_t timestamp) {
+    has_asked_pending |= timestamp == earliest_pending_upload_timestamp;
     wire::ListOffsetsRequest request;
     request.replica_id = services.context.node_id.value;
     auto& asked = request.topics.emplace_back();
@@ -68,7 +69,12 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   }
 
   void try_next(Error reason) {
-    if (candidates.empty()) return finish(unexpected(std::move(reason)));
+    // A later segment serves as well, and the replica then has fewer local records.
+    if (candidates.empty() && !has_asked_pending) return ask_offset(earliest_pending_upload_timestamp);
+    if (candidates.empty()) {
+      reason.message += ". If this lasts, the replica can join once the leader has uploaded its next segment";
+      return finish(unexpected(std::move(reason)));
+    }
     const SegmentPtr segment = candidates.front();
     candidates.pop_front();
     wire::OffsetForLeaderEpochRequest request;
@@ -120,6 +126,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   int64_t log_start;
   io::Done<log::RemotePrefix> done;
   std::deque<SegmentPtr> candidates;
+  bool has_asked_pending = false;
 };
 
 }  // namespace

@@ -123,7 +123,7 @@ Result<bool> Uploads::describe(Partition& partition, Upload& upload) {
   if (!has_lagged) return false;
   // Damage can also hide a marker, on which the transaction indexes and producer snapshots of later segments depend.
   if (const auto damage = partition.damage(); !damage.empty() && damage.front().first_offset < end)
-    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "it must be repaired first: {}", damage.front().text());
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "it must be repaired or salvaged first: {}", damage.front().text());
 
   log::LeaderEpochCache epochs = log.leader_epochs();
   epochs.truncate_from_end(end);
@@ -139,7 +139,8 @@ Result<bool> Uploads::describe(Partition& partition, Upload& upload) {
                    .aborted = *aborted,
                    .cancelled = upload.cancelled};
   epochs.truncate_from_start(at->first);
-  if (epochs.entries().empty() || epochs.entries().front().start_offset > std::max(at->first, log.log_start_offset()))
+  // The first epoch may begin inside the segment, if the replica has copied a compacted log.
+  if (epochs.entries().empty())
     return fail(ErrorCode::INVALID_RECORD, "{} has records without a leader epoch", segment.path());
   TRY(upload.segment.max_timestamp, largest_timestamp_of(log, segment));
   upload.segment.start_offset = at->first;

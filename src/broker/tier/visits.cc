@@ -20,22 +20,11 @@ std::pair<uint64_t, int32_t> term_of(const Partition& partition) {
   return {partition.log_id().number, partition.leader_epoch()};
 }
 
-// A segment may only seem bad, and other replicas may rely on it. So it stays until its replacement has passed the
-// verification that precedes this replica's local deletion.
-std::vector<SegmentPtr> garbage_of(const Services& services, const Partition& partition, std::optional<Uuid> upload) {
-  auto garbage = catalog::garbage(services.segments_of(partition.id()), services.trusted_history(partition), upload);
-  const int64_t local_start = partition.log()->segments().start_offset();
-  std::erase_if(garbage, [local_start](const SegmentPtr& segment) {
-    return segment->state == SegmentState::copy_finished && segment->end_offset > local_start;
-  });
-  return garbage;
-}
-
 }  // namespace
 
 void RemoteLogManager::visit(const TopicIdPartition& id) {
   const catalog::PartitionCatalog& segments = services_.segments_of(id);
-  if (deleted_topics_.is_deleted_here(id)) deletions_.add(id, segments.all());
+  if (deleted_topics_.is_deleted_here(id) && !deletions_.has_queue(id)) deletions_.add(id, segments.all());
   Partition* partition = online(id);
   if (!partition || !partition->leads()) metrics_.clear(id);
   if (!partition) {
@@ -63,7 +52,7 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
       context_,
       [this, current, expired_end] {
         Partition* same = current();
-        *expired_end = same && same->config().remote.copies() ? local_retention_.expired_end(*same) : -1;
+        *expired_end = same && same->config().remote.is_enabled ? local_retention_.expired_end(*same) : -1;
       },
       [this, id, current, expired_end] {
         Partition* same = current();
@@ -95,7 +84,7 @@ bool RemoteLogManager::catch_up(Partition& partition, Replica& replica) {
 }
 
 void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int64_t expired_end) {
-  const bool is_in_pass = std::exchange(replica.is_in_pass, false);
+  const bool is_in_pass = replica.is_in_pass;
   log::Log& log = *partition.log();
   replica.flushed_segment = log.segments().holding(log.recovery_point())->first;
   if (!reconcile_log_start(services_, partition)) return visit_after(partition.id(), visit_retry_interval);
@@ -107,6 +96,7 @@ void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int
     // Only a leader replaces a bad segment. A follower looks at it again.
     if (is_in_pass) services_.distrusted.erase(partition.id());
   }
+  replica.is_in_pass = false;
   if (partition.offline()) return;
   // Otherwise a limit of 0 would roll the log after each append.
   if (is_in_pass && expired_end == log.log_end_offset()) roll(partition);
@@ -120,11 +110,15 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   // A broker without its lease may be a former leader with outdated settings.
   const bool may_delete = surroundings_.has_lease();
   if (!may_delete) visit_after(id, visit_retry_interval);
-  if (may_delete && config.is_enabled) apply_total_retention(services_, partition);
+  // Each record of the catalog brings a visit, so what looks at all remote segments waits for the pass.
+  if (may_delete && config.is_enabled && replica.is_in_pass) apply_total_retention(services_, partition);
   if (partition.offline()) return;
-  const auto garbage = !config.is_enabled && config.deletes_on_disable
-                           ? segments.all()
-                           : garbage_of(services_, partition, uploads_.running(id));
+  std::vector<SegmentPtr> garbage;
+  if (replica.is_in_pass || !deletions_.has_queue(id)) {
+    garbage = !config.is_enabled && config.deletes_on_disable
+                  ? segments.all()
+                  : catalog::garbage(segments, services_.trusted_history(partition), uploads_.running(id));
+  }
   if (may_delete) deletions_.add(id, garbage);
   if (config.copies()) {
     const int64_t overdue_from = track_upload_lag(partition, replica);
@@ -133,7 +127,7 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   } else {
     replica.first_appends.clear();
   }
-  if (!partition.offline()) note_levels(partition, replica, garbage);
+  if (!partition.offline() && replica.is_in_pass) note_levels(partition, replica, garbage);
 }
 
 int64_t RemoteLogManager::track_upload_lag(Partition& partition, Replica& replica) {

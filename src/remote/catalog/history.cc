@@ -31,15 +31,15 @@ int64_t agreed_end(const RemoteSegment& segment, const History& history) {
   if (planted(Fault::remote_epochs_unchecked)) return std::max(segment.start_offset, end);
   const std::vector<log::EpochEntry>& own = history.epochs.entries();
   if (own.empty() || segment.epochs.empty()) return segment.start_offset;
-  const int64_t first = std::max({segment.start_offset, segment.epochs.front().start_offset, own.front().start_offset});
-  int64_t offset = first;
+  int64_t agreed = segment.start_offset;
+  int64_t offset = std::max({segment.start_offset, segment.epochs.front().start_offset, own.front().start_offset});
   while (offset < end) {
     const EpochRun remote = run_at(segment.epochs, offset);
     const EpochRun local = run_at(own, offset);
-    if (remote.epoch != local.epoch) break;
     offset = std::min({remote.end_offset, local.end_offset, end});
+    if (remote.epoch == local.epoch) agreed = offset;
   }
-  return offset == first ? segment.start_offset : offset;
+  return agreed;
 }
 
 }  // namespace castellan::catalog

@@ -5,9 +5,9 @@
 // several histories at the same offsets. Their leader epochs tell them apart. Pure.
 //
 // Two logs that have the same epoch at one offset have the same records up to that offset. A segment therefore *agrees*
-// with a history from its start up to the first offset whose epoch differs, and at most up to the log end. Offsets
-// below the first entry of either side cannot be compared. They agree if the first offset that can be compared does. A
-// segment is *valid* if it is copy_finished and agrees up to its end.
+// with a history from its start up to the last offset whose epoch is equal, and at most up to the log end. Earlier
+// offsets may differ where a compaction has left a gap: a replica dates an epoch from the first batch that it has seen.
+// A segment is *valid* if it is copy_finished and agrees up to its end.
 
 #pragma once
 

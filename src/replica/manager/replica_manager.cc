@@ -196,6 +196,8 @@ void ReplicaManager::apply_config(Partition& partition) {
     last_config_ = {std::move(source), config::topic_config(server, settings)};
     // Their readers do not use the remote tier, and Apache Kafka ignores the setting for them too.
     if (partition.is_internal() || partition.topic() == remote_log_metadata_topic) last_config_.config.remote = {};
+    // The controller cannot check a broker's default. The cleaner would drop the markers of remote transactions.
+    if (last_config_.config.remote.is_enabled) last_config_.config.compact = false;
     if (partition.topic() == remote_log_metadata_topic) protect_catalog(last_config_.config, settings);
   }
   const auto traits = [&config = partition.config(), &partition] {

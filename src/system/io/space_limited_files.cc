@@ -35,17 +35,26 @@ class SpaceLimitedFiles::LimitedFile final : public ForwardingFile {
       : ForwardingFile(std::move(below)), files_(files), directory_(directory) {}
 
   Result<void> write_at(uint64_t position, BytesView bytes) override {
-    TRY_VOID(files_.admit(directory_, *this, position, bytes.size()));
+    TRY_VOID(admit(position, bytes.size()));
     return ForwardingFile::write_at(position, bytes);
   }
   Result<void> write_at(uint64_t position, std::span<const BytesView> pieces) override {
     uint64_t length = 0;
     for (const BytesView piece : pieces) length += piece.size();
-    TRY_VOID(files_.admit(directory_, *this, position, length));
+    TRY_VOID(admit(position, length));
     return ForwardingFile::write_at(position, pieces);
   }
 
  private:
+  // An upload frees space, but needs two records in __remote_log_metadata first. They may use half of the reserve.
+  Result<void> admit(uint64_t position, uint64_t length) {
+    auto admitted = files_.admit(directory_, *this, position, length);
+    if (admitted || !path().contains("/__remote_log_metadata-")) return admitted;
+    const auto space = files_.disk_space(files_.directories_[directory_]);
+    const bool fits = space && space->usable_bytes >= space_for_append(position, length) + reserve_bytes(*space) / 2;
+    return fits ? Result<void>{} : admitted;
+  }
+
   SpaceLimitedFiles& files_;
   const size_t directory_;
 };

@@ -84,6 +84,8 @@ Result<void> Folders::add(const log::TopicPartition& partition, TopicId id, bool
 
 Result<void> Folders::commit() {
   for (const auto& directory : directories_) {
+    // The broker then registers as after a crash, so the controller does not take the restored log for complete.
+    TRY_VOID(directory->begin());
     TRY_VOID(directory->write_log_starts());
     TRY_VOID(directory->write_high_watermarks());
     TRY_VOID(directory->write_recovery_points());

@@ -20,7 +20,8 @@ class TieredAlerts(AlertCase):
         self.bucket = Bucket(self.node.folder)
         topic = "rlmm.config.remote.log.metadata.topic"
         self.node.properties.update(self.bucket.properties())
-        self.node.properties.update({f"{topic}.{key}": "1" for key in ("num.partitions", "replication.factor", "min.isr")})
+        for key in ("num.partitions", "replication.factor", "min.isr"):
+            self.node.properties[f"{topic}.{key}"] = "1"
         self.start_watched(self.node)
         configs = {"remote.storage.enable": "true", "local.retention.bytes": "1", "segment.bytes": "1048576"}
         with self.node.connect() as admin:
@@ -50,14 +51,15 @@ class TieredAlerts(AlertCase):
         wait_until(lambda: partition_on_the_page() == (True, 0, 8), 60, partition_on_the_page)
 
     def topics_on_the_page(self, query=""):
-        return wait_until(lambda: json.loads(get(self.node, f"/state.json{query}")[1]).get("topics"), 60, "topics")["rows"]
+        path = f"/state.json{query}"
+        return wait_until(lambda: json.loads(get(self.node, path)[1]).get("topics"), 60, "topics")["rows"]
 
     def test_the_metadata_of_a_remote_segment_is_deleted(self):
         with self.node.connect() as admin:
             admin.delete_records(METADATA, 0, -1)
         self.node.restart()
         self.assert_fires("RemoteOffsetsMissing")
-        self.assertIn("t-0 has 4 offsets between its log start 0 and its local start 4 in neither", self.node.log_text())
+        self.assertIn("t-0 has 4 offsets between its log start 0 and its local start 4", self.node.log_text())
 
         with self.node.connect() as admin:
             admin.delete_records("t", 0, 4)
