@@ -186,6 +186,17 @@ class Restores(unittest.TestCase):
         PAGE.run("abort", {"HOST:PORT": brokers[0].bootstrap, "17": first})
         self.assert_restored(brokers, written)
 
+    def test_a_restored_replica_does_not_count_as_complete(self):
+        node = self.enterContext(Node("castellan", settings(self.bucket, 1)))
+        with node.connect() as connection:
+            self.assertEqual(connection.create_topic(TOPIC, configs=TIERED), 0)
+        wait_until(lambda: write([node], 0) and any(self.bucket.rglob("*.rsm-manifest")), 30, "an upload", 0.05)
+        node.stop()
+        shutil.rmtree(node.data / f"{TOPIC}-0")
+        self.assertTrue((node.data / ".kafka_cleanshutdown").exists())
+        self.assertEqual(restore(node, "replica", "--topic", TOPIC, "--partition", 0, "--yes").returncode, 0)
+        self.assertFalse((node.data / ".kafka_cleanshutdown").exists())
+
     def golden_node(self):
         shutil.copytree(GOLDEN, self.bucket, dirs_exist_ok=True)
         node = self.enterContext(Node("castellan", settings(self.bucket, 1), start=False))
