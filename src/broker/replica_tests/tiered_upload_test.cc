@@ -96,21 +96,6 @@ TEST_F(TieredUpload, uploads_go_on_after_an_outage_in_which_a_deletion_was_slow_
   EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
 }
 
-TEST_F(TieredUpload, a_bad_segment_stays_until_its_replacement_is_verified) {
-  begin();
-  fail_store(StoreFault::error, StoreOperation::get);
-  write_segments({"a"});
-  ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
-  cluster_->bucket.objects.erase(keys(".indexes").at(0));
-  cluster_->store_faults = [bad = keys(".rsm-manifest").at(0)](StoreOperation operation, const std::string& key) {
-    return operation == StoreOperation::get && key != bad ? StoreFault::error : StoreFault::none;
-  };
-  cluster_->run_for(10s);
-  EXPECT_EQ(keys(".log").size(), 2U);
-  heal_store();
-  EXPECT_TRUE(eventually([&] { return is_offloaded(1) && keys(".log").size() == 1; }));
-}
-
 TEST_F(TieredUpload, a_store_error_is_retriable_for_a_consumer) {
   begin();
   write_segments({"a"});

@@ -68,6 +68,7 @@ TEST(Catalog, offsets_that_cannot_be_compared_agree_only_if_the_next_one_does) {
   EXPECT_EQ(agreed_end(segment, {epochs_from({{1, 0}, {3, 10}}), 0, 100}), 100);
   EXPECT_EQ(agreed_end(segment, {epochs_from({{1, 0}, {4, 10}}), 0, 100}), 0);
   EXPECT_EQ(agreed_end(segment, {epochs_from({{1, 0}, {3, 90}}), 0, 100}), 100);  // after a compaction
+  EXPECT_EQ(agreed_end(segment, {epochs_from({{1, 0}, {3, 110}}), 0, 200}), 100);
   EXPECT_EQ(agreed_end(segment, {epochs_from({{3, 99}}), 99, 100}), 100);
   EXPECT_EQ(agreed_end(segment, {epochs_from({{3, 100}}), 0, 200}), 0);
   EXPECT_EQ(agreed_end(segment, {epochs_from({}), 0, 200}), 0);

@@ -37,7 +37,10 @@ int64_t agreed_end(const RemoteSegment& segment, const History& history) {
     const EpochRun remote = run_at(segment.epochs, offset);
     const EpochRun local = run_at(own, offset);
     offset = std::min({remote.end_offset, local.end_offset, end});
-    if (remote.epoch == local.epoch) agreed = offset;
+    // An epoch has one leader, which never truncates. So the history has all that precedes its own start of the epoch.
+    const bool has_epoch_later =
+        remote.epoch > local.epoch && std::ranges::binary_search(own, remote.epoch, {}, &log::EpochEntry::epoch);
+    if (remote.epoch == local.epoch || has_epoch_later) agreed = offset;
   }
   return agreed;
 }
