@@ -82,6 +82,17 @@ TEST_F(LocalTierTest, without_uploads_an_old_local_segment_does_not_expire_the_r
   EXPECT_EQ(log_->delete_old_segments(later), 1);
 }
 
+TEST_F(LocalTierTest, a_transaction_that_begins_in_the_remote_prefix_stays_open_after_a_repair) {
+  Bytes open = bench_.batch(2, {.producer_id = 8, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  ASSERT_TRUE(log_->append_as_leader(open, 3, now) && log_->roll(now) && log_->flush());
+  log_->set_high_watermark(8);
+  ASSERT_TRUE(log_->local().delete_below(8, now));
+  log_.reset();
+  ASSERT_TRUE(bench_.files.open(bench_.path(segment_file_name(8, rescan_suffix)), io::OpenMode::create));
+  log_ = bench_.open();
+  EXPECT_EQ(log_->producers().first_undecided_offset(), 6);
+}
+
 TEST_F(LocalTierTest, a_log_that_is_no_longer_tiered_starts_at_its_local_start) {
   ASSERT_TRUE(log_->local().delete_below(4, now));
   log_->set_config({.is_partition = true});

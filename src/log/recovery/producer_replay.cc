@@ -75,8 +75,10 @@ Result<int64_t> ProducerReplay::load_snapshot(int64_t limit) {
 // and would never end.
 Result<void> ProducerReplay::end_transactions_without_batches(int64_t end) {
   std::map<int64_t, ProducerState> unseen;  // by producer id
+  // The batches of a transaction that begins below this offset may be in the remote tier.
+  const int64_t lowest = log_.log_start_offset() < log_.segments.first_offset() ? log_.segments.first_offset() : 0;
   for (const auto& [id, state] : log_.producers.all()) {
-    if (state.current_transaction_first_offset >= 0) unseen[id] = state;
+    if (state.current_transaction_first_offset >= lowest) unseen[id] = state;
   }
   for (auto at = log_.segments.holding(log_.producers.first_undecided_offset().value_or(end));
        !unseen.empty() && at != log_.segments.end() && at->first < end; ++at) {
