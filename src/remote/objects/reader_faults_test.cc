@@ -161,6 +161,16 @@ TEST(ReaderFaults, an_object_that_is_cut_off_does_not_look_like_the_end_of_the_s
   EXPECT_EQ(code_of(consumed.outcome), ErrorCode::CORRUPT_MESSAGE);
 }
 
+TEST(ReaderFaults, an_empty_object_is_damage_and_not_an_outage) {
+  for (const std::string_view suffix : {manifest_suffix, indexes_suffix, log_suffix}) {
+    Rig rig;
+    const auto segment = rig.uploaded(usual_segment());
+    rig.object(*segment, suffix).clear();
+    EXPECT_EQ(code_of(rig.read(segment, 252)), suffix == indexes_suffix ? ErrorCode::NONE : ErrorCode::CORRUPT_MESSAGE)
+        << suffix;
+  }
+}
+
 TEST(ReaderFaults, a_segment_that_is_forgotten_wakes_its_waiting_lookups) {
   Rig rig;
   const auto segment = rig.uploaded(usual_segment());

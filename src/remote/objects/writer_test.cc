@@ -186,6 +186,8 @@ TEST(Writer, verify_knows_a_bad_copy) {
     must(rig.verify(segment));
     rig.object(*segment, suffix).pop_back();
     EXPECT_EQ(code_of(rig.verify(segment)), ErrorCode::CORRUPT_MESSAGE) << suffix;
+    rig.object(*segment, suffix).clear();
+    EXPECT_EQ(code_of(rig.verify(segment)), ErrorCode::CORRUPT_MESSAGE) << suffix;
     std::erase_if(rig.bucket.objects, [&](const auto& one) { return one.first.ends_with(suffix); });
     EXPECT_EQ(code_of(rig.verify(segment)), ErrorCode::RESOURCE_NOT_FOUND) << suffix;
   }

@@ -52,7 +52,7 @@ class ObjectStore {
   virtual void put(std::string key, Bytes content, Done<> done) = 0;
   virtual std::shared_ptr<ObjectUpload> begin_upload(std::string key) = 0;
   virtual uint64_t part_bytes() const = 0;
-  // It returns fewer than `length` bytes only where the object ends. A range behind the end is an error.
+  // It returns fewer than `length` bytes only where the object ends. A range behind the end is empty.
   virtual void get(std::string key, uint64_t position, uint64_t length, Done<Bytes> done) = 0;
   // It returns the object's size.
   virtual void head(std::string key, Done<uint64_t> done) = 0;

@@ -73,9 +73,7 @@ Result<std::shared_ptr<io::File>> Folder::open(const std::string& key) const {
 Result<Bytes> Folder::get(const std::string& key, uint64_t position, uint64_t length) const {
   TRY(const auto file, open(key));
   TRY(const uint64_t size, file->size());
-  if (length == 0) return Bytes();
-  if (position >= size)
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} has only {} bytes, and no byte {}", file->path(), size, position);
+  if (length == 0 || position >= size) return Bytes();
   Bytes bytes(std::min(length, size - position));
   TRY(const size_t count, file->read_at(position, bytes));
   bytes.resize(count);

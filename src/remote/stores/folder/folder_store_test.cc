@@ -47,7 +47,8 @@ TEST_F(FolderObjects, ObjectSurvivesAPowerFailure) {
   files.crash();
   EXPECT_EQ(get("p/topic/0/a.log", 7), to_bytes("89"));
   EXPECT_EQ(get("p/topic/0/a.log", 1, 2), to_bytes("23"));
-  EXPECT_ERROR(get("p/topic/0/a.log", 9), KAFKA_STORAGE_ERROR, "only 9 bytes");
+  EXPECT_EQ(get("p/topic/0/a.log", 9), Bytes());
+  EXPECT_EQ(get("p/topic/0/a.log", 10), Bytes());
   EXPECT_ERROR(get("p/topic/1/a.log"), RESOURCE_NOT_FOUND, "p/topic/1/a.log");
 }
 

@@ -14,6 +14,9 @@ namespace {
 
 using Listed = std::vector<ListedObject>;
 
+// The object exists, and ends at or before the first byte of the range.
+bool is_behind_end(const S3Reply& reply) { return !reply && reply.error().code == "InvalidRange"; }
+
 // Tasks and callbacks refer to `this`: the destructor stops the transport.
 class S3Store final : public io::ObjectStore {
  public:
@@ -49,6 +52,7 @@ class S3Store final : public io::ObjectStore {
     }
     client_->post([=, this] {
       client_->call(range_request(key, position, length), [=, this](S3Reply reply) {
+        if (is_behind_end(reply)) return done(Bytes());
         if (!reply) return done(client_->failure("read", key, reply.error()));
         auto bytes = range_of(std::move(*reply), position, length);
         if (!bytes) return done(client_->failure("read", key, bytes.error()));
@@ -122,6 +126,7 @@ class S3Store final : public io::ObjectStore {
   // A response to HEAD has no body. Only a body tells a missing object from a missing bucket, or names a reason.
   void head_by_get(const std::string& key, const io::Done<uint64_t>& done) {
     client_->call(range_request(key, 0, 1), [=, this](const S3Reply& reply) {
+      if (is_behind_end(reply)) return done(uint64_t{0});
       if (!reply) return done(client_->failure("find", key, reply.error()));
       const std::string_view range = reply->header("content-range");
       report_size(key, range.substr(range.rfind('/') + 1), done);

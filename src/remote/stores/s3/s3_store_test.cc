@@ -60,8 +60,13 @@ TEST_F(S3Objects, GetReturnsOnlyTheRangeThatWasAskedFor) {
   EXPECT_EQ(get(0, 100), to_bytes("123"));
   EXPECT_EQ(get(1, 0), Bytes());
   EXPECT_FALSE(get(1, 100));
+}
+
+TEST_F(S3Objects, RangeBehindTheEndIsEmpty) {
   script({s3_error(416, "InvalidRange")});
-  EXPECT_ERROR(get(9, 1), KAFKA_STORAGE_ERROR, "InvalidRange");
+  EXPECT_EQ(get(9, 1), Bytes());
+  script({respond(403), s3_error(416, "InvalidRange")});
+  EXPECT_EQ(head(), 0U);
 }
 
 TEST_F(S3Objects, OnlyNoSuchKeyMeansThatAnObjectIsAbsent) {

@@ -163,10 +163,7 @@ std::shared_ptr<ObjectUpload> MemoryObjectStore::begin_upload(std::string key) {
 void MemoryObjectStore::get(std::string key, uint64_t position, uint64_t length, Done<Bytes> done) {
   auto read = [key, position, length](MemoryBucket& bucket, Fault fault) -> Result<Bytes> {
     TRY(const Bytes* object, find_object(bucket, key));
-    if (length == 0) return Bytes();
-    if (position >= object->size())
-      return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} has only {} bytes, and no byte {}", key, object->size(),
-                  position);
+    if (length == 0 || position >= object->size()) return Bytes();
     Bytes range = to_bytes(BytesView(*object).subspan(position, std::min(length, object->size() - position)));
     if (fault == Fault::flip) range[range.size() / 2] ^= 0x10;
     return range;

@@ -49,7 +49,7 @@ struct MemoryStore : testing::Test {
 TEST_F(MemoryStore, RangeEndsWithTheObject) {
   ASSERT_TRUE(*put("a"));
   EXPECT_EQ(get("a", 3, 100), to_bytes("tent"));
-  EXPECT_EQ(get("a", 7, 1).error().code, ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(get("a", 7, 1), Bytes());
   EXPECT_EQ(get("b", 0, 1).error().code, ErrorCode::RESOURCE_NOT_FOUND);
 }
 
