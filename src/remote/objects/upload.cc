@@ -43,13 +43,18 @@ void Upload::start(SegmentSource source) {
 
 Result<uint64_t> Upload::encode_step(Encoding& encoding, uint64_t part_bytes) {
   SegmentEncoder& encoder = *encoding.encoder;
-  const size_t before = encoding.part.size();
-  if (before == 0) encoding.part.reserve(encoder.room_for(part_bytes));
-  if (!encoder.is_at_end()) TRY_VOID(encoder.encode_block(encoding.part));
-  if (!encoder.is_at_end()) return encoding.part.size() - before;
+  Bytes& part = encoding.parts.empty() ? encoding.parts.emplace_back() : encoding.parts.front();
+  const size_t before = part.size();
+  part.reserve(before + encoder.room_for(part_bytes - before));
+  if (!encoder.is_at_end()) TRY_VOID(encoder.encode_block(part));
+  const size_t size = part.size();
+  for (size_t at = part_bytes; at < size; at += part_bytes)
+    encoding.parts.push_back(to_bytes(BytesView(part).subspan(at, std::min<size_t>(part_bytes, size - at))));
+  part.resize(std::min<size_t>(size, part_bytes));
+  if (!encoder.is_at_end()) return size - before;
   TRY(encoding.rest, encoder.finish());
   encoding.encoder.reset();
-  return encoding.part.size() - before + encoding.rest->indexes.size() + encoding.rest->manifest.size();
+  return size - before + encoding.rest->indexes.size() + encoding.rest->manifest.size();
 }
 
 void Upload::encode() {
@@ -75,9 +80,11 @@ void Upload::pay_for(uint64_t bytes) {
 }
 
 void Upload::send_part() {
-  const bool is_last = encoding_->rest.has_value();
-  if (!is_last && encoding_->part.size() < around_.store.part_bytes()) return encode();
-  Bytes part = std::exchange(encoding_->part, {});
+  std::deque<Bytes>& unsent = encoding_->parts;
+  if (!encoding_->rest && (unsent.empty() || unsent.front().size() < around_.store.part_bytes())) return encode();
+  Bytes part = std::move(unsent.front());
+  unsent.pop_front();
+  const bool is_last = encoding_->rest && unsent.empty();
   sizes_[0] += part.size();
   const std::string key = stem_ + std::string(log_suffix);
   if (is_last && !parts_) return around_.store.put(key, std::move(part), then([this] { put_rest(); }));
@@ -85,12 +92,12 @@ void Upload::send_part() {
   ++parts_in_flight_;
   parts_->add_part(std::move(part), then([this] { on_part_sent(); }));
   phase_ = is_last ? Phase::encoded : Phase::waiting_for_parts;
-  if (!is_last && parts_in_flight_ < max_parts_in_memory) encode();
+  if (!is_last && parts_in_flight_ < max_parts_in_memory) send_part();
 }
 
 void Upload::on_part_sent() {
   --parts_in_flight_;
-  if (phase_ == Phase::waiting_for_parts) encode();
+  if (phase_ == Phase::waiting_for_parts) return send_part();
   if (phase_ == Phase::encoded && parts_in_flight_ == 0) parts_->complete(then([this] { put_rest(); }));
 }
 

@@ -5,11 +5,14 @@
 //
 //   encode, encode, ... -> add_part, ... -> complete -> put .indexes -> put .rsm-manifest -> head all three
 //
-// A segment that fits into one part is sent with one put.
+// A segment that fits into one part is sent with one put. All parts but the last have the same size, because some
+// stores refuse anything else.
 //
 // Owner: Writer, on the loop. To destroy an upload ends it without a call of `done`.
 
 #pragma once
+
+#include <deque>
 
 #include "remote/objects/completions.h"
 #include "remote/objects/format/segment_encoder.h"
@@ -31,7 +34,7 @@ class Upload {
   // A worker owns it during a step.
   struct Encoding {
     std::optional<SegmentEncoder> encoder;
-    Bytes part;
+    std::deque<Bytes> parts;  // These are not sent yet. Each but the last is full.
     std::optional<SegmentEncoder::Rest> rest;
   };
   enum class Phase : uint8_t { encoding, waiting_for_parts, encoded };

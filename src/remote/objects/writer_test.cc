@@ -37,6 +37,29 @@ TEST(Writer, a_segment_that_fits_into_one_part_needs_no_multipart_upload) {
   EXPECT_EQ(rig.count(Operation::add_part, log_suffix), 0);
 }
 
+TEST(Writer, all_parts_but_the_last_have_exactly_the_part_size) {
+  const LocalSegment local = usual_segment();
+  for (const bool compresses : {false, true}) {
+    for (const size_t part_bytes : {500, 4096, 5000}) {
+      Rig rig(part_bytes);
+      rig.settings.compresses = compresses;
+      rig.store.set_part_bytes(part_bytes);
+      rig.inject(Operation::complete, log_suffix, StoreFault::hold, 1);
+      rig.writer().upload(local.shared(), rig.source_of(local), [](const auto& result) { EXPECT_TRUE(result); });
+      rig.settle();
+      ASSERT_EQ(rig.bucket.uploads.size(), 1U);
+      const auto& parts = rig.bucket.uploads.begin()->second.parts;
+      for (const auto& [number, part] : parts) {
+        const size_t least = number + 1 < parts.size() ? part_bytes : 1;
+        EXPECT_TRUE(part.size() >= least && part.size() <= part_bytes) << number << " has " << part.size();
+      }
+      rig.store.release();
+      rig.settle();
+      EXPECT_EQ(rig.consume(local.shared()).bytes, local.bytes);
+    }
+  }
+}
+
 TEST(Writer, custom_metadata_leads_to_the_objects_after_the_prefix_has_changed) {
   Rig rig;
   rig.settings.records_size = rig.settings.records_prefix = rig.settings.records_key = true;
@@ -157,7 +180,7 @@ TEST(Writer, a_silent_store_gets_two_parts_and_no_more) {
   rig.writer().upload(local.shared(), rig.source_of(local), [&](const auto& result) { code = code_of(result); });
   rig.settle();
   EXPECT_EQ(rig.count(Operation::add_part, log_suffix), 2);
-  EXPECT_EQ(reads, 6);
+  EXPECT_EQ(reads, 5);
   rig.heal();
   rig.store.release();
   rig.settle();
