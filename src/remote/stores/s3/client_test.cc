@@ -69,7 +69,8 @@ TEST_F(S3Retries, MessageDoesNotRepeatCredentials) {
 
 TEST_F(S3Retries, WritesThatHangAreBoundedAndDoNotDelayReads) {
   net.server = [](const HttpRequest& request) {
-    return request.method == "PUT" ? TestTransport::Reply() : respond(200, "", {{"content-length", "9"}});
+    return request.method == "PUT" ? TestTransport::Reply()
+                                   : respond(200, "", {{"content-length", "9"}, {"etag", "e"}});
   };
   std::vector<Result<void>> results;
   for (int i = 0; i < 100; ++i)

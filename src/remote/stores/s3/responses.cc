@@ -59,8 +59,15 @@ bool has_root(const HttpResponse& response, std::string_view name) {
   return load_root(document, response.body).name() == name;
 }
 
+bool describes_object(const HttpResponse& response) {
+  return !response.header("etag").empty() &&
+         !words::lower_case(response.header("content-type")).starts_with("text/html");
+}
+
 Result<Bytes> range_of(HttpResponse response, uint64_t position, uint64_t length) {
   const uint64_t size = response.body.size();
+  if (response.status == 200 && response.header("content-range").empty() && !describes_object(response))
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "the response is not an object: it is HTML, or has no ETag");
   // A server may respond to a range that covers the object as if there were no range.
   if (response.status == 200 && position == 0 && size <= length &&
       parse_number<uint64_t>(response.header("content-length")) == size)

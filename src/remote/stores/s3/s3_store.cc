@@ -64,7 +64,7 @@ class S3Store final : public io::ObjectStore {
   void head(std::string key, io::Done<uint64_t> done) override {
     client_->post([=, this] {
       client_->call({.method = "HEAD", .key = key}, [=, this](const S3Reply& reply) {
-        if (!reply && reply.error().status / 100 == 4) return head_by_get(key, done);
+        if (reply ? !describes_object(*reply) : reply.error().status / 100 == 4) return head_by_get(key, done);
         if (!reply) return done(client_->failure("find", key, reply.error()));
         report_size(key, reply->header("content-length"), done);
       });

@@ -56,7 +56,7 @@ TEST_F(S3Objects, GetReturnsOnlyTheRangeThatWasAskedFor) {
   script({range("89", "bytes 7-8/9")});
   EXPECT_EQ(get(7, UINT64_MAX), to_bytes("89"));
   EXPECT_EQ(net.requests[0].headers.at("range"), "bytes=7-");
-  script({respond(200, "123", {{"content-length", "3"}})});
+  script({respond(200, "123", {{"content-length", "3"}, {"etag", "e"}})});
   EXPECT_EQ(get(0, 100), to_bytes("123"));
   EXPECT_EQ(get(1, 0), Bytes());
   EXPECT_FALSE(get(1, 100));
@@ -67,6 +67,15 @@ TEST_F(S3Objects, RangeBehindTheEndIsEmpty) {
   EXPECT_EQ(get(9, 1), Bytes());
   script({respond(403), s3_error(416, "InvalidRange")});
   EXPECT_EQ(head(), 0U);
+}
+
+TEST_F(S3Objects, PageOfAProxyIsNotAnObject) {
+  for (const Headers& headers : {Headers{{"content-length", "4"}},
+                                 Headers{{"content-length", "4"}, {"etag", "e"}, {"content-type", "text/html; a=b"}}}) {
+    script({respond(200, "page", headers)});
+    EXPECT_ERROR(get(0, 100), KAFKA_STORAGE_ERROR, "not an object");
+    EXPECT_ERROR(head(), KAFKA_STORAGE_ERROR, "no size");
+  }
 }
 
 TEST_F(S3Objects, OnlyNoSuchKeyMeansThatAnObjectIsAbsent) {
