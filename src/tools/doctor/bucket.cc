@@ -3,8 +3,11 @@
 
 #include "tools/doctor/bucket.h"
 
+#include <deque>
 #include <future>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "remote/objects/format/keys.h"
 #include "remote/objects/format/stored_segment.h"
@@ -18,12 +21,28 @@ using Listing = std::vector<io::ObjectInfo>;
 
 constexpr std::string_view object_suffixes[] = {objects::log_suffix, objects::indexes_suffix, objects::manifest_suffix};
 
-// Without a timeout it relies on the store, which bounds each request. A listing may need many of them.
+constexpr size_t manifests_in_flight = 16;
+
+// A finished segment, and the listed sizes of its objects.
+struct ListedSegment {
+  catalog::SegmentPtr segment;
+  uint64_t log_bytes = 0;
+  uint64_t index_bytes = 0;
+  uint64_t manifest_bytes = 0;
+};
+
 template <class T, class Start>
-Result<T> from_store(std::optional<Duration> timeout, Start start) {
+std::future<Result<T>> begin_request(Start start) {
   auto promise = std::make_shared<std::promise<Result<T>>>();
   auto future = promise->get_future();
   start([promise](Result<T> result) { promise->set_value(std::move(result)); });
+  return future;
+}
+
+// Without a timeout it relies on the store, which bounds each request. A listing may need many of them.
+template <class T, class Start>
+Result<T> from_store(std::optional<Duration> timeout, Start start) {
+  auto future = begin_request<T>(start);
   if (timeout && future.wait_for(*timeout) != std::future_status::ready)
     return fail(ErrorCode::REQUEST_TIMED_OUT, "there was no response within --timeout-ms");
   return future.get();
@@ -69,21 +88,27 @@ std::string_view stem_of(std::string_view key) {
 }
 
 // It returns the segments that have all their objects.
-std::vector<catalog::SegmentPtr> check_missing(const std::vector<catalog::SegmentPtr>& finished, const Listing& listing,
-                                               const std::string& prefix, Report& report) {
-  std::set<std::string_view> keys;
+std::vector<ListedSegment> check_missing(const std::vector<catalog::SegmentPtr>& finished, const Listing& listing,
+                                         const std::string& prefix, Report& report) {
+  std::map<std::string_view, uint64_t> sizes;
   for (const io::ObjectInfo& object : listing) {
-    if (!object.is_unfinished) keys.insert(object.key);
+    if (!object.is_unfinished) sizes[object.key] = object.size;
   }
   std::vector<std::string> missing;
-  std::vector<catalog::SegmentPtr> whole;
+  std::vector<ListedSegment> whole;
   for (const auto& segment : finished) {
     const size_t before = missing.size();
-    for (const std::string_view suffix : object_suffixes) {
+    const auto size_of = [&](std::string_view suffix) -> uint64_t {
       std::string key = objects::key_stem(*segment, prefix).append(suffix);
-      if (!keys.contains(key)) missing.push_back(std::move(key));
-    }
-    if (missing.size() == before) whole.push_back(segment);
+      if (const auto found = sizes.find(key); found != sizes.end()) return found->second;
+      missing.push_back(std::move(key));
+      return 0;
+    };
+    ListedSegment listed{.segment = segment,
+                         .log_bytes = size_of(objects::log_suffix),
+                         .index_bytes = size_of(objects::indexes_suffix),
+                         .manifest_bytes = size_of(objects::manifest_suffix)};
+    if (missing.size() == before) whole.push_back(std::move(listed));
   }
   if (!missing.empty()) {
     report.error("missing-objects",
@@ -122,23 +147,62 @@ void check_leftovers(const Listing& listing, const std::set<std::string, std::le
   }
 }
 
-// The oldest and the newest manifest show whether this broker may read objects, and has the key pairs.
-void check_manifests(const tier::Settings& settings, const std::vector<catalog::SegmentPtr>& segments, Report& report) {
+// Without a recorded size, only the manifest knows the size of a compressed or encrypted segment.
+bool catalog_confirms_sizes(const ListedSegment& listed) {
+  if (const auto& bytes = listed.segment->custom_metadata) {
+    const auto recorded = objects::decode_custom_metadata(*bytes).value_or(objects::CustomMetadata()).stored_bytes;
+    if (recorded) return std::cmp_equal(*recorded, listed.log_bytes + listed.index_bytes + listed.manifest_bytes);
+  }
+  return std::cmp_equal(listed.log_bytes, listed.segment->size) && listed.index_bytes > 0 && listed.manifest_bytes > 0;
+}
+
+Result<void> check_segment(const ListedSegment& listed, BytesView manifest, const objects::Settings& settings) {
+  TRY(const auto stored, objects::StoredSegment::open(manifest, *listed.segment, settings));
+  const auto wrong_size = [&](std::string_view suffix, uint64_t size, uint64_t described) {
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{} has {} bytes, but its manifest describes {}", stored.key(suffix), size,
+                described);
+  };
+  const uint64_t log_bytes = stored.manifest().chunks.stored_size();
+  const uint64_t index_bytes = stored.manifest().index_position(objects::index_kinds);
+  if (listed.log_bytes != log_bytes) return wrong_size(objects::log_suffix, listed.log_bytes, log_bytes);
+  // The format allows bytes behind the last index.
+  if (listed.index_bytes < index_bytes) return wrong_size(objects::indexes_suffix, listed.index_bytes, index_bytes);
+  return {};
+}
+
+void check_manifests(const tier::Settings& settings, std::vector<ListedSegment> segments, Report& report) {
   if (segments.empty()) return;
-  const auto [oldest, newest] = std::ranges::minmax(segments, {}, &catalog::RemoteSegment::event_timestamp);
-  for (const auto& segment : {oldest, newest}) {
-    const std::string key = objects::key_stem(*segment, settings.objects.key_prefix).append(objects::manifest_suffix);
-    const auto bytes = from_store<Bytes>(
-        {}, [&](const auto& done) { settings.store->get(key, 0, objects::max_manifest_bytes, done); });
+  // The oldest and the newest manifest show whether this broker may read objects, and has the key pairs.
+  const auto ends =
+      std::ranges::minmax(segments, {}, [](const ListedSegment& one) { return one.segment->event_timestamp; });
+  std::erase_if(segments, [&](const ListedSegment& one) {
+    return one.segment != ends.min.segment && one.segment != ends.max.segment && catalog_confirms_sizes(one);
+  });
+  std::vector<std::string> problems;
+  std::deque<std::future<Result<Bytes>>> downloads;
+  auto ahead = segments.begin();
+  for (const ListedSegment& listed : segments) {
+    for (; ahead != segments.end() && downloads.size() < manifests_in_flight; ++ahead) {
+      const auto key = objects::key_stem(*ahead->segment, settings.objects.key_prefix).append(objects::manifest_suffix);
+      downloads.push_back(begin_request<Bytes>(
+          [&](const auto& done) { settings.store->get(key, 0, objects::max_manifest_bytes, done); }));
+    }
+    const auto bytes = downloads.front().get();
+    downloads.pop_front();
     // Retention may have deleted it since the listing.
     if (!bytes && bytes.error().code == ErrorCode::RESOURCE_NOT_FOUND) continue;
-    if (!bytes) return report_store_error(bytes.error(), report);
-    const auto opened = objects::StoredSegment::open(*bytes, *segment, settings.objects);
-    if (opened) continue;
-    report.error("unreadable-segment", "This broker cannot read a remote segment: " + opened.error().message,
-                 "Keep every key pair that segments use in rsm.config.encryption.key.pairs. Restore a damaged manifest "
-                 "from the bucket's versions or from a backup");
+    if (!bytes) {
+      report_store_error(bytes.error(), report);
+      break;
+    }
+    if (const auto checked = check_segment(listed, *bytes, settings.objects); !checked)
+      problems.push_back(checked.error().message);
   }
+  if (problems.empty()) return;
+  report.error("unreadable-segment",
+               fmt::format("This broker cannot read {} of the remote segments: {}", problems.size(), some_of(problems)),
+               "Keep every key pair that segments use in rsm.config.encryption.key.pairs. Restore a damaged object "
+               "from the bucket's versions or from a backup");
 }
 
 }  // namespace

@@ -45,6 +45,15 @@ class DoctorTiered(TieredCase, DoctorCase):
         node.stop()
         self.assert_finds(node, "note incomplete", "--bootstrap-server")
 
+    def test_an_empty_or_truncated_object_is_found(self):
+        node = self.offloaded_node()
+        indexes, log, manifest = self.objects()[3:6]  # This segment is neither the oldest nor the newest.
+        for path, size in [(indexes, 0), (log, 0), (log, 20), (manifest, 0)]:
+            content = path.read_bytes()
+            path.write_bytes(content[:size])
+            self.assert_finds(node, "error unreadable-segment", "1 of the", path.name)
+            path.write_bytes(content)
+
     def test_uploads_and_deletions_meanwhile_cause_no_finding(self):
         node = self.offloaded_node()
         done = threading.Event()
