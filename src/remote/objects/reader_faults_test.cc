@@ -151,6 +151,26 @@ TEST(ReaderFaults, without_checksums_only_a_wrong_leader_epoch_goes_unnoticed) {
   }
 }
 
+TEST(ReaderFaults, without_checksums_a_wrong_length_does_not_load_the_segment_but_a_large_batch_is_served) {
+  LocalSegment local;
+  local.add_batches(1, 1, 100);
+  record::BatchBuilder large({.base_offset = 101, .leader_epoch = 3});
+  const Bytes value(17 << 20);
+  large.append(1010, std::nullopt, BytesView(value));
+  local.add(large.finish(), 102);
+  Rig rig;
+  rig.settings.chunk_size = rig.settings.block_bytes = 1 << 20;
+  rig.store.set_part_bytes(32 << 20);
+  const auto segment = rig.uploaded(local);
+  remove_checksums(rig, *segment);
+  rig.object(*segment, log_suffix)[sizeof(int64_t)] ^= 1;  // This adds 16 MiB.
+  EXPECT_EQ(code_of(rig.read(segment, 100)), ErrorCode::CORRUPT_MESSAGE);
+  EXPECT_EQ(rig.count(Operation::get, log_suffix), 2);
+  rig.object(*segment, log_suffix)[sizeof(int64_t)] ^= 1;
+  rig.restart_reader();
+  EXPECT_EQ(must(rig.read(segment, 101)).end_offset, 102);
+}
+
 TEST(ReaderFaults, an_object_that_is_cut_off_does_not_look_like_the_end_of_the_segment) {
   Rig rig;
   const LocalSegment local = usual_segment();

@@ -3,9 +3,40 @@
 
 #include "remote/objects/cache/piece.h"
 
+#include <algorithm>
+
+#include "common/base/crc32c.h"
 #include "remote/objects/format/keys.h"
 
 namespace castellan::objects {
+namespace {
+
+// The reader collects a batch of up to this size without a doubt about its length.
+constexpr size_t max_trusted_batch_bytes = 16 << 20;
+
+// A batch's CRC does not cover its length. A wrong length could make the reader hold the rest of the segment in memory.
+// The real end of the batch is where the next offset follows and the CRC is right.
+//
+// `bytes` are the beginning of a batch. Earlier calls have seen all but the last `new_bytes` of them.
+bool ends_before_its_length(BytesView bytes, size_t new_bytes) {
+  if (bytes.size() < record::batch_header_size) return false;
+  const record::BatchView batch(bytes.first(record::batch_header_size));
+  if (batch.magic() != record::current_magic || batch.size() <= max_trusted_batch_bytes) return false;
+  const size_t seen = bytes.size() - std::min(bytes.size(), new_bytes + sizeof(int64_t));
+  const size_t limit = std::min<size_t>(batch.size(), bytes.size() - sizeof(int64_t) + 1);
+  const int64_t next_offset = batch.next_offset();
+  size_t summed = record::header::attributes;
+  uint32_t crc = 0;
+  for (size_t end = std::max<size_t>(seen, record::batch_header_size); end < limit; ++end) {
+    if (load_big_endian<int64_t>(bytes.data() + end) != next_offset) continue;
+    crc = crc32c(bytes.subspan(summed, end - summed), crc);
+    summed = end;
+    if (crc == batch.crc()) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 std::span<const Piece::Batch> Piece::batches_from(int64_t offset) const {
   const auto end_of = [this](const Batch& batch) { return from_offset + batch.end_offset; };
@@ -48,6 +79,10 @@ ScanResult scan_block(Scan scan, ByteRange block, BytesView stored_bytes, const 
   }
   // A batch of many blocks is not copied for each of them.
   const BytesView rest = bytes.subspan(scan.cursor.position - begin.position);
+  if (result.outcome && !stored.manifest().checksums && ends_before_its_length(rest, block.length)) {
+    result.outcome = fail(ErrorCode::CORRUPT_MESSAGE, "{}: the batch at byte {} has a wrong length",
+                          stored.key(log_suffix), scan.cursor.position);
+  }
   if (result.outcome) scan.carry = rest.size() == buffer.size() ? std::move(buffer) : to_bytes(rest);
   result.scan = std::move(scan);
   return result;
