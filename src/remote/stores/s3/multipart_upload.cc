@@ -15,7 +15,8 @@ class UploadState : public std::enable_shared_from_this<UploadState> {
   // If this fails, ObjectStore::abort_uploads finds the upload later.
   ~UploadState() {
     if (id_.empty() || is_completed_) return;
-    client_->post([&client = *client_, key = key_, id = id_] { abort_upload(client, key, id, [](const auto&) {}); });
+    client_->post(
+        [&client = *client_, request = abort_request(key_, id_)] { client.call(request, [](const S3Reply&) {}); });
   }
 
   S3Client& client() { return *client_; }
@@ -125,12 +126,8 @@ std::shared_ptr<io::ObjectUpload> make_multipart_upload(std::shared_ptr<S3Client
       std::make_shared<UploadState>(std::move(client), std::move(key), std::move(choose)));
 }
 
-void abort_upload(S3Client& client, const std::string& key, const std::string& id, io::Done<> done) {
-  client.call({.method = "DELETE", .key = key, .query = {{"uploadId", id}}},
-              [&client, key, done = std::move(done)](const S3Reply& reply) {
-                if (reply || reply.error().code == "NoSuchUpload" || reply.error().code == "NoSuchKey") return done({});
-                done(client.failure("abort the upload of", key, reply.error()));
-              });
+S3Request abort_request(const std::string& key, const std::string& id) {
+  return {.method = "DELETE", .key = key, .query = {{"uploadId", id}}};
 }
 
 }  // namespace castellan::stores

@@ -14,7 +14,6 @@ namespace castellan::stores {
 std::shared_ptr<io::ObjectUpload> make_multipart_upload(std::shared_ptr<S3Client> client, std::string key,
                                                         std::function<Checksum()> choose);
 
-// An upload that does not exist is a success. The transport's thread.
-void abort_upload(S3Client& client, const std::string& key, const std::string& id, io::Done<> done);
+S3Request abort_request(const std::string& key, const std::string& id);
 
 }  // namespace castellan::stores

@@ -144,7 +144,7 @@ class S3Store final : public io::ObjectStore {
     S3Request request{.method = "GET", .query = query};
     request.result = of_uploads ? "ListMultipartUploadsResult" : "ListBucketResult";
     client_->call(std::move(request), [=, this](const S3Reply& reply) {
-      if (!reply && of_uploads && hides_uploads(reply.error())) return done(std::move(*found));
+      if (!reply && of_uploads && refuses_cleanup(reply.error())) return done(std::move(*found));
       const auto refuse = [&](const std::string& why) {
         done(client_->failure(of_uploads ? "list the uploads of" : "list", query.at("prefix"), Refusal{.text = why}));
       };
@@ -159,13 +159,15 @@ class S3Store final : public io::ObjectStore {
     });
   }
 
-  // Such a store must not block the deletion of segments. Aiven's plug-in never lists uploads.
-  bool hides_uploads(const Refusal& refusal) {
-    if (refusal.status != 501 && refusal.code != "AccessDenied") return false;
+  // A store that never lists or aborts uploads must not block the deletion of segments. Aiven's plug-in lists none.
+  bool refuses_cleanup(const Refusal& refusal) {
+    const bool is_transient = refusal.status == 408 || refusal.status == 429 || refusal.code.contains("Token") ||
+                              refusal.code.starts_with("RequestTime");
+    if (is_transient || (refusal.status != 501 && refusal.status / 100 != 4)) return false;
     std::call_once(warned_of_uploads_, [&] {
       logging::server.warn(
-          "the object store does not list multipart uploads ({}), so those that a crash leaves are not "
-          "removed. Allow s3:ListBucketMultipartUploads, or add a lifecycle rule",
+          "the object store does not list or abort multipart uploads ({}), so those that a crash leaves are not "
+          "removed. Allow s3:ListBucketMultipartUploads and s3:AbortMultipartUpload, or add a lifecycle rule",
           refusal.text);
     });
     return true;
@@ -175,8 +177,11 @@ class S3Store final : public io::ObjectStore {
     if (uploads->empty()) return done({});
     const ListedObject upload = std::move(uploads->back());
     uploads->pop_back();
-    abort_upload(*client_, upload.info.key, upload.upload_id,
-                 [=, this](const Result<void>& aborted) { aborted ? abort_each(uploads, done) : done(aborted); });
+    client_->call(abort_request(upload.info.key, upload.upload_id), [=, this](const S3Reply& reply) {
+      const bool is_gone = reply || reply.error().code == "NoSuchUpload" || reply.error().code == "NoSuchKey";
+      if (is_gone || refuses_cleanup(reply.error())) return abort_each(uploads, done);
+      done(client_->failure("abort the upload of", upload.info.key, reply.error()));
+    });
   }
 
   // No write waits for the probe.

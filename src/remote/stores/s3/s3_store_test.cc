@@ -141,8 +141,16 @@ TEST_F(S3Objects, AbortEndsOnlyTheUploadsOfThatKey) {
   EXPECT_EQ(net.lines(), (Lines{"GET /b?prefix=k&uploads=", "DELETE /b/k?uploadId=2", "DELETE /b/k?uploadId=1"}));
   script({listing, s3_error(500, "InternalError")});
   EXPECT_FALSE(abort());
-  script({s3_error(403, "AccessDenied")});
-  EXPECT_TRUE(abort());
+  for (const auto& refusal : {s3_error(403, "AccessDenied"), s3_error(405, "MethodNotAllowed"), respond(501)}) {
+    script({refusal});
+    EXPECT_TRUE(abort());
+    script({listing, refusal});
+    EXPECT_TRUE(abort());
+  }
+  for (const auto& refusal : {respond(408), respond(429), s3_error(400, "ExpiredToken"), respond(503)}) {
+    script({refusal});
+    EXPECT_FALSE(abort());
+  }
 }
 
 }  // namespace castellan::stores::s3_store_test
