@@ -5,6 +5,8 @@
 
 #include <cerrno>
 
+#include "common/logging/logger.h"
+
 namespace castellan::objects {
 namespace {
 
@@ -37,7 +39,14 @@ class FileInMemory final : public io::File {
 
 CacheFiles::Place CacheFiles::append(BytesView bytes) {
   const std::lock_guard lock(mutex_);
-  if (auto place = append_to_disk(bytes)) return std::move(*place);
+  auto place = append_to_disk(bytes);
+  if (place) return std::move(*place);
+  if (!std::exchange(has_warned_, true)) {
+    logging::server.warn(
+        "the cache of remote segments cannot use {}: {}. It uses a small cache in memory while that lasts. Free some "
+        "space, or change rsm.config.fetch.chunk.cache.path",
+        directory_, place.error().message);
+  }
   current_.reset();
   return {std::make_shared<CacheFile>(CacheFile{++last_number_, std::make_shared<FileInMemory>(bytes), true})};
 }

@@ -31,7 +31,7 @@ class CacheFiles {
   CacheFiles(io::FileSystem& files, std::string directory, uint64_t file_bytes)
       : files_(files), directory_(std::move(directory)), file_bytes_(file_bytes) {}
 
-  // If the disk fails or is nearly full, the bytes get a file of their own in memory.
+  // If the disk fails or is nearly full, the bytes get a file of their own in memory. The first time logs a warning.
   Place append(BytesView bytes);
 
  private:
@@ -45,6 +45,7 @@ class CacheFiles {
   std::weak_ptr<const CacheFile> current_;
   uint64_t current_size_ = 0;
   uint64_t last_number_ = 0;
+  bool has_warned_ = false;
 };
 
 }  // namespace castellan::objects

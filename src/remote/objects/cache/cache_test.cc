@@ -3,6 +3,9 @@
 
 // The bounds of the cache, and read-ahead.
 
+#include <spdlog/sinks/ringbuffer_sink.h>
+#include <spdlog/spdlog.h>
+
 #include "remote/objects/format/keys.h"
 #include "remote/objects/test_rig.h"
 
@@ -115,7 +118,13 @@ TEST(Cache, reads_go_on_when_the_disk_is_full_or_fails) {
     rig.files.fail_when([&](FileOperation operation, const std::string&) {
       return operation == failing ? std::optional(ENOSPC) : std::nullopt;
     });
+    const auto log = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(10);
+    spdlog::default_logger()->sinks().push_back(log);
     EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
+    spdlog::default_logger()->sinks().pop_back();
+    const auto lines = log->last_formatted();
+    ASSERT_EQ(lines.size(), 1U);
+    EXPECT_TRUE(lines[0].contains("cannot use /cache")) << lines[0];
   }
 }
 
