@@ -15,6 +15,7 @@ from lib.page_stage import commit, state
 from lib.paths import ROOT
 from lib.quorum import Broker
 from lib.secure import listen
+from lib.tiered import folder_settings
 from lib.watching import get, metrics, watched
 
 MONITORING = ROOT / "packaging/monitoring"
@@ -131,7 +132,11 @@ class Serving(unittest.TestCase):
         wait_until(lambda: seen() == ("down", True, ["Unknown"]), 60, seen)
 
     def test_each_metric_of_the_dashboard_and_the_alerts_is_served(self):
-        served = {name.split("{")[0] for name in metrics(self.node)}
+        tiered = self.enterContext(watched(Node("castellan", start=False)))
+        tiered.properties.update(folder_settings(tiered.folder))
+        tiered.format()
+        tiered.start()
+        served = {name.split("{")[0] for node in (self.node, tiered) for name in metrics(node)}
         dashboard = json.loads((MONITORING / "dashboard.json").read_text())
         for text in str(dashboard), (MONITORING / "alerts.yml").read_text():
             named = set(re.findall(r"\b(?:kafka|castellan|process)_\w+", text))

@@ -102,7 +102,7 @@ class MigrationGuide(unittest.TestCase):
         cluster.create("orders")
         self.writer = Writer(cluster, "orders", pause=0.2).start()
         self.assertEqual(re.findall(r"(?m)^\w+", self.block("Set the variables")), list(self.variables(first)))
-        self.assertEqual(self.findings(first), [""] * 4)
+        self.assertEqual(self.findings(first), [""] * 3)
         self.assert_checks_find_obstacles(first)
         self.assertIn("metadata.version", self.shell(self.block("Check the cluster", 1), first))
         leader = int(re.search(r"LeaderId:\s+(\d+)", self.shell(self.block("Choose the order"), first))[1])
