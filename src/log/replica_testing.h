@@ -81,8 +81,8 @@ struct Replica : CleanerBench {
     }
   }
   // Everything up to the installation. The leader sends one batch at a time.
-  std::unique_ptr<RepairTask> copy_from(Replica& leader, std::optional<RepairTask::Scope> scope = std::nullopt) {
-    auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now, scope).value();
+  std::unique_ptr<RepairTask> copy_from(Replica& leader) {
+    auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now).value();
     EXPECT_TRUE(task->scan());
     while (const auto offset = task->wanted()) {
       const auto data = leader.log->read(*offset, 1, leader.log->log_end_offset(), true);
@@ -93,10 +93,10 @@ struct Replica : CleanerBench {
     EXPECT_TRUE(task->finish());
     return task;
   }
-  void repair_from(Replica& leader, std::optional<RepairTask::Scope> scope = std::nullopt) {
+  void repair_from(Replica& leader) {
     stop();
     start();
-    const auto task = copy_from(leader, scope);
+    const auto task = copy_from(leader);
     ASSERT_TRUE(task->improved() && task->is_current(*log));
     stop();
     ASSERT_TRUE(task->install());

@@ -30,24 +30,24 @@ RepairTask::RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, u
   for (const auto& [id, state] : log.producers().all()) last_offsets_[id] = state.last_offset();
 }
 
-Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, DamagedRange range, WallTime now,
-                                                      std::optional<Scope> scope, uint64_t max_bytes) {
+Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, DamagedRange range, WallTime now, Purpose purpose,
+                                                      uint64_t max_bytes) {
   if (log.failed()) return unexpected(*log.failed());
   TRY_VOID(log.cleaner().finish_pending_swap());
   const SegmentSet& segments = log.segments();
   const auto at = std::ranges::find_if(segments, [&](const auto& one) { return one.second->path() == range.file; });
   if (at == segments.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", range.file);
   if (log.log_end_offset() == at->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", range.file);
-  const bool checks_digest = !scope && !log.integrity().was_compacted();
-  scope = scope.value_or(log.integrity().was_compacted() ? Scope::log : Scope::segment);
+  const Scope scope = purpose == Purpose::repair && log.integrity().was_compacted() ? Scope::log : Scope::segment;
   if (scope == Scope::log || !segments.is_sealed(at)) TRY_VOID(log.roll(now));
   std::vector<VerifyTask> sources;
   for (auto source = segments.begin(); segments.is_sealed(source); ++source) {
     if (scope == Scope::log || source == at) sources.push_back(log.integrity().verify_whole(source));
   }
-  std::unique_ptr<RepairTask> task(new RepairTask(log, *scope, std::move(sources), max_bytes));
+  std::unique_ptr<RepairTask> task(new RepairTask(log, scope, std::move(sources), max_bytes));
   const SealedSegment* entry = log.integrity().manifest().find(at->first);
-  if (entry && checks_digest && range.kind == DamagedRange::Kind::headers) task->digest_ = entry->digest;
+  const bool restores_bytes = purpose == Purpose::repair && scope == Scope::segment;
+  if (entry && restores_bytes && range.kind == DamagedRange::Kind::headers) task->digest_ = entry->digest;
   task->cause_ = std::move(range);
   task->producers_expire_before_ = now.milliseconds - log.config().producer_id_expiration_ms;
   return task;

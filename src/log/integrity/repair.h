@@ -59,15 +59,12 @@ class RepairCopy {
 
 class RepairTask {
  public:
-  enum class Scope : uint8_t {
-    segment,  // It fetches the damaged offsets of one segment.
-    log,      // It fetches all offsets. A mix of differently compacted replicas would bring back deleted records.
-  };
+  enum class Purpose : uint8_t { repair, salvage };  // A salvage has no replica to copy from, and gives offsets up.
 
-  // Rolls the active segment if the copy replaces it. Without a `scope` the log and the damage decide.
+  // Rolls the active segment if the copy replaces it.
   // A later step fails with RECORD_LIST_TOO_LARGE if the copy needs more than `max_bytes`.
   static Result<std::unique_ptr<RepairTask>> begin(Log& log, DamagedRange range, WallTime now,
-                                                   std::optional<Scope> scope = {}, uint64_t max_bytes = UINT64_MAX);
+                                                   Purpose purpose = Purpose::repair, uint64_t max_bytes = UINT64_MAX);
   // False when the segments that it replaces have changed since.
   bool is_current(const Log& log) const;
 
@@ -100,6 +97,9 @@ class RepairTask {
   int64_t end_offset() const { return end_; }
 
  private:
+  // A compacted log is repaired whole. A mix of differently compacted replicas would bring back deleted records.
+  enum class Scope : uint8_t { segment, log };
+
   RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, uint64_t max_bytes);
   const DamagedRange* next_damage() const;
   Result<void> advance();

@@ -155,7 +155,7 @@ Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, 
   for (const DamagedRange& range : apply ? std::span(report.damage) : std::span<DamagedRange>()) {
     TRY_VOID(keep_damaged_bytes(files, range));
     if (!tasks.empty() && tasks.back()->replaces(range)) continue;
-    TRY(tasks.emplace_back(), RepairTask::begin(*log, range, options.now, RepairTask::Scope::segment));
+    TRY(tasks.emplace_back(), RepairTask::begin(*log, range, options.now, RepairTask::Purpose::salvage));
     TRY_VOID(tasks.back()->scan());
     std::ranges::copy(tasks.back()->damage(), std::back_inserter(damage));
   }

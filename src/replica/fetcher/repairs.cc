@@ -41,7 +41,7 @@ bool Repairs::start(store::Partition& partition) {
       return no_space_error(partition, budget);
     if (partition.log()->has_unsynced_change())
       return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "a compaction or a truncation is not synced yet");
-    return log::RepairTask::begin(*partition.log(), *range, now.wall, {}, budget);
+    return log::RepairTask::begin(*partition.log(), *range, now.wall, log::RepairTask::Purpose::repair, budget);
   }();
   if (!task) {
     postpone(partition, task.error());
