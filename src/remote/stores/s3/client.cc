@@ -23,6 +23,12 @@ bool is_one_of(std::string_view code, std::initializer_list<std::string_view> co
   return std::ranges::find(codes, code) != codes.end();
 }
 
+// A status of success alone proves nothing. The body of a GET is an object, which may have any bytes.
+bool confirms_success(const S3Request& request, const HttpResponse& response) {
+  if (!request.result.empty()) return has_root(response, request.result);
+  return !is_html_page(response) && (request.method == "GET" || !has_root(response, "Error"));
+}
+
 }  // namespace
 
 struct S3Client::Call {
@@ -115,10 +121,11 @@ void S3Client::on_response(const CallPtr& call, const Credentials& credentials, 
     return end_attempt(call, std::unexpected(Refusal{.text = response.error().message}), backoff(*call, first_backoff));
   const std::string_view result = call->request.result;
   const bool has_good_status = response->status / 100 == 2;
-  if (has_good_status && (result.empty() || has_root(*response, result)))
+  if (has_good_status && confirms_success(call->request, *response))
     return end_attempt(call, std::move(*response), std::nullopt);
   Refusal refusal = refusal_of(*response, credentials);
-  if (has_good_status && refusal.code.empty()) refusal.text += fmt::format(", but the response is not a {}", result);
+  if (has_good_status && refusal.code.empty())
+    refusal.text += fmt::format(", but the response is not a {}", result.empty() ? "result of S3" : result);
   const auto pause = diagnose(*call, credentials, *response, refusal);
   end_attempt(call, std::unexpected(std::move(refusal)), pause);
 }

@@ -33,6 +33,10 @@ io::ObjectInfo listed_info(const pugi::xml_node& entry, const char* time) {
 
 bool is_truncated(const pugi::xml_node& root) { return words::lower_case(root.child_value("IsTruncated")) == "true"; }
 
+bool has_html_type(const HttpResponse& response) {
+  return words::lower_case(response.header("content-type")).starts_with("text/html");
+}
+
 std::string xml_escaped(std::string_view text) {
   std::string escaped;
   for (const char c : text) escaped += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
@@ -59,9 +63,11 @@ bool has_root(const HttpResponse& response, std::string_view name) {
   return load_root(document, response.body).name() == name;
 }
 
+// Some stores give that type to each response without a body.
+bool is_html_page(const HttpResponse& response) { return has_html_type(response) && !response.body.empty(); }
+
 bool describes_object(const HttpResponse& response) {
-  return !response.header("etag").empty() &&
-         !words::lower_case(response.header("content-type")).starts_with("text/html");
+  return !response.header("etag").empty() && !has_html_type(response);
 }
 
 Result<Bytes> range_of(HttpResponse response, uint64_t position, uint64_t length) {

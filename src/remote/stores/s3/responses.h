@@ -24,7 +24,10 @@ Refusal refusal_of(const HttpResponse& response, const Credentials& secrets);
 // S3 may send the status 200 before it knows the result of a POST. The body then says what has happened.
 bool has_root(const HttpResponse& response, std::string_view name);
 
-// A proxy may send a page of its own with the status 200. S3 sends an ETag with each object.
+// A proxy may send a page of its own with a status of success. It may even apply the request's range to that page.
+bool is_html_page(const HttpResponse& response);
+
+// S3 sends an ETag with each object.
 bool describes_object(const HttpResponse& response);
 
 // The bytes of a response to a GET with that range. It checks that they are the ones that were asked for.

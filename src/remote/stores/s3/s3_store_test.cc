@@ -70,12 +70,31 @@ TEST_F(S3Objects, RangeBehindTheEndIsEmpty) {
 }
 
 TEST_F(S3Objects, PageOfAProxyIsNotAnObject) {
-  for (const Headers& headers : {Headers{{"content-length", "4"}},
-                                 Headers{{"content-length", "4"}, {"etag", "e"}, {"content-type", "text/html; a=b"}}}) {
-    script({respond(200, "page", headers)});
-    EXPECT_ERROR(get(0, 100), KAFKA_STORAGE_ERROR, "not an object");
-    EXPECT_ERROR(head(), KAFKA_STORAGE_ERROR, "no size");
+  script({respond(200, "page", {{"content-length", "4"}})});
+  EXPECT_ERROR(get(0, 100), KAFKA_STORAGE_ERROR, "not an object");
+  EXPECT_ERROR(head(), KAFKA_STORAGE_ERROR, "no size");
+  const Headers html{{"content-length", "4"}, {"etag", "e"}, {"content-type", "text/html; a=b"}};
+  HttpResponse ranged = respond(206, "page", html);
+  ranged.headers["content-range"] = "bytes 0-3/4";
+  for (const HttpResponse& page : {respond(200, "page", html), ranged}) {
+    script({page});
+    EXPECT_ERROR(get(0, 100), KAFKA_STORAGE_ERROR, "not a result of S3");
+    EXPECT_ERROR(head(), KAFKA_STORAGE_ERROR, "not a result of S3");
   }
+}
+
+TEST_F(S3Objects, WriteWithAnErrorOrAPageInItsResponseIsRepeated) {
+  const Headers html{{"content-type", "text/html"}};
+  for (const HttpResponse& response : {s3_error(200, "InternalError"), respond(200, "page", html)}) {
+    script({response});
+    EXPECT_FALSE(put());
+    EXPECT_FALSE(remove());
+    script({response, respond(200, "", html)});
+    EXPECT_TRUE(remove());
+    EXPECT_EQ(net.requests.size(), 2U);
+  }
+  script({range("<Error/>", "bytes 0-7/9")});
+  EXPECT_EQ(get(0, 8), to_bytes("<Error/>"));
 }
 
 TEST_F(S3Objects, OnlyNoSuchKeyMeansThatAnObjectIsAbsent) {
