@@ -26,6 +26,12 @@ MadeStore s3_store_of(Properties& properties, const std::string& key_prefix, io:
     warnings.push_back(fmt::format("{}=false: anyone on the way to the store can read and change the objects",
                                    properties.name_of("aws.certificate.check.enabled")));
   }
+  if (key_prefix.starts_with('/') || key_prefix.contains("//")) {
+    warnings.push_back(fmt::format(
+        "rsm.config.key.prefix={} has a leading or a double slash. If the store drops that slash from its keys, the "
+        "doctor finds no object, and a restore needs the prefix without it. Keep the prefix if segments use it",
+        words::printable(key_prefix)));
+  }
   TRY(const auto defaults, config::SecuritySettings::of({}));
   TRY(auto trust, tls::Context::load(defaults, {.connects = true}));
   auto transport = make_curl_transport(std::move(trust));

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/base/parse_number.h"
+#include "common/base/words.h"
 #include "common/logging/logger.h"
 #include "remote/stores/s3/multipart_upload.h"
 
@@ -93,10 +94,17 @@ class S3Store final : public io::ObjectStore {
   }
 
   void list(std::string prefix, io::Done<std::vector<io::ObjectInfo>> done) override {
-    const auto report = [done](Result<Listed> listed) {
+    const auto report = [this, prefix, done](Result<Listed> listed) {
       if (!listed) return done(unexpected(listed.error()));
       std::vector<io::ObjectInfo> found;
-      for (ListedObject& object : *listed) found.push_back(std::move(object.info));
+      for (ListedObject& object : *listed) {
+        // A caller would take an object under a changed key for one that nobody needs.
+        if (!object.info.key.starts_with(prefix)) {
+          const auto why = fmt::format("the store changes keys, and lists {}", words::printable(object.info.key, 400));
+          return done(client_->failure("list", prefix, Refusal{.text = why}));
+        }
+        found.push_back(std::move(object.info));
+      }
       std::ranges::stable_sort(found, {}, &io::ObjectInfo::key);
       done(std::move(found));
     };

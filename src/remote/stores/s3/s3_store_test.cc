@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
+#include "remote/stores/make_store.h"
 #include "remote/stores/s3/test_store.h"
+#include "system/io/memory/memory_file_system.h"
 
 namespace castellan::stores::s3_store_test {
 
@@ -147,6 +149,28 @@ TEST_F(S3Objects, ListingThatIsNotWholeFails) {
     script({page});
     EXPECT_ERROR(net.result_of<std::vector<io::ObjectInfo>>([&](const auto& done) { store().list("", done); }),
                  KAFKA_STORAGE_ERROR, "cannot list s3://b/");
+  }
+}
+
+TEST_F(S3Objects, ListingWithAChangedKeyFails) {
+  script({objects("<Contents><Key>p/a</Key><Size>1</Size></Contents>"), uploads("")});
+  EXPECT_ERROR(net.result_of<std::vector<io::ObjectInfo>>([&](const auto& done) { store().list("/p/", done); }),
+               KAFKA_STORAGE_ERROR, "the store changes keys, and lists p/a");
+}
+
+TEST(S3Prefix, SlashThatAStoreMayDropGetsAWarning) {
+  const std::map<std::string, std::string> properties{
+      {"backend.class", "io.aiven.kafka.tieredstorage.storage.s3.S3Storage"},
+      {"s3.bucket.name", "b"},
+      {"s3.region", "r"},
+      {"s3.endpoint.url", "http://127.0.0.1:1"},
+      {"aws.access.key.id", "id"},
+      {"aws.secret.access.key", "secret"}};
+  io::MemoryFileSystem files;
+  for (const auto& [prefix, count] : std::map<std::string, size_t>{{"/a/", 1}, {"a//", 1}, {"a/b/", 0}, {"", 0}}) {
+    std::vector<std::string> warnings;
+    EXPECT_TRUE(make_store(properties, prefix, files, warnings));
+    EXPECT_EQ(warnings.size(), count) << prefix;
   }
 }
 
