@@ -21,14 +21,13 @@ using Listing = std::vector<io::ObjectInfo>;
 
 constexpr std::string_view object_suffixes[] = {objects::log_suffix, objects::indexes_suffix, objects::manifest_suffix};
 
-constexpr size_t manifests_in_flight = 16;
+constexpr size_t manifests_in_flight = 32;
 
 // A finished segment, and the listed sizes of its objects.
 struct ListedSegment {
   catalog::SegmentPtr segment;
   uint64_t log_bytes = 0;
   uint64_t index_bytes = 0;
-  uint64_t manifest_bytes = 0;
 };
 
 template <class T, class Start>
@@ -104,10 +103,9 @@ std::vector<ListedSegment> check_missing(const std::vector<catalog::SegmentPtr>&
       missing.push_back(std::move(key));
       return 0;
     };
-    ListedSegment listed{.segment = segment,
-                         .log_bytes = size_of(objects::log_suffix),
-                         .index_bytes = size_of(objects::indexes_suffix),
-                         .manifest_bytes = size_of(objects::manifest_suffix)};
+    ListedSegment listed{
+        .segment = segment, .log_bytes = size_of(objects::log_suffix), .index_bytes = size_of(objects::indexes_suffix)};
+    size_of(objects::manifest_suffix);
     if (missing.size() == before) whole.push_back(std::move(listed));
   }
   if (!missing.empty()) {
@@ -147,15 +145,6 @@ void check_leftovers(const Listing& listing, const std::set<std::string, std::le
   }
 }
 
-// Without a recorded size, only the manifest knows the size of a compressed or encrypted segment.
-bool catalog_confirms_sizes(const ListedSegment& listed) {
-  if (const auto& bytes = listed.segment->custom_metadata) {
-    const auto recorded = objects::decode_custom_metadata(*bytes).value_or(objects::CustomMetadata()).stored_bytes;
-    if (recorded) return std::cmp_equal(*recorded, listed.log_bytes + listed.index_bytes + listed.manifest_bytes);
-  }
-  return std::cmp_equal(listed.log_bytes, listed.segment->size) && listed.index_bytes > 0 && listed.manifest_bytes > 0;
-}
-
 Result<void> check_segment(const ListedSegment& listed, BytesView manifest, const objects::Settings& settings) {
   TRY(const auto stored, objects::StoredSegment::open(manifest, *listed.segment, settings));
   const auto wrong_size = [&](std::string_view suffix, uint64_t size, uint64_t described) {
@@ -170,14 +159,7 @@ Result<void> check_segment(const ListedSegment& listed, BytesView manifest, cons
   return {};
 }
 
-void check_manifests(const tier::Settings& settings, std::vector<ListedSegment> segments, Report& report) {
-  if (segments.empty()) return;
-  // The oldest and the newest manifest show whether this broker may read objects, and has the key pairs.
-  const auto ends =
-      std::ranges::minmax(segments, {}, [](const ListedSegment& one) { return one.segment->event_timestamp; });
-  std::erase_if(segments, [&](const ListedSegment& one) {
-    return one.segment != ends.min.segment && one.segment != ends.max.segment && catalog_confirms_sizes(one);
-  });
+void check_manifests(const tier::Settings& settings, const std::vector<ListedSegment>& segments, Report& report) {
   std::vector<std::string> problems;
   std::deque<std::future<Result<Bytes>>> downloads;
   auto ahead = segments.begin();

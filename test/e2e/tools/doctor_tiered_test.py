@@ -2,6 +2,7 @@
 # Castellan authors
 """The doctor tries the store of tiered storage, and compares it with the catalog."""
 
+import itertools
 import socket
 import threading
 import unittest
@@ -48,7 +49,7 @@ class DoctorTiered(TieredCase, DoctorCase):
     def test_an_empty_or_truncated_object_is_found(self):
         node = self.offloaded_node()
         indexes, log, manifest = self.objects()[3:6]  # This segment is neither the oldest nor the newest.
-        for path, size in [(indexes, 0), (log, 0), (log, 20), (manifest, 0)]:
+        for path, size in itertools.product([indexes, log, manifest], [0, 20]):
             content = path.read_bytes()
             path.write_bytes(content[:size])
             self.assert_finds(node, "error unreadable-segment", "1 of the", path.name)
