@@ -8,6 +8,7 @@
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
+#include "common/config/alter.h"
 #include "remote/catalog/events.h"
 #include "tools/command_line.h"
 #include "tools/input_file.h"
@@ -160,6 +161,20 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
       survey.topics.size(), output);
 }
 
+// A controller applies bootstrap records without a check, and an operator may have edited the plan.
+Result<void> check_topic_settings(const Plan& plan, const config::ServerConfig& controller) {
+  // The controller needs this setting only for later changes of the topics.
+  config::ConfigMap given = controller.given;
+  given["remote.log.storage.system.enable"] = "true";
+  TRY(const auto server, config::ServerConfig::parse(given));
+  for (const Plan::Topic& topic : plan.topics) {
+    const config::ConfigMap configs(topic.configs.begin(), topic.configs.end());
+    const auto valid = config::validate_settings({config::ResourceType::TOPIC, topic.name}, {}, configs, server);
+    if (!valid) return fail(valid.error().code, "topic {}: {}", topic.name, valid.error().message);
+  }
+  return {};
+}
+
 Result<std::string> restore_controller(const Parsed& parsed, const StoppedNode& node, Environment& environment) {
   if (parsed.positionals.size() != 1) return fail(ErrorCode::INVALID_REQUEST, "name exactly one plan");
   if (!node.server.is_controller)
@@ -172,6 +187,8 @@ Result<std::string> restore_controller(const Parsed& parsed, const StoppedNode& 
     return fail(ErrorCode::INCONSISTENT_CLUSTER_ID, "{} is for the cluster {}, but this node is formatted for {}", path,
                 plan->cluster_id, node.cluster_id);
   }
+  if (const auto valid = check_topic_settings(*plan, node.server); !valid)
+    return fail(valid.error().code, "{}: {}", path, valid.error().message);
   TRY_VOID(node.check_never_started(environment.files));
   TRY_VOID(add_to_bootstrap_snapshot(*plan, node.metadata_folder(), environment));
   return fmt::format("Controller {} has the restored topics.\n", node.server.node_id);

@@ -264,6 +264,7 @@ class Restores(unittest.TestCase):
         for words, text in (
             ("is for the cluster x", json.dumps({**plan, "clusterId": "x"})),
             ("occurs twice", json.dumps({**plan, "topics": plan["topics"] * 2})),
+            ("7d", self.plan.read_text().replace('"retention.ms":"-1"', '"retention.ms":"7d"')),
             ("is no plan", self.plan.read_text()[:-9]),
         ):
             other.write_text(text)
