@@ -8,6 +8,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <mutex>
 
 #include "system/io/file.h"
@@ -18,6 +19,11 @@ struct CacheFile {
   uint64_t number = 0;  // A later file has a higher one.
   std::shared_ptr<io::File> file;
   bool is_in_memory = false;
+  std::shared_ptr<std::atomic<bool>> has_read_error = std::make_shared<std::atomic<bool>>();
+
+  // A broker that is short of descriptors may also have closed the file, which has no name to be opened by again.
+  // Any thread.
+  bool is_readable() const { return !*has_read_error && file->size(); }
 };
 
 class CacheFiles {
@@ -25,25 +31,28 @@ class CacheFiles {
   struct Place {
     std::shared_ptr<const CacheFile> file;
     uint64_t position = 0;
+    uint64_t charge = 0;  // The piece takes this much of the cache's capacity.
   };
 
-  // A file takes no more bytes once it has `file_bytes`, or once nobody holds it.
-  CacheFiles(io::FileSystem& files, std::string directory, uint64_t file_bytes)
-      : files_(files), directory_(std::move(directory)), file_bytes_(file_bytes) {}
+  // A file takes no more bytes once it has its share of `capacity`, once it is unreadable, or once nobody holds it.
+  CacheFiles(io::FileSystem& files, std::string directory, uint64_t capacity);
 
+  // `table_bytes` is the memory of the piece's table of batches.
   // If the disk fails or is nearly full, the bytes get a file of their own in memory. The first time logs a warning.
-  Place append(BytesView bytes);
+  Place append(BytesView bytes, uint64_t table_bytes);
 
  private:
-  Result<Place> append_to_disk(BytesView bytes);
+  Result<Place> append_to_disk(BytesView bytes, uint64_t charge);
   Result<std::shared_ptr<const CacheFile>> open();
 
   io::FileSystem& files_;
   const std::string directory_;
   const uint64_t file_bytes_;
+  const uint64_t table_weight_;
   std::mutex mutex_;
   std::weak_ptr<const CacheFile> current_;
   uint64_t current_size_ = 0;
+  uint64_t current_charge_ = 0;
   uint64_t last_number_ = 0;
   bool has_warned_ = false;
 };

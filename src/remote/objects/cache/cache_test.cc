@@ -6,6 +6,7 @@
 #include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/spdlog.h>
 
+#include "remote/objects/cache/piece_cache.h"
 #include "remote/objects/format/keys.h"
 #include "remote/objects/test_rig.h"
 
@@ -126,6 +127,40 @@ TEST(Cache, reads_go_on_when_the_disk_is_full_or_fails) {
     ASSERT_EQ(lines.size(), 1U);
     EXPECT_TRUE(lines[0].contains("cannot use /cache")) << lines[0];
   }
+}
+
+TEST(Cache, a_file_that_cannot_be_read_is_replaced) {
+  Rig rig;
+  const LocalSegment local = usual_segment();
+  const auto segment = rig.uploaded(local);
+  const auto first = must(rig.read(segment, 100));
+  rig.settle();
+  rig.files.fail_when([](FileOperation operation, const std::string&) {
+    return operation == FileOperation::read ? std::optional(EIO) : std::nullopt;
+  });
+  EXPECT_FALSE(first.data.load());
+  rig.files.fail_when(nullptr);
+  EXPECT_NE(must(rig.read(segment, 100)).data.file, first.data.file);
+  EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
+}
+
+TEST(Cache, the_tables_of_a_large_cache_take_at_most_64_mib) {
+  constexpr uint64_t capacity = uint64_t{16} << 30;
+  constexpr uint64_t table_bytes = 1 << 20;
+  io::MemoryFileSystem disk;
+  disk.set_capacity(2 * capacity);
+  CacheFiles files(disk, "/cache", capacity);
+  PieceCache cache(capacity, [](const auto& /*file*/) {});
+  const Uuid segment{1, 1};
+  for (int64_t offset = 0; offset < 100; ++offset) {
+    cache.insert(segment, std::make_shared<Piece>(Piece{.from_offset = offset,
+                                                        .next = {.offset = offset + 1},
+                                                        .place = files.append(as_bytes("batch"), table_bytes),
+                                                        .batches = {{.end_offset = 1, .size = 5}}}));
+    ASSERT_TRUE(cache.make_room(0, {}));
+  }
+  EXPECT_FALSE(cache.holding(segment, 100 - 65));
+  EXPECT_TRUE(cache.holding(segment, 100 - 60));
 }
 
 TEST(Cache, it_leaves_the_last_free_space_to_the_logs) {

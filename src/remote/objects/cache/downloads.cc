@@ -8,7 +8,6 @@
 namespace castellan::objects {
 namespace {
 
-constexpr uint64_t cache_file_count = 16;
 constexpr uint64_t first_window_blocks = 4;
 constexpr Duration stream_idle_time = std::chrono::seconds(30);
 
@@ -17,8 +16,7 @@ constexpr Duration stream_idle_time = std::chrono::seconds(30);
 Downloads::Downloads(ReadContext& context, MetadataCache& metadata, const std::string& cache_directory)
     : context_(context),
       metadata_(metadata),
-      files_(std::make_shared<CacheFiles>(context.around.files, cache_directory,
-                                          context.around.settings.cache_bytes / cache_file_count)),
+      files_(std::make_shared<CacheFiles>(context.around.files, cache_directory, context.around.settings.cache_bytes)),
       pieces_(context.around.settings.cache_bytes, [&context](std::shared_ptr<const CacheFile> file) {
         context.completions.post(
             [&context, file = std::move(file)]() mutable { context.around.workers.run([held = std::move(file)] {}); });
@@ -26,8 +24,7 @@ Downloads::Downloads(ReadContext& context, MetadataCache& metadata, const std::s
 
 Result<PieceCache::PiecePtr> Downloads::piece(const catalog::SegmentPtr& segment, int64_t offset) {
   if (auto found = pieces_.holding(segment->id, offset)) {
-    // A broker that is short of descriptors may have closed the file, which has no name to be opened by again.
-    if (found->place.file->file->size()) {
+    if (found->place.file->is_readable()) {
       if (pieces_.unprotect(segment->id, offset)) wake();
       return found;
     }

@@ -74,7 +74,7 @@ ScanResult scan_block(Scan scan, ByteRange block, BytesView stored_bytes, const 
   if (!piece->batches.empty()) {
     piece->batches.shrink_to_fit();
     piece->next = scan.cursor;
-    piece->place = files.append(bytes.first(piece->size()));
+    piece->place = files.append(bytes.first(piece->size()), sizeof(Piece::Batch) * piece->batches.size());
     result.piece = std::move(piece);
   }
   // A batch of many blocks is not copied for each of them.

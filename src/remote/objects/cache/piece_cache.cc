@@ -7,8 +7,6 @@ namespace castellan::objects {
 namespace {
 
 constexpr uint64_t capacity_in_memory = 64 << 20;
-// The table of a piece with tiny batches is charged at this multiple, which bounds the memory of all tables.
-constexpr uint64_t table_weight = 16;
 
 }  // namespace
 
@@ -52,8 +50,7 @@ void PieceCache::insert(const Uuid& segment, PiecePtr piece) {
   use.file = file;
   use.pieces.insert(key);
   if (protected_until != MonotonicTime{}) use.protected_until[key] = protected_until;
-  const uint64_t cost = std::max<uint64_t>(piece->size(), table_weight * sizeof(Piece::Batch) * piece->batches.size());
-  const uint64_t charge = std::max(use.charge + cost, piece->place.position + piece->size());
+  const uint64_t charge = std::max(use.charge + piece->place.charge, piece->place.position + piece->size());
   charged_ += charge - std::exchange(use.charge, charge);
   pieces_.emplace(key, std::move(piece));
 }
