@@ -78,6 +78,30 @@ TEST(Cache, read_ahead_can_be_switched_off) {
   EXPECT_EQ(rig.consume(segment).bytes, local.bytes);
 }
 
+TEST(Cache, read_ahead_does_not_evict_what_other_partitions_have_yet_to_read) {
+  constexpr int partitions = 12;
+  for (const uint64_t blocks_per_partition : {2, 3, 4, 6, 10}) {
+    SCOPED_TRACE(blocks_per_partition);
+    Rig rig;
+    rig.settings.cache_bytes = partitions * blocks_per_partition * 4096;
+    std::map<catalog::SegmentPtr, int64_t> offsets;
+    std::vector<catalog::SegmentPtr> segments;
+    int blocks = 0;
+    for (int index = 0; index < partitions; ++index) {
+      LocalSegment local = usual_segment(1000 * index);
+      local.segment.partition.index = index;
+      blocks += blocks_of(local);
+      offsets[segments.emplace_back(rig.uploaded(local))] = local.segment.start_offset;
+    }
+    // A fetch looks at all its partitions before any download has ended.
+    for (const auto& segment : segments) ASSERT_FALSE(rig.reader().read(segment, 0, 1, INT64_MAX, true, nullptr));
+    for (int batch = 0; batch < 40; ++batch) {
+      for (const auto& segment : segments) offsets[segment] = must(rig.read(segment, offsets[segment], 1)).end_offset;
+    }
+    EXPECT_EQ(rig.count(Operation::get, log_suffix), blocks);
+  }
+}
+
 TEST(Cache, its_files_stay_within_its_size_and_are_closed_when_nobody_reads) {
   Rig rig;
   rig.settings.cache_bytes = 64 << 10;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr uint64_t first_window_blocks = 4;
 constexpr Duration stream_idle_time = std::chrono::seconds(30);
+constexpr Duration reader_idle_time = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -23,6 +24,7 @@ Downloads::Downloads(ReadContext& context, MetadataCache& metadata, const std::s
       }) {}
 
 Result<PieceCache::PiecePtr> Downloads::piece(const catalog::SegmentPtr& segment, int64_t offset) {
+  read_at_[segment->partition] = context_.now();
   if (auto found = pieces_.holding(segment->id, offset)) {
     if (found->place.file->is_readable()) {
       if (pieces_.unprotect(segment->id, offset)) wake();
@@ -68,9 +70,19 @@ Result<Downloads::StreamPtr> Downloads::stream_towards(const catalog::SegmentPtr
   return add_stream(segment, start);
 }
 
+// The oldest pieces are evicted, read or not. So what all readers download together must fit into the cache.
+uint64_t Downloads::room_ahead_of(const Piece& piece) const {
+  const uint64_t readers = std::max({size_t{1}, read_at_.size(), streams_.size()});
+  // Whole files are evicted, and tiny batches are charged more than their size.
+  const uint64_t charge_per_byte = (piece.place.charge + piece.size() - 1) / piece.size();
+  const uint64_t share = pieces_.capacity() / 4 * 3 / readers / charge_per_byte;
+  // A reader also needs the piece that it reads, and read-ahead ends with a whole block.
+  const uint64_t block = std::max(context_.around.settings.block_bytes, piece.size());
+  return share - std::min(share, 2 * block);
+}
+
 void Downloads::read_ahead(const catalog::SegmentPtr& segment, const Piece& piece, const catalog::SegmentPtr& next) {
-  const uint64_t share = pieces_.capacity() / 2 / std::max<size_t>(1, streams_.size());
-  const uint64_t rest = prefetch(segment, piece.next, std::min(window(segment->id), share));
+  const uint64_t rest = prefetch(segment, piece.next, std::min(window(segment->id), room_ahead_of(piece)));
   if (rest == 0 || !next) return;
   window(next->id) = std::max(window(next->id), window(segment->id));
   prefetch(next, {.offset = next->start_offset}, rest);
@@ -130,6 +142,7 @@ void Downloads::drop_idle_streams() {
     const Stream& stream = *entry.second;
     return !stream.is_awaited() && stream.reserved_bytes() == 0 && now - stream.used_at >= stream_idle_time;
   });
+  std::erase_if(read_at_, [&](const auto& entry) { return now - entry.second >= reader_idle_time; });
 }
 
 void Downloads::forget(const Uuid& segment) {

@@ -55,6 +55,7 @@ class Downloads {
 
   // --- downloads.cc: what lookups ask for
   Result<StreamPtr> stream_towards(const catalog::SegmentPtr& segment, int64_t offset);
+  uint64_t room_ahead_of(const Piece& piece) const;
   // It returns the part of `bytes` that lies behind the end of the segment.
   uint64_t prefetch(const catalog::SegmentPtr& segment, Cursor from, uint64_t bytes);
   uint64_t& window(const Uuid& segment);
@@ -78,6 +79,7 @@ class Downloads {
   PieceCache pieces_;
   std::multimap<Uuid, StreamPtr> streams_;  // Handlers hold weak pointers.
   std::map<Uuid, uint64_t> windows_;
+  std::map<TopicIdPartition, MonotonicTime> read_at_;  // These partitions share the cache, also without a stream.
   uint64_t last_turn_ = 0;
   bool is_woken_ = false;
 };
