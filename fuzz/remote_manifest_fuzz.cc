@@ -5,7 +5,8 @@
 // bytes behind the first zero byte are decoded as its .log and .indexes objects.
 
 #include "common/base/check.h"
-#include "remote/objects/format/stored_segment.h"
+#include "remote/objects/cache/piece.h"
+#include "system/io/memory/memory_file_system.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace castellan;
@@ -20,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
 
   catalog::RemoteSegment segment = manifest->segment.value_or(catalog::RemoteSegment{.end_offset = 100});
   segment.size = static_cast<int32_t>(manifest->chunks.file_size);
-  const auto stored = StoredSegment::open(text, segment, {});
+  const auto stored = StoredSegment::open(text, segment, {.block_bytes = 1024});
   if (!stored) return 0;
   std::ignore = stored->decode_seek_index(object, segment);
   std::ignore = stored->decode_state(object, segment);
@@ -33,6 +34,18 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     std::ignore =
         stored->decode_block(block, object.first(std::min(object.size(), stored->stored_range(block).length)), content);
     CHECK(content.size() == block.length);
+  }
+  io::MemoryFileSystem disk;
+  CacheFiles files(disk, "/cache", 1 << 20);
+  ScanResult result{.scan = {.cursor = {.offset = segment.start_offset}}};
+  for (uint64_t position = 0; result.outcome && position < std::min<uint64_t>(segment.size, object.size());) {
+    const ByteRange block = stored->block_at(position);
+    const ByteRange range = stored->stored_range(block);
+    if (block.length > 1 << 16 || range.end() > object.size()) break;
+    result = scan_block(std::move(result.scan), block, object.subspan(range.position, range.length), *stored, segment,
+                        files);
+    position = block.end();
+    CHECK(result.scan.cursor.position <= position);
   }
   return 0;
 }
