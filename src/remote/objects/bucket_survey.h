@@ -11,6 +11,8 @@
 
 #pragma once
 
+#include <map>
+
 #include "log/local_tier.h"
 #include "remote/catalog/remote_segment.h"
 #include "remote/objects/settings.h"

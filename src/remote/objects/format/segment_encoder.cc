@@ -56,7 +56,7 @@ Result<SegmentEncoder> SegmentEncoder::begin(const catalog::RemoteSegment& segme
     manifest.encryption = {.key_pair = *pair, .wrapped_key = std::move(wrapped), .aad = encoder.key_->aad};
     manifest.chunks.overhead = DataKey::overhead;
   }
-  manifest.checksums.emplace().block_bytes = manifest.block_bytes_near(settings.block_bytes);
+  manifest.checksums = Manifest::Checksums{.block_bytes = manifest.block_bytes_near(settings.block_bytes)};
   return encoder;
 }
 
