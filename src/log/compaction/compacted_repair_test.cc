@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The repair of a compacted log brings the original bytes back, or copies the leader's whole log. The two states of
-// compaction never mix.
+// The repair of a compacted log copies the leader's whole log. The two states of compaction never mix.
 
 #include "log/replica_testing.h"
 

@@ -4,7 +4,6 @@
 #include "log/recovery/epoch_recovery.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "common/base/planted_fault.h"
 #include "log/segment.h"

@@ -60,6 +60,17 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
   return plan;
 }
 
+// A segment at the log start would hide the remote tier, and an only replica has no leader that corrects it. It
+// continues where its active segment began.
+int64_t restart_offset(const Findings& findings, const OpenOptions& options, const LogConfig& config) {
+  if (!config.is_tiered || !options.only_replica) return options.log_start_offset;
+  std::optional<int64_t> active = findings.first_snapshot;
+  if (!findings.index_files.empty()) active = findings.index_files.rbegin()->first;
+  if (findings.manifest && !findings.manifest->segments.empty())
+    active = std::max(active.value_or(0), findings.manifest->segments.rbegin()->second.end_offset);
+  return std::max(options.log_start_offset, active.value_or(options.known_end));
+}
+
 // The first row that fits decides.
 //
 //   flaw             synced   survived       also                                        verdict
@@ -74,17 +85,6 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
 //                    no                                                                  truncate
 //
 // With a manifest, a later segment proves nothing: the flush that had synced any of it would have recorded this one.
-// A segment at the log start would hide the remote tier, and an only replica has no leader that corrects it. It
-// continues where its active segment began.
-int64_t restart_offset(const Findings& findings, const OpenOptions& options, const LogConfig& config) {
-  if (!config.is_tiered || !options.only_replica) return options.log_start_offset;
-  std::optional<int64_t> active = findings.first_snapshot;
-  if (!findings.index_files.empty()) active = findings.index_files.rbegin()->first;
-  if (findings.manifest && !findings.manifest->segments.empty())
-    active = std::max(active.value_or(0), findings.manifest->segments.rbegin()->second.end_offset);
-  return std::max(options.log_start_offset, active.value_or(options.known_end));
-}
-
 Verdict decide(const Flaw& flaw, const Plan& plan) {
   const bool is_synced = flaw.offset < plan.synced_end;
   if (flaw.kind == Flaw::Kind::missing_offsets)
