@@ -125,6 +125,29 @@ TEST_F(TieredUpload, a_segment_whose_object_is_lost_is_uploaded_again_before_it_
   EXPECT_EQ(log(1).log_start_offset(), 0);
 }
 
+// A broker with a wrong prefix leaves such segments in the catalog.
+TEST_F(TieredUpload, every_lookup_falls_back_from_a_missing_copy_to_an_earlier_one) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  append_transactional(7);
+  roll(1);
+  timestamp_ += 3'600'000;
+  append("latest");
+  end_transaction(7, false);
+  roll(1);
+  timestamp_ = first_timestamp;
+  append("-");
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
+  const int64_t latest = list_offset(1, -3);
+  ASSERT_LT(latest, 3);
+  const auto first_copies = std::exchange(cluster_->bucket.objects, {});
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->bucket.objects = first_copies;
+  EXPECT_EQ(list_offset(1, 0), 0);
+  EXPECT_EQ(list_offset(1, -3), latest);
+  EXPECT_EQ(aborted_at(0), std::vector<int64_t>{7});
+}
+
 TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded) {
   begin({1}, {{"remote.log.copy.disable", "true"}});
   write_segments({"a", "b"});

@@ -66,6 +66,31 @@ std::optional<catalog::Readable> RemoteReads::next_from(const Partition& partiti
   return services_.segments_of(partition.id()).next_from(history_of(*partition.log()), offset);
 }
 
+template <class Use>
+std::invoke_result_t<Use> RemoteReads::with_usable_copy(const Partition& partition, int64_t offset,
+                                                        catalog::Readable& source, Use use) {
+  std::set<Uuid> bad_copies;
+  std::optional<Error> first_error;
+  for (;;) {
+    auto result = use();
+    if (result || !is_bad_copy(result.error())) return result;
+    bad_copies.insert(source.segment->id);
+    first_error = first_error.value_or(result.error());
+    const auto other = holding(partition, offset, &bad_copies);
+    if (!other) return unexpected(*first_error);
+    source = *other;
+  }
+}
+
+store::FoundOffset RemoteReads::find_time(const Partition& partition, catalog::Readable& source, int64_t timestamp,
+                                          int64_t offset, int64_t limit) {
+  auto found = with_usable_copy(partition, offset, source, [&]() -> store::FoundOffset {
+    if (source.segment->max_timestamp < timestamp) return std::nullopt;
+    return services_.reader.find_time(source.segment, timestamp, offset, std::min(limit, source.end_offset));
+  });
+  return found ? found : unexpected(report(partition, found.error()));
+}
+
 Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store::RemoteFetch& fetch) {
   TRY_VOID(check_loaded(partition));
   const io::Clock& clock = services_.context.clock;
@@ -84,29 +109,25 @@ Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store
 Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, const store::RemoteFetch& fetch) {
   log::Log& log = *partition.log();
   store::RemoteRecords records;
-  std::set<Uuid> bad_copies;
-  std::optional<Error> first_error;
   for (int64_t offset = fetch.offset; offset < log.local().start_offset();) {
     if (offset >= fetch.limit) return records;
-    const auto source = holding(partition, offset, &bad_copies);
-    if (!source) return unexpected(first_error.value_or(source.error()));
-    const auto next = next_from(partition, source->end_offset);
-    auto read =
-        services_.reader.read(source->segment, offset, fetch.max_bytes, std::min(fetch.limit, source->end_offset),
-                              fetch.min_one_batch, next ? next->segment : nullptr);
-    if (!read && !is_bad_copy(read.error())) return unexpected(std::move(read).error());
-    if (!read) {
-      bad_copies.insert(source->segment->id);
-      first_error = first_error.value_or(read.error());
-    } else if (read->data.length == 0 && !read->data.first_batch_too_large) {
+    auto source = holding(partition, offset);
+    if (!source) return unexpected(std::move(source).error());
+    const auto read_source = [&] {
+      const auto next = next_from(partition, source->end_offset);
+      return services_.reader.read(source->segment, offset, fetch.max_bytes, std::min(fetch.limit, source->end_offset),
+                                   fetch.min_one_batch, next ? next->segment : nullptr);
+    };
+    TRY(auto read, with_usable_copy(partition, offset, *source, read_source));
+    if (read.data.length == 0 && !read.data.first_batch_too_large) {
       offset = source->end_offset;  // The topic was compacted before it was tiered.
-    } else {
-      records.data = std::move(read->data);
-      if (fetch.read_committed && records.data.length > 0) {
-        TRY(records.aborted, collect_aborted(partition, *source, offset, read->end_offset));
-      }
-      return records;
+      continue;
     }
+    records.data = std::move(read.data);
+    if (fetch.read_committed && records.data.length > 0) {
+      TRY(records.aborted, collect_aborted(partition, *source, offset, read.end_offset));
+    }
+    return records;
   }
   const int64_t local_start = log.local().start_offset();
   TRY(records.data, log.read(local_start, fetch.max_bytes, fetch.limit, fetch.min_one_batch));
@@ -122,8 +143,9 @@ Result<RemoteReads::Aborted> RemoteReads::collect_aborted(Partition& partition, 
   const log::SegmentSet& local = partition.log()->segments();
   Aborted found;
   int64_t searched_end = offset;
+  const auto read_indexes = [&] { return services_.reader.indexes(source.segment); };
   for (;;) {
-    TRY(const auto indexes, services_.reader.indexes(source.segment));
+    TRY(const auto indexes, with_usable_copy(partition, searched_end, source, read_indexes));
     if (take_aborted(indexes->aborted, offset, end_offset, {searched_end, source.end_offset}, found)) return found;
     searched_end = source.end_offset;
     if (searched_end == source.segment->end_offset && indexes->stable_end.value_or(-1) >= end_offset) return found;
@@ -152,15 +174,12 @@ store::FoundOffset RemoteReads::offset_for_timestamp(Partition& partition, int64
     return unexpected(report(partition, {ErrorCode::KAFKA_STORAGE_ERROR, why}));
   };
   for (int64_t offset = log.log_start_offset(); offset < std::min(limit, local_start);) {
-    const auto source = next_from(partition, offset);
+    auto source = next_from(partition, offset);
     if (!source || source->segment->start_offset >= local_start)
       return unless_behind_gap(log::offset_for_timestamp(log, timestamp, limit), offset, local_start);
-    if (source->segment->max_timestamp >= timestamp) {
-      const int64_t end = std::min({limit, local_start, source->end_offset});
-      auto found = services_.reader.find_time(source->segment, timestamp, offset, end);
-      if (!found) return unexpected(report(partition, std::move(found).error()));
-      if (*found) return unless_behind_gap(found, offset, source->segment->start_offset);
-    }
+    const int64_t from = std::max(offset, source->segment->start_offset);
+    const auto found = find_time(partition, *source, timestamp, from, std::min(limit, local_start));
+    if (!found || *found) return unless_behind_gap(found, offset, from);
     offset = source->end_offset;
   }
   return std::nullopt;
@@ -174,15 +193,20 @@ store::FoundOffset RemoteReads::offset_of_max_timestamp(Partition& partition, in
   };
   std::vector<Candidate> candidates;
   for (int64_t offset = partition.log()->log_start_offset(); const auto source = next_from(partition, offset);) {
-    if (source->segment->max_timestamp >= at_least) candidates.push_back({*source, offset});
+    if (source->segment->max_timestamp >= at_least)
+      candidates.push_back({*source, std::max(offset, source->segment->start_offset)});
     offset = source->end_offset;
   }
   std::ranges::stable_sort(candidates, std::greater{}, [](auto& one) { return one.source.segment->max_timestamp; });
   // A segment's largest timestamp may be that of a record before the log start, or of another history.
-  for (const auto& [source, from] : candidates) {
-    auto found = services_.reader.find_time(source.segment, source.segment->max_timestamp, from, source.end_offset);
-    if (!found) return unexpected(report(partition, std::move(found).error()));
-    if (*found) return found;
+  for (const auto& [whole, from] : candidates) {
+    // The copies that replace a bad segment may be shorter than it.
+    for (int64_t offset = from; offset < whole.end_offset;) {
+      TRY(catalog::Readable source, holding(partition, offset));
+      auto found = find_time(partition, source, whole.segment->max_timestamp, offset, whole.end_offset);
+      if (!found || *found) return found;
+      offset = source.end_offset;
+    }
   }
   return std::nullopt;
 }

@@ -31,6 +31,14 @@ class RemoteReads {
   Result<store::RemoteRecords> read_records(Partition& partition, const store::RemoteFetch& fetch);
   Result<catalog::Readable> holding(const Partition& partition, int64_t offset, const std::set<Uuid>* excluded = {});
   std::optional<catalog::Readable> next_from(const Partition& partition, int64_t offset);
+  // Calls `use`, which looks into `source`. While that segment is missing or damaged, `source` becomes another one that
+  // has `offset`, and `use` is called again.
+  template <class Use>
+  std::invoke_result_t<Use> with_usable_copy(const Partition& partition, int64_t offset, catalog::Readable& source,
+                                             Use use);
+  // It searches from `offset` to the end of `source`, or to `limit` if that is lower.
+  store::FoundOffset find_time(const Partition& partition, catalog::Readable& source, int64_t timestamp, int64_t offset,
+                               int64_t limit);
   // The aborted transactions that overlap [offset, end_offset), which `first` has.
   Result<Aborted> collect_aborted(Partition& partition, catalog::Readable first, int64_t offset, int64_t end_offset);
   Result<void> check_loaded(const Partition& partition) const;
