@@ -166,7 +166,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     }
   }
   const bool from_follower = limits.replica_id >= 0;
-  const bool is_remote = target.offset < log.local().start_offset();
+  const bool is_remote = target.offset < (from_follower ? log.local().start_offset() : store::remote_read_end(log));
   if (is_remote && from_follower) {
     result.at_once = true;
     data.error_code = static_cast<int16_t>(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE);

@@ -103,12 +103,35 @@ TEST_F(TieredDeletion, an_only_replica_that_loses_all_its_segments_still_serves_
   EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c"}; }));
 }
 
-TEST_F(TieredDeletion, an_only_replica_serves_a_lost_segment_from_the_remote_tier) {
-  begin({1}, {{"local.retention.bytes", "-1"}});
+TEST_F(TieredDeletion, an_only_replica_never_passes_over_a_lost_segment_that_has_a_remote_copy) {
+  for (const char* disables_copy : {"false", "true"}) {
+    timestamp_ = first_timestamp;
+    begin({1}, {{"local.retention.bytes", "-1"}});
+    write_segments({"a", "b", "c"});
+    ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
+    cluster_->set_config("t", "remote.log.copy.disable", disables_copy);
+    fail_store(StoreFault::error);
+    restart({"/data/t-0/00000000000000000001.log"});
+    cluster_->run_for(2s);
+    EXPECT_EQ(error_of(fetch_at(1, 1)), ErrorCode::KAFKA_STORAGE_ERROR);
+    EXPECT_EQ(list_offset(1, first_timestamp + 1), -static_cast<int>(ErrorCode::KAFKA_STORAGE_ERROR));
+    EXPECT_EQ(values_of(fetch_at(1, 2)), Values{"c"});
+    fail_store(StoreFault::error, StoreOperation::head);  // Local retention cannot verify the copy.
+    EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; }));
+    EXPECT_EQ(list_offset(1, first_timestamp + 1), 1);
+    EXPECT_EQ(log(1).local().start_offset(), 0);
+    heal_store();
+    EXPECT_TRUE(eventually([&] { return cluster_->partition(1, "t").damage().empty(); }));
+  }
+}
+
+TEST_F(TieredDeletion, a_consumer_passes_over_a_lost_segment_that_has_no_remote_copy) {
+  begin({1}, {{"remote.log.copy.disable", "true"}});
   write_segments({"a", "b", "c"});
-  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
   restart({"/data/t-0/00000000000000000001.log"});
-  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b", "c", "-"}; }));
+  EXPECT_TRUE(eventually([&] { return values_of(fetch_at(1, 1)) == Values{"c"}; }));
+  EXPECT_EQ(values_of(fetch_at(1, 0)), Values{"a"});
+  EXPECT_EQ(list_offset(1, first_timestamp + 1), 2);
 }
 
 TEST_F(TieredDeletion, the_metadata_topic_does_not_inherit_the_retention_of_its_broker) {

@@ -50,7 +50,7 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   const int64_t end = limits.read_committed ? log.last_stable_offset() : log.high_watermark();
   const int64_t offset = partition.next_offset().value_or(end);
   if (offset >= end) return stretch;
-  const bool is_remote = offset < log.local().start_offset() && limits.read_remote;
+  const bool is_remote = offset < store::remote_read_end(log) && limits.read_remote;
   std::vector<log::AbortedTransaction> aborted;
   if (!is_remote) {
     TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least));

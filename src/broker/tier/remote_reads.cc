@@ -61,7 +61,7 @@ Result<catalog::Readable> RemoteReads::holding(const Partition& partition, int64
 }
 
 std::optional<catalog::Readable> RemoteReads::next_from(const Partition& partition, int64_t offset) {
-  if (offset >= partition.log()->segments().start_offset()) return std::nullopt;
+  if (offset >= store::remote_read_end(*partition.log())) return std::nullopt;
   const auto lock = services_.metadata.lock();
   return services_.segments_of(partition.id()).next_from(history_of(*partition.log()), offset);
 }
@@ -109,9 +109,10 @@ Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store
 Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, const store::RemoteFetch& fetch) {
   log::Log& log = *partition.log();
   store::RemoteRecords records;
-  for (int64_t offset = fetch.offset; offset < log.local().start_offset();) {
+  for (int64_t offset = fetch.offset; offset < store::remote_read_end(log);) {
     if (offset >= fetch.limit) return records;
     auto source = holding(partition, offset);
+    if (!source && offset >= log.local().start_offset()) break;
     if (!source) return unexpected(std::move(source).error());
     const auto read_source = [&] {
       const auto next = next_from(partition, source->end_offset);
@@ -129,10 +130,10 @@ Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, con
     }
     return records;
   }
-  const int64_t local_start = log.local().start_offset();
-  TRY(records.data, log.read(local_start, fetch.max_bytes, fetch.limit, fetch.min_one_batch));
+  const int64_t from = std::max(fetch.offset, log.local().start_offset());
+  TRY(records.data, log.read(from, fetch.max_bytes, fetch.limit, fetch.min_one_batch));
   if (fetch.read_committed) {
-    TRY(records.aborted, log.aborted_transactions(local_start, records.data));
+    TRY(records.aborted, log.aborted_transactions(from, records.data));
   }
   return records;
 }
@@ -149,8 +150,10 @@ Result<RemoteReads::Aborted> RemoteReads::collect_aborted(Partition& partition, 
     if (take_aborted(indexes->aborted, offset, end_offset, {searched_end, source.end_offset}, found)) return found;
     searched_end = source.end_offset;
     if (searched_end == source.segment->end_offset && indexes->stable_end.value_or(-1) >= end_offset) return found;
-    if (searched_end >= local.start_offset()) break;
-    TRY(source, holding(partition, searched_end));
+    if (searched_end >= store::remote_read_end(*partition.log())) break;
+    auto next = holding(partition, searched_end);
+    if (!next && searched_end >= local.start_offset()) break;
+    TRY(source, std::move(next));
   }
   for (auto at = local.holding(searched_end); at != local.end(); ++at) {
     for (const log::DamagedRange& range : partition.damage()) {
@@ -173,12 +176,13 @@ store::FoundOffset RemoteReads::offset_for_timestamp(Partition& partition, int64
     const auto why = fmt::format("no remote segment has the offsets {} to {}", offset, next - 1);
     return unexpected(report(partition, {ErrorCode::KAFKA_STORAGE_ERROR, why}));
   };
-  for (int64_t offset = log.log_start_offset(); offset < std::min(limit, local_start);) {
+  const int64_t end = std::min(limit, store::remote_read_end(log));
+  for (int64_t offset = log.log_start_offset(); offset < end;) {
     auto source = next_from(partition, offset);
-    if (!source || source->segment->start_offset >= local_start)
+    const int64_t from = source ? std::max(offset, source->segment->start_offset) : INT64_MAX;
+    if (from > offset && from >= local_start)
       return unless_behind_gap(log::offset_for_timestamp(log, timestamp, limit), offset, local_start);
-    const int64_t from = std::max(offset, source->segment->start_offset);
-    const auto found = find_time(partition, *source, timestamp, from, std::min(limit, local_start));
+    const auto found = find_time(partition, *source, timestamp, from, end);
     if (!found || *found) return unless_behind_gap(found, offset, from);
     offset = source->end_offset;
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Serves the offsets of a tiered log that lie below its local start. store::RemoteTier describes the functions and
-// their errors.
+// Serves the offsets of a tiered log that lie below store::remote_read_end. store::RemoteTier describes the functions
+// and their errors.
 //
 // A read uses the segments that agree with the log's leader epochs, and only as far as they agree.
 //

@@ -17,7 +17,7 @@ Result<void> remove_orphan(LogFolder& folder, const std::string& path) {
 Result<void> Recovery::restore() {
   SegmentSet& segments = log_.segments;
   // The remote tier may have a copy of what is lost.
-  if (options_.only_replica && !log_.config.awaits_upload) log_.integrity.accept_losses();
+  if (options_.only_replica && !log_.config.is_tiered) log_.integrity.accept_losses();
   if (options_.was_compacted || options_.compacted_end > 0 || log_.config.cleanup_compact)
     log_.integrity.note_compacted();
   TRY_VOID(restore_segments());

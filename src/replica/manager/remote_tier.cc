@@ -5,8 +5,17 @@
 
 namespace castellan::store {
 
+int64_t remote_read_end(const log::Log& log) {
+  int64_t end = log.segments().start_offset();
+  if (!log.config().is_tiered) return end;
+  for (const log::DamagedRange& range : log.integrity().damaged_ranges()) {
+    if (range.is_gap()) end = std::max(end, range.end_offset);
+  }
+  return end;
+}
+
 FoundOffset offset_for_timestamp(RemoteTier* tier, Partition& partition, int64_t timestamp, int64_t limit) {
-  if (tier && partition.log()->local().has_remote_prefix()) {
+  if (tier && partition.log()->log_start_offset() < remote_read_end(*partition.log())) {
     auto remote = tier->offset_for_timestamp(partition, timestamp, limit);
     if (!remote || *remote) return remote;
   }
@@ -15,7 +24,7 @@ FoundOffset offset_for_timestamp(RemoteTier* tier, Partition& partition, int64_t
 
 FoundOffset offset_of_max_timestamp(RemoteTier* tier, Partition& partition) {
   TRY(const auto local, log::offset_of_max_timestamp(*partition.log()));
-  if (!tier || !partition.log()->local().has_remote_prefix()) return local;
+  if (!tier || partition.log()->log_start_offset() >= remote_read_end(*partition.log())) return local;
   TRY(const auto remote, tier->offset_of_max_timestamp(partition, local ? local->timestamp : INT64_MIN));
   return remote ? remote : local;
 }

@@ -17,7 +17,7 @@
 namespace castellan::store {
 
 struct RemoteFetch {
-  int64_t offset = 0;  // It lies between the log start and the local start.
+  int64_t offset = 0;  // It lies between the log start and remote_read_end().
   uint32_t max_bytes = 0;
   int64_t limit = 0;
   bool min_one_batch = false;
@@ -42,13 +42,17 @@ class RemoteTier {
 
   // Any reactor. THROTTLING_QUOTA_EXCEEDED brings no look.
   virtual Result<RemoteRecords> read(Partition& partition, const RemoteFetch& fetch) = 0;
-  // These two search the offsets below the local start. The second ignores timestamps below `at_least`.
+  // These two search the offsets below remote_read_end(). The second ignores timestamps below `at_least`.
   virtual FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) = 0;
   virtual FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) = 0;
   virtual Result<UploadProgress> upload_progress(Partition& partition) = 0;
   // For a follower whose leader has responded with OFFSET_MOVED_TO_TIERED_STORAGE. `done` is called later.
   virtual void find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) = 0;
 };
+
+// Consumers read the offsets below this one through the RemoteTier. It is the local start, or the end of a lost local
+// segment: a local read would pass over that segment, although it may have a remote copy.
+int64_t remote_read_end(const log::Log& log);
 
 // These search both tiers. `tier` is null on a broker without tiered storage.
 FoundOffset offset_for_timestamp(RemoteTier* tier, Partition& partition, int64_t timestamp, int64_t limit);
