@@ -148,7 +148,7 @@ TEST_F(TieredUpload, every_lookup_falls_back_from_a_missing_copy_to_an_earlier_o
   EXPECT_EQ(aborted_at(0), std::vector<int64_t>{7});
 }
 
-TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded) {
+TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded_but_expires) {
   begin({1}, {{"remote.log.copy.disable", "true"}});
   write_segments({"a", "b"});
   log::flip_bits(cluster_->disk(1), segment_path(1), 66, 1);
@@ -157,6 +157,11 @@ TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded) {
   cluster_->run_for(5s);
   EXPECT_EQ(keys(".rsm-manifest").size(), 1U);
   EXPECT_EQ(log(1).local().start_offset(), 1);
+  EXPECT_EQ(log(1).log_start_offset(), 0);
+  write_segments({"c"});
+  cluster_->set_config("t", "retention.bytes", std::to_string(3 * log(1).segments().active().size()));
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(consume(1), (Values{"-", "c", "-"}));
 }
 
 TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
