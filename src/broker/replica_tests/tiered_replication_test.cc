@@ -122,6 +122,26 @@ TEST_F(TieredReplication, a_follower_starts_behind_a_later_segment_if_the_one_at
   EXPECT_EQ(log(2).local().start_offset(), 3);
 }
 
+// That is the state of a replica that has copied the log after a compaction had removed the batches of that epoch.
+TEST_F(TieredReplication, a_follower_that_lacks_an_epoch_takes_it_from_the_remote_tier) {
+  begin({1, 2}, {{"remote.log.copy.disable", "true"}});
+  for (const char* value : {"a", "b", "c"}) {
+    cluster_->elect("t", 1, {1, 2});
+    append(value);
+    for (const int32_t broker : {1, 2}) roll(broker);
+  }
+  append("-");
+  const auto entries = log(1).leader_epochs().entries();
+  ASSERT_EQ(entries.size(), 3U);
+  log::LeaderEpochCache fewer;
+  for (const log::EpochEntry& entry : {entries[0], entries[2]}) fewer.assign(entry.epoch, entry.start_offset);
+  log(2).epoch_file().replace(fewer);
+  cluster_->set_config("t", "remote.log.copy.disable", "false");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+  EXPECT_EQ(log(2).leader_epochs().entries(), entries);
+  EXPECT_EQ(consume(2), (Values{"a", "b", "c", "-"}));
+}
+
 TEST_F(TieredReplication, after_an_unclean_election_no_replica_serves_the_abandoned_uploads) {
   begin({1, 2});
   write_segments({"a"});

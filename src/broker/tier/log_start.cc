@@ -76,6 +76,12 @@ bool restore_epochs(Services& services, Partition& partition) {
   return restore_epochs(services, partition);
 }
 
+// Valid segments have all offsets from the log start to this one.
+int64_t covered_end(const catalog::PartitionCatalog& segments, const catalog::History& history) {
+  const auto chain = segments.covering(history, history.log_start, history.log_end);
+  return chain.empty() ? history.log_start : chain.back()->end_offset;
+}
+
 }  // namespace
 
 bool reconcile_log_start(Services& services, Partition& partition) {
@@ -86,6 +92,38 @@ bool reconcile_log_start(Services& services, Partition& partition) {
   raise_log_start(services, partition, std::min(deleted_end, log.local().start_offset()),
                   "a leader has deleted the remote segments before it");
   return !partition.offline();
+}
+
+// The writer of a valid segment had this log's history up to the segment's end. So its epochs describe this log too.
+void adopt_uploaded_epochs(Services& services, Partition& partition) {
+  log::Log& log = *partition.log();
+  const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
+  const int64_t end = covered_end(segments, history_of(log));
+  if (segments.finished_holding(end).empty()) return;
+  SegmentPtr source;
+  segments.visit_chain(history_of(log), end, [&source](const SegmentPtr& valid) {
+    source = valid;
+    return false;
+  });
+  if (!source || source->end_offset > log.high_watermark()) return;
+  const auto indexes = services.reader.indexes(source);
+  if (!indexes) return;
+
+  log::LeaderEpochCache epochs;
+  for (const log::EpochEntry& entry : (*indexes)->leader_epochs) epochs.assign(entry.epoch, entry.start_offset);
+  epochs.truncate_from_end(source->end_offset);
+  const auto last = epochs.latest();
+  if (!last || last->epoch != epoch_in(*source, source->end_offset - 1)) return;
+  for (const log::EpochEntry& own : log.leader_epochs().entries()) {
+    if (own.epoch > last->epoch) epochs.assign(own.epoch, own.start_offset);
+  }
+  epochs.truncate_from_start(log.log_start_offset());
+  if (covered_end(segments, {epochs, log.log_start_offset(), log.log_end_offset()}) <= end) return;
+  log.epoch_file().replace(std::move(epochs));
+  logging::server.info("{}: the leader epochs before offset {} are taken from the remote tier", partition.name(),
+                       source->end_offset);
+  partition.waiting.look();
+  services.partitions.flusher().flush(partition);
 }
 
 void apply_total_retention(Services& services, Partition& partition) {

@@ -88,6 +88,8 @@ void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int
   log::Log& log = *partition.log();
   replica.flushed_segment = log.segments().holding(log.recovery_point())->first;
   if (!reconcile_log_start(services_, partition)) return visit_after(partition.id(), visit_retry_interval);
+  if (is_in_pass) adopt_uploaded_epochs(services_, partition);
+  if (partition.offline()) return;
   if (partition.leads()) {
     visit_leader(partition, replica);
   } else {
