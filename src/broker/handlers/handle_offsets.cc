@@ -71,6 +71,7 @@ ErrorCode answer(store::RemoteTier* tier, Partition& partition, int64_t timestam
   const bool unsure = replica_id == -1 && epoch_start && epoch_start->epoch == partition.leader_epoch() &&
                       partition.high_watermark() < epoch_start->start_offset;
   const auto not_available = version >= 5 ? ErrorCode::OFFSET_NOT_AVAILABLE : ErrorCode::LEADER_NOT_AVAILABLE;
+  if (replica_id >= 0 && log.config().is_tiered && (timestamp == earliest_local || timestamp == earliest_pending_upload)) tier->on_prefix_request(partition);
   switch (timestamp) {
     case latest:
       if (unsure) return not_available;

@@ -122,6 +122,30 @@ TEST_F(TieredReplication, a_follower_starts_behind_a_later_segment_if_the_one_at
   EXPECT_EQ(log(2).local().start_offset(), 3);
 }
 
+TEST_F(TieredReplication, the_leader_uploads_its_active_segment_for_a_follower_that_finds_no_usable_one) {
+  begin({1, 2});
+  leave_out(2);
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->bucket.objects.erase(keys(".indexes").front());
+  rejoin(2);
+  EXPECT_EQ(log(2).local().start_offset(), 2);
+}
+
+TEST_F(TieredReplication, a_follower_that_never_joins_causes_only_one_early_upload) {
+  begin({1, 2});
+  leave_out(2);
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  fail_store(StoreFault::error, StoreOperation::get, ".indexes");
+  cluster_->reconnect(2);
+  for (int round = 0; round < 3; ++round) {
+    cluster_->run_for(15s);
+    append("b");
+  }
+  EXPECT_EQ(keys(".log").size(), 2U);
+}
+
 // That is the state of a replica that has copied the log after a compaction had removed the batches of that epoch.
 TEST_F(TieredReplication, a_follower_that_lacks_an_epoch_takes_it_from_the_remote_tier) {
   begin({1, 2}, {{"remote.log.copy.disable", "true"}});

@@ -184,6 +184,22 @@ Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& parti
       .first_pending = services_.first_pending_upload(partition)};
 }
 
+// A follower that keeps asking has found no usable segment. Without that follower the partition may accept no records,
+// and would never fill its next segment. So each long series of requests causes one early upload.
+void RemoteLogManager::on_prefix_request(Partition& leader) {
+  constexpr std::chrono::seconds long_series{10};
+  constexpr std::chrono::minutes pause_between_series{1};
+  const auto replica = replicas_.find(leader.id());
+  if (replica == replicas_.end()) return;
+  const MonotonicTime now = context_.now().monotonic;
+  auto& requests = replica->second.prefix_requests;
+  if (!requests || now - requests->last >= pause_between_series) requests = PrefixRequests{.first = now, .last = now};
+  requests->last = now;
+  if (requests->needed_segment >= 0 || now - requests->first < long_series) return;
+  requests->needed_segment = leader.log()->segments().active_offset();
+  visit_after(leader.id(), {});
+}
+
 void RemoteLogManager::find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) {
   find_remote_prefix(services_, surroundings_.peers, follower, leader_log_start, std::move(done));
 }

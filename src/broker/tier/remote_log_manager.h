@@ -53,9 +53,16 @@ class RemoteLogManager final : public store::RemoteTier {
   store::FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) override;
   store::FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) override;
   Result<store::UploadProgress> upload_progress(Partition& partition) override;
+  void on_prefix_request(Partition& leader) override;
   void find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) override;
 
  private:
+  // A series of requests from followers that want to restart behind a remote segment.
+  struct PrefixRequests {
+    MonotonicTime first;
+    MonotonicTime last;
+    int64_t needed_segment = -1;  // the base offset of the segment that is uploaded for them
+  };
   // A replica that is tiered, or whose partition still has remote segments.
   struct Replica {
     enum class Catalog : uint8_t { outdated, loading, current };
@@ -68,6 +75,7 @@ class RemoteLogManager final : public store::RemoteTier {
     // For a leader: the last visit before each segment got its first record, by base offset.
     std::map<int64_t, MonotonicTime> first_appends;
     std::optional<MonotonicTime> visited_at;
+    std::optional<PrefixRequests> prefix_requests;  // for a leader
   };
 
   void run_pass();

@@ -95,6 +95,7 @@ void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int
   } else {
     replica.first_appends.clear();
     replica.visited_at.reset();
+    replica.prefix_requests.reset();
     // Only a leader replaces a bad segment. A follower looks at it again.
     if (is_in_pass) services_.distrusted.erase(partition.id());
   }
@@ -123,7 +124,8 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   }
   if (may_delete) deletions_.add(id, garbage);
   if (config.copies()) {
-    const int64_t overdue_from = track_upload_lag(partition, replica);
+    const int64_t needed = replica.prefix_requests ? replica.prefix_requests->needed_segment : -1;
+    const int64_t overdue_from = std::max(track_upload_lag(partition, replica), needed);
     if (overdue_from == partition.log()->segments().active_offset()) roll(partition);
     if (!partition.offline()) uploads_.start(partition, overdue_from);
   } else {

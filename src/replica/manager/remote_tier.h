@@ -46,6 +46,8 @@ class RemoteTier {
   virtual FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) = 0;
   virtual FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) = 0;
   virtual Result<UploadProgress> upload_progress(Partition& partition) = 0;
+  // For a leader: a follower has asked where its log should restart.
+  virtual void on_prefix_request(Partition& leader) = 0;
   // For a follower whose leader has responded with OFFSET_MOVED_TO_TIERED_STORAGE. `done` is called later.
   virtual void find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) = 0;
 };
