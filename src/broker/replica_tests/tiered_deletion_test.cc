@@ -46,6 +46,15 @@ TEST_F(TieredDeletion, retention_by_time_empties_both_tiers_unless_the_cleanup_p
   EXPECT_TRUE(eventually([&] { return keys().empty() && log(1).log_start_offset() == 4; }));
 }
 
+// Retention sums up all remote segments. Each record of the catalog brings a visit, so that would be quadratic.
+TEST_F(TieredDeletion, retention_runs_once_per_pass_and_not_at_each_upload) {
+  begin({1}, {{"retention.bytes", "1"}}, {{"remote.log.manager.task.interval.ms", "50000"}});
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(log(1).log_start_offset(), 0);
+  EXPECT_TRUE(eventually([&] { return log(1).log_start_offset() == 3 && keys().empty(); }));
+}
+
 TEST_F(TieredDeletion, a_new_leader_takes_the_log_start_from_the_deletions_of_the_old_one) {
   offload({1, 2});
   cluster_->withhold_metadata(2);
