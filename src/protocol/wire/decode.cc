@@ -75,8 +75,13 @@ class Decoder {
   }
 
   bool read_struct(const StructInfo& structure, void* object) {
-    for (const auto& field : structure.fields)
-      if (!field.tagged && field.versions.contains(version_) && !read_field(field, object)) return failed_in(field.name);
+    for (const auto& field : structure.fields) {
+      if (field.tagged || !field.versions.contains(version_)) continue;
+      // Most fields are numbers, and the call of read_field would cost more than they do.
+      const bool is_fixed = !field.vector && fixed_size(field.kind) != 0;
+      if (!(is_fixed ? read_fixed(field.kind, static_cast<std::byte*>(object) + field.offset) : read_field(field, object)))
+        return failed_in(field.name);
+    }
     return !flexible_ || read_tagged_fields(structure, object) || failed_in("taggedFields");
   }
 
