@@ -207,14 +207,25 @@ TEST_F(TieredDeletion, the_leader_of_the_metadata_partition_takes_over_from_a_la
   EXPECT_TRUE(eventually([&] { return keys().empty(); }));
 }
 
+TEST_F(TieredDeletion, any_broker_takes_over_if_the_leader_of_the_metadata_partition_has_restarted_too) {
+  offload();
+  fail_store(StoreFault::error);
+  cluster_->delete_topic("t");
+  for (const int32_t broker : {1, 3}) cluster_->restart(broker, [] {});
+  cluster_->elect("__remote_log_metadata", 3, {3});
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
 TEST_F(TieredDeletion, a_topic_that_the_metadata_has_lost_keeps_its_objects) {
   offload();
-  for (const int32_t broker : {1, 3}) cluster_->withhold_metadata(broker);
+  for (const int32_t broker : {1, 2, 3}) cluster_->withhold_metadata(broker);
   cluster_->delete_topic("t");
-  for (const int32_t broker : {1, 3}) {
+  for (const int32_t broker : {1, 2, 3}) {
     cluster_->restart(broker, [] {});
     cluster_->release_metadata(broker);
   }
+  cluster_->elect("__remote_log_metadata", 3, {3});
   cluster_->run_for(120s);
   EXPECT_EQ(keys().size(), 9U);
 }

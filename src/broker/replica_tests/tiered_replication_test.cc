@@ -112,6 +112,46 @@ TEST_F(TieredReplication, an_empty_follower_can_skip_all_that_is_uploaded) {
   }
 }
 
+TEST_F(TieredReplication, a_follower_skips_no_segment_whose_object_is_lost) {
+  begin({1, 2}, {{"local.retention.bytes", "270"}}, {{"follower.fetch.last.tiered.offset.enable", "true"}});
+  leave_out(2);
+  write_segments({"a", "b", "c", "d"});
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 4; }));
+  cluster_->bucket.objects.erase(keys(".log").at(2));
+  fail_store(StoreFault::error, StoreOperation::head);
+  cluster_->reconnect(2);
+  cluster_->run_for(3s);
+  EXPECT_EQ(log(2).log_end_offset(), 0);
+  heal_store();
+  rejoin(2);
+  EXPECT_EQ(log(2).local().start_offset(), 2);
+  EXPECT_EQ(consume(2), (Values{"a", "b", "c", "d", "-"}));
+}
+
+TEST_F(TieredReplication, a_follower_remembers_a_bad_segment_while_older_ones_have_its_offsets) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 0; }));
+  cluster_->cut_off(2);
+  cluster_->withhold_metadata(2);
+  const auto first_copy = std::exchange(cluster_->bucket.objects, {});
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->bucket.objects = first_copy;
+  cluster_->reconnect(2);
+  cluster_->run_for(5s);
+  // A pass lies between any two operations of the store.
+  cluster_->store_faults = [held = std::set<std::string>{}](StoreOperation, const std::string& key) mutable {
+    return held.erase(key) == 0 && held.insert(key).second ? StoreFault::hold : StoreFault::none;
+  };
+  cluster_->release_metadata(2);
+  for (int pass = 0; pass < 20 && !is_offloaded(2); ++pass) {
+    cluster_->run_for(1s);
+    cluster_->release_stores();
+  }
+  EXPECT_TRUE(is_offloaded(2));
+}
+
 TEST_F(TieredReplication, a_follower_starts_behind_a_later_segment_if_the_one_at_the_local_start_is_unusable) {
   begin({1, 2}, {{"local.retention.bytes", "200"}});
   leave_out(2);

@@ -31,15 +31,18 @@ void DeletedTopics::on_leader_removed(const TopicIdPartition& id) {
 }
 
 void DeletedTopics::run_pass() {
+  constexpr int passes_before_any_broker = 10;
   std::set<TopicId> topics;
-  const auto before = std::exchange(segments_at_last_pass_, {});
+  const auto before = std::exchange(progress_, {});
   for (const auto& [id, segments] : services_.metadata.catalog().partitions()) {
     if (segments.empty()) continue;
     topics.insert(id.topic);
     if (!is_deleted(id)) continue;
-    segments_at_last_pass_[id] = segments.size();
     const auto earlier = before.find(id);
-    if (earlier != before.end() && segments.size() >= earlier->second && services_.metadata.leads_metadata_of(id))
+    const bool is_stalled = earlier != before.end() && segments.size() >= earlier->second.segments;
+    const int stalled_passes = is_stalled ? earlier->second.stalled_passes + 1 : 0;
+    progress_[id] = {segments.size(), stalled_passes};
+    if (stalled_passes >= (services_.metadata.leads_metadata_of(id) ? 1 : passes_before_any_broker))
       deleted_here_.insert(id);
   }
   std::erase_if(topics_, [&](const auto& entry) { return !topics.contains(entry.first); });

@@ -4,7 +4,8 @@
 // Decides which topics of the catalog are deleted, and whether this broker deletes their remote segments.
 //
 // As in Apache Kafka, a partition's last leader does that. It may be down or give up, so the leader of the metadata
-// partition takes over when no segment has gone between two passes.
+// partition takes over when no segment has gone between two passes. That broker may lack the evidence, so after ten
+// such passes every broker that has it takes over.
 //
 // A topic that the image lacks may also be new, or may have been lost with the end of the metadata log. The bucket may
 // then have its only copy. So this needs evidence: the topic was in an earlier image of this process, or this node's
@@ -37,6 +38,11 @@ class DeletedTopics {
     MonotonicTime next_search{INT64_MIN};
   };
 
+  struct Progress {
+    size_t segments = 0;  // at the last pass
+    int stalled_passes = 0;
+  };
+
   // Without evidence it may begin a search, and a later call has the result.
   bool is_deleted(const TopicIdPartition& id);
   void search();
@@ -45,7 +51,7 @@ class DeletedTopics {
   Services& services_;
   std::map<TopicId, Topic> topics_;
   std::set<TopicIdPartition> deleted_here_;
-  std::map<TopicIdPartition, size_t> segments_at_last_pass_;  // of deleted partitions
+  std::map<TopicIdPartition, Progress> progress_;  // of deleted partitions
   std::set<TopicIdPartition> unsearched_;
   bool is_searching_ = false;
 };

@@ -16,6 +16,7 @@ namespace {
 constexpr int64_t earliest_local_timestamp = -4;
 constexpr int64_t earliest_pending_upload_timestamp = -6;
 constexpr std::chrono::milliseconds download_poll_interval{10};
+constexpr size_t max_verified_at_once = 16;
 
 template <class Response>
 auto only_partition_of(const Result<Response>& response)
@@ -51,18 +52,23 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
         {.partition_index = id.index, .current_leader_epoch = leader_epoch, .timestamp = timestamp});
     peers.ask<wire::ListOffsetsResponse>(leader, request, [self = shared_from_this(), timestamp](const auto& response) {
       const auto found = only_partition_of(response);
-      if (found && found->offset > self->log_start) return self->find_candidates(found->offset);
-      // Leaders before Apache Kafka 4.2 do not know the other timestamp.
-      if (timestamp != earliest_local_timestamp) return self->ask_offset(earliest_local_timestamp);
+      const bool is_remote = found && found->offset > self->log_start;
+      // Leaders before Apache Kafka 4.2 do not know this timestamp.
+      if (timestamp != earliest_local_timestamp)
+        return self->find_candidates(is_remote ? found->offset : self->verified_end);
       if (!found) return self->finish(unexpected(found.error()));
-      self->finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the leader's log has no remote tier any more"));
+      if (!is_remote)
+        return self->finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the leader's log has no remote tier any more"));
+      self->leader_local_start = self->verified_end = found->offset;
+      if (self->skips_uploaded) self->ask_offset(earliest_pending_upload_timestamp);
+      else self->find_candidates(found->offset);
     });
   }
 
   void find_candidates(int64_t offset) {
     const auto found = services.segments_of(id).finished_holding(offset - 1);
     candidates.assign(found.begin(), found.end());
-    std::erase_if(candidates, [](const SegmentPtr& one) { return one->epochs.empty(); });
+    std::erase_if(candidates, [&](const SegmentPtr& one) { return one->epochs.empty() || rejected.contains(one->id); });
     try_next(
         {ErrorCode::OPERATION_NOT_ATTEMPTED,
          fmt::format("{} has no segment of the leader's log with offset {} yet", catalog::metadata_topic, offset - 1)});
@@ -106,7 +112,50 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
     if (!indexes) return try_next(indexes.error());
     log::RemotePrefix prefix{log_start, segment->end_offset, (*indexes)->leader_epochs, (*indexes)->producer_snapshot};
     if (planted(Fault::restart_without_producer_snapshot)) prefix.producer_snapshot.clear();
-    finish(std::move(prefix));
+    verify_skipped(segment, std::move(prefix));
+  }
+
+  // The leader has verified only what it has deleted. A reassignment may remove its replica when this one has joined.
+  void verify_skipped(const SegmentPtr& last, log::RemotePrefix prefix) {
+    if (verified_end >= last->end_offset) return finish(std::move(prefix));
+    log::LeaderEpochCache epochs;
+    for (const log::EpochEntry& entry : prefix.epochs) epochs.assign(entry.epoch, entry.start_offset);
+    std::vector<SegmentPtr> chain;
+    int64_t end = verified_end;
+    const catalog::History history{epochs, log_start, last->end_offset, &rejected};
+    services.segments_of(id).visit_chain(history, end, [&](const SegmentPtr& next) {
+      if (next->start_offset > end) return false;
+      chain.push_back(next);
+      end = next->end_offset;
+      return chain.size() < max_verified_at_once;
+    });
+    if (chain.empty()) {
+      rejected.insert(last->id);
+      return find_candidates(verified_end);
+    }
+    verify_all(chain, [self = shared_from_this(), last, chain, prefix = std::move(prefix)](const Result<void>& known) {
+      if (!known) return self->finish(unexpected(known.error()));
+      for (const SegmentPtr& one : chain) {
+        if (self->rejected.contains(one->id)) break;
+        self->verified_end = one->end_offset;
+      }
+      self->verify_skipped(last, prefix);
+    });
+  }
+
+  // It rejects the bad ones. An error means that the store has not responded for all of them.
+  void verify_all(const std::vector<SegmentPtr>& segments, const io::Done<>& then) {
+    const auto round = std::make_shared<std::pair<size_t, Result<void>>>(segments.size(), Result<void>{});
+    for (const SegmentPtr& segment : segments) {
+      const auto on_verified = [self = shared_from_this(), round, segment, then](const Result<void>& verified) {
+        auto& [unfinished, result] = *round;
+        if (!verified && verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) result = verified;
+        else if (!verified) self->rejected.insert(segment->id);
+        if (--unfinished == 0) then(result);
+      };
+      if (segment->start_offset < leader_local_start) on_verified({});
+      else services.writer.verify(segment, on_verified);
+    }
   }
 
   void finish(Result<log::RemotePrefix> prefix) const {
@@ -126,7 +175,11 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   int64_t log_start;
   io::Done<log::RemotePrefix> done;
   std::deque<SegmentPtr> candidates;
+  bool skips_uploaded = false;  // KIP-1023
   bool has_asked_pending = false;
+  int64_t leader_local_start = -1;
+  int64_t verified_end = -1;  // The store has all offsets below it.
+  std::set<Uuid> rejected;
 };
 
 }  // namespace
@@ -134,10 +187,10 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
 void find_remote_prefix(Services& services, coordinator::Peers& peers, const Partition& follower,
                         int64_t leader_log_start, io::Done<log::RemotePrefix> done) {
   const bool is_empty = follower.log()->log_end_offset() == follower.log()->log_start_offset();
-  const bool skips_uploaded =
+  const auto search = std::make_shared<PrefixSearch>(services, peers, follower, leader_log_start, std::move(done));
+  search->skips_uploaded =
       is_empty && services.context.server().values.boolean("follower.fetch.last.tiered.offset.enable");
-  std::make_shared<PrefixSearch>(services, peers, follower, leader_log_start, std::move(done))
-      ->ask_offset(skips_uploaded ? earliest_pending_upload_timestamp : earliest_local_timestamp);
+  search->ask_offset(earliest_local_timestamp);
 }
 
 }  // namespace castellan::tier

@@ -96,8 +96,9 @@ void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int
     replica.first_appends.clear();
     replica.visited_at.reset();
     replica.prefix_requests.reset();
-    // Only a leader replaces a bad segment. A follower looks at it again.
-    if (is_in_pass) services_.distrusted.erase(partition.id());
+    // Only a leader replaces a bad segment. A follower that has no other copy looks at it again.
+    const int64_t first_end = log.segments().end_of(log.segments().begin());
+    if (is_in_pass && services_.first_pending_upload(partition) < first_end) services_.distrusted.erase(partition.id());
   }
   replica.is_in_pass = false;
   if (partition.offline()) return;
