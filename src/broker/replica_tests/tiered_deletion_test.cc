@@ -167,6 +167,22 @@ TEST_F(TieredDeletion, a_log_that_was_trimmed_before_it_was_tiered_keeps_its_sta
   EXPECT_EQ(consume(1), (Values{"c", "-"}));
 }
 
+TEST_F(TieredDeletion, an_expired_local_segment_stays_until_the_new_log_start_is_stored) {
+  begin({1}, {{"remote.log.copy.disable", "true"}, {"local.retention.bytes", "-2"}});
+  write_segments({"a", "b", "c"});
+  cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains("log-start-offset-checkpoint") ? std::optional(EMFILE) : std::nullopt;
+  });
+  cluster_->set_config("t", "retention.bytes", "100");
+  ASSERT_TRUE(eventually([&] { return log(1).log_start_offset() == 2; }));
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(1).segments().first_offset(), 0);
+  cluster_->disk(1).fail_when(nullptr);
+  ASSERT_TRUE(eventually([&] { return log(1).segments().first_offset() == 2; }));
+  restart({});
+  EXPECT_EQ(consume(1), (Values{"c", "-"}));
+}
+
 TEST_F(TieredDeletion, disabling_empties_the_store_and_enabling_begins_at_the_local_start) {
   offload();
   cluster_->set_config("t", "remote.log.delete.on.disable", "true");

@@ -70,7 +70,26 @@ void Maintenance::delete_old_segments(bool compacted, std::function<void()> done
   else partitions_.for_each_in_slices(std::move(visit), std::move(done));
 }
 
+// The files of a tiered log do not show its start. After a crash, segments that were deleted before the checkpoint was
+// written would seem to be missing from the remote tier.
 void Maintenance::delete_old_segments(Partition& partition) {
+  log::Log& log = *partition.log();
+  // The deletion meets any error again, and reports it.
+  const int count = log.config().is_tiered ? log.local().count_old_segments(context_.now().wall).value_or(0) : 0;
+  const int64_t start = count > 0 ? log.segments().end_of(std::next(log.segments().begin(), count - 1)) : 0;
+  if (start <= partition.stored_log_start() || !log.advance_log_start(start)) return delete_old_segments_now(partition);
+  partition.waiting.look();
+  partitions_.store_log_start(partition, [this, id = partition.log_id()](const Result<void>& stored) {
+    Partition* same = stopped_ ? nullptr : partitions_.still_with(id);
+    if (!same) return;
+    if (stored) return delete_old_segments(*same);
+    // A full disk may have no room for the checkpoint until something is deleted.
+    LogDirectories& directories = partitions_.directories();
+    if (directories.is_full(*directories.by_path(same->directory()))) delete_old_segments_now(*same);
+  });
+}
+
+void Maintenance::delete_old_segments_now(Partition& partition) {
   const auto* directory = partitions_.directories().by_path(partition.directory());
   // Only a log whose records are all deleted depends on it, and asking the disk costs a system call.
   const bool disk_full = partition.log()->log_start_offset() == partition.log()->log_end_offset() &&
