@@ -101,7 +101,10 @@ DataDisk::Target DataDisk::target(const std::string& path) {
 
 std::unexpected<Error> DataDisk::failure(FileOperation operation, const Target& target, int error_number) {
   ++failures_;
-  if (target.path.contains("log-start-offset-checkpoint")) ++environment_.log_start_failures;
+  if (target.path.contains("log-start-offset-checkpoint")) {
+    ++environment_.log_start_failures;
+    environment_.log_start_lacked_space |= error_number == ENOSPC;
+  }
   environment_.coverage.count(operation, target.kind, true);
   constexpr std::array actions{"open",   "read",  "write", "truncate", "sync", "list", "make the directory",
                                "remove", "rename"};

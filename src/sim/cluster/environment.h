@@ -44,8 +44,9 @@ class Environment {
   FlippedHeaders flipped_headers;
   Bucket bucket;
   int log_start_failures = 0;  // failures of the brokers' operations on that checkpoint
-  bool calm = false;           // the storm has ended
-  int running_broker = 0;      // whose code runs now, for its lines in the trace
+  bool log_start_lacked_space = false;
+  bool calm = false;       // the storm has ended
+  int running_broker = 0;  // whose code runs now, for its lines in the trace
 
  private:
   bool run_one(MonotonicTime until);

@@ -25,6 +25,7 @@ class Recovery {
       return workloads_.admin.idle() ? cluster_.unhealthy_because() : "an admin request has no response";
     });
     await(environment_, "recovery", [&] { return tier_.resume_uploads(); });
+    await(environment_, "recovery", [&] { return tier_.delete_missing_offsets(); });
     workloads_.expect_progress();
     await(environment_, "progress", [&] { return workloads_.lacks_progress(); });
     workloads_.finish();

@@ -73,6 +73,22 @@ std::string TierChecker::resume_uploads() {
   return fmt::format("the settings of {} cannot be changed", topic);
 }
 
+std::string TierChecker::delete_missing_offsets() {
+  if (!environment_.log_start_lacked_space) return {};
+  for (auto& [name, remote] : remote_) {
+    const log::Log* log = cluster_.log_of(cluster_.metadata(name).leader().value, name);
+    if (!log) return fmt::format("{} has no leader", name.text());
+    remote.update();
+    for (int64_t offset = log->segments().start_offset() - 1; offset >= log->log_start_offset(); --offset) {
+      const RemoteRecords::Uploaded* uploaded = remote.find(offset, log->leader_epochs());
+      if (uploaded && uploaded->copies > 0) continue;
+      if (workloads_.admin.idle()) workloads_.admin.delete_records_below(name.topic, name.index, offset + 1);
+      return fmt::format("offset {} of {} is in neither tier, and cannot be deleted", offset, name.text());
+    }
+  }
+  return {};
+}
+
 void TierChecker::add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files) {
   const auto remote = remote_.find(name);
   if (remote == remote_.end()) return;
