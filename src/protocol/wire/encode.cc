@@ -31,6 +31,9 @@ int64_t integer_at(FieldKind kind, const void* value) {
   }
 }
 
+// Most fields are these, and the calls for a general field would cost more than they do.
+bool is_plain_integer(const FieldInfo& field) { return field.kind <= FieldKind::INT64 && !field.vector && !field.optional; }
+
 class Encoder {
  public:
   Encoder(const MessageInfo& info, int16_t version, Writer& writer)
@@ -63,6 +66,10 @@ class Encoder {
 
   static const void* address(const FieldInfo& field, const void* object) { return static_cast<const std::byte*>(object) + field.offset; }
 
+  static bool has_default(const FieldInfo& field, const void* object) {
+    return is_plain_integer(field) ? integer_at(field.kind, address(field, object)) == field.default_number : is_default(field, object);
+  }
+
   bool wrong(ErrorCode code, std::string_view problem) {
     code_ = code;
     problem_ = problem;
@@ -78,8 +85,10 @@ class Encoder {
   bool write_struct(const StructInfo& structure, const void* object) {
     for (const auto& field : structure.fields) {
       if (field.versions.contains(version_)) {
-        if (!field.tagged && !write_field(field, object)) return failed_in(field.name);
-      } else if (!field.ignorable && !is_default(field, object)) {
+        if (field.tagged) continue;
+        if (is_plain_integer(field)) write_integer(field.kind, address(field, object));
+        else if (!write_field(field, object)) return failed_in(field.name);
+      } else if (!field.ignorable && !has_default(field, object)) {
         wrong(ErrorCode::UNSUPPORTED_VERSION, "it is set, but this version cannot carry it");
         return failed_in(field.name);
       }
@@ -97,7 +106,7 @@ class Encoder {
     uint64_t known = 0;   // a bit per entry of structure.tagged; schemac checks that there are at most 64
     for (size_t i = 0; i < structure.tagged.size(); ++i) {
       const auto& field = structure.fields[structure.tagged[i]];
-      if (field.versions.contains(version_) && !is_default(field, object)) known |= uint64_t{1} << i;
+      if (field.versions.contains(version_) && !has_default(field, object)) known |= uint64_t{1} << i;
     }
     writer_.put_varint(static_cast<uint32_t>(std::popcount(known) + unknown.size()));
     size_t next_unknown = 0;
@@ -175,15 +184,21 @@ class Encoder {
     }
   }
 
+  void write_integer(FieldKind kind, const void* value) {
+    switch (kind) {
+      case FieldKind::BOOL: return writer_.put<int8_t>(at<bool>(value) ? 1 : 0);
+      case FieldKind::INT8: return writer_.put(at<int8_t>(value));
+      case FieldKind::INT16:
+      case FieldKind::UINT16: return writer_.put(at<uint16_t>(value));
+      case FieldKind::INT32:
+      case FieldKind::UINT32: return writer_.put(at<uint32_t>(value));
+      default: return writer_.put(at<int64_t>(value));
+    }
+  }
+
   bool write_value(const FieldInfo& field, const void* value, bool compact) {
     switch (field.kind) {
-      case FieldKind::BOOL: writer_.put<int8_t>(at<bool>(value) ? 1 : 0); return true;
-      case FieldKind::INT8: writer_.put(at<int8_t>(value)); return true;
-      case FieldKind::INT16: writer_.put(at<int16_t>(value)); return true;
-      case FieldKind::UINT16: writer_.put(at<uint16_t>(value)); return true;
-      case FieldKind::INT32: writer_.put(at<int32_t>(value)); return true;
-      case FieldKind::UINT32: writer_.put(at<uint32_t>(value)); return true;
-      case FieldKind::INT64: writer_.put(at<int64_t>(value)); return true;
+      default: write_integer(field.kind, value); return true;
       case FieldKind::FLOAT64: writer_.put(std::bit_cast<uint64_t>(at<double>(value))); return true;
       case FieldKind::UUID: writer_.put_uuid(at<Uuid>(value)); return true;
       case FieldKind::STRING: return write_string(at<std::string>(value), compact);
