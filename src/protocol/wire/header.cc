@@ -5,8 +5,29 @@
 
 #include "protocol/wire/messages/request_header.h"
 #include "protocol/wire/messages/response_header.h"
+#include "protocol/wire/utf8.h"
 
 namespace castellan::wire {
+
+namespace {
+
+// Reads a header with a valid client id and without tagged fields, which nearly every request has. The general decoder
+// would take a twentieth of a small request's instructions. For any other header it returns false and reads nothing.
+bool read_usual_header(Reader& reader, bool is_flexible, RequestStart& start) {
+  Reader copy = reader;
+  int32_t key_and_version = 0;
+  int16_t length = 0;
+  BytesView client_id;
+  uint8_t tagged_fields = 0;
+  if (!copy.get(key_and_version) || !copy.get(start.correlation_id) || !copy.get(length) || length < 0) return false;
+  if (!copy.get_view(static_cast<size_t>(length), client_id) || !is_utf8(client_id)) return false;
+  if (is_flexible && (!copy.get(tagged_fields) || tagged_fields != 0)) return false;
+  start.client_id = as_text(client_id);
+  reader = copy;
+  return true;
+}
+
+}  // namespace
 
 Result<RequestStart> read_request_header(Reader& reader) {
   if (reader.remaining() < 4) return fail(ErrorCode::INVALID_REQUEST, "a request of {} bytes has no header", reader.remaining());
@@ -20,7 +41,9 @@ Result<RequestStart> read_request_header(Reader& reader) {
     return fail(ErrorCode::UNSUPPORTED_VERSION, "{} has no version {}; it has {} to {}", start.api->name, start.version, start.api->valid.first,
                 start.api->valid.last);
   // An ApiVersions request from the future has a flexible header: the range of flexible versions is open at its end.
-  TRY(auto header, decode_as<RequestHeader>(start.api->request_header_version(start.version), reader));
+  const int16_t header_version = start.api->request_header_version(start.version);
+  if (read_usual_header(reader, header_version >= 2, start)) return start;
+  TRY(auto header, decode_as<RequestHeader>(header_version, reader));
   start.correlation_id = header.correlation_id;
   if (header.client_id) start.client_id = std::move(*header.client_id);
   return start;

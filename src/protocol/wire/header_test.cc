@@ -31,6 +31,14 @@ TEST(Header, request_headers_in_classic_and_flexible_form) {
   EXPECT_FALSE(header_of({0, 3, 0, 9, 0, 0, 0, 7, 0, 2, 'm', 'e'}));   // the tagged fields are missing
 }
 
+TEST(Header, tagged_fields_are_skipped_and_invalid_utf8_is_replaced) {
+  const Bytes tagged{0, 3, 0, 9, 0, 0, 0, 7, 0, 2, 'm', 'e', 1, 5, 1, 0, 42};
+  Reader reader(tagged);
+  EXPECT_EQ(read_request_header(reader).value().client_id, "me");
+  EXPECT_EQ(reader.remaining(), 1U);
+  EXPECT_EQ(header_of({0, 3, 0, 8, 0, 0, 0, 7, 0, 1, 0xff}).value().client_id, "\xef\xbf\xbd");
+}
+
 TEST(Header, any_negative_client_id_length_is_no_client_id) {
   auto header = header_of({0, 3, 0, 8, 0, 0, 0, 7, 0xff, 0xfe});
   ASSERT_TRUE(header);
