@@ -176,6 +176,24 @@ TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
   EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
 }
 
+TEST_F(TieredUpload, a_full_disk_keeps_the_segment_in_which_an_unsynced_epoch_begins) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a"});
+  cluster_->run_for(1s);
+  cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains("leader-epoch-checkpoint") ? std::optional(ENOSPC) : std::nullopt;
+  });
+  cluster_->elect("t", 1, {1});
+  write_segments({"b", "c"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 3; }));
+  cluster_->disk(1).set_capacity(1 << 19);
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(1).local().start_offset(), 1);
+  cluster_->disk(1).fail_when(nullptr);
+  EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
+}
+
 TEST_F(TieredUpload, a_lost_producer_snapshot_is_rebuilt) {
   begin({1}, {{"remote.log.copy.disable", "true"}});
   append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});

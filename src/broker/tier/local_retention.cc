@@ -3,10 +3,24 @@
 
 #include "broker/tier/local_retention.h"
 
+#include <ranges>
+
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 
 namespace castellan::tier {
+
+namespace {
+
+// After a crash, only its batches would show where that epoch begins. The loss of all epochs would be noticed.
+int64_t first_unsynced_epoch_change(const log::Log& log) {
+  for (const log::EpochEntry& entry : log.leader_epochs().entries() | std::views::drop(1)) {
+    if (entry.start_offset >= log.recovery_point()) return entry.start_offset;
+  }
+  return log.log_end_offset();
+}
+
+}  // namespace
 
 // A move copies the producer snapshot at the local start only once.
 bool LocalRetention::may_delete(const Partition& partition) {
@@ -41,10 +55,11 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
   if (expired_end < 0 || running_.contains(partition.id()) || !may_delete(partition)) return;
   log::Log& log = *partition.log();
   const log::SegmentSet& local = log.segments();
-  // On a full disk a flush may fail until something is deleted. The remote tier has the leader epochs too.
+  // On a full disk a flush may fail until something is deleted.
   auto& directories = services_.partitions.directories();
-  if (log.recovery_point() < expired_end && !directories.is_full(*directories.by_path(partition.directory())))
-    expired_end = log.recovery_point();
+  const bool is_full =
+      log.recovery_point() < expired_end && directories.is_full(*directories.by_path(partition.directory()));
+  expired_end = std::min(expired_end, is_full ? first_unsynced_epoch_change(log) : log.recovery_point());
   auto copies = copies_below(partition, local.holding(expired_end)->first);
   if (copies.empty()) return;
   // One local segment may need more copies than the limit.
