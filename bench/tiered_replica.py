@@ -12,8 +12,8 @@ from pathlib import Path
 
 import figures  # noqa: F401 (sets the module path)
 from lib import tiered, wire
-from lib.cluster import Cluster
-from lib.node import Node, wait_until
+from lib.cluster import Cluster, Member
+from lib.node import wait_until
 from lib.paths import castellan_binary
 from lib.watching import metrics, watched
 from many_partitions import Targets
@@ -25,7 +25,7 @@ SEGMENT_BYTES = 100 * MIB
 COPIED = "kafka_server_brokertopicmetrics_replicationbytesin_total"
 
 
-def fill(leader: Node, bucket: Path, local_segments: int) -> int:
+def fill(leader: Member, bucket: Path, local_segments: int) -> int:
     """Returns the bytes that are not uploaded, once all sealed segments are, and the leader has so many left."""
     configs = {"remote.storage.enable": "true", "segment.bytes": str(SEGMENT_BYTES)}
     configs["local.retention.bytes"] = str(1 + (local_segments - 1) * SEGMENT_BYTES)
