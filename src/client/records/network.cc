@@ -29,14 +29,19 @@ Link& Network::link(const io::Endpoint& to, Lane lane) {
 
 bool Network::wait(MonotonicTime until, int input) {
   watched_.clear();
-  for (auto& [name, link] : links_) watched_.push_back(link.before_waiting());
+  // A reply's callback may add a link, which is not part of this wait.
+  std::vector<Link*> links;
+  links.reserve(links_.size());
+  for (auto& [name, link] : links_) {
+    links.push_back(&link);
+    watched_.push_back(link.before_waiting());
+  }
   watched_.push_back({.fd = input, .events = POLLIN});
   const Duration time = std::clamp<Duration>(std::min(until, wake_at_) - monotonic_now(), {}, wait_max);
   const timespec timeout{.tv_sec = 0, .tv_nsec = time.count()};
   ::ppoll(watched_.data(), watched_.size(), &timeout, nullptr);
   now_ = monotonic_now();
-  size_t index = 0;
-  for (auto& [name, link] : links_) link.after_waiting(watched_[index++].revents);
+  for (size_t index = 0; index < links.size(); ++index) links[index]->after_waiting(watched_[index].revents);
   wake_at_ = MonotonicTime::never();
   return watched_.back().revents != 0;
 }
