@@ -53,7 +53,7 @@ Result<void> Folder::finish(const std::string& key, uint64_t id, io::File& file)
   TRY(const std::string path, path_of(key));
   TRY_VOID(file.sync());
   TRY_VOID(files_.rename(unfinished_name(path, id), path));
-  // Any of the directories may be new, and whoever made it may not have synced it yet.
+  // Any of the directories may be new, and its creator may not have synced it yet.
   for (std::string directory = directory_of(key); !directory.empty(); directory = directory_of(directory))
     TRY_VOID(files_.sync_directory(io::parent(io::join(root_, directory))));
   return files_.sync_directory(root_);
