@@ -47,7 +47,8 @@ class PartitionCatalog {
   // The segment with the first readable offset at or above `offset`: the higher of `offset` and the segment's start.
   std::optional<Readable> next_from(const History& history, int64_t offset) const;
   // Valid segments that cover the offsets from `from` on without a gap, until they reach `until` or can go no further.
-  std::vector<SegmentPtr> covering(const History& history, int64_t from, int64_t until) const;
+  std::vector<SegmentPtr> covering(const History& history, int64_t from, int64_t until,
+                                   size_t max_segments = SIZE_MAX) const;
   // Visits the fewest valid segments that have all validly uploaded offsets from `from` on, in order and across gaps,
   // until `visit` returns false.
   void visit_chain(const History& history, int64_t from, const std::function<bool(const SegmentPtr&)>& visit) const;

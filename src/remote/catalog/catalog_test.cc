@@ -85,6 +85,13 @@ TEST(Catalog, a_later_upload_of_the_same_offsets_is_preferred_and_both_are_kept)
   EXPECT_EQ(ids_of(catalog->covering(history, 0, 100)), Ids{1});
 }
 
+TEST(Catalog, a_covering_has_no_more_segments_than_asked_for) {
+  TestCatalog catalog;
+  for (int id = 1; id <= 3; ++id) catalog.add(test_segment(id, (id - 1) * 100, id * 100));
+  const auto epochs = epochs_from({{0, 0}});
+  EXPECT_EQ(ids_of(catalog->covering({epochs, 0, 300}, 0, 300, 2)), (Ids{1, 2}));
+}
+
 TEST(Catalog, a_deletion_above_a_readable_segment_is_no_evidence_of_retention) {
   TestCatalog catalog;
   catalog.add(test_segment(1, 0, 100), delete_finished);

@@ -69,14 +69,15 @@ void PartitionCatalog::visit_chain(const History& history, int64_t from,
   }
 }
 
-std::vector<SegmentPtr> PartitionCatalog::covering(const History& history, int64_t from, int64_t until) const {
+std::vector<SegmentPtr> PartitionCatalog::covering(const History& history, int64_t from, int64_t until,
+                                                   size_t max_segments) const {
   std::vector<SegmentPtr> chain;
   int64_t offset = from;
   const auto extend = [&](const SegmentPtr& segment) {
     if (offset >= until || segment->start_offset > offset) return false;
     chain.push_back(segment);
     offset = segment->end_offset;
-    return offset < until;
+    return offset < until && chain.size() < max_segments;
   };
   visit_chain(history, from, extend);
   if (planted(Fault::local_deletion_at_copy_started)) {
