@@ -28,6 +28,13 @@ EpochEndOffset LeaderEpochCache::end_offset_for(int32_t epoch, int64_t log_end_o
   return {higher == entries_.begin() ? epoch : std::prev(higher)->epoch, higher->start_offset};
 }
 
+LeaderEpochCache LeaderEpochCache::of(std::span<const EpochEntry> entries, int64_t end_offset) {
+  LeaderEpochCache epochs;
+  for (const EpochEntry& entry : entries) epochs.assign(entry.epoch, entry.start_offset);
+  epochs.truncate_from_end(end_offset);
+  return epochs;
+}
+
 bool LeaderEpochCache::assign(int32_t epoch, int64_t start_offset) {
   CHECK(epoch >= 0 && start_offset >= 0, "epoch {} from offset {}", epoch, start_offset);
   if (!entries_.empty() && entries_.back().epoch == epoch && entries_.back().start_offset <= start_offset) return false;

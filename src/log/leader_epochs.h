@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,9 @@ struct EpochEndOffset {
 
 class LeaderEpochCache {
  public:
+  // The cache after assign() of each entry, without those that start at or beyond `end_offset`.
+  static LeaderEpochCache of(std::span<const EpochEntry> entries, int64_t end_offset);
+
   const std::vector<EpochEntry>& entries() const { return entries_; }
   std::optional<EpochEntry> latest() const { return entries_.empty() ? std::nullopt : std::optional(entries_.back()); }
   std::optional<EpochEntry> previous(int32_t epoch) const;  // the largest epoch below

@@ -30,9 +30,7 @@ Result<std::optional<Bytes>> load_snapshot_file(const io::FileSystem& files, con
 }
 
 LeaderEpochCache epochs_of(const RemotePrefix& prefix) {
-  LeaderEpochCache epochs;
-  for (const EpochEntry& entry : prefix.epochs) epochs.assign(entry.epoch, entry.start_offset);
-  epochs.truncate_from_end(prefix.end_offset);
+  auto epochs = LeaderEpochCache::of(prefix.epochs, prefix.end_offset);
   epochs.truncate_from_start(prefix.log_start);
   return epochs;
 }

@@ -109,9 +109,7 @@ void adopt_uploaded_epochs(Services& services, Partition& partition) {
   const auto indexes = services.reader.indexes(source);
   if (!indexes) return;
 
-  log::LeaderEpochCache epochs;
-  for (const log::EpochEntry& entry : (*indexes)->leader_epochs) epochs.assign(entry.epoch, entry.start_offset);
-  epochs.truncate_from_end(source->end_offset);
+  auto epochs = log::LeaderEpochCache::of((*indexes)->leader_epochs, source->end_offset);
   const auto last = epochs.latest();
   if (!last || last->epoch != epoch_in(*source, source->end_offset - 1)) return;
   for (const log::EpochEntry& own : log.leader_epochs().entries()) {

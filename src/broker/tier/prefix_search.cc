@@ -118,17 +118,9 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   // The leader has verified only what it has deleted. A reassignment may remove its replica when this one has joined.
   void verify_skipped(const SegmentPtr& last, log::RemotePrefix prefix) {
     if (verified_end >= last->end_offset) return finish(std::move(prefix));
-    log::LeaderEpochCache epochs;
-    for (const log::EpochEntry& entry : prefix.epochs) epochs.assign(entry.epoch, entry.start_offset);
-    std::vector<SegmentPtr> chain;
-    int64_t end = verified_end;
+    const auto epochs = log::LeaderEpochCache::of(prefix.epochs, prefix.end_offset);
     const catalog::History history{epochs, log_start, last->end_offset, &rejected};
-    services.segments_of(id).visit_chain(history, end, [&](const SegmentPtr& next) {
-      if (next->start_offset > end) return false;
-      chain.push_back(next);
-      end = next->end_offset;
-      return chain.size() < max_verified_at_once;
-    });
+    const auto chain = services.segments_of(id).covering(history, verified_end, last->end_offset, max_verified_at_once);
     if (chain.empty()) {
       rejected.insert(last->id);
       return find_candidates(verified_end);

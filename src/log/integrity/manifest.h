@@ -10,6 +10,7 @@
 
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "log/leader_epochs.h"

@@ -147,9 +147,7 @@ class BucketScan {
     if (!state.stable_end && !state.producer_snapshot.empty())
       return fail(ErrorCode::CORRUPT_MESSAGE, "its producer snapshot is damaged");
     // The epochs began at the log start when the segment was uploaded.
-    log::LeaderEpochCache epochs;
-    for (const log::EpochEntry& entry : state.leader_epochs) epochs.assign(entry.epoch, entry.start_offset);
-    epochs.truncate_from_end(segment.end_offset);
+    const auto epochs = log::LeaderEpochCache::of(state.leader_epochs, segment.end_offset);
     if (catalog::agreed_end(segment, {epochs, 0, segment.end_offset}) != segment.end_offset)
       return fail(ErrorCode::CORRUPT_MESSAGE, "its leader epochs contradict its manifest");
     return log::RemotePrefix{.log_start = epochs.entries().front().start_offset,
@@ -159,8 +157,7 @@ class BucketScan {
   }
 
   FoundPartition history_of(log::RemotePrefix prefix, std::vector<catalog::RemoteSegment> segments) {
-    log::LeaderEpochCache epochs;
-    for (const log::EpochEntry& entry : prefix.epochs) epochs.assign(entry.epoch, entry.start_offset);
+    const auto epochs = log::LeaderEpochCache::of(prefix.epochs, prefix.end_offset);
     const catalog::History history{epochs, prefix.log_start, prefix.end_offset};
     std::ranges::sort(segments, {}, [](const auto& one) { return std::pair(one.start_offset, one.end_offset); });
     FoundPartition found{.prefix = std::move(prefix)};
