@@ -88,9 +88,7 @@ Rig::Rig(uint64_t seed) : random_(seed) {
 // The store must not schedule a task while the queue is destroyed.
 Rig::~Rig() { store.stop(); }
 
-Writer& Rig::writer() {
-  return writer_ ? *writer_ : writer_.emplace(Surroundings{store, files, *this, *this, *this, deadlines, settings});
-}
+Writer& Rig::writer() { return writer_ ? *writer_ : writer_.emplace(surroundings()); }
 
 Reader& Rig::reader() {
   if (reader_) return *reader_;

@@ -70,6 +70,7 @@ class Rig : private io::Loop, private io::Workers, private io::Clock {
   explicit Rig(uint64_t seed = 1);
   ~Rig() override;
 
+  Surroundings surroundings() { return {store, files, *this, *this, *this, deadlines, settings}; }
   // These two are made at their first use, from the settings of that time.
   Writer& writer();
   Reader& reader();

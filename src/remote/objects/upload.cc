@@ -15,10 +15,11 @@ constexpr Duration unused_rate_kept = std::chrono::milliseconds(100);
 
 }  // namespace
 
-Upload::Upload(const Surroundings& around, MonotonicTime& paid_until, catalog::SegmentPtr segment,
+Upload::Upload(const Surroundings& around, MonotonicTime& paid_until, PartBuffers& buffers, catalog::SegmentPtr segment,
                io::Done<std::optional<Bytes>> done)
     : around_(around),
       paid_until_(paid_until),
+      buffers_(buffers),
       segment_(std::move(segment)),
       stem_(key_stem(*segment_, around.settings.key_prefix)),
       done_(std::move(done)),
@@ -45,7 +46,12 @@ Result<uint64_t> Upload::encode_step(Encoding& encoding, uint64_t part_bytes) {
   SegmentEncoder& encoder = *encoding.encoder;
   Bytes& part = encoding.parts.empty() ? encoding.parts.emplace_back() : encoding.parts.front();
   const size_t before = part.size();
-  part.reserve(before + encoder.room_for(part_bytes - before));
+  const size_t capacity = before + encoder.room_for(part_bytes - before);
+  if (part.capacity() < capacity && encoding.spare.capacity() >= capacity) {
+    encoding.spare.assign(part.begin(), part.end());
+    part = std::exchange(encoding.spare, {});
+  }
+  part.reserve(capacity);
   if (!encoder.is_at_end()) TRY_VOID(encoder.encode_block(part));
   const size_t size = part.size();
   for (size_t at = part_bytes; at < size; at += part_bytes)
@@ -59,6 +65,10 @@ Result<uint64_t> Upload::encode_step(Encoding& encoding, uint64_t part_bytes) {
 
 void Upload::encode() {
   phase_ = Phase::encoding;
+  // A segment that fits into one part would not return the buffer.
+  const bool begins_part = encoding_->parts.empty() || encoding_->parts.front().capacity() < around_.store.part_bytes();
+  if (begins_part && std::cmp_greater(segment_->size, around_.store.part_bytes()) && encoding_->spare.capacity() == 0)
+    encoding_->spare = buffers_.take();
   completions_.on_worker(
       [encoding = encoding_, part_bytes = around_.store.part_bytes()] { return encode_step(*encoding, part_bytes); },
       [this](const Result<uint64_t>& bytes) {
@@ -90,12 +100,14 @@ void Upload::send_part() {
   if (is_last && !parts_) return around_.store.put(key, std::move(part), then([this] { put_rest(); }));
   if (!parts_) parts_ = around_.store.begin_upload(key);
   ++parts_in_flight_;
-  parts_->add_part(std::move(part), then([this] { on_part_sent(); }));
+  parts_->add_part(std::move(part), completions_.on_loop<Bytes>(std::bind_front(&Upload::on_part_sent, this)));
   phase_ = is_last ? Phase::encoded : Phase::waiting_for_parts;
   if (!is_last && parts_in_flight_ < max_parts_in_memory) send_part();
 }
 
-void Upload::on_part_sent() {
+void Upload::on_part_sent(Result<Bytes> part) {
+  if (ends_after(part)) return;
+  if (part->capacity() >= around_.store.part_bytes()) buffers_.keep(std::move(*part));
   --parts_in_flight_;
   if (phase_ == Phase::waiting_for_parts) return send_part();
   if (phase_ == Phase::encoded && parts_in_flight_ == 0) parts_->complete(then([this] { put_rest(); }));
@@ -131,9 +143,15 @@ void Upload::succeed() {
 
 io::Done<> Upload::then(std::function<void()> next) {
   return completions_.on_loop([this, next = std::move(next)](const Result<void>& result) {
-    if (ends_if_cancelled()) return;
-    result ? next() : end(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", result.error().message));
+    if (!ends_after(result)) next();
   });
+}
+
+template <class T>
+bool Upload::ends_after(const Result<T>& response) {
+  if (ends_if_cancelled()) return true;
+  if (!response) end(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", response.error().message));
+  return !response;
 }
 
 bool Upload::ends_if_cancelled() {

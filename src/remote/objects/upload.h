@@ -16,6 +16,7 @@
 
 #include "remote/objects/completions.h"
 #include "remote/objects/format/segment_encoder.h"
+#include "remote/objects/part_buffers.h"
 #include "remote/objects/surroundings.h"
 
 namespace castellan::objects {
@@ -23,7 +24,7 @@ namespace castellan::objects {
 class Upload {
  public:
   // `paid_until` is the time at which the rate limit allows all bytes that the writer's uploads have encoded.
-  Upload(const Surroundings& around, MonotonicTime& paid_until, catalog::SegmentPtr segment,
+  Upload(const Surroundings& around, MonotonicTime& paid_until, PartBuffers& buffers, catalog::SegmentPtr segment,
          io::Done<std::optional<Bytes>> done);
   ~Upload();
 
@@ -35,6 +36,7 @@ class Upload {
   struct Encoding {
     std::optional<SegmentEncoder> encoder;
     std::deque<Bytes> parts;  // These are not sent yet. Each but the last is full.
+    Bytes spare;              // The next part that must grow moves into this memory.
     std::optional<SegmentEncoder::Rest> rest;
   };
   enum class Phase : uint8_t { encoding, waiting_for_parts, encoded };
@@ -44,17 +46,21 @@ class Upload {
   void encode();
   void pay_for(uint64_t bytes);
   void send_part();
-  void on_part_sent();
+  void on_part_sent(Result<Bytes> part);
   void put_rest();
   void check_size(size_t object);
   void succeed();
-  // The result is a callback for the store. It ends the upload after an error or a cancellation, or else goes on.
+  // The result is a callback for the store, which goes on unless the upload ends.
   io::Done<> then(std::function<void()> next);
+  // It ends the upload after an error of the store or a cancellation.
+  template <class T>
+  bool ends_after(const Result<T>& response);
   bool ends_if_cancelled();
   void end(Result<std::optional<Bytes>> result);
 
   const Surroundings& around_;
   MonotonicTime& paid_until_;
+  PartBuffers& buffers_;
   const catalog::SegmentPtr segment_;
   const std::string stem_;
   io::Done<std::optional<Bytes>> done_;

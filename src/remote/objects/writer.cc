@@ -13,7 +13,7 @@ namespace castellan::objects {
 
 struct Writer::State {
   explicit State(Surroundings surroundings)
-      : around(std::move(surroundings)), completions(around.loop, around.workers) {}
+      : around(std::move(surroundings)), buffers(around), completions(around.loop, around.workers) {}
 
   // A download can be damaged on its way, so one damaged manifest proves nothing.
   void verify(const catalog::SegmentPtr& segment, bool is_second_look, const io::Done<>& done) {
@@ -62,6 +62,7 @@ struct Writer::State {
 
   const Surroundings around;
   MonotonicTime paid_until;
+  PartBuffers buffers;
   std::list<std::unique_ptr<Upload>> uploads;
   Completions completions;
 };
@@ -77,7 +78,8 @@ void Writer::upload(catalog::SegmentPtr segment, SegmentSource source, io::Done<
     state_->uploads.erase(place);
     done(std::move(result));
   };
-  *place = std::make_unique<Upload>(state_->around, state_->paid_until, std::move(segment), std::move(end));
+  *place =
+      std::make_unique<Upload>(state_->around, state_->paid_until, state_->buffers, std::move(segment), std::move(end));
   (*place)->start(std::move(source));
 }
 
@@ -93,6 +95,7 @@ void Writer::remove(const catalog::SegmentPtr& segment, const io::Done<>& done) 
 void Writer::stop() {
   state_->completions.stop();
   state_->uploads.clear();
+  state_->buffers.clear();
 }
 
 }  // namespace castellan::objects

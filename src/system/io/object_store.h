@@ -38,8 +38,8 @@ class ObjectUpload {
  public:
   virtual ~ObjectUpload() = default;
   // Parts join in the order of the calls, and several may be in flight. Each part but the last has at least
-  // ObjectStore::part_bytes().
-  virtual void add_part(Bytes part, Done<> done) = 0;
+  // ObjectStore::part_bytes(). A success returns `part`, so that the caller can use its memory again.
+  virtual void add_part(Bytes part, Done<Bytes> done) = 0;
   // All parts must have succeeded.
   virtual void complete(Done<> done) = 0;
 };

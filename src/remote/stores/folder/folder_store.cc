@@ -67,10 +67,11 @@ class FolderUpload final : public io::ObjectUpload {
  public:
   FolderUpload(TaskThreads& threads, std::shared_ptr<UploadFile> file) : threads_(threads), file_(std::move(file)) {}
 
-  void add_part(Bytes part, io::Done<> done) override {
+  void add_part(Bytes part, io::Done<Bytes> done) override {
     const uint64_t position = size_.fetch_add(part.size());
-    threads_.run([file = file_, position, part = std::move(part), done = std::move(done)] {
-      done(file->write(position, part));
+    threads_.run([file = file_, position, part = std::move(part), done = std::move(done)]() mutable {
+      const auto written = file->write(position, part);
+      done(written ? Result<Bytes>(std::move(part)) : unexpected(written.error()));
     });
   }
 

@@ -24,8 +24,8 @@ struct FolderObjects : testing::Test {
   Result<void> remove(const std::string& key) {
     return await(future_of<void>([&](const auto& done) { store->remove(key, done); }));
   }
-  static Result<void> add(io::ObjectUpload& upload, std::string_view part) {
-    return await(future_of<void>([&](const auto& done) { upload.add_part(to_bytes(part), done); }));
+  static Result<Bytes> add(io::ObjectUpload& upload, std::string_view part) {
+    return await(future_of<Bytes>([&](const auto& done) { upload.add_part(to_bytes(part), done); }));
   }
   static Result<void> complete(io::ObjectUpload& upload) {
     return await(future_of<void>([&](const auto& done) { upload.complete(done); }));

@@ -105,9 +105,13 @@ class MultipartUpload final : public io::ObjectUpload {
  public:
   explicit MultipartUpload(std::shared_ptr<UploadState> state) : state_(std::move(state)) {}
 
-  void add_part(Bytes part, io::Done<> done) override {
-    state_->client().post([state = state_, body = std::make_shared<const Bytes>(std::move(part)),
-                           done = std::move(done)] { state->add_part(body, done); });
+  void add_part(Bytes part, io::Done<Bytes> done) override {
+    state_->client().post([state = state_, body = std::make_shared<Bytes>(std::move(part)), done = std::move(done)] {
+      // No transfer reads the body after its response.
+      state->add_part(body, [body, done](const Result<void>& added) {
+        done(added ? Result<Bytes>(std::move(*body)) : unexpected(added.error()));
+      });
+    });
   }
 
   void complete(io::Done<> done) override {

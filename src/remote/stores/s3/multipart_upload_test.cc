@@ -12,9 +12,9 @@ const HttpResponse completed = respond(200, " \n<?xml version='1.0'?><CompleteMu
 HttpResponse stored(const std::string& etag) { return respond(200, "", {{"etag", etag}}); }
 
 struct S3Upload : ScriptedS3 {
-  Result<void> add(std::string_view part) {
+  Result<Bytes> add(std::string_view part) {
     if (!upload) upload = store().begin_upload("k");
-    return net.result_of<void>([&](const auto& done) { upload->add_part(to_bytes(part), done); });
+    return net.result_of<Bytes>([&](const auto& done) { upload->add_part(to_bytes(part), done); });
   }
   Result<void> complete() {
     return net.result_of<void>([&](const auto& done) { upload->complete(done); });
@@ -33,7 +33,7 @@ TEST_F(S3Upload, PartsJoinInTheOrderOfTheCalls) {
   ASSERT_TRUE(put());
   script({created, std::nullopt, stored("\"two\""), completed});
   upload = store().begin_upload("k");
-  upload->add_part(to_bytes("123456789"), [](const Result<void>& result) { EXPECT_TRUE(result); });
+  upload->add_part(to_bytes("123456789"), [](const Result<Bytes>& part) { EXPECT_EQ(part, to_bytes("123456789")); });
   EXPECT_TRUE(add(""));
   std::exchange(net.held, {}).at(0)(stored("<one>"));
   EXPECT_TRUE(complete());

@@ -68,16 +68,16 @@ class MemoryObjectStore::Upload final : public ObjectUpload {
     state_->start<void>(Operation::abort_uploads, key_, abort, [](const Result<void>&) {});
   }
 
-  void add_part(Bytes part, Done<> done) override {
+  void add_part(Bytes part, Done<Bytes> done) override {
     auto add = [progress = progress_, key = key_, number = parts_++, part = std::make_shared<Bytes>(std::move(part))](
-                   MemoryBucket& bucket, Fault) -> Result<void> {
+                   MemoryBucket& bucket, Fault) -> Result<Bytes> {
       if (!progress->id) bucket.uploads[progress->id.emplace(++bucket.uploads_begun)].key = key;
       const auto upload = bucket.uploads.find(*progress->id);
       if (upload == bucket.uploads.end()) return aborted(key);
-      upload->second.parts[number] = std::move(*part);
-      return {};
+      upload->second.parts[number] = *part;
+      return std::move(*part);
     };
-    state_->start<void>(Operation::add_part, key_, std::move(add), std::move(done));
+    state_->start<Bytes>(Operation::add_part, key_, std::move(add), std::move(done));
   }
 
   void complete(Done<> done) override {
@@ -108,7 +108,7 @@ class MemoryObjectStore::Upload final : public ObjectUpload {
     std::atomic<bool> is_completed = false;
   };
 
-  static Result<void> aborted(const std::string& key) {
+  static std::unexpected<Error> aborted(const std::string& key) {
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: the upload does not exist", key);
   }
 

@@ -34,8 +34,8 @@ struct MemoryStore : testing::Test {
   Result<Bytes> get(const std::string& key, uint64_t position, uint64_t length) {
     return *call<Bytes>([&](Done<Bytes> done) { store.get(key, position, length, std::move(done)); });
   }
-  Result<void> add(ObjectUpload& upload, std::string_view part) {
-    return *call<void>([&](Done<> done) { upload.add_part(to_bytes(part), std::move(done)); });
+  Result<Bytes> add(ObjectUpload& upload, std::string_view part) {
+    return *call<Bytes>([&](Done<Bytes> done) { upload.add_part(to_bytes(part), std::move(done)); });
   }
   Result<void> complete(ObjectUpload& upload) {
     return *call<void>([&](Done<> done) { upload.complete(std::move(done)); });
