@@ -182,6 +182,7 @@ TEST(Reader, nothing_is_called_after_stop) {
   for (int steps = 0; steps < 30; ++steps) {
     Rig rig(steps);
     const auto segment = rig.uploaded(usual_segment());
+    rig.writer().stop();
     ASSERT_EQ(code_of(rig.reader().read(segment, 100, 1, 300, true, nullptr)), ErrorCode::OPERATION_NOT_ATTEMPTED);
     for (int i = 0; i < steps; ++i) rig.step();
     rig.reader().stop();

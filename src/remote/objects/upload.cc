@@ -42,14 +42,14 @@ void Upload::start(SegmentSource source) {
   });
 }
 
-Result<uint64_t> Upload::encode_step(Encoding& encoding, uint64_t part_bytes) {
+Result<uint64_t> Upload::encode_step(Encoding& encoding, uint64_t part_bytes, Bytes buffer) {
   SegmentEncoder& encoder = *encoding.encoder;
   Bytes& part = encoding.parts.empty() ? encoding.parts.emplace_back() : encoding.parts.front();
   const size_t before = part.size();
   const size_t capacity = before + encoder.room_for(part_bytes - before);
-  if (part.capacity() < capacity && encoding.spare.capacity() >= capacity) {
-    encoding.spare.assign(part.begin(), part.end());
-    part = std::exchange(encoding.spare, {});
+  if (buffer.capacity() >= capacity) {
+    buffer.assign(part.begin(), part.end());
+    part = std::move(buffer);
   }
   part.reserve(capacity);
   if (!encoder.is_at_end()) TRY_VOID(encoder.encode_block(part));
@@ -64,13 +64,14 @@ Result<uint64_t> Upload::encode_step(Encoding& encoding, uint64_t part_bytes) {
 }
 
 void Upload::encode() {
-  phase_ = Phase::encoding;
+  const uint64_t part_bytes = around_.store.part_bytes();
   // A segment that fits into one part would not return the buffer.
-  const bool begins_part = encoding_->parts.empty() || encoding_->parts.front().capacity() < around_.store.part_bytes();
-  if (begins_part && std::cmp_greater(segment_->size, around_.store.part_bytes()) && encoding_->spare.capacity() == 0)
-    encoding_->spare = buffers_.take();
+  const bool takes_buffer = phase_ == Phase::before_part && std::cmp_greater(segment_->size, part_bytes);
+  phase_ = Phase::encoding;
   completions_.on_worker(
-      [encoding = encoding_, part_bytes = around_.store.part_bytes()] { return encode_step(*encoding, part_bytes); },
+      [encoding = encoding_, part_bytes, buffer = takes_buffer ? buffers_.take() : Bytes()]() mutable {
+        return encode_step(*encoding, part_bytes, std::move(buffer));
+      },
       [this](const Result<uint64_t>& bytes) {
         // A truncation cancels the upload first, and then looks like damage.
         if (ends_if_cancelled()) return;
@@ -101,7 +102,7 @@ void Upload::send_part() {
   if (!parts_) parts_ = around_.store.begin_upload(key);
   ++parts_in_flight_;
   parts_->add_part(std::move(part), completions_.on_loop<Bytes>(std::bind_front(&Upload::on_part_sent, this)));
-  phase_ = is_last ? Phase::encoded : Phase::waiting_for_parts;
+  phase_ = is_last ? Phase::encoded : Phase::before_part;
   if (!is_last && parts_in_flight_ < max_parts_in_memory) send_part();
 }
 
@@ -109,7 +110,7 @@ void Upload::on_part_sent(Result<Bytes> part) {
   if (ends_after(part)) return;
   if (part->capacity() >= around_.store.part_bytes()) buffers_.keep(std::move(*part));
   --parts_in_flight_;
-  if (phase_ == Phase::waiting_for_parts) return send_part();
+  if (phase_ == Phase::before_part) return send_part();
   if (phase_ == Phase::encoded && parts_in_flight_ == 0) parts_->complete(then([this] { put_rest(); }));
 }
 

@@ -36,13 +36,12 @@ class Upload {
   struct Encoding {
     std::optional<SegmentEncoder> encoder;
     std::deque<Bytes> parts;  // These are not sent yet. Each but the last is full.
-    Bytes spare;              // The next part that must grow moves into this memory.
     std::optional<SegmentEncoder::Rest> rest;
   };
-  enum class Phase : uint8_t { encoding, waiting_for_parts, encoded };
+  enum class Phase : uint8_t { before_part, encoding, encoded };
 
-  // The result is the number of bytes that it has added.
-  static Result<uint64_t> encode_step(Encoding& encoding, uint64_t part_bytes);
+  // The first part moves into `buffer` if that is large enough. The result is the number of bytes that it has added.
+  static Result<uint64_t> encode_step(Encoding& encoding, uint64_t part_bytes, Bytes buffer);
   void encode();
   void pay_for(uint64_t bytes);
   void send_part();
@@ -66,7 +65,7 @@ class Upload {
   io::Done<std::optional<Bytes>> done_;
   std::shared_ptr<const std::atomic<bool>> cancelled_;
   std::shared_ptr<Encoding> encoding_ = std::make_shared<Encoding>();
-  Phase phase_ = Phase::encoding;
+  Phase phase_ = Phase::before_part;
   std::shared_ptr<io::ObjectUpload> parts_;
   int parts_in_flight_ = 0;
   std::array<uint64_t, 3> sizes_{};  // of the three objects
