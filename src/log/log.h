@@ -161,7 +161,8 @@ class Log {
   Result<void> advance_log_start(int64_t offset);
   // Retention. Answers the number of segments deleted.
   // On a full disk the active segment goes too when all its records lie before the log start.
-  Result<int> delete_old_segments(WallTime now, bool disk_full = false);
+  // No segment that ends above `max_log_start` is deleted.
+  Result<int> delete_old_segments(WallTime now, bool disk_full = false, int64_t max_log_start = INT64_MAX);
 
   void set_config(const LogConfig& config);
   const LogConfig& config() const { return parts_.config; }

@@ -69,10 +69,12 @@ Result<int> LocalTier::count_old_segments(WallTime now, bool disk_full) const {
   return static_cast<int>(std::distance(log_.segments.begin(), end));
 }
 
-Result<int> Log::delete_old_segments(WallTime now, bool disk_full) {
+Result<int> Log::delete_old_segments(WallTime now, bool disk_full, int64_t max_log_start) {
   TRY_VOID(parts_.usable());
   if (cleaner_.is_swapping()) return 0;
-  TRY(int count, local_.count_old_segments(now, disk_full));
+  TRY(const int old, local_.count_old_segments(now, disk_full));
+  int count = 0;
+  for (auto at = parts_.segments.begin(); count < old && parts_.segments.end_of(at) <= max_log_start; ++at) ++count;
   if (count == 0) return 0;
   if (planted(Fault::retention_needs_space)) TRY_VOID(leader_epochs().write(folder().files(), folder().path(leader_epochs_name), true));
   if (static_cast<size_t>(count) == parts_.segments.count()) {  // a log has an active segment always

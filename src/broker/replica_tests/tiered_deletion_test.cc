@@ -183,6 +183,25 @@ TEST_F(TieredDeletion, an_expired_local_segment_stays_until_the_new_log_start_is
   EXPECT_EQ(consume(1), (Values{"c", "-"}));
 }
 
+TEST_F(TieredDeletion, local_segments_expire_although_more_expire_during_each_write_of_the_log_start) {
+  begin({1}, {{"remote.log.copy.disable", "true"}, {"local.retention.bytes", "-2"}});
+  write_segments({"a", "b", "c", "d", "e", "f", "g", "h"});
+  cluster_->run_for(2s);
+  int64_t first_offset_at_last_write = -1;
+  cluster_->disk(1).fail_when([&](auto operation, const std::string& path) {
+    const bool is_write = operation == io::MemoryFileSystem::Operation::write && path.contains("log-start-offset");
+    if (is_write && log(1).log_start_offset() < 8) {
+      first_offset_at_last_write = log(1).segments().first_offset();
+      EXPECT_TRUE(log(1).advance_log_start(log(1).log_start_offset() + 1));
+    }
+    return std::nullopt;
+  });
+  cluster_->set_config("t", "retention.bytes", "550");
+  ASSERT_TRUE(eventually([&] { return log(1).segments().first_offset() == 8; }));
+  EXPECT_GT(first_offset_at_last_write, 0);
+  cluster_->disk(1).fail_when(nullptr);
+}
+
 TEST_F(TieredDeletion, disabling_empties_the_store_and_enabling_begins_at_the_local_start) {
   offload();
   cluster_->set_config("t", "remote.log.delete.on.disable", "true");

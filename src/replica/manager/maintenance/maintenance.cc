@@ -74,28 +74,33 @@ void Maintenance::delete_old_segments(bool compacted, std::function<void()> done
 // written would seem to be missing from the remote tier.
 void Maintenance::delete_old_segments(Partition& partition) {
   log::Log& log = *partition.log();
+  if (!log.config().is_tiered) return delete_old_segments_below(partition, INT64_MAX);
   // The deletion meets any error again, and reports it.
-  const int count = log.config().is_tiered ? log.local().count_old_segments(context_.now().wall).value_or(0) : 0;
-  const int64_t start = count > 0 ? log.segments().end_of(std::next(log.segments().begin(), count - 1)) : 0;
-  if (start <= partition.stored_log_start() || !log.advance_log_start(start)) return delete_old_segments_now(partition);
+  const int count = log.local().count_old_segments(context_.now().wall).value_or(0);
+  if (count > 0)
+    std::ignore = log.advance_log_start(log.segments().end_of(std::next(log.segments().begin(), count - 1)));
+  if (log.log_start_offset() <= partition.stored_log_start())
+    return delete_old_segments_below(partition, partition.stored_log_start());
   partition.waiting.look();
   partitions_.store_log_start(partition, [this, id = partition.log_id()](const Result<void>& stored) {
     Partition* same = stopped_ ? nullptr : partitions_.still_with(id);
     if (!same) return;
-    if (stored) return delete_old_segments(*same);
     // A full disk may have no room for the checkpoint until something is deleted.
     LogDirectories& directories = partitions_.directories();
-    if (directories.is_full(*directories.by_path(same->directory()))) delete_old_segments_now(*same);
+    const bool lacks_room = !stored && directories.is_full(*directories.by_path(same->directory()));
+    // What has expired meanwhile waits for the next check. A log that keeps growing would otherwise never lose a
+    // segment.
+    delete_old_segments_below(*same, lacks_room ? same->log()->log_start_offset() : same->stored_log_start());
   });
 }
 
-void Maintenance::delete_old_segments_now(Partition& partition) {
+void Maintenance::delete_old_segments_below(Partition& partition, int64_t max_log_start) {
   const auto* directory = partitions_.directories().by_path(partition.directory());
   // Only a log whose records are all deleted depends on it, and asking the disk costs a system call.
   const bool disk_full = partition.log()->log_start_offset() == partition.log()->log_end_offset() &&
                          partition.log()->segments().active_offset() < partition.log()->log_end_offset() &&
                          partitions_.directories().is_full(*directory);
-  const auto deleted = partition.log()->delete_old_segments(context_.now().wall, disk_full);
+  const auto deleted = partition.log()->delete_old_segments(context_.now().wall, disk_full, max_log_start);
   partitions_.collect_removals(partition);
   if (!deleted) {
     context_.lines.complain(fmt::format("retention of {}: {}", partition.name(), deleted.error().message));

@@ -46,7 +46,7 @@ class Maintenance {
   void apply_retention();
   void flush_old();
   void delete_old_segments(Partition& partition);
-  void delete_old_segments_now(Partition& partition);
+  void delete_old_segments_below(Partition& partition, int64_t max_log_start);
   void write_offset_checkpoints();
   void write_high_watermarks();
   using ChangedFiles = std::map<std::string, unsigned>;  // Checkpoints::File bits, by log directory
