@@ -74,7 +74,7 @@ std::string TierChecker::resume_uploads() {
 }
 
 std::string TierChecker::delete_missing_offsets() {
-  if (!environment_.log_start_lacked_space) return {};
+  if (!environment_.log_start_was_lost) return {};
   for (auto& [name, remote] : remote_) {
     const log::Log* log = cluster_.log_of(cluster_.metadata(name).leader().value, name);
     if (!log) return fmt::format("{} has no leader", name.text());

@@ -27,7 +27,7 @@ class TierChecker {
   // --- after the storm
   // Each call repeats the requests that switch the uploads on again, until they have succeeded.
   std::string resume_uploads();
-  // The runbook for offsets in neither tier. Only a disk without room for the log start may cause them.
+  // The runbook for offsets in neither tier. Only a restart after a refused write of the log start may cause them.
   std::string delete_missing_offsets();
   // Adds the records that this replica has only in the remote tier.
   void add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files);
