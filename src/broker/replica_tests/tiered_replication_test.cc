@@ -172,6 +172,23 @@ TEST_F(TieredReplication, the_leader_uploads_its_active_segment_for_a_follower_t
   EXPECT_EQ(log(2).local().start_offset(), 2);
 }
 
+TEST_F(TieredReplication, the_leader_uploads_lost_copies_again_for_a_follower_that_cannot_skip_them) {
+  begin({1, 2}, {{"local.retention.bytes", "270"}});
+  leave_out(2);
+  write_segments({"a", "b", "c", "d"});
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 4; }));
+  cluster_->set_config("t", "local.retention.bytes", "-1");
+  cluster_->bucket.objects.clear();
+  fail_store(StoreFault::error, StoreOperation::get);
+  cluster_->reconnect(2);
+  cluster_->run_for(15s);
+  EXPECT_EQ(log(2).log_end_offset(), 0);
+  heal_store();
+  rejoin(2);
+  for (const auto& [offset, value] : {std::pair{1, "b"}, {2, "c"}, {3, "d"}})
+    EXPECT_EQ(values_of(fetch_at(2, offset)), Values{value});
+}
+
 TEST_F(TieredReplication, a_follower_that_never_joins_causes_only_one_early_upload) {
   begin({1, 2});
   leave_out(2);

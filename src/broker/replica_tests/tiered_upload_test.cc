@@ -190,6 +190,10 @@ TEST_F(TieredUpload, a_full_disk_keeps_the_segment_in_which_an_unsynced_epoch_be
   cluster_->set_config("t", "local.retention.bytes", "1");
   cluster_->run_for(5s);
   EXPECT_EQ(log(1).local().start_offset(), 1);
+  // The unsynced epoch is now the first one, and the file still has the one before it.
+  ASSERT_TRUE(log(1).advance_log_start(2));
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(1).segments().first_offset(), 1);
   cluster_->disk(1).fail_when(nullptr);
   EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
 }

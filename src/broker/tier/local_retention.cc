@@ -3,8 +3,6 @@
 
 #include "broker/tier/local_retention.h"
 
-#include <ranges>
-
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 
@@ -12,12 +10,18 @@ namespace castellan::tier {
 
 namespace {
 
-// After a crash, only its batches would show where that epoch begins. The loss of all epochs would be noticed.
+// After a crash, only its batches would show where that epoch begins. An epoch at offset 0 has no earlier one
+// to be taken for, and the loss of all epochs would be noticed.
 int64_t first_unsynced_epoch_change(const log::Log& log) {
-  for (const log::EpochEntry& entry : log.leader_epochs().entries() | std::views::drop(1)) {
-    if (entry.start_offset >= log.recovery_point()) return entry.start_offset;
+  for (const log::EpochEntry& entry : log.leader_epochs().entries()) {
+    if (entry.start_offset > 0 && entry.start_offset >= log.recovery_point()) return entry.start_offset;
   }
   return log.log_end_offset();
+}
+
+std::string kept_line(const catalog::RemoteSegment& segment, const Error& reason) {
+  return fmt::format("{}-{}: offsets {} to {} stay on this disk: {}", segment.topic, segment.partition.index,
+                     segment.start_offset, segment.end_offset - 1, reason.message);
 }
 
 }  // namespace
@@ -80,22 +84,46 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
                           std::bind_front(&LocalRetention::on_snapshot, this, round));
 }
 
-void LocalRetention::on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified) {
-  // Retention or another broker may have deleted it meanwhile.
-  if (!verified && services_.find(*segment, SegmentState::copy_finished)) {
-    const std::string line =
-        fmt::format("{}-{}: offsets {} to {} stay on this disk: {}", segment->topic, segment->partition.index,
-                    segment->start_offset, segment->end_offset - 1, verified.error().message);
-    if (verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
-      if (!std::exchange(round->store_is_down, true)) services_.context.lines.warn(line);
-    } else {
-      services_.context.lines.complain(line);
-      services_.metrics.add(segment->topic, Count::bad_segments);
-      services_.distrusted[segment->partition].insert(segment->id);
-      services_.visit_after(segment->partition, {});
+void LocalRetention::verify_copies(const Partition& partition) {
+  if (verifying_.insert(partition.id()).second) verify_copies_from(partition.log_id(), 0);
+}
+
+void LocalRetention::verify_copies_from(const store::LogId& log, int64_t offset) {
+  std::optional<catalog::Readable> next;
+  if (const Partition* partition = services_.partitions.still_with(log)) {
+    offset = std::max(offset, partition->log()->segments().start_offset());
+    next = services_.segments_of(log.partition).next_from(services_.trusted_history(*partition), offset);
+  }
+  if (!next) {
+    verifying_.erase(log.partition);
+    return;
+  }
+  services_.writer.verify(next->segment, [this, log, copy = *next](const Result<void>& verified) {
+    if (!verified && verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
+      verifying_.erase(log.partition);
+      return;
     }
+    if (!verified) distrust(*copy.segment, verified.error());
+    verify_copies_from(log, copy.end_offset);
+  });
+}
+
+void LocalRetention::on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified) {
+  if (!verified && verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR) {
+    distrust(*segment, verified.error());
+  } else if (!verified && services_.find(*segment, SegmentState::copy_finished)) {
+    if (!std::exchange(round->store_is_down, true)) services_.context.lines.warn(kept_line(*segment, verified.error()));
   }
   on_checked(round, verified.has_value());
+}
+
+void LocalRetention::distrust(const catalog::RemoteSegment& segment, const Error& reason) {
+  // Retention or another broker may have deleted it meanwhile.
+  if (!services_.find(segment, SegmentState::copy_finished)) return;
+  services_.context.lines.complain(kept_line(segment, reason));
+  services_.metrics.add(segment.topic, Count::bad_segments);
+  services_.distrusted[segment.partition].insert(segment.id);
+  services_.visit_after(segment.partition, {});
 }
 
 // A rebuilt snapshot is stored now, and the next round syncs it.

@@ -24,6 +24,8 @@ class LocalRetention {
   Result<int64_t> expired_end(Partition& partition) const;
   // It does nothing while the partition's last round is running, or for a task interval after a store error.
   void start(Partition& partition, int64_t expired_end);
+  // It verifies the copies of all local segments in turn, and deletes nothing. A store error ends it.
+  void verify_copies(const Partition& partition);
 
  private:
   struct Round {
@@ -39,6 +41,8 @@ class LocalRetention {
 
   static bool may_delete(const Partition& partition);
   std::vector<SegmentPtr> copies_below(const Partition& partition, int64_t offset) const;
+  void verify_copies_from(const store::LogId& log, int64_t offset);
+  void distrust(const catalog::RemoteSegment& segment, const Error& reason);
   void on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified);
   void on_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);
   void on_checked(const RoundPtr& round, bool has_passed);
@@ -47,6 +51,7 @@ class LocalRetention {
 
   Services& services_;
   std::set<TopicIdPartition> running_;
+  std::set<TopicIdPartition> verifying_;
 };
 
 }  // namespace castellan::tier

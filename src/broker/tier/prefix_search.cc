@@ -59,7 +59,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
       if (!found) return self->finish(unexpected(found.error()));
       if (!is_remote)
         return self->finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the leader's log has no remote tier any more"));
-      self->leader_local_start = self->verified_end = found->offset;
+      self->verified_end = found->offset;
       if (self->skips_uploaded) self->ask_offset(earliest_pending_upload_timestamp);
       else self->find_candidates(found->offset);
     });
@@ -145,8 +145,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
         else if (!verified) self->rejected.insert(segment->id);
         if (--unfinished == 0) then(result);
       };
-      if (segment->start_offset < leader_local_start) on_verified({});
-      else services.writer.verify(segment, on_verified);
+      services.writer.verify(segment, on_verified);
     }
   }
 
@@ -169,7 +168,6 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   std::deque<SegmentPtr> candidates;
   bool skips_uploaded = false;  // KIP-1023
   bool has_asked_pending = false;
-  int64_t leader_local_start = -1;
   int64_t verified_end = -1;  // The store has all offsets below it.
   std::set<Uuid> rejected;
 };

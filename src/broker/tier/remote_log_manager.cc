@@ -185,7 +185,8 @@ Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& parti
 }
 
 // A follower that keeps asking has found no usable segment. Without that follower the partition may accept no records,
-// and would never fill its next segment. So each long series of requests causes one early upload.
+// and would never fill its next segment. So each long series of requests causes one early upload. The follower
+// also skips no lost copy of a local segment, so the leader looks for those and uploads them again.
 void RemoteLogManager::on_prefix_request(Partition& leader) {
   constexpr std::chrono::seconds long_series{10};
   constexpr std::chrono::minutes pause_between_series{1};
@@ -193,9 +194,13 @@ void RemoteLogManager::on_prefix_request(Partition& leader) {
   if (replica == replicas_.end()) return;
   const MonotonicTime now = context_.now().monotonic;
   auto& requests = replica->second.prefix_requests;
-  if (!requests || now - requests->last >= pause_between_series) requests = PrefixRequests{.first = now, .last = now};
+  if (!requests || now - requests->last >= pause_between_series)
+    requests = PrefixRequests{.last = now, .last_verification = now};
   requests->last = now;
-  if (requests->needed_segment >= 0 || now - requests->first < long_series) return;
+  if (now - requests->last_verification < long_series) return;
+  requests->last_verification = now;
+  local_retention_.verify_copies(leader);
+  if (requests->needed_segment >= 0) return;
   requests->needed_segment = leader.log()->segments().active_offset();
   visit_after(leader.id(), {});
 }
