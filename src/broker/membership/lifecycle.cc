@@ -149,7 +149,8 @@ void Lifecycle::on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& respon
   if (state_ == State::unfencing && !response->is_fenced) {
     state_ = State::running;
     spdlog::info("broker {} is unfenced", broker_.node_id());
-    if (!std::exchange(was_ready_, true)) ready_();
+    was_ready_ = true;
+    announce_if_listed();
   }
   load_reporter_.on_response(state_ == State::running ? wire::decode_load_request(response->unknown_tagged_fields) : std::nullopt);
   if (state_ == State::catching_up) return begin_unfencing_if_caught_up();
@@ -165,8 +166,17 @@ void Lifecycle::on_controller_changed() {
 
 void Lifecycle::on_image() {
   log_reporter_.on_image();
+  announce_if_listed();
   if (state_ == State::catching_up) begin_unfencing_if_caught_up();
   else if (log_reporter_.has_unsent() && attempts_ == 0) hurry();  // after a failure the retry has them
+}
+
+// The heartbeat's response can overtake the metadata. Clients that wait for the listeners would then get a Metadata response
+// without this broker, or without any. librdkafka closes the connections to missing brokers, and can hang when it does.
+void Lifecycle::announce_if_listed() {
+  if (!ready_ || state_ != State::running || broker_.applying()) return;
+  const auto* self = broker_.image().cluster.broker(broker_.node_id());
+  if (self && !self->fenced) std::exchange(ready_, nullptr)();
 }
 
 void Lifecycle::begin_unfencing_if_caught_up() {

@@ -38,7 +38,8 @@ class Lifecycle {
  public:
   explicit Lifecycle(Broker& broker) : broker_(broker), log_reporter_(broker), load_reporter_(broker) {}
 
-  // `ready` is called once, when the broker is unfenced; `failed` when it could not register, or tell of a failed directory, in time.
+  // `ready` is called once, when the broker is unfenced and its metadata shows that;
+  // `failed` when it could not register, or tell of a failed directory, in time.
   void start(std::function<void()> ready, std::function<void(std::string)> failed);
   // A newer image is applied: its logs are open.
   void on_image();
@@ -75,6 +76,7 @@ class Lifecycle {
   bool registration_lacks_directories() const;
 
   void begin_unfencing_if_caught_up();
+  void announce_if_listed();
   void heartbeat();
   void on_heartbeat(const Result<wire::BrokerHeartbeatResponse>& response);
   void again_in(Duration delay);

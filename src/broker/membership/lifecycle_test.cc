@@ -15,6 +15,8 @@
 #include "protocol/wire/messages/broker_registration_request.h"
 #include "protocol/wire/messages/broker_registration_response.h"
 #include "protocol/wire/messages/feature_level_record.h"
+#include "protocol/wire/messages/register_broker_record.h"
+#include "protocol/wire/messages/unfence_broker_record.h"
 #include "protocol/wire/messages/unregister_broker_record.h"
 
 namespace castellan::broker {
@@ -67,6 +69,29 @@ TEST(Lifecycle, says_what_is_missing_until_it_is_unfenced) {
   test.broker->begin_shutdown([] {});
   test.loop.run();
   EXPECT_EQ(test.broker->not_ready_because(), "the broker has stopped");
+}
+
+TEST(Lifecycle, serves_no_client_until_its_own_metadata_shows_it_as_unfenced) {
+  TestBroker test;
+  TestBroker::must(test.broker->open_directories());
+  int announcements = 0;
+  test.broker->start([&] { ++announcements; }, [](std::string) {});
+  test.loop.run();
+  wire::RegisterBrokerRecord record;
+  record.broker_id = 1;
+  record.incarnation_id = test.broker->options().incarnation.value;
+  record.broker_epoch = 10;
+  record.fenced = true;
+  test.apply(record, 3);
+  test.publish();
+  test.pass(std::chrono::seconds(1));
+  ASSERT_EQ(test.broker->not_ready_because(), "");
+  EXPECT_EQ(announcements, 0);
+  test.apply(wire::UnfenceBrokerRecord{.id = 1, .epoch = 10}, 0);
+  test.publish();
+  EXPECT_EQ(announcements, 1);
+  test.publish();
+  EXPECT_EQ(announcements, 1);
 }
 
 TEST(Lifecycle, registers_its_directories_features_and_a_clean_stop_before) {
