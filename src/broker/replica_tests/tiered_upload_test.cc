@@ -164,6 +164,18 @@ TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded_but_expires) {
   EXPECT_EQ(consume(1), (Values{"-", "c", "-"}));
 }
 
+TEST_F(TieredUpload, an_upload_begins_behind_damage_that_lies_below_the_log_start) {
+  begin({1}, {{"remote.log.copy.disable", "true"}});
+  for (const char* value : {"a", "b", "c"}) append(value);
+  write_segments({"d", "e"});
+  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
+  ASSERT_TRUE(log(1).advance_log_start(2));
+  cluster_->set_config("t", "remote.log.copy.disable", "false");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_TRUE(keys(".log").front().contains("/00000000000000000001-"));
+  EXPECT_EQ(consume(1), (Values{"c", "d", "e", "-"}));
+}
+
 TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
   begin({1}, {{"local.retention.bytes", "-1"}});
   write_segments({"a", "b"});

@@ -25,6 +25,17 @@ Result<int64_t> largest_timestamp_of(log::Log& log, log::Segment& segment) {
   return largest >= 0 ? largest : log.folder().files().modified_ms(segment.path());
 }
 
+// No repair covers damage below the log start, so the upload begins behind it. The result is an offset and its
+// position.
+std::pair<int64_t, uint64_t> upload_start(const log::Log& log, int64_t base_offset) {
+  std::pair<int64_t, uint64_t> start{base_offset, 0};
+  for (const log::DamagedRange& range : log.integrity().damaged_ranges()) {
+    if (range.length > 0 && range.first_offset >= base_offset && range.end_offset <= log.log_start_offset())
+      start = {range.end_offset, range.position + range.length};
+  }
+  return start;
+}
+
 }  // namespace
 
 Uploads::Uploads(Services& services, Deletions& deletions, Uploader uploader)
@@ -131,22 +142,24 @@ Result<bool> Uploads::describe(Partition& partition, Upload& upload) {
   const log::SealedSegment* entry = log.integrity().manifest().find(at->first);
   TRY(auto file, segment.file());
   TRY(const auto* aborted, segment.aborted());
+  const auto [start, position] = upload_start(log, at->first);
   upload.source = {.file = std::move(file),
-                   .size = segment.size(),
-                   .digest = entry ? entry->digest : std::nullopt,
+                   .position = position,
+                   .size = segment.size() - position,
+                   .digest = entry && position == 0 ? entry->digest : std::nullopt,
                    .index_interval_bytes = log.config().index_interval_bytes,
                    .leader_epochs = epochs.entries(),
                    .aborted = *aborted,
                    .cancelled = upload.cancelled};
-  epochs.truncate_from_start(at->first);
+  epochs.truncate_from_start(start);
   // The first epoch may begin inside the segment, if the replica has copied a compacted log.
   if (epochs.entries().empty())
     return fail(ErrorCode::INVALID_RECORD, "{} has records without a leader epoch", segment.path());
   TRY(upload.segment.max_timestamp, largest_timestamp_of(log, segment));
-  upload.segment.start_offset = at->first;
+  upload.segment.start_offset = start;
   upload.segment.end_offset = end;
   upload.segment.epochs = epochs.entries();
-  upload.segment.size = static_cast<int32_t>(segment.size());
+  upload.segment.size = static_cast<int32_t>(upload.source.size);
   upload.segment.has_no_transaction_index = aborted->empty();
   return true;
 }

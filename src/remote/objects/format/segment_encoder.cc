@@ -14,9 +14,9 @@ namespace {
 constexpr uint32_t max_written_chunks = max_listed_chunks / 4;
 
 // As in the plug-in, the first batch stands for the segment.
-Result<bool> begins_compressed(const io::File& file) {
+Result<bool> begins_compressed(const SegmentSource& source) {
   std::array<uint8_t, record::batch_header_size> header{};
-  TRY_VOID(file.read_at(0, header));
+  TRY_VOID(source.file->read_at(source.position, header));
   if (record::is_old(record::BatchView(header))) header = *record::old_header(header);
   return record::BatchView(header).codec_number() != 0;
 }
@@ -43,7 +43,7 @@ Result<SegmentEncoder> SegmentEncoder::begin(const catalog::RemoteSegment& segme
   Manifest& manifest = encoder.manifest_;
   manifest.is_compressed = settings.compresses;
   if (settings.compresses && settings.skips_compressed_segments) {
-    TRY(const bool is_compressed_already, begins_compressed(*encoder.source_.file));
+    TRY(const bool is_compressed_already, begins_compressed(encoder.source_));
     manifest.is_compressed = !is_compressed_already;
   }
   manifest.chunks.file_size = segment.size;
@@ -74,7 +74,7 @@ Result<void> SegmentEncoder::encode_block(Bytes& out) {
   const size_t size = std::min<uint64_t>(manifest_.checksums->block_bytes, source_.size - position_);
   buffer_.resize(std::max(buffer_.size(), unchecked + size));
   const std::span<uint8_t> block(buffer_.data() + unchecked, size);
-  TRY(const size_t got, source_.file->read_at(position_, block));
+  TRY(const size_t got, source_.file->read_at(source_.position + position_, block));
   if (got < size)
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} ends at byte {} of {}", source_.file->path(), position_ + got,
                 source_.size);
