@@ -176,6 +176,23 @@ TEST_F(TieredUpload, an_upload_begins_behind_damage_that_lies_below_the_log_star
   EXPECT_EQ(consume(1), (Values{"c", "d", "e", "-"}));
 }
 
+TEST_F(TieredUpload, damage_behind_the_end_of_an_earlier_segment_does_not_move_the_upload) {
+  begin({1}, {{"remote.log.copy.disable", "true"}},
+        {{"log.retention.check.interval.ms", "3600000"}, {"log.initial.task.delay.ms", "3600000"}});
+  append("a");
+  const uint64_t batch = log(1).segments().active().size();
+  roll(1);
+  append("z");
+  for (const char* value : {"b", "c"}) append(value);
+  write_segments({"d"});
+  // Recovery reports this range for zeros behind the last batch of segment 0.
+  log(1).integrity().add_known({1, 1, segment_path(0), batch, batch, "zeros"});
+  ASSERT_TRUE(log(1).advance_log_start(1));
+  cluster_->set_config("t", "remote.log.copy.disable", "false");
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 5; }));
+  EXPECT_EQ(consume(1), (Values{"z", "b", "c", "d", "-"}));
+}
+
 TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
   begin({1}, {{"local.retention.bytes", "-1"}});
   write_segments({"a", "b"});

@@ -27,10 +27,10 @@ Result<int64_t> largest_timestamp_of(log::Log& log, log::Segment& segment) {
 
 // No repair covers damage below the log start, so the upload begins behind it. The result is an offset and its
 // position.
-std::pair<int64_t, uint64_t> upload_start(const log::Log& log, int64_t base_offset) {
-  std::pair<int64_t, uint64_t> start{base_offset, 0};
+std::pair<int64_t, uint64_t> upload_start(const log::Log& log, const log::Segment& segment) {
+  std::pair<int64_t, uint64_t> start{segment.base_offset(), 0};
   for (const log::DamagedRange& range : log.integrity().damaged_ranges()) {
-    if (range.length > 0 && range.first_offset >= base_offset && range.end_offset <= log.log_start_offset())
+    if (range.length > 0 && range.file == segment.path() && range.end_offset <= log.log_start_offset())
       start = {range.end_offset, range.position + range.length};
   }
   return start;
@@ -142,7 +142,7 @@ Result<bool> Uploads::describe(Partition& partition, Upload& upload) {
   const log::SealedSegment* entry = log.integrity().manifest().find(at->first);
   TRY(auto file, segment.file());
   TRY(const auto* aborted, segment.aborted());
-  const auto [start, position] = upload_start(log, at->first);
+  const auto [start, position] = upload_start(log, segment);
   upload.source = {.file = std::move(file),
                    .position = position,
                    .size = segment.size() - position,
