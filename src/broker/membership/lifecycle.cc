@@ -229,7 +229,7 @@ std::string Lifecycle::not_ready_because() const {
     case State::unfencing:
       return why("the broker is fenced: the controller has not let it take part yet");
     case State::running:
-      return {};
+      return ready_ ? "the broker's metadata does not show it as unfenced yet" : "";
     case State::leaving:
     case State::left:
       return "the broker is stopping";

@@ -85,11 +85,12 @@ TEST(Lifecycle, serves_no_client_until_its_own_metadata_shows_it_as_unfenced) {
   test.apply(record, 3);
   test.publish();
   test.pass(std::chrono::seconds(1));
-  ASSERT_EQ(test.broker->not_ready_because(), "");
+  ASSERT_EQ(test.broker->not_ready_because(), "the broker's metadata does not show it as unfenced yet");
   EXPECT_EQ(announcements, 0);
   test.apply(wire::UnfenceBrokerRecord{.id = 1, .epoch = 10}, 0);
   test.publish();
   EXPECT_EQ(announcements, 1);
+  EXPECT_EQ(test.broker->not_ready_because(), "");
   test.publish();
   EXPECT_EQ(announcements, 1);
 }
