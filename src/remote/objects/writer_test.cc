@@ -129,6 +129,19 @@ TEST(Writer, a_local_segment_that_is_cut_off_is_damaged) {
   EXPECT_TRUE(rig.bucket.objects.empty() && rig.bucket.uploads.empty());
 }
 
+TEST(Writer, an_upload_from_inside_a_file_reports_where_the_damage_is) {
+  LocalSegment local = usual_segment();
+  const size_t size = local.bytes.size();
+  local.source.position = 1000;
+  local.bytes.insert(local.bytes.begin(), local.source.position, 0);
+  must(Rig().upload(local));
+  local.bytes.pop_back();
+  EXPECT_EQ(Rig().upload(local).error().message,
+            fmt::format("/100.log ends at byte {} of {}", size + 999, size + 1000));
+  local.bytes[1100] ^= 1;
+  EXPECT_TRUE(Rig().upload(local).error().message.starts_with("/100.log, read from byte 1000: the batch at byte 0 "));
+}
+
 TEST(Writer, an_error_of_the_disk_is_not_damage) {
   Rig rig;
   rig.files.fail_when([](io::MemoryFileSystem::Operation operation, const std::string&) {

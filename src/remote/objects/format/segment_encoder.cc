@@ -76,8 +76,8 @@ Result<void> SegmentEncoder::encode_block(Bytes& out) {
   const std::span<uint8_t> block(buffer_.data() + unchecked, size);
   TRY(const size_t got, source_.file->read_at(source_.position + position_, block));
   if (got < size)
-    return fail(ErrorCode::CORRUPT_MESSAGE, "{} ends at byte {} of {}", source_.file->path(), position_ + got,
-                source_.size);
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{} ends at byte {} of {}", source_.file->path(),
+                source_.position + position_ + got, source_.position + source_.size);
   position_ += size;
 
   const BytesView window(buffer_.data(), unchecked + size);
@@ -86,7 +86,10 @@ Result<void> SegmentEncoder::encode_block(Bytes& out) {
         digest_ = log::extend_digest(digest_, batch);
         indexes_.add(batch, position);
       });
-  if (!walked) return fail(ErrorCode::CORRUPT_MESSAGE, "{}: {}", source_.file->path(), walked.error().message);
+  if (!walked) {
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{}, read from byte {}: {}", source_.file->path(), source_.position,
+                walked.error().message);
+  }
   if (is_at_end() && source_.digest.value_or(digest_) != digest_)
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} no longer has the batch headers that were written",
                 source_.file->path());
