@@ -5,33 +5,41 @@
 
 #include "remote/catalog/catalog.h"
 #include "remote/objects/format/keys.h"
+#include "replica/manager/directories/deleted_replicas.h"
 #include "sim/tiered/tier_checker.h"
 
 namespace castellan::sim::cluster {
 
 namespace {
 
-const log::Log& leader_log(Cluster& cluster, const TopicPartition& name) {
+log::Log& leader_log(Cluster& cluster, const TopicPartition& name) {
   return *cluster.log_of(cluster.metadata(name).leader().value, name);
 }
 
-// It reads the leaders' files, so it does not depend on what a broker has made of them.
-catalog::Catalog read_catalog(Cluster& cluster, const FlippedHeaders& flipped) {
-  catalog::Catalog all;
-  for (const TopicPartition& name : cluster.partitions()) {
-    if (name.topic != catalog::metadata_topic) continue;
-    const int leader = cluster.metadata(name).leader().value;
-    const ReplicaFiles files =
-        read_replica(cluster.broker(leader).disk().memory(), flipped, *cluster.log_of(leader, name));
-    for (const auto& [offset, record] : files.records) CHECK(all.apply(as_bytes(record.value.value())).has_value());
-  }
-  return all;
+// It reads the leader's files, so it does not depend on what a broker has made of them.
+catalog::Catalog read_catalog(BrokerMachine& leader, log::Log& log, const FlippedHeaders& flipped) {
+  catalog::Catalog catalog;
+  for (const auto& [offset, record] : read_replica(leader.disk().memory(), flipped, log).records)
+    CHECK(catalog.apply(as_bytes(record.value.value())).has_value());
+  return catalog;
+}
+
+// This is a documented limit. No running broker has seen the topic exist, and the leader of its metadata partition has
+// only a later snapshot. No broker can then tell a deleted topic from one that the metadata has lost.
+bool may_keep_objects(Cluster& cluster, BrokerMachine& metadata_leader, const TopicIdPartition& deleted) {
+  io::FileSystem& files = metadata_leader.node().disk().memory();
+  const std::string folder = io::join(Node::directory, "__cluster_metadata-0");
+  return std::ranges::all_of(cluster.brokers, [](const auto& broker) { return broker->life() > 1; }) &&
+         !files.exists(io::join(folder, "00000000000000000000.log")) &&
+         store::find_deleted_replicas(files, folder, Offset{INT64_MAX}, no_node, {deleted}).empty();
 }
 
 // Why the segment should be gone. It is empty if the segment may stay.
-std::string_view reason_to_delete(Cluster& cluster, const catalog::RemoteSegment& segment) {
+std::string_view reason_to_delete(Cluster& cluster, BrokerMachine& metadata_leader,
+                                  const catalog::RemoteSegment& segment) {
+  if (!cluster.image()->topics.topic(segment.partition.topic))
+    return may_keep_objects(cluster, metadata_leader, segment.partition) ? "" : "its topic is deleted";
   if (segment.state == catalog::SegmentState::delete_started) return "its deletion has begun";
-  if (!cluster.image()->topics.topic(segment.partition.topic)) return "its topic is deleted";
   const log::Log& log = leader_log(cluster, {segment.topic, segment.partition.index});
   if (segment.end_offset <= log.log_start_offset()) return "it ends before the log start";
   const bool is_replaced =
@@ -65,14 +73,18 @@ std::string TierChecker::pending_local_retention(const TopicPartition& name) {
 }
 
 std::string TierChecker::orphan() {
-  const catalog::Catalog all = read_catalog(cluster_, environment_.flipped_headers);
   std::set<std::string> stems;
-  for (const auto& [partition, segments] : all.partitions()) {
-    for (const catalog::SegmentPtr& segment : segments.all()) {
-      std::string stem = objects::key_stem(*segment, Bucket::key_prefix);
-      if (const std::string_view reason = reason_to_delete(cluster_, *segment); !reason.empty())
-        return fmt::format("the remote segment {} is kept, although {}", stem, reason);
-      stems.insert(std::move(stem));
+  for (const TopicPartition& name : cluster_.partitions()) {
+    if (name.topic != catalog::metadata_topic) continue;
+    BrokerMachine& leader = cluster_.broker(cluster_.metadata(name).leader().value);
+    const catalog::Catalog catalog = read_catalog(leader, leader_log(cluster_, name), environment_.flipped_headers);
+    for (const auto& [partition, segments] : catalog.partitions()) {
+      for (const catalog::SegmentPtr& segment : segments.all()) {
+        std::string stem = objects::key_stem(*segment, Bucket::key_prefix);
+        if (const std::string_view reason = reason_to_delete(cluster_, leader, *segment); !reason.empty())
+          return fmt::format("the remote segment {} is kept, although {}", stem, reason);
+        stems.insert(std::move(stem));
+      }
     }
   }
   const Bucket& bucket = environment_.bucket;
