@@ -203,6 +203,27 @@ TEST_F(TieredReplication, a_follower_that_never_joins_causes_only_one_early_uplo
   EXPECT_EQ(keys(".log").size(), 2U);
 }
 
+TEST_F(TieredReplication, the_leader_verifies_its_copies_ever_more_rarely_for_a_follower_that_never_joins) {
+  begin({1, 2}, {{"local.retention.bytes", "270"}});
+  leave_out(2);
+  write_segments({"a", "b", "c", "d"});
+  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 4; }));
+  cluster_->set_config("t", "local.retention.bytes", "-1");
+  int verifications = 0;
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& key) {
+    verifications +=
+        operation == StoreOperation::head && key.contains("/00000000000000000001-") && key.ends_with(".log");
+    return operation == StoreOperation::get && key.ends_with(".indexes") ? StoreFault::error : StoreFault::none;
+  };
+  cluster_->reconnect(2);
+  cluster_->run_for(30s);
+  const int early = std::exchange(verifications, 0);
+  cluster_->run_for(170s);
+  EXPECT_GE(early, 2);
+  EXPECT_EQ(verifications, 3);
+  heal_store();
+}
+
 // That is the state of a replica that has copied the log after a compaction had removed the batches of that epoch.
 TEST_F(TieredReplication, a_follower_that_lacks_an_epoch_takes_it_from_the_remote_tier) {
   begin({1, 2}, {{"remote.log.copy.disable", "true"}});

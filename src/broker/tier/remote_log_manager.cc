@@ -190,15 +190,17 @@ Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& parti
 void RemoteLogManager::on_prefix_request(Partition& leader) {
   constexpr std::chrono::seconds long_series{10};
   constexpr std::chrono::minutes pause_between_series{1};
+  constexpr std::chrono::minutes max_verification_pause{5};
   const auto replica = replicas_.find(leader.id());
   if (replica == replicas_.end()) return;
   const MonotonicTime now = context_.now().monotonic;
   auto& requests = replica->second.prefix_requests;
   if (!requests || now - requests->last >= pause_between_series)
-    requests = PrefixRequests{.last = now, .last_verification = now};
+    requests = PrefixRequests{.first = now, .last = now, .next_verification = now + long_series};
   requests->last = now;
-  if (now - requests->last_verification < long_series) return;
-  requests->last_verification = now;
+  if (now < requests->next_verification) return;
+  // The pause doubles, because a follower with wrong credentials never stops asking.
+  requests->next_verification = now + std::min<Duration>(now - requests->first, max_verification_pause);
   local_retention_.verify_copies(leader);
   if (requests->needed_segment >= 0) return;
   requests->needed_segment = leader.log()->segments().active_offset();

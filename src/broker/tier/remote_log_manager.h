@@ -59,9 +59,10 @@ class RemoteLogManager final : public store::RemoteTier {
  private:
   // A series of requests from followers that want to restart behind a remote segment.
   struct PrefixRequests {
+    MonotonicTime first;
     MonotonicTime last;
-    MonotonicTime last_verification;  // or the first request
-    int64_t needed_segment = -1;      // the base offset of the segment that is uploaded for them
+    MonotonicTime next_verification;
+    int64_t needed_segment = -1;  // the base offset of the segment that is uploaded for them
   };
   // A replica that is tiered, or whose partition still has remote segments.
   struct Replica {
