@@ -16,6 +16,21 @@ namespace {
 
 constexpr uint64_t max_fast_replay_bytes = 32 << 20;
 
+// The next batches get the positions of the truncated bytes, so no range may go on naming them.
+void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_t end_offset) {
+  const auto is_truncated = [&](const DamagedRange& range) {
+    return range.file == segment.path() && range.length > 0 && range.position + range.length > segment.size();
+  };
+  const auto first = std::ranges::find_if(integrity.damaged_ranges(), is_truncated);
+  if (first == integrity.damaged_ranges().end()) return;
+  DamagedRange rest = *first;
+  integrity.drop_if(is_truncated);
+  if (rest.position >= segment.size()) return;
+  rest.length = segment.size() - rest.position;
+  rest.end_offset = std::min(rest.end_offset, end_offset);
+  integrity.add_known(std::move(rest));
+}
+
 }  // namespace
 
 Result<bool> Log::truncate_to(int64_t offset, WallTime now) {
@@ -79,6 +94,7 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
   TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
   // The active segment has no digest that a repair could check.
   integrity().drop_if([&](const DamagedRange& range) { return range.first_offset >= end || (range.kind == DamagedRange::Kind::headers && range.file == segment.path()); });
+  forget_truncated_bytes(integrity(), segment, end);
   // A power failure could bring the removed segments back behind what is appended next.
   if (removes_segments) TRY_VOID(sync_truncation(parts_));
   if (!planted(Fault::sequences_survive_cut)) TRY_VOID(ProducerReplay(parts_, {}, end).replay_all());

@@ -98,7 +98,13 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
   if (next.magic() != record::current_magic || next.base_offset() >= follows || next.base_offset() < next_offset_) return false;
   size_t next_size = 0;
   TRY(const std::string why_not, examine(behind, ScanDepth::checksums, next_size));
-  if (why_not.empty() && after_gap) return true;
+  if (why_not.empty() && after_gap) {
+    // A scan that begins at an index entry sees a gap where there is none. The offset behind both batches then decides.
+    const int64_t end_of_both = saturating_add(follows, int64_t{next.last_offset_delta()} + 1);
+    TRY(const BytesView third, load(behind + next_size, sizeof(int64_t)));
+    const bool has_third = third.size() >= sizeof(int64_t);
+    if ((has_third ? load_big_endian<int64_t>(third.data()) : limit_offset_) != end_of_both) return true;
+  }
   // If its checksum confirms where it ends, the next one is too low.
   TRY(const std::string own_fault, examine(position, ScanDepth::checksums, size));
   return !own_fault.empty();

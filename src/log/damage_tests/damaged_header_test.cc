@@ -41,6 +41,42 @@ TEST_F(DamagedHeader, a_read_does_not_pass_over_a_lowered_offset_at_an_index_ent
     EXPECT_EQ(bench_.offsets(log_->read(offset, 1, 10, true).value()), std::vector{offset});
 }
 
+TEST_F(DamagedHeader, a_scan_from_an_index_entry_does_not_blame_its_first_batch_for_a_lowered_offset) {
+  ASSERT_TRUE(log_->roll(WallTime{1000}));
+  for (const int64_t batch : {5, 9}) {
+    overwrite(batch, 7, 0);
+    Segment& segment = *log_->segments().begin()->second;
+    const auto file = segment.file().value();
+    SegmentScanner scanner = segment.scan(*file, (batch - 1) * bench_.batch(1).size(), ScanDepth::headers);
+    std::vector<int64_t> offsets;
+    ASSERT_TRUE(scanner.for_each([&](const record::BatchView& one) { offsets.push_back(one.base_offset()); }));
+    EXPECT_EQ(offsets, batch == 5 ? (std::vector<int64_t>{4, 6, 7, 8, 9}) : std::vector<int64_t>{8});
+    ASSERT_EQ(scanner.bad().size(), 1U);
+    EXPECT_EQ(scanner.bad()[0].next_offset, batch);
+  }
+}
+
+TEST_F(DamagedHeader, a_lowered_offset_in_the_last_batch_gives_no_range_that_ends_before_it_begins) {
+  restart();
+  overwrite(9, 7, 0);
+  std::ignore = offset_for_timestamp(*log_, 4096 + 9, 10);
+  ASSERT_FALSE(log_->integrity().damaged_ranges().empty());
+  for (const DamagedRange& range : log_->integrity().damaged_ranges()) EXPECT_GE(range.end_offset, 8) << range.text();
+}
+
+TEST_F(DamagedHeader, a_truncation_into_damage_shortens_its_range) {
+  const size_t size = bench_.batch(1).size();
+  for (const size_t batch : {4, 5, 6}) overwrite(batch, size - 1, 0x55);
+  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().begin()));
+  ASSERT_TRUE(log_->truncate_to(6, WallTime{1000}));
+  ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  const DamagedRange& range = log_->integrity().damaged_ranges()[0];
+  EXPECT_EQ(range.length, 2 * size);
+  EXPECT_EQ(range.end_offset, 6);
+  bench_.append(*log_, 1);
+  EXPECT_EQ(bench_.offsets(log_->read(6, 1, 7, true).value()), std::vector<int64_t>{6});
+}
+
 TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_a_lowered_timestamp) {
   restart();
   overwrite(5, record::header::max_timestamp + 6, 0);

@@ -69,6 +69,8 @@ void Integrity::add(SegmentSet::Iterator at, const BadBytes& bad) {
                            at->first, segments_.end_of(at), ScanDepth::headers);
     while (scanner.next().value_or(std::nullopt)) range.first_offset = std::max(bad.next_offset, scanner.next_offset());
   }
+  // The batch behind the damage may have a lowered offset. No repair would cover a range that ends below the log start.
+  range.end_offset = std::max(range.end_offset, range.first_offset);
   report(std::move(range), false);
 }
 
