@@ -26,7 +26,7 @@ Result<int64_t> largest_timestamp_of(log::Log& log, log::Segment& segment) {
 }
 
 // No repair covers damage below the log start, so the upload begins behind it. The result is an offset and its
-// position.
+// position. It is only a claim, which SegmentEncoder checks.
 std::pair<int64_t, uint64_t> upload_start(const log::Log& log, const log::Segment& segment) {
   std::pair<int64_t, uint64_t> start{segment.base_offset(), 0};
   for (const log::DamagedRange& range : log.integrity().damaged_ranges()) {

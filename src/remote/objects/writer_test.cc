@@ -142,6 +142,25 @@ TEST(Writer, an_upload_from_inside_a_file_reports_where_the_damage_is) {
   EXPECT_TRUE(Rig().upload(local).error().message.starts_with("/100.log, read from byte 1000: the batch at byte 0 "));
 }
 
+TEST(Writer, an_upload_from_inside_a_file_notices_each_flipped_byte_and_missing_offset) {
+  LocalSegment intact;
+  intact.add_batches(3, 2, 4);
+  intact.source.position = 10;
+  intact.bytes.insert(intact.bytes.begin(), intact.source.position, 0);
+  must(Rig().upload(intact));
+  for (size_t at = intact.source.position; at < intact.bytes.size(); ++at) {
+    LocalSegment local = intact;
+    local.bytes[at] ^= 1 << at % 8;
+    EXPECT_EQ(code_of(Rig().upload(local)), ErrorCode::CORRUPT_MESSAGE) << at;
+  }
+  LocalSegment early = intact;
+  --early.segment.start_offset;
+  EXPECT_EQ(code_of(Rig().upload(early)), ErrorCode::CORRUPT_MESSAGE);
+  LocalSegment late = intact;
+  ++late.segment.end_offset;
+  EXPECT_EQ(code_of(Rig().upload(late)), ErrorCode::CORRUPT_MESSAGE);
+}
+
 TEST(Writer, an_error_of_the_disk_is_not_damage) {
   Rig rig;
   rig.files.fail_when([](io::MemoryFileSystem::Operation operation, const std::string&) {

@@ -43,9 +43,10 @@ Result<bool> check_batch_at(const record::BatchView& batch, BytesView bytes, con
                             const Cursor& cursor, bool is_suspect) {
   TRY_VOID(check_header(batch, segment, cursor));
   const bool is_expected = (cursor.is_claimed ? batch.last_offset() : batch.base_offset()) == cursor.offset;
-  if (is_suspect && (!is_expected || !has_recorded_epoch(batch, segment) || batch.size() > max_suspect_batch_bytes))
-    return damage_at(cursor, "is in a block with a wrong checksum");
   const bool is_followed = segment.size - cursor.position - batch.size() >= sizeof(int64_t);
+  const bool is_contiguous = is_expected && (is_followed || batch.next_offset() == segment.end_offset);
+  if (is_suspect && (!is_contiguous || !has_recorded_epoch(batch, segment) || batch.size() > max_suspect_batch_bytes))
+    return damage_at(cursor, "lies near damage, and its offsets, leader epoch or length may be wrong");
   if (bytes.size() < batch.size() + (!is_expected && is_followed ? sizeof(int64_t) : 0)) return false;
   const BytesView whole = bytes.first(batch.size());
   if (!(record::is_old(batch) ? record::old_checksum_valid(whole) : record::BatchView(whole).crc_valid()))

@@ -81,8 +81,10 @@ Result<void> SegmentEncoder::encode_block(Bytes& out) {
   position_ += size;
 
   const BytesView window(buffer_.data(), unchecked + size);
+  // A part of a file has no digest. Its batches must prove that they are all records of the remote segment's offsets.
+  const uint64_t suspect_end = source_.position > 0 ? source_.size : 0;
   const auto walked =
-      walk_batches(window, *manifest_.segment, 0, cursor_, [this](const auto& batch, uint64_t position) {
+      walk_batches(window, *manifest_.segment, suspect_end, cursor_, [this](const auto& batch, uint64_t position) {
         digest_ = log::extend_digest(digest_, batch);
         indexes_.add(batch, position);
       });
