@@ -99,7 +99,9 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
   size_t next_size = 0;
   TRY(const std::string why_not, examine(behind, ScanDepth::checksums, next_size));
   if (why_not.empty() && after_gap) {
-    // A scan that begins at an index entry sees a gap where there is none. The offset behind both batches then decides.
+    const bool knows_previous_offset = position == 0 || next_offset_ > base_offset_;
+    if (knows_previous_offset) return true;
+    // A scan that begins at an index entry may see a gap where there is none. The offset behind both batches then decides.
     const int64_t end_of_both = saturating_add(follows, int64_t{next.last_offset_delta()} + 1);
     TRY(const BytesView third, load(behind + next_size, sizeof(int64_t)));
     const bool has_third = third.size() >= sizeof(int64_t);

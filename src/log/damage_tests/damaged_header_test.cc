@@ -56,6 +56,16 @@ TEST_F(DamagedHeader, a_scan_from_an_index_entry_does_not_blame_its_first_batch_
   }
 }
 
+TEST_F(DamagedHeader, a_raised_offset_is_blamed_although_a_later_gap_has_room_for_it) {
+  Bytes behind_gap = bench_.batch(1);
+  record::set_base_offset(behind_gap, 11);
+  ASSERT_TRUE(log_->append_as_follower(behind_gap, WallTime{1000}));
+  overwrite(8, 7, 9);
+  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().begin()));
+  ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->integrity().damaged_ranges()[0].position, 8 * behind_gap.size());
+}
+
 TEST_F(DamagedHeader, a_lowered_offset_in_the_last_batch_gives_no_range_that_ends_before_it_begins) {
   restart();
   overwrite(9, 7, 0);
