@@ -159,6 +159,19 @@ TEST(Writer, an_upload_from_inside_a_file_notices_each_flipped_byte_and_missing_
   LocalSegment late = intact;
   ++late.segment.end_offset;
   EXPECT_EQ(code_of(Rig().upload(late)), ErrorCode::CORRUPT_MESSAGE);
+  LocalSegment empty = intact;
+  empty.segment.size = 0;
+  EXPECT_EQ(code_of(Rig().upload(empty)), ErrorCode::KAFKA_STORAGE_ERROR);
+}
+
+TEST(Writer, an_upload_from_inside_a_file_takes_a_large_batch) {
+  Rig rig;
+  rig.settings.block_bytes = 4 << 20;
+  LocalSegment local;
+  local.add_batches(1, 1, 17 << 20);
+  local.source.position = 10;
+  local.bytes.insert(local.bytes.begin(), local.source.position, 0);
+  EXPECT_TRUE(rig.upload(local));
 }
 
 TEST(Writer, an_error_of_the_disk_is_not_damage) {

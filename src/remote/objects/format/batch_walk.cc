@@ -17,11 +17,6 @@ std::unexpected<Error> damage_at(const Cursor& cursor, fmt::format_string<Args..
               fmt::format(format, std::forward<Args>(args)...));
 }
 
-bool has_recorded_epoch(const record::BatchView& batch, const catalog::RemoteSegment& segment) {
-  const auto later = std::ranges::upper_bound(segment.epochs, batch.last_offset(), {}, &log::EpochEntry::start_offset);
-  return record::is_old(batch) || later == segment.epochs.begin() || std::prev(later)->epoch == batch.leader_epoch();
-}
-
 Result<void> check_header(const record::BatchView& batch, const catalog::RemoteSegment& segment, const Cursor& cursor) {
   if (batch.magic() != record::current_magic && !record::is_old(batch))
     return damage_at(cursor, "has magic {}", batch.magic());
@@ -43,10 +38,9 @@ Result<bool> check_batch_at(const record::BatchView& batch, BytesView bytes, con
                             const Cursor& cursor, bool is_suspect) {
   TRY_VOID(check_header(batch, segment, cursor));
   const bool is_expected = (cursor.is_claimed ? batch.last_offset() : batch.base_offset()) == cursor.offset;
+  if (is_suspect && (!is_expected || !has_recorded_epoch(batch, segment) || batch.size() > max_suspect_batch_bytes))
+    return damage_at(cursor, "is in a block with a wrong checksum");
   const bool is_followed = segment.size - cursor.position - batch.size() >= sizeof(int64_t);
-  const bool is_contiguous = is_expected && (is_followed || batch.next_offset() == segment.end_offset);
-  if (is_suspect && (!is_contiguous || !has_recorded_epoch(batch, segment) || batch.size() > max_suspect_batch_bytes))
-    return damage_at(cursor, "lies near damage, and its offsets, leader epoch or length may be wrong");
   if (bytes.size() < batch.size() + (!is_expected && is_followed ? sizeof(int64_t) : 0)) return false;
   const BytesView whole = bytes.first(batch.size());
   if (!(record::is_old(batch) ? record::old_checksum_valid(whole) : record::BatchView(whole).crc_valid()))
@@ -59,6 +53,11 @@ Result<bool> check_batch_at(const record::BatchView& batch, BytesView bytes, con
 }
 
 }  // namespace
+
+bool has_recorded_epoch(const record::BatchView& batch, const catalog::RemoteSegment& segment) {
+  const auto later = std::ranges::upper_bound(segment.epochs, batch.last_offset(), {}, &log::EpochEntry::start_offset);
+  return record::is_old(batch) || later == segment.epochs.begin() || std::prev(later)->epoch == batch.leader_epoch();
+}
 
 Result<void> walk_batches(BytesView bytes, const catalog::RemoteSegment& segment, uint64_t suspect_end, Cursor& cursor,
                           const BatchVisitor& visit) {

@@ -31,11 +31,14 @@ using BatchVisitor = std::function<void(const record::BatchView& batch, uint64_t
 // that it cannot judge without more bytes. At the end of the segment the cursor has the segment's end offset.
 //
 // A batch's CRC covers neither its base offset nor its leader epoch. So a batch behind a gap is good only if the next
-// one follows it. No checksum or digest vouches for the batches that begin before `suspect_end`. They must follow no
-// gap, leave none at the segment's end, and have the epochs that the segment's metadata gives them.
+// one follows it. If a block has a wrong checksum, a batch that begins before `suspect_end` must follow no gap, and
+// must have the epoch that the segment's metadata gives it.
 //
 // CORRUPT_MESSAGE: the batch at the cursor is damaged.
 Result<void> walk_batches(BytesView bytes, const catalog::RemoteSegment& segment, uint64_t suspect_end, Cursor& cursor,
                           const BatchVisitor& visit);
+
+// Whether the batch has the leader epoch that the segment's metadata gives its offsets.
+bool has_recorded_epoch(const record::BatchView& batch, const catalog::RemoteSegment& segment);
 
 }  // namespace castellan::objects

@@ -34,7 +34,7 @@ SegmentEncoder::SegmentEncoder(const catalog::RemoteSegment& segment, SegmentSou
 Result<SegmentEncoder> SegmentEncoder::begin(const catalog::RemoteSegment& segment, SegmentSource source,
                                              const Settings& settings, Random random) {
   if (segment.size < 0 || source.size != static_cast<uint64_t>(segment.size) ||
-      segment.end_offset <= segment.start_offset) {
+      segment.end_offset <= segment.start_offset || (source.position > 0 && source.size == 0)) {
     return fail(ErrorCode::KAFKA_STORAGE_ERROR,
                 "{} has {} bytes, and cannot be uploaded as {} bytes of offsets {} to {}", source.file->path(),
                 source.size, segment.size, segment.start_offset, segment.end_offset - 1);
@@ -81,16 +81,25 @@ Result<void> SegmentEncoder::encode_block(Bytes& out) {
   position_ += size;
 
   const BytesView window(buffer_.data(), unchecked + size);
-  // A part of a file has no digest. Its batches must prove that they are all records of the remote segment's offsets.
-  const uint64_t suspect_end = source_.position > 0 ? source_.size : 0;
-  const auto walked =
-      walk_batches(window, *manifest_.segment, suspect_end, cursor_, [this](const auto& batch, uint64_t position) {
-        digest_ = log::extend_digest(digest_, batch);
-        indexes_.add(batch, position);
-      });
+  const catalog::RemoteSegment& segment = *manifest_.segment;
+  int64_t next_offset = cursor_.offset;
+  bool is_contiguous = true;
+  const auto walked = walk_batches(window, segment, 0, cursor_, [&](const auto& batch, uint64_t position) {
+    digest_ = log::extend_digest(digest_, batch);
+    indexes_.add(batch, position);
+    is_contiguous &= batch.base_offset() == next_offset && has_recorded_epoch(batch, segment);
+    next_offset = batch.next_offset();
+  });
   if (!walked) {
     return fail(ErrorCode::CORRUPT_MESSAGE, "{}, read from byte {}: {}", source_.file->path(), source_.position,
                 walked.error().message);
+  }
+  // A part of a file has no digest, so its batches must prove that none is missing or has a wrong header.
+  if (source_.position > 0 && (!is_contiguous || (is_at_end() && next_offset != segment.end_offset))) {
+    return fail(ErrorCode::CORRUPT_MESSAGE,
+                "{} is damaged before byte {}, and the rest has a gap or a wrong leader epoch. Elect another leader, "
+                "or delete the records below offset {}",
+                source_.file->path(), source_.position, segment.end_offset);
   }
   if (is_at_end() && source_.digest.value_or(digest_) != digest_)
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} no longer has the batch headers that were written",
