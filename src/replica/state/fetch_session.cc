@@ -26,7 +26,8 @@ bool must_tell(FetchSession::Cached& cached, const FetchResult& result) {
   cached.high_watermark = result.high_watermark;
   cached.log_start_offset = result.log_start_offset;
   // An error is told again and again, and the first good answer after it too.
-  if (result.error != ErrorCode::NONE) cached.high_watermark = -1;
+  // A follower ignores the high watermark that comes with a divergence, so the next response repeats it.
+  if (result.error != ErrorCode::NONE || result.has_diverging_epoch) cached.high_watermark = -1;
   return told;
 }
 

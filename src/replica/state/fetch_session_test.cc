@@ -112,6 +112,17 @@ TEST(FetchSession, ErrorIsToldAgainUntilItIsGoneAndThenTheRecoveryOnce) {
   EXPECT_FALSE(client.finish(client.next(id, 4), at(10)).include[0]);
 }
 
+TEST(FetchSession, HighWatermarkIsRepeatedAfterADivergence) {
+  FetchSessions sessions(10, 1);
+  Client client{sessions};
+  const int32_t id = client.new_session({"a"});
+  FetchResult divergence = at(10);
+  divergence.has_diverging_epoch = true;
+  EXPECT_TRUE(client.finish(client.next(id, 1), divergence).include[0]);
+  EXPECT_TRUE(client.finish(client.next(id, 2), at(10)).include[0]);
+  EXPECT_FALSE(client.finish(client.next(id, 3), at(10)).include[0]);
+}
+
 TEST(FetchSession, PartitionsThatGaveDataGoToTheEnd) {
   FetchSessions sessions(10, 1);
   Client client{sessions};
