@@ -265,5 +265,26 @@ TEST_F(TieredDeletion, a_topic_that_the_metadata_has_lost_keeps_its_objects) {
   EXPECT_EQ(keys().size(), 9U);
 }
 
+TEST_F(TieredDeletion, the_upload_of_a_former_leader_stays_until_its_replacement_is_verified) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+  const std::string attempt = keys(".log").front();
+  fail_store(StoreFault::error, StoreOperation::get);
+  cluster_->elect("t", 2, {2});
+  cluster_->restart(1, [] {});
+  cluster_->run_for(10s);
+  ASSERT_EQ(keys(".log").size(), 2U);
+
+  std::erase_if(cluster_->bucket.objects,
+                [&](const auto& one) { return one.first.ends_with(".log") && one.first != attempt; });
+  fail_store(StoreFault::error, StoreOperation::put);
+  cluster_->run_for(10s);
+  EXPECT_EQ(keys(".log"), std::vector{attempt});
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys(".log").size() == 1 && keys(".log").front() != attempt; }));
+}
+
 }  // namespace tiered_deletion_test
 }  // namespace castellan::broker

@@ -7,13 +7,18 @@
 
 namespace castellan::tier {
 
-void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments) {
+void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments, const catalog::History* kept) {
   constexpr size_t max_queued = 1024;
   if (segments.empty() || queues_.contains(id)) return;
   // A segment whose objects cannot be removed must not hold up the others.
   std::ranges::stable_partition(segments, [](const auto& one) { return one->state != SegmentState::delete_started; });
   segments.resize(std::min(segments.size(), max_queued));
-  queues_[id].assign(segments.begin(), segments.end());
+  for (const SegmentPtr& segment : segments) {
+    Deletion& deletion = queues_[id].emplace_back(segment);
+    if (!kept || segment->state != SegmentState::copy_started) continue;
+    deletion.unverified_replacements = services_.segments_of(id).covering(
+        *kept, std::max(segment->start_offset, kept->log_start), segment->end_offset);
+  }
   waiting_.push_back(id);
   start_queues();
 }
@@ -21,7 +26,7 @@ void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments
 void Deletions::add_failed_upload(SegmentPtr segment) {
   const TopicIdPartition id = segment->partition;
   if (!queues_.contains(id)) return add(id, {std::move(segment)});
-  queues_[id].push_front(std::move(segment));
+  queues_[id].push_front({std::move(segment)});
 }
 
 void Deletions::cancel(const TopicIdPartition& id) {
@@ -39,12 +44,14 @@ void Deletions::start_queues() {
 
 void Deletions::delete_next(const TopicIdPartition& id) {
   auto& queue = queues_.at(id);
-  SegmentPtr segment;
-  for (; !segment && !queue.empty(); queue.pop_front()) segment = services_.segments_of(id).find(queue.front()->id);
-  if (!segment) {
+  while (!queue.empty() && !services_.segments_of(id).find(queue.front().segment->id)) queue.pop_front();
+  if (queue.empty()) {
     queues_.erase(id);
     return services_.visit_after(id, {});
   }
+  if (!queue.front().unverified_replacements.empty()) return verify_replacement(queue.front());
+  const SegmentPtr segment = services_.segments_of(id).find(queue.front().segment->id);
+  queue.pop_front();
   services_.metrics.add(segment->topic, Count::delete_requests);
   if (segment->state == SegmentState::delete_started) return remove_objects(segment);
   // The record may be committed although its request fails.
@@ -54,6 +61,17 @@ void Deletions::delete_next(const TopicIdPartition& id) {
     const SegmentPtr started = published ? services_.find(*segment, SegmentState::delete_started) : nullptr;
     if (started) remove_objects(started);
     else on_ended(segment, published);
+  });
+}
+
+// The deletion stays in its queue meanwhile, so that cancel() applies to it.
+void Deletions::verify_replacement(Deletion& deletion) {
+  const SegmentPtr replacement = deletion.unverified_replacements.back();
+  deletion.unverified_replacements.pop_back();
+  services_.writer.verify(replacement, [this, replacement](const Result<void>& verified) {
+    if (!verified && verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR)
+      services_.distrusted[replacement->partition].insert(replacement->id);
+    on_ended(replacement, verified);
   });
 }
 

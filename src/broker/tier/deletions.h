@@ -6,6 +6,9 @@
 // The segments of one partition go one at a time, in the order of their offsets. A leader that takes over in between
 // therefore finds no gap. A failure ends the partition's queue, and the next pass adds the segments again.
 //
+// A former leader's attempt may still finish, and a replica may then delete its local segment. So the attempt goes only
+// after the store has confirmed the segments that replace it.
+//
 // Owner: RemoteLogManager. Reactor 0.
 
 #pragma once
@@ -21,7 +24,8 @@ class Deletions {
   explicit Deletions(Services& services) : services_(services) {}
 
   // It does nothing while the partition has a queue, and takes only the first few segments.
-  void add(const TopicIdPartition& id, std::vector<SegmentPtr> segments);
+  // `kept` is the leader's history, unless all segments of the partition go.
+  void add(const TopicIdPartition& id, std::vector<SegmentPtr> segments, const catalog::History* kept = nullptr);
   bool has_queue(const TopicIdPartition& id) const { return queues_.contains(id); }
   // For an upload of this process that has ended without COPY_SEGMENT_FINISHED.
   void add_failed_upload(SegmentPtr segment);
@@ -29,13 +33,19 @@ class Deletions {
   void cancel(const TopicIdPartition& id);
 
  private:
+  struct Deletion {
+    SegmentPtr segment;
+    std::vector<SegmentPtr> unverified_replacements;
+  };
+
   void start_queues();
   void delete_next(const TopicIdPartition& id);
+  void verify_replacement(Deletion& deletion);
   void remove_objects(const SegmentPtr& segment);
   void on_ended(const SegmentPtr& segment, const Result<void>& result);
 
   Services& services_;
-  std::map<TopicIdPartition, std::deque<SegmentPtr>> queues_;
+  std::map<TopicIdPartition, std::deque<Deletion>> queues_;
   std::deque<TopicIdPartition> waiting_;  // These queues have not begun. All others are running.
 };
 

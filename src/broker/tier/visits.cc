@@ -117,13 +117,12 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   // Each record of the catalog brings a visit, so what looks at all remote segments waits for the pass.
   if (may_delete && config.is_enabled && replica.is_in_pass) apply_total_retention(services_, partition);
   if (partition.offline()) return;
+  const bool deletes_all = !config.is_enabled && config.deletes_on_disable;
+  const catalog::History history = services_.trusted_history(partition);
   std::vector<SegmentPtr> garbage;
-  if (replica.is_in_pass || !deletions_.has_queue(id)) {
-    garbage = !config.is_enabled && config.deletes_on_disable
-                  ? segments.all()
-                  : catalog::garbage(segments, services_.trusted_history(partition), uploads_.running(id));
-  }
-  if (may_delete) deletions_.add(id, garbage);
+  if (replica.is_in_pass || !deletions_.has_queue(id))
+    garbage = deletes_all ? segments.all() : catalog::garbage(segments, history, uploads_.running(id));
+  if (may_delete) deletions_.add(id, garbage, deletes_all ? nullptr : &history);
   if (config.copies()) {
     const int64_t needed = replica.prefix_requests ? replica.prefix_requests->needed_segment : -1;
     const int64_t overdue_from = std::max(track_upload_lag(partition, replica), needed);
