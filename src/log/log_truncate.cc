@@ -16,7 +16,8 @@ namespace {
 
 constexpr uint64_t max_fast_replay_bytes = 32 << 20;
 
-// The next batches get the positions of the truncated bytes, so no range may go on naming them.
+// The next batches get the positions of the truncated bytes, so no range may go on naming them. If the log starts inside
+// a range, it stays without bytes: the segment lacks those offsets, and the metadata log replaces such a segment.
 void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_t end_offset) {
   const auto is_truncated = [&](const DamagedRange& range) {
     return range.file == segment.path() && range.length > 0 && range.position + range.length > segment.size();
@@ -25,7 +26,7 @@ void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_
   if (first == integrity.damaged_ranges().end()) return;
   DamagedRange rest = *first;
   integrity.drop_if(is_truncated);
-  if (rest.position >= segment.size()) return;
+  rest.position = std::min(rest.position, segment.size());
   rest.length = segment.size() - rest.position;
   rest.end_offset = std::min(rest.end_offset, end_offset);
   integrity.add_known(std::move(rest));

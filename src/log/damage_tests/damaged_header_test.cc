@@ -87,6 +87,18 @@ TEST_F(DamagedHeader, a_truncation_into_damage_shortens_its_range) {
   EXPECT_EQ(bench_.offsets(log_->read(6, 1, 7, true).value()), std::vector<int64_t>{6});
 }
 
+TEST_F(DamagedHeader, a_truncation_of_damage_that_holds_the_log_start_keeps_its_range_without_bytes) {
+  restart();
+  for (const size_t batch : {4, 5, 6}) overwrite(batch, record::header::magic, 9);
+  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().begin()));
+  log_->set_high_watermark(10);
+  ASSERT_TRUE(log_->advance_log_start(5));
+  ASSERT_TRUE(log_->truncate_to(5, WallTime{1000}));
+  ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  EXPECT_EQ(log_->integrity().damaged_ranges()[0].length, 0U);
+  EXPECT_EQ(log_->integrity().damaged_ranges()[0].end_offset, 5);
+}
+
 TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_a_lowered_timestamp) {
   restart();
   overwrite(5, record::header::max_timestamp + 6, 0);
