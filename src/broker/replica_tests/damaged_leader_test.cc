@@ -92,6 +92,25 @@ TEST(DamagedLeader, an_offset_inside_a_response_is_found_before_the_scrub_comes)
   EXPECT_EQ(cluster.at(1).context().metrics.damage_found.value(), 1U);
 }
 
+TEST(DamagedFollower, repeats_a_verification_that_lacks_descriptors_once_per_second) {
+  LaggingFollower cluster(10, Lag::inside_isr);
+  ASSERT_TRUE(cluster.partition(3, "t").log()->roll(WallTime{1}) && cluster.partition(3, "t").log()->flush());
+  int attempts = 0;
+  cluster.disk(3).fail_when([&](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::open && path.ends_with("00000.log");
+    attempts += fails ? 1 : 0;
+    return fails ? std::optional(EMFILE) : std::nullopt;
+  });
+  log::Integrity& integrity = cluster.partition(3, "t").log()->integrity();
+  cluster.at(3).partitions().suspect_damage(cluster.partition(3, "t"));
+  cluster.run_for(milliseconds(3000));
+  cluster.disk(3).fail_when(nullptr);
+  EXPECT_TRUE(attempts >= 2 && attempts <= 5) << attempts;
+  EXPECT_TRUE(integrity.begin_verify(1));
+  cluster.run_for(milliseconds(2000));
+  EXPECT_FALSE(integrity.begin_verify(1));
+}
+
 TEST(DamagedFollower, fetches_a_last_batch_with_a_raised_offset_again_after_a_restart) {
   LaggingFollower cluster(10, Lag::inside_isr);
   cluster.elect("t", 1, {1, 2});  // not earlier, or the leader epochs would expose the offset

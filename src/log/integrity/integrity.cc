@@ -185,8 +185,8 @@ Result<void> Integrity::finish_verify(VerifyTask& task) {
   // After forget_verified the pass begins again.
   if (cursor.segment.lock() != segment || cursor.reading.position != task.from.reading.position) return {};
   cursor.reading = task.reading;
-  // A pass must end, also where appends are faster than it is.
-  if (!task.bad || task.reading.position >= task.size) {
+  // A pass must end, also where appends are faster than it is. The verification waits for descriptors.
+  if (task.bad ? task.reading.position >= task.size : task.is_scrub || !io::is_shortage(task.bad.error())) {
     cursor = {.base_offset = at->first + 1};
     if (!task.is_scrub) segment->set_needs_verification(false);
   }

@@ -82,7 +82,9 @@ void Scrub::finish(const LogId& log, log::VerifyTask& task, Duration took) {
         Duration(std::chrono::seconds(std::max(task.bytes(), min_charged_bytes))) / bytes_per_second_;
     context_.deadlines.add(now + pause, [this] { scrub_next(); });
   } else {
-    const Duration pause = std::min(verification_pause_factor * took, max_verification_pause);
+    const bool is_repeated = !task.bad && io::is_shortage(task.bad.error());
+    const Duration pause =
+        is_repeated ? max_verification_pause : std::min(verification_pause_factor * took, max_verification_pause);
     context_.deadlines.add(now + pause, [this] { verify_next(); });
   }
 }
