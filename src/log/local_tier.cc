@@ -88,6 +88,8 @@ SnapshotTask LocalTier::begin_snapshot(int64_t base_offset) const {
 }
 
 Result<void> LocalTier::store_snapshot(int64_t base_offset, BytesView bytes) {
+  // A postponed write would truncate the file later, when no batches are left to derive it from.
+  TRY_VOID(log_.snapshots.remove(base_offset));
   return log_.folder.files().replace_file(file_in(log_.folder.directory(), base_offset, snapshot_suffix), bytes,
                                           ".deleted", false);
 }

@@ -130,6 +130,40 @@ TEST_F(LocalTierTest, a_snapshot_is_not_rebuilt_from_a_damaged_segment) {
   EXPECT_EQ(log_->local().begin_snapshot(2).run().error().code, ErrorCode::CORRUPT_MESSAGE);
 }
 
+TEST_F(LocalTierTest, a_close_without_room_keeps_the_snapshot_of_the_remote_prefix) {
+  ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
+  bench_.files.fail_when([](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::write && path.ends_with(snapshot_suffix);
+    return fails ? std::optional(ENOSPC) : std::nullopt;
+  });
+  EXPECT_TRUE(log_->close());
+  bench_.files.fail_when(nullptr);
+  crash_and_open();
+  EXPECT_TRUE(knows_producer(*log_));
+}
+
+TEST_F(LocalTierTest, a_postponed_snapshot_does_not_overwrite_the_rebuilt_one) {
+  Bytes batch = bench_.batch(2);
+  ASSERT_TRUE(log_->append_as_leader(batch, 3, now));
+  bench_.files.fail_when([&](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::write && path == snapshot_at(8);
+    return fails ? std::optional(ENOSPC) : std::nullopt;
+  });
+  ASSERT_TRUE(log_->roll(now));
+  ASSERT_TRUE(log_->local().store_snapshot(8, log_->local().begin_snapshot(8).run()->bytes));
+  EXPECT_TRUE(log_->flush());
+  EXPECT_FALSE(log_->local().begin_snapshot(8).run()->was_rebuilt);
+  bench_.files.fail_when(nullptr);
+}
+
+TEST_F(LocalTierTest, a_log_start_that_a_crash_has_lowered_gets_its_epochs_from_the_batches) {
+  ASSERT_TRUE(log_->local().delete_below(2, now) && log_->advance_log_start(5) && log_->flush());
+  bench_.options.recovery_point = 6;
+  crash_and_open();
+  ASSERT_EQ(log_->log_start_offset(), 0);
+  EXPECT_EQ(log_->leader_epochs().entries(), (Epochs{{0, 2}, {3, 4}}));
+}
+
 TEST_F(LocalTierTest, restored_epochs_join_those_of_the_batches) {
   ASSERT_TRUE(log_->local().delete_below(2, now));
   LeaderEpochCache from_batches;

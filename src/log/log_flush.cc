@@ -99,7 +99,9 @@ Result<FlushTask> Log::begin_close() {
   }
   Segment& active = parts_.segments.active();
   TRY_VOID(active.seal());
-  TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
+  // The snapshot of the first offset cannot be derived from batches, and a write that fails would remove it.
+  if (log_end_offset() > parts_.segments.first_offset() || !parts_.snapshots.exists(log_end_offset()))
+    TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
   FlushTask task = begin_flush();
   if (auto listed = active.files_to_sync(task.sync_.files, true); !listed) task.failed_ = listed.error();
   task.sync_.includes_folder = true;

@@ -66,6 +66,7 @@ Result<void> ProducerSnapshots::add_to(FolderSync& sync) {
 }
 
 Result<void> ProducerSnapshots::remove(int64_t offset) {
+  if (unwritten_ && unwritten_->first == offset) unwritten_.reset();
   listed_.reset();
   return folder_.files().remove(folder_.path(segment_file_name(offset, snapshot_suffix)));
 }

@@ -27,8 +27,8 @@ Result<void> EpochRecovery::load() {
   return read_from_batches(manifest.epochs.empty() ? 0 : manifest.synced_end);
 }
 
-Result<void> EpochRecovery::read_from_batches(int64_t from_offset) {
-  for (auto at = log_.segments.holding(from_offset); at != log_.segments.end(); ++at) {
+Result<void> EpochRecovery::read_from_batches(int64_t from_offset, int64_t end_offset) {
+  for (auto at = log_.segments.holding(from_offset); at != log_.segments.end() && at->first < end_offset; ++at) {
     // A crash of Apache Kafka or of an earlier release can bring back the truncated end of the segment before.
     if (plan_.survived != Survived::everything && at->first >= plan_.recovery_point) note_scanned(std::nullopt);
     Segment& segment = *at->second;
@@ -37,6 +37,29 @@ Result<void> EpochRecovery::read_from_batches(int64_t from_offset) {
     segment.let_go();
   }
   note_scanned(std::nullopt);
+  return {};
+}
+
+// The file may be newer than the checkpoint of the log start offset, and then omits the epochs before its own start.
+Result<void> EpochRecovery::read_before_first_entry() {
+  const std::vector<EpochEntry> later = cache_.entries();
+  const int64_t end = later.empty() ? INT64_MAX : later.front().start_offset;
+  const int64_t start = log_.segments.start_offset();
+  if (end <= start) return {};
+  if (!later.empty()) {
+    // Messages of an old format have no epochs, and every recovery would read them all.
+    Segment& segment = *log_.segments.holding(start)->second;
+    TRY(const auto file, segment.file());
+    SegmentScanner scanner = segment.scan(*file, 0, ScanDepth::headers);
+    TRY(const auto first, scanner.next());
+    const bool is_explained = first && (first->leader_epoch() < 0 || first->base_offset() >= end);
+    segment.let_go();
+    if (is_explained) return {};
+  }
+  cache_ = {};
+  TRY_VOID(read_from_batches(start, end));
+  cache_.truncate_from_end(end);
+  for (const EpochEntry& entry : later) cache_.assign(entry.epoch, entry.start_offset);
   return {};
 }
 
@@ -109,12 +132,10 @@ bool EpochRecovery::lacks_only_unsynced_epochs() const {
 }
 
 Result<bool> EpochRecovery::finish(int64_t start_offset, int64_t end_offset) {
-  if (cache_.truncate_from_end(end_offset)) {
-    has_changed_ = true;
-    // The file may be newer than the checkpoint of the log start offset, and then omits the epochs before its own
-    // start.
-    if (cache_.entries().empty() && start_offset < end_offset) TRY_VOID(read_from_batches(0));
-  }
+  const bool was_truncated = cache_.truncate_from_end(end_offset);
+  has_changed_ |= was_truncated;
+  const bool may_omit_epochs = cache_.entries().empty() ? was_truncated : log_.config.is_partition && plan_.scan_from;
+  if (may_omit_epochs && start_offset < end_offset) TRY_VOID(read_before_first_entry());
   has_changed_ |= cache_.truncate_from_start(start_offset);
   log_.epochs.replace(cache_, !has_changed_);
   if (!lacks_only_unsynced_epochs()) TRY_VOID(log_.epochs.write_if_possible());

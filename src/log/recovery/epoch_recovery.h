@@ -33,7 +33,8 @@ class EpochRecovery {
   Result<bool> finish(int64_t start_offset, int64_t end_offset);
 
  private:
-  Result<void> read_from_batches(int64_t from_offset);
+  Result<void> read_from_batches(int64_t from_offset, int64_t end_offset = INT64_MAX);
+  Result<void> read_before_first_entry();
   void note(EpochEntry batch);
   void drop_epochs_that_are_not_there(EpochEntry batch);
   bool falls_below_synced_epoch(EpochEntry batch, std::optional<EpochEntry> next) const;
