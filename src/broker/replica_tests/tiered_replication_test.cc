@@ -100,6 +100,22 @@ TEST_F(TieredReplication, a_follower_that_cannot_write_the_remote_prefix_backs_o
   rejoin(2);
 }
 
+TEST_F(TieredReplication, a_follower_stores_the_log_start_before_it_continues_behind_the_remote_tier) {
+  begin({1, 2});
+  leave_out(2);
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }) && log(1).advance_log_start(1));
+  cluster_->disk(2).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains("log-start-offset-checkpoint") ? std::optional(EMFILE) : std::nullopt;
+  });
+  cluster_->reconnect(2);
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(2).log_end_offset(), 1);
+  cluster_->disk(2).fail_when(nullptr);
+  rejoin(2);
+  EXPECT_EQ(cluster_->partition(2, "t").stored_log_start(), 1);
+}
+
 TEST_F(TieredReplication, an_empty_follower_can_skip_all_that_is_uploaded) {
   for (const bool skips : {false, true}) {
     begin({1, 2}, {{"local.retention.bytes", "200"}},

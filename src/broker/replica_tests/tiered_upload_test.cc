@@ -227,6 +227,23 @@ TEST_F(TieredUpload, a_full_disk_keeps_the_segment_in_which_an_unsynced_epoch_be
   EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
 }
 
+TEST_F(TieredUpload, segments_that_were_never_uploaded_stay_until_the_log_start_behind_them_is_stored) {
+  begin();
+  fail_store(StoreFault::error);
+  write_segments({"a", "b"});
+  cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains("log-start-offset-checkpoint") ? std::optional(EMFILE) : std::nullopt;
+  });
+  ASSERT_TRUE(log(1).advance_log_start(1));
+  cluster_->run_for(1s);
+  heal_store();
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(1).segments().first_offset(), 0);
+  cluster_->disk(1).fail_when(nullptr);
+  EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
+}
+
 TEST_F(TieredUpload, a_lost_producer_snapshot_is_rebuilt) {
   begin({1}, {{"remote.log.copy.disable", "true"}});
   append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});

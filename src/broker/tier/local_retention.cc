@@ -27,9 +27,19 @@ std::string kept_line(const catalog::RemoteSegment& segment, const Error& reason
 }  // namespace
 
 // A move copies the producer snapshot at the local start only once.
-bool LocalRetention::may_delete(const Partition& partition) {
+bool LocalRetention::may_delete(const Partition& partition) const {
   return partition.log()->config().is_tiered && !partition.replica().is_moving() &&
-         !partition.log()->has_unsynced_change() && !partition.log()->failed();
+         !partition.log()->has_unsynced_change() && !partition.log()->failed() && !waits_for_log_start(partition);
+}
+
+// Local offsets below the log start may have no copy, and a crash brings back the log start of the checkpoint.
+bool LocalRetention::waits_for_log_start(const Partition& partition) const {
+  const log::Log& log = *partition.log();
+  if (log.log_start_offset() <= std::max(partition.stored_log_start(), log.segments().first_offset())) return false;
+  // A full disk may have no room for the checkpoint until something is deleted.
+  auto& directories = services_.partitions.directories();
+  return !services_.partitions.logs().checkpoints().failure(partition.directory()) ||
+         !directories.is_full(*directories.by_path(partition.directory()));
 }
 
 Result<int64_t> LocalRetention::expired_end(Partition& partition) const {

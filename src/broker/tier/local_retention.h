@@ -39,7 +39,8 @@ class LocalRetention {
   };
   using RoundPtr = std::shared_ptr<Round>;
 
-  static bool may_delete(const Partition& partition);
+  bool may_delete(const Partition& partition) const;
+  bool waits_for_log_start(const Partition& partition) const;
   std::vector<SegmentPtr> copies_below(const Partition& partition, int64_t offset) const;
   void verify_copies_from(const store::LogId& log, int64_t offset);
   void distrust(const catalog::RemoteSegment& segment, const Error& reason);

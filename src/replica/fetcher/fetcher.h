@@ -108,6 +108,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void begin_at_leaders_start(const TopicIdPartition& id);
   // --- remote_start.cc
   void start_from_remote_tier(Partition& partition, int64_t leader_log_start);
+  // Returns the callback that continues with a prefix, unless the log or its leader changes first.
+  std::function<void(Result<log::RemotePrefix>)> prefix_receiver(Partition& partition);
   Result<void> install_prefix(Partition& partition, log::RemotePrefix prefix);
 
   void ask_offset(Partition& partition, LeaderClient::Position position,

@@ -18,8 +18,12 @@ void Fetcher::start_from_remote_tier(Partition& partition, int64_t leader_log_st
                  {ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE, "it has a remote tier that this broker does not know of"});
   }
   stop_asking(id);
-  const auto on_prefix = [weak = weak_from_this(), id, leader_epoch = partition.leader_epoch(),
-                          asked = position_of(partition)](Result<log::RemotePrefix> prefix) {
+  tier->find_prefix(partition, leader_log_start, prefix_receiver(partition));
+}
+
+std::function<void(Result<log::RemotePrefix>)> Fetcher::prefix_receiver(Partition& partition) {
+  return [weak = weak_from_this(), id = partition.id(), leader_epoch = partition.leader_epoch(),
+          asked = position_of(partition)](Result<log::RemotePrefix> prefix) {
     const auto self = weak.lock();
     auto* follower = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
     if (!follower) return;
@@ -27,7 +31,6 @@ void Fetcher::start_from_remote_tier(Partition& partition, int64_t leader_log_st
     const auto begun = prefix ? self->install_prefix(*follower, std::move(*prefix)) : unexpected(prefix.error());
     if (!begun && self->followed(id)) self->pause(id, *self->followed(id), begun.error());
   };
-  tier->find_prefix(partition, leader_log_start, on_prefix);
 }
 
 // The log is emptied at the leader's log start first. After a crash in that state, any leader sends the right records.
@@ -42,6 +45,15 @@ Result<void> Fetcher::install_prefix(Partition& partition, log::RemotePrefix pre
       return emptied;
     }
     partitions_.after_truncation(partition);
+    if (partition.offline()) return {};
+    if (partition.replica().awaits_checkpoints()) {
+      // The leader's log start may have moved again by the time of another attempt.
+      partitions_.store_log_start(partition,
+                                  [receive = prefix_receiver(partition), prefix](const Result<void>& stored) {
+                                    receive(stored ? Result<log::RemotePrefix>(prefix) : unexpected(stored.error()));
+                                  });
+      return {};
+    }
   }
   if (partition.offline()) return {};
   if (waits_for_disk(partition))
