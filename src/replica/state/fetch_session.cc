@@ -20,14 +20,18 @@ constexpr int32_t epoch_final = -1;   // asks for none
 
 int32_t next_epoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
 
-// Remembers what is told; true when the answer must name the partition.
-bool must_tell(FetchSession::Cached& cached, const FetchResult& result) {
-  const bool told = result.must_be_told() || cached.high_watermark != result.high_watermark || cached.log_start_offset != result.log_start_offset;
+void remember(FetchSession::Cached& cached, const FetchResult& result) {
   cached.high_watermark = result.high_watermark;
   cached.log_start_offset = result.log_start_offset;
   // An error is told again and again, and the first good answer after it too.
   // A follower ignores the high watermark that comes with a divergence, so the next response repeats it.
   if (result.error != ErrorCode::NONE || result.has_diverging_epoch) cached.high_watermark = -1;
+}
+
+// Remembers what is told; true when the answer must name the partition.
+bool must_tell(FetchSession::Cached& cached, const FetchResult& result) {
+  const bool told = result.must_be_told() || cached.high_watermark != result.high_watermark || cached.log_start_offset != result.log_start_offset;
+  remember(cached, result);
   return told;
 }
 
@@ -181,11 +185,7 @@ int32_t FetchSessions::create(MonotonicTime now, const FetchContext& context, co
   session->uses_topic_ids = context.uses_topic_ids;
   session->created = now;
   session->last_used = now;
-  for (size_t i = 0; i < results.size(); ++i) {
-    FetchSession::Cached& cached = session->ask(context.partitions[i]);
-    cached.high_watermark = results[i].high_watermark;
-    cached.log_start_offset = results[i].log_start_offset;
-  }
+  for (size_t i = 0; i < results.size(); ++i) remember(session->ask(context.partitions[i]), results[i]);
   by_id_[session->id] = session;
   touch(now, *session);
   return session->id;

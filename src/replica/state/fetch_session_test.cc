@@ -123,6 +123,16 @@ TEST(FetchSession, HighWatermarkIsRepeatedAfterADivergence) {
   EXPECT_FALSE(client.finish(client.next(id, 3), at(10)).include[0]);
 }
 
+TEST(FetchSession, HighWatermarkIsRepeatedAfterADivergenceInTheFirstResponse) {
+  FetchSessions sessions(10, 1);
+  Client client{sessions};
+  FetchResult divergence = at(10);
+  divergence.has_diverging_epoch = true;
+  const int32_t id = client.finish(client.next(0, 0, {"a"}), divergence).session_id;
+  EXPECT_TRUE(client.finish(client.next(id, 1), at(10)).include[0]);
+  EXPECT_FALSE(client.finish(client.next(id, 2), at(10)).include[0]);
+}
+
 TEST(FetchSession, PartitionsThatGaveDataGoToTheEnd) {
   FetchSessions sessions(10, 1);
   Client client{sessions};
