@@ -51,6 +51,9 @@ void EpochFile::copy_from(LeaderEpochCache original, int64_t end_offset) {
 
 Result<void> EpochFile::write_if_possible() {
   auto written = is_unwritten_ ? write(cache_, false) : Result<void>{};
+  // An open would give the outdated epochs to the emptied log. A missing file has no epochs either, and needs no space.
+  if (!written && io::is_shortage(written.error()) && cache_.entries().empty())
+    written = folder_.files().remove(folder_.path(leader_epochs_name));
   return written || io::is_shortage(written.error()) ? Result<void>{} : written;
 }
 

@@ -81,6 +81,21 @@ TEST_F(LogTest, truncation_forgets_batches_epochs_and_producers) {
   EXPECT_EQ(log->log_end_offset(), 101);
 }
 
+TEST_F(LogTest, a_log_that_is_emptied_on_a_full_disk_has_no_epoch_after_a_restart) {
+  auto log = bench_.open();
+  bench_.append(*log, 2);
+  ASSERT_TRUE(log->flush().has_value());
+  bench_.files.fail_when([](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::write && path.contains(leader_epochs_name);
+    return fails ? std::optional(ENOSPC) : std::nullopt;
+  });
+  ASSERT_TRUE(log->truncate_fully_and_start_at(100).has_value());
+  log.reset();
+  log = bench_.open();
+  EXPECT_EQ(log->log_end_offset(), 100);
+  EXPECT_TRUE(log->leader_epochs().entries().empty());
+}
+
 TEST_F(LogTest, a_batch_that_is_cut_in_its_middle_goes_whole_and_the_log_ends_where_it_began) {
   auto log = bench_.open();
   bench_.append(*log, 2);
