@@ -3,6 +3,7 @@
 
 #include "broker/share_fetch/batch_range.h"
 
+#include "log/segment.h"
 #include "log/segment_scan.h"
 #include "protocol/record/old_format.h"
 #include "replica/manager/partitions/cold_reads.h"
@@ -21,15 +22,19 @@ bool is_aborted(const record::BatchView& batch, std::span<const log::AbortedTran
   return next != aborted.end() && next->producer_id == batch.producer_id() && next->first_offset <= batch.last_offset();
 }
 
-Result<void> find_batches(const share::SharePartition& partition, int64_t offset, int64_t wanted,
-                          std::span<const log::AbortedTransaction> aborted, BatchRange& stretch) {
+// The group skips all offsets that a header claims, and a header can go bad after the log has checked it. So the scan
+// compares each batch with the next one, up to `scan_end`, and the last one with the end of its segment.
+Result<std::vector<log::BadBytes>> find_batches(const share::SharePartition& partition, int64_t offset, int64_t wanted,
+                                                uint64_t scan_end, std::span<const log::AbortedTransaction> aborted,
+                                                BatchRange& stretch) {
   const log::FetchData& data = stretch.data;
-  log::SegmentScanner scanner(*data.file, data.position, data.position + data.length, data.segment_base_offset,
-                              data.segment_base_offset, INT64_MAX, log::ScanDepth::headers);
+  log::SegmentScanner scanner(*data.file, data.position, scan_end, data.segment_base_offset, data.segment_base_offset,
+                              data.segment_end_offset, log::ScanDepth::headers);
   stretch.positions.push_back(data.position);
-  while (stretch.available < wanted) {
+  const uint64_t data_end = data.position + data.length;
+  while (stretch.available < wanted && scanner.end_position() < data_end) {
     TRY(const auto batch, scanner.next());
-    if (!batch || !scanner.bad().empty()) break;  // the byte limit may truncate the last one
+    if (!batch || !scanner.bad().empty() || scanner.end_position() > data_end) break;
     // A compressed message of the old formats records only where it ends.
     const bool hides_start = record::is_old(*batch) && batch->compression() != record::Compression::none;
     stretch.batches.push_back(
@@ -38,8 +43,7 @@ Result<void> find_batches(const share::SharePartition& partition, int64_t offset
     stretch.available += partition.available_in(stretch.batches.back());
     offset = batch->next_offset();
   }
-  if (stretch.batches.empty()) return fail(ErrorCode::CORRUPT_MESSAGE, "the batch with offset {} is damaged", offset);
-  return {};
+  return scanner.bad();
 }
 
 }  // namespace
@@ -68,7 +72,13 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
     TRY(aborted, log.aborted_transactions(offset, stretch.data));
   }
   std::ranges::sort(aborted);
-  TRY_VOID(find_batches(partition, offset, partition.allowance(limits.records), aborted, stretch));
+  const auto segment = log.segments().find(stretch.data.segment_base_offset);
+  const uint64_t scan_end = is_remote ? stretch.data.position + stretch.data.length : segment->second->size();
+  TRY(const auto bad, find_batches(partition, offset, partition.allowance(limits.records), scan_end, aborted, stretch));
+  if (stretch.batches.empty()) {
+    if (!is_remote && !bad.empty()) log.integrity().add(segment, bad.front());
+    return fail(ErrorCode::CORRUPT_MESSAGE, "the batch with offset {} is damaged", offset);
+  }
   stretch.is_final = is_remote || log.segments().is_in_earlier_segment(offset, end);
 
   const io::File& file = *stretch.data.file;

@@ -124,6 +124,33 @@ TEST_F(BatchRangeTest, the_records_are_the_whole_batches_around_what_was_acquire
   }
 }
 
+TEST_F(BatchRangeTest, a_batch_whose_last_offset_has_risen_since_its_check_is_damaged) {
+  // The damaged batch is the last one of its segment, or only the last one within the byte limit.
+  for (const int batches : {2, 3}) {
+    ASSERT_TRUE(log_->truncate_fully_and_start_at(0));
+    uint32_t size = 0;
+    for (int i = 0; i < batches; ++i) size = append();
+    const BatchRangeLimits two_batches{.records = 1000, .bytes = 2 * size};
+    ASSERT_EQ(text(read(two_batches)), "0-1 2-3 (4)");
+    const auto file = files_.open("/t-0/00000000000000000000.log", io::OpenMode::read_write).value();
+    ASSERT_TRUE(file->write_at(size + record::header::last_offset_delta + 3, Bytes{3}));
+    EXPECT_EQ(text(read(two_batches)), "0-1 (2)") << batches;
+    EXPECT_EQ(text(read(two_batches, {.start_offset = 2})), "CORRUPT_MESSAGE") << batches;
+    EXPECT_EQ(log_->integrity().damaged_ranges().size(), 1U) << batches;
+  }
+}
+
+TEST_F(BatchRangeTest, the_last_batch_of_a_segment_is_damaged_if_its_base_offset_has_risen) {
+  const uint32_t size = append();
+  append();
+  ASSERT_TRUE(log_->roll({}));
+  ASSERT_EQ(text(read(plenty)), "0-1 2-3 (4) final");
+  const auto file = files_.open("/t-0/00000000000000000000.log", io::OpenMode::read_write).value();
+  ASSERT_TRUE(file->write_at(size + record::header::base_offset + 5, Bytes{0x80}));
+  EXPECT_EQ(text(read(plenty)), "0-1 (2) final");
+  EXPECT_EQ(text(read(plenty, {.start_offset = 2})), "CORRUPT_MESSAGE");
+}
+
 TEST_F(BatchRangeTest, errors_of_the_log_and_of_the_disk_are_returned) {
   ASSERT_TRUE(log_->truncate_fully_and_start_at(10));
   append();
