@@ -109,6 +109,23 @@ PartitionData read_remote(store::RemoteTier& tier, Partition& partition, const s
   return data;
 }
 
+// A follower that has deleted its uploaded segments cannot repair its leader before it has copied them again. So it gets the remote copy of a damaged batch.
+// OPERATION_NOT_ATTEMPTED means that the download is running. Without a usable copy, the result is `damage`.
+Result<log::FetchData> read_remote_copy(store::RemoteTier& tier, Partition& partition, const store::RemoteFetch& fetch, const Error& damage) {
+  auto read = tier.read(partition, fetch);
+  if (!read) return unexpected(read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED ? read.error() : damage);
+  log::FetchData& data = read->data;
+  if (data.length == 0) return data;
+  // The batch may have been uploaded with a damaged leader epoch.
+  data.length = data.first_size;
+  std::array<uint8_t, record::batch_header_size> header{};
+  if (const auto got = data.file->read_at(data.position, header); !got) return unexpected(got.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED ? got.error() : damage);
+  const record::BatchView batch(header);
+  if (batch.magic() == record::current_magic && batch.leader_epoch() != record::no_leader_epoch)
+    data.corrected_epoch = partition.log()->leader_epochs().epoch_for_offset(data.first_end_offset - 1);
+  return data;
+}
+
 PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
   if (target.denied || target.topic.empty()) {
     result.at_once = true;
@@ -197,6 +214,11 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   if (read && from_follower) {
     auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read, !copies);
     if (!may_copy) read = unexpected(std::move(may_copy).error());
+  }
+  if (!read && read.error().code == ErrorCode::CORRUPT_MESSAGE && copies && log.config().is_tiered && !log.integrity().check_readable(target.offset, target.offset + 1)) {
+    broker.partitions().on_read_error(partition, read.error());
+    read = read_remote_copy(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first}, read.error());
+    result.at_once |= read && read->length > 0;
   }
   if (!read) {
     if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory

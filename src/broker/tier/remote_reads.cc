@@ -93,6 +93,8 @@ store::FoundOffset RemoteReads::find_time(const Partition& partition, catalog::R
 
 Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store::RemoteFetch& fetch) {
   TRY_VOID(check_loaded(partition));
+  // Local damage without a remote copy is no failure of the remote tier.
+  if (fetch.offset >= store::remote_read_end(*partition.log())) TRY_VOID(holding(partition, fetch.offset));
   const io::Clock& clock = services_.context.clock;
   if (const std::lock_guard lock(mutex_);
       rate_.per_second(clock.monotonic()) > static_cast<double>(max_bytes_per_second_))
@@ -109,7 +111,8 @@ Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store
 Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, const store::RemoteFetch& fetch) {
   log::Log& log = *partition.log();
   store::RemoteRecords records;
-  for (int64_t offset = fetch.offset; offset < store::remote_read_end(log);) {
+  const int64_t remote_end = std::max(store::remote_read_end(log), fetch.offset + 1);
+  for (int64_t offset = fetch.offset; offset < remote_end;) {
     if (offset >= fetch.limit) return records;
     auto source = holding(partition, offset);
     if (!source && offset >= log.local().start_offset()) break;

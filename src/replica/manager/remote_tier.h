@@ -17,7 +17,7 @@
 namespace castellan::store {
 
 struct RemoteFetch {
-  int64_t offset = 0;  // It lies between the log start and remote_read_end().
+  int64_t offset = 0;  // It lies between the log start and remote_read_end(), or in a damaged local batch.
   uint32_t max_bytes = 0;
   int64_t limit = 0;
   bool min_one_batch = false;
