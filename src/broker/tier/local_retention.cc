@@ -94,27 +94,27 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
                           std::bind_front(&LocalRetention::on_snapshot, this, round));
 }
 
-void LocalRetention::verify_copies(const Partition& partition) {
-  if (verifying_.insert(partition.id()).second) verify_copies_from(partition.log_id(), 0);
+void LocalRetention::verify_copies(const Partition& partition, int64_t end) {
+  if (verifying_.insert(partition.id()).second) verify_copies_from(partition.log_id(), 0, end);
 }
 
-void LocalRetention::verify_copies_from(const store::LogId& log, int64_t offset) {
+void LocalRetention::verify_copies_from(const store::LogId& log, int64_t offset, int64_t end) {
   std::optional<catalog::Readable> next;
   if (const Partition* partition = services_.partitions.still_with(log)) {
     offset = std::max(offset, partition->log()->segments().start_offset());
     next = services_.segments_of(log.partition).next_from(services_.trusted_history(*partition), offset);
   }
-  if (!next) {
+  if (!next || std::max(offset, next->segment->start_offset) >= end) {
     verifying_.erase(log.partition);
     return;
   }
-  services_.writer.verify(next->segment, [this, log, copy = *next](const Result<void>& verified) {
+  services_.writer.verify(next->segment, [this, log, end, copy = *next](const Result<void>& verified) {
     if (!verified && verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
       verifying_.erase(log.partition);
       return;
     }
     if (!verified) distrust(*copy.segment, verified.error());
-    verify_copies_from(log, copy.end_offset);
+    verify_copies_from(log, copy.end_offset, end);
   });
 }
 

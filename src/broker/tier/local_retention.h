@@ -24,8 +24,8 @@ class LocalRetention {
   Result<int64_t> expired_end(Partition& partition) const;
   // It does nothing while the partition's last round is running, or for a task interval after a store error.
   void start(Partition& partition, int64_t expired_end);
-  // It verifies the copies of all local segments in turn, and deletes nothing. A store error ends it.
-  void verify_copies(const Partition& partition);
+  // It verifies the copies of the local offsets below `end` in turn, and deletes nothing. A store error ends it.
+  void verify_copies(const Partition& partition, int64_t end);
 
  private:
   struct Round {
@@ -42,7 +42,7 @@ class LocalRetention {
   bool may_delete(const Partition& partition) const;
   bool waits_for_log_start(const Partition& partition) const;
   std::vector<SegmentPtr> copies_below(const Partition& partition, int64_t offset) const;
-  void verify_copies_from(const store::LogId& log, int64_t offset);
+  void verify_copies_from(const store::LogId& log, int64_t offset, int64_t end);
   void distrust(const catalog::RemoteSegment& segment, const Error& reason);
   void on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified);
   void on_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);

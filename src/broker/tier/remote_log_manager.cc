@@ -188,7 +188,6 @@ Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& parti
 // and would never fill its next segment. So each long series of requests causes one early upload. The follower
 // also skips no lost copy of a local segment, so the leader looks for those and uploads them again.
 void RemoteLogManager::on_prefix_request(Partition& leader) {
-  constexpr std::chrono::seconds long_series{10};
   constexpr std::chrono::minutes pause_between_series{1};
   constexpr std::chrono::minutes max_verification_pause{5};
   const auto replica = replicas_.find(leader.id());
@@ -196,12 +195,10 @@ void RemoteLogManager::on_prefix_request(Partition& leader) {
   const MonotonicTime now = context_.now().monotonic;
   auto& requests = replica->second.prefix_requests;
   if (!requests || now - requests->last >= pause_between_series)
-    requests = PrefixRequests{.first = now, .last = now, .next_verification = now + long_series};
+    requests = PrefixRequests{.last = now, .verifications = {now, max_verification_pause}};
   requests->last = now;
-  if (now < requests->next_verification) return;
-  // The pause doubles, because a follower with wrong credentials never stops asking.
-  requests->next_verification = now + std::min<Duration>(now - requests->first, max_verification_pause);
-  local_retention_.verify_copies(leader);
+  if (!requests->verifications.advance(now)) return;
+  local_retention_.verify_copies(leader, INT64_MAX);
   if (requests->needed_segment >= 0) return;
   requests->needed_segment = leader.log()->segments().active_offset();
   visit_after(leader.id(), {});

@@ -17,6 +17,7 @@
 #include "broker/tier/remote_reads.h"
 #include "broker/tier/settings.h"
 #include "broker/tier/uploads.h"
+#include "broker/tier/verification_schedule.h"
 
 namespace castellan::tier {
 
@@ -59,10 +60,14 @@ class RemoteLogManager final : public store::RemoteTier {
  private:
   // A series of requests from followers that want to restart behind a remote segment.
   struct PrefixRequests {
-    MonotonicTime first;
     MonotonicTime last;
-    MonotonicTime next_verification;
+    VerificationSchedule verifications;
     int64_t needed_segment = -1;  // the base offset of the segment that is uploaded for them
+  };
+  // The first local segment of a log that exceeds local.retention.bytes.
+  struct OldestSegment {
+    int64_t base_offset = 0;
+    VerificationSchedule verifications;
   };
   // A replica that is tiered, or whose partition still has remote segments.
   struct Replica {
@@ -77,6 +82,7 @@ class RemoteLogManager final : public store::RemoteTier {
     std::map<int64_t, MonotonicTime> first_appends;
     std::optional<MonotonicTime> visited_at;
     std::optional<PrefixRequests> prefix_requests;  // for a leader
+    std::optional<OldestSegment> oldest_segment;    // for a leader
   };
 
   void run_pass();
@@ -87,6 +93,7 @@ class RemoteLogManager final : public store::RemoteTier {
   bool catch_up(Partition& partition, Replica& replica);
   void visit_replica(Partition& partition, Replica& replica, int64_t expired_end);
   void visit_leader(Partition& partition, Replica& replica);
+  void verify_oldest_copies(const Partition& leader, Replica& replica);
   // Returns the base offset of the last segment that exceeds castellan.remote.upload.lag.max.ms, or -1.
   int64_t track_upload_lag(Partition& partition, Replica& replica);
   void note_levels(const Partition& partition, const Replica& replica, std::span<const SegmentPtr> garbage);

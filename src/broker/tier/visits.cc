@@ -96,6 +96,7 @@ void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int
     replica.first_appends.clear();
     replica.visited_at.reset();
     replica.prefix_requests.reset();
+    replica.oldest_segment.reset();
     // Only a leader replaces a bad segment. A follower that has no other copy looks at it again.
     const int64_t first_end = log.segments().end_of(log.segments().begin());
     if (is_in_pass && services_.first_pending_upload(partition) < first_end) services_.distrusted.erase(partition.id());
@@ -124,6 +125,7 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
     garbage = deletes_all ? segments.all() : catalog::garbage(segments, history, uploads_.running(id));
   if (may_delete) deletions_.add(id, garbage, deletes_all ? nullptr : &history);
   if (config.copies()) {
+    if (replica.is_in_pass) verify_oldest_copies(partition, replica);
     const int64_t needed = replica.prefix_requests ? replica.prefix_requests->needed_segment : -1;
     const int64_t overdue_from = std::max(track_upload_lag(partition, replica), needed);
     if (overdue_from == partition.log()->segments().active_offset()) roll(partition);
@@ -132,6 +134,22 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
     replica.first_appends.clear();
   }
   if (!partition.offline() && replica.is_in_pass) note_levels(partition, replica, garbage);
+}
+
+// Replicas roll at different offsets, so local.retention.bytes can let a follower delete a part of the leader's oldest
+// segment. Only the leader can replace a lost copy of that part, and without new records its own deletion is never due.
+void RemoteLogManager::verify_oldest_copies(const Partition& leader, Replica& replica) {
+  constexpr std::chrono::hours max_verification_pause{1};
+  const log::SegmentSet& local = leader.log()->segments();
+  const int64_t limit = leader.config().remote.local_retention_bytes;
+  auto& oldest = replica.oldest_segment;
+  if (limit < 0 || std::cmp_less_equal(local.bytes(), limit) || leader.metadata().replicas().size() == 1)
+    return oldest.reset();
+  const MonotonicTime now = context_.now().monotonic;
+  const auto first = local.holding(local.start_offset());
+  if (!oldest || oldest->base_offset != first->first)
+    oldest = OldestSegment{.base_offset = first->first, .verifications = {now, max_verification_pause}};
+  if (oldest->verifications.advance(now)) local_retention_.verify_copies(leader, local.end_of(first));
 }
 
 int64_t RemoteLogManager::track_upload_lag(Partition& partition, Replica& replica) {
