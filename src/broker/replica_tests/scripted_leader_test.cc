@@ -93,6 +93,19 @@ TEST_F(ScriptedLeader, a_response_to_a_fetch_from_before_a_truncation_truncates_
   EXPECT_EQ(replica().log()->log_end_offset(), 1);
 }
 
+TEST_F(ScriptedLeader, a_follower_that_discards_new_offsets_asks_for_a_full_response) {
+  int32_t round = 0;
+  for (const Data& news : {Data{.high_watermark = 1}, Data{.high_watermark = 0, .log_start_offset = 1}, Data{}}) {
+    const auto outdated = take_request();
+    change({.leader = 2});
+    test_.publish();
+    const auto apart = take_request();
+    respond(outdated, news);
+    EXPECT_EQ(decoded(test_.brokers.sent.back()).session_epoch == 0, ++round < 3);
+    respond(apart, std::nullopt);
+  }
+}
+
 // Only a response shows an unhealthy replica that it has caught up, and a session has none for an idle partition.
 TEST_F(ScriptedLeader, an_unhealthy_follower_asks_for_a_full_response_in_a_new_leader_epoch) {
   const auto outdated = take_request();

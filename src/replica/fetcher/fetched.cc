@@ -40,6 +40,14 @@ Result<void> make_room_for_first_batch(log::Log& log, BytesView records, int64_t
   return log.truncate_fully_and_start_at(first.base_offset());
 }
 
+// The leader sends each high watermark and log start offset once per session. It repeats them only in a new session.
+bool has_only_new_offsets(const wire::FetchResponse::PartitionData& data, Partition* follower) {
+  if (!follower || follower->offline() || data.error_code != 0 || !data.records.view.empty()) return false;
+  const log::Log& log = *follower->log();
+  return std::min(data.high_watermark, log.log_end_offset()) > log.high_watermark() ||
+         data.log_start_offset > log.log_start_offset();
+}
+
 }  // namespace
 
 Partition* Fetcher::still_followed(const TopicIdPartition& id, int32_t leader_epoch) {
@@ -63,7 +71,11 @@ void Fetcher::take(const Response& response, const Asked& asked, const EarlyAppe
       const auto appended = early.ends.find(id);
       const EarlyAppends::End* end = appended == early.ends.end() ? nullptr : &appended->second;
       // Since then it may have been paused, or have left this fetcher and come back.
-      if (end ? !session_.position(id) : !position) continue;
+      if (end ? !session_.position(id) : !position) {
+        const Followed* entry = followed(id);
+        if (entry && !entry->paused && has_only_new_offsets(data, partitions_.hosted(id))) session_.restart();
+        continue;
+      }
       auto* partition = still_followed(id, end ? end->leader_epoch : position->leader_epoch);
       if (!partition) continue;
       const bool is_current =
