@@ -82,9 +82,9 @@ Result<std::string> SegmentScanner::examine_old(uint64_t position, ScanDepth dep
   return std::string();
 }
 
-Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
+Result<uint64_t> SegmentScanner::contradicted_bytes(uint64_t position, size_t size) {
   const uint64_t behind = position + size;
-  if (end_ - behind < record::batch_header_size) return false;
+  if (end_ - behind < record::batch_header_size) return 0;
   TRY(const BytesView here, load(position, record::batch_header_size));
   const bool after_gap = record::BatchView(here).base_offset() != next_offset_;
   const int64_t follows = record::BatchView(here).next_offset();
@@ -95,21 +95,21 @@ Result<bool> SegmentScanner::contradicted(uint64_t position, size_t size) {
     TRY_VOID(file_.read_at(behind, header));
   }
   const record::BatchView next(header);
-  if (next.magic() != record::current_magic || next.base_offset() >= follows || next.base_offset() < next_offset_) return false;
+  if (next.magic() != record::current_magic || next.base_offset() >= follows || next.base_offset() < next_offset_) return 0;
   size_t next_size = 0;
   TRY(const std::string why_not, examine(behind, ScanDepth::checksums, next_size));
   if (why_not.empty() && after_gap) {
-    const bool knows_previous_offset = position == 0 || next_offset_ > base_offset_;
-    if (knows_previous_offset) return true;
-    // A scan that begins at an index entry may see a gap where there is none. The offset behind both batches then decides.
     const int64_t end_of_both = saturating_add(follows, int64_t{next.last_offset_delta()} + 1);
     TRY(const BytesView third, load(behind + next_size, sizeof(int64_t)));
     const bool has_third = third.size() >= sizeof(int64_t);
-    if ((has_third ? load_big_endian<int64_t>(third.data()) : limit_offset_) != end_of_both) return true;
+    if ((has_third ? load_big_endian<int64_t>(third.data()) : limit_offset_) != end_of_both) return 1;
+    // Compaction may have left a gap on either side. But a scan that begins at an index entry sees a gap where there is none.
+    const bool knows_previous_offset = position == 0 || next_offset_ > base_offset_;
+    if (knows_previous_offset) return size + next_size;
   }
   // If its checksum confirms where it ends, the next one is too low.
   TRY(const std::string own_fault, examine(position, ScanDepth::checksums, size));
-  return !own_fault.empty();
+  return own_fault.empty() ? 0 : 1;
 }
 
 record::BatchView SegmentScanner::take_old(BytesView front, size_t size) {
@@ -125,17 +125,18 @@ record::BatchView SegmentScanner::take_old(BytesView front, size_t size) {
 Result<std::optional<record::BatchView>> SegmentScanner::next() {
   while (at_ < end_) {
     size_t size = 0;
+    uint64_t bad_bytes = 1;
     TRY(std::string reason, examine(at_, depth_, size));
     if (reason.empty()) {
       TRY(const BytesView front, load(at_, record::old_prefix_wanted));
       if (record::is_old_magic(static_cast<int8_t>(front[record::header::magic]))) return take_old(front, size);
-      TRY(const bool liar, contradicted(at_, size));
-      if (liar) reason = "its offsets run into those of the batch behind it";
+      TRY(bad_bytes, contradicted_bytes(at_, size));
+      if (bad_bytes > 0) reason = "its offsets run into those of the batch behind it";
       // Looking ahead may have moved the window.
       TRY_VOID(load(at_, depth_ == ScanDepth::checksums ? size : record::batch_header_size));
     }
     if (!reason.empty()) {
-      TRY_VOID(resync(std::move(reason)));
+      TRY_VOID(resync(std::move(reason), bad_bytes));
       continue;
     }
     batch_position_ = at_;
@@ -158,7 +159,7 @@ Result<void> SegmentScanner::for_each(const std::function<void(const record::Bat
 
 // Looks for the next place that holds a whole batch with the right checksum. Each byte could be the first of one; a look at the
 // magic alone rules out nearly all.
-Result<void> SegmentScanner::resync(std::string reason) {
+Result<void> SegmentScanner::resync(std::string reason, uint64_t bad_bytes) {
   BadBytes bad{.position = at_, .end = end_, .next_offset = next_offset_, .reason = std::move(reason)};
   TRY(const BytesView here, load(at_, record::old_prefix_wanted));
   saw_old_ |= here.size() > record::header::magic && record::is_old_magic(static_cast<int8_t>(here[record::header::magic]));
@@ -172,7 +173,7 @@ Result<void> SegmentScanner::resync(std::string reason) {
     return length >= static_cast<int32_t>(record::old_message_size_min - record::batch_prefix_size) && static_cast<uint64_t>(length) <= end_ - at_;
   };
   DamagedBatches damaged(file_, at_, end_, next_offset_, saturating_add(base_offset_, int64_t{INT32_MAX}));
-  for (uint64_t candidate = at_ + 1; candidate + smallest <= end_;) {
+  for (uint64_t candidate = at_ + bad_bytes; candidate + smallest <= end_;) {
     TRY(const BytesView bytes, load(candidate, smallest));
     if (bytes.size() < smallest) break;
     const size_t last = bytes.size() - smallest;

@@ -57,8 +57,9 @@ class SegmentScanner {
   Result<std::string> examine(uint64_t position, ScanDepth depth, size_t& size);
   Result<std::string> examine_old(uint64_t position, ScanDepth depth, size_t& size);
   // A base offset lies outside the checksum. One that is too high is found by the batch behind it, which does not follow.
-  Result<bool> contradicted(uint64_t position, size_t size);
-  Result<void> resync(std::string reason);
+  // The result is 0 if it does not, and otherwise how many bytes a resync must skip at least.
+  Result<uint64_t> contradicted_bytes(uint64_t position, size_t size);
+  Result<void> resync(std::string reason, uint64_t bad_bytes);
   record::BatchView take_old(BytesView front, size_t size);
 
   const io::File& file_;

@@ -152,5 +152,27 @@ TEST_F(DamagedHeader, an_append_ends_before_an_offset_that_does_not_fit_its_segm
   EXPECT_EQ(log_->log_end_offset(), 11);
 }
 
+TEST_F(DamagedHeader, a_lowered_offset_behind_a_gap_does_not_take_the_place_of_the_intact_batch) {
+  for (const int64_t offset : {12, 13, 14}) {
+    Bytes batch = bench_.batch(1, {}, 5000 + offset);
+    record::set_base_offset(batch, offset);
+    ASSERT_TRUE(log_->append_as_follower(batch, WallTime{1000}));
+  }
+  overwrite(11, 7, 12);  // 13 becomes 12: one bit
+  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().begin()));
+  ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  const DamagedRange range = log_->integrity().damaged_ranges()[0];
+  EXPECT_TRUE(range.overlaps(13, 14)) << range.text();
+  log_.reset();
+  log_ = bench_.open();
+  for (const int64_t offset : {12, 13}) {
+    const auto read = log_->read(offset, 1, 15, true);
+    if (!read) continue;
+    const Bytes bytes = read->load().value();
+    EXPECT_EQ(record::BatchView(bytes).base_offset(), offset);
+    EXPECT_EQ(record::BatchView(bytes).max_timestamp(), 5000 + offset);
+  }
+}
+
 }  // namespace damaged_header_test
 }  // namespace castellan::log
