@@ -28,7 +28,8 @@ Result<std::vector<log::BadBytes>> find_batches(const share::SharePartition& par
                                                 uint64_t scan_end, std::span<const log::AbortedTransaction> aborted,
                                                 BatchRange& stretch) {
   const log::FetchData& data = stretch.data;
-  log::SegmentScanner scanner(*data.file, data.position, scan_end, data.segment_base_offset, data.segment_base_offset,
+  const int64_t first_offset = std::max(data.segment_base_offset, data.first_offset);
+  log::SegmentScanner scanner(*data.file, data.position, scan_end, data.segment_base_offset, first_offset,
                               data.segment_end_offset, log::ScanDepth::headers);
   stretch.positions.push_back(data.position);
   const uint64_t data_end = data.position + data.length;
@@ -58,6 +59,8 @@ Result<BatchRange> read_batch_range(log::Log& log, const share::SharePartition& 
   std::vector<log::AbortedTransaction> aborted;
   if (!is_remote) {
     TRY(stretch.data, log.read(offset, limits.bytes, end, limits.one_batch_at_least));
+    log::FetchData checked = stretch.data;  // A share consumer needs no corrected leader epoch.
+    TRY_VOID(log::check_first_batch(log, checked));
   } else if (auto read =
                  limits.read_remote({offset, limits.bytes, end, limits.one_batch_at_least, limits.read_committed})) {
     stretch.data = std::move(read->data);

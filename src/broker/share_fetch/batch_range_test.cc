@@ -159,5 +159,28 @@ TEST_F(BatchRangeTest, errors_of_the_log_and_of_the_disk_are_returned) {
   EXPECT_EQ(text(read(plenty, {.start_offset = 10})), "KAFKA_STORAGE_ERROR");
 }
 
+TEST_F(BatchRangeTest, a_lowered_base_offset_is_damage_of_that_batch_only) {
+  for (const int64_t gap : {0, 4}) {
+    ASSERT_TRUE(log_->truncate_fully_and_start_at(0));
+    uint32_t size = 0;
+    for (const int64_t offset : {int64_t{0}, int64_t{2}, int64_t{4}, 6 + gap}) {
+      record::BatchBuilder builder(record::BatchOptions{});
+      for (int i = 0; i < 2; ++i) builder.append(0, std::nullopt, as_bytes("value"));
+      Bytes batch = builder.finish();
+      record::set_base_offset(batch, offset);
+      size = static_cast<uint32_t>(batch.size());
+      ASSERT_TRUE(log_->append_as_follower(batch, {}));
+    }
+    log_->set_high_watermark(log_->log_end_offset());
+    const BatchRangeLimits one_batch{.records = 1000, .bytes = size};
+    ASSERT_EQ(text(read(one_batch, {.start_offset = 2})), "2-3 (2)");
+    const auto file = files_.open("/t-0/00000000000000000000.log", io::OpenMode::read_write).value();
+    ASSERT_TRUE(file->write_at(2 * size + 7, Bytes{0}));
+    EXPECT_EQ(text(read(one_batch, {.start_offset = 2})), "2-3 (2)") << gap;
+    EXPECT_EQ(text(read(one_batch, {.start_offset = 4})), "CORRUPT_MESSAGE") << gap;
+    for (const auto& range : log_->integrity().damaged_ranges()) EXPECT_EQ(range.position, 2 * size) << range.text();
+  }
+}
+
 }  // namespace batch_range_test
 }  // namespace castellan::share_fetch
