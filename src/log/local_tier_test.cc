@@ -213,5 +213,30 @@ TEST_F(LocalTierTest, a_damaged_snapshot_is_not_installed) {
   EXPECT_EQ(other.open()->log_end_offset(), 0);
 }
 
+TEST_F(LocalTierTest, a_close_replaces_a_damaged_snapshot_of_the_remote_prefix) {
+  ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
+  flip_bits(bench_.files, snapshot_at(6), 12, 1);
+  ASSERT_TRUE(log_->close());
+  log_.reset();
+  log_ = bench_.open();
+  EXPECT_TRUE(knows_producer(*log_));
+}
+
+TEST_F(LocalTierTest, segments_await_their_upload_after_a_truncation_has_removed_the_damage) {
+  Bytes batch = bench_.batch(2);
+  ASSERT_TRUE(log_->append_as_leader(batch, 3, now));
+  log_->set_high_watermark(8);
+  flip_bits(bench_.files, bench_.path(segment_file_name(6, log_suffix)), record::batch_header_size, 1);
+  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().holding(6)));
+  ASSERT_TRUE(log_->advance_log_start(7) && log_->delete_old_segments(now) && log_->truncate_to(7, now));
+  for (int i = 0; i < 3; ++i) {
+    batch = bench_.batch(2);
+    ASSERT_TRUE(log_->append_as_leader(batch, 4, now) && log_->flush() && log_->roll(now));
+  }
+  log_->set_high_watermark(log_->log_end_offset());
+  EXPECT_EQ(log_->delete_old_segments(now).value(), 0);
+  EXPECT_EQ(log_->log_start_offset(), 7);
+}
+
 }  // namespace local_tier_test
 }  // namespace castellan::log

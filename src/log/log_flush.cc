@@ -8,6 +8,17 @@
 
 namespace castellan::log {
 
+namespace {
+
+// The snapshot of the first offset cannot be derived from batches, and a write that fails would remove it.
+bool must_keep_snapshot(LogParts& log, int64_t offset) {
+  if (offset > log.segments.first_offset() || !log.snapshots.exists(offset)) return false;
+  const auto bytes = log.folder.files().read_file(log.folder.path(segment_file_name(offset, snapshot_suffix)), uint64_t{1} << 30);
+  return !bytes || ProducerStates().decode_snapshot(*bytes, 0, INT64_MAX);
+}
+
+}  // namespace
+
 FlushTask Log::begin_flush() {
   const SegmentSet& segments = parts_.segments;
   FlushTask task;
@@ -99,9 +110,7 @@ Result<FlushTask> Log::begin_close() {
   }
   Segment& active = parts_.segments.active();
   TRY_VOID(active.seal());
-  // The snapshot of the first offset cannot be derived from batches, and a write that fails would remove it.
-  if (log_end_offset() > parts_.segments.first_offset() || !parts_.snapshots.exists(log_end_offset()))
-    TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
+  if (!must_keep_snapshot(parts_, log_end_offset())) TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
   FlushTask task = begin_flush();
   if (auto listed = active.files_to_sync(task.sync_.files, true); !listed) task.failed_ = listed.error();
   task.sync_.includes_folder = true;

@@ -16,9 +16,9 @@ namespace {
 
 constexpr uint64_t max_fast_replay_bytes = 32 << 20;
 
-// The next batches get the positions of the truncated bytes, so no range may go on naming them. If the log starts inside
-// a range, it stays without bytes: the segment lacks those offsets, and the metadata log replaces such a segment.
-void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_t end_offset) {
+// The next batches get the positions of the truncated bytes, so no range may go on naming them. If the metadata log starts
+// inside a range, that range stays without bytes, so that the log replaces the segment that lacks those offsets.
+void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_t end_offset, bool is_partition) {
   const auto is_truncated = [&](const DamagedRange& range) {
     return range.file == segment.path() && range.length > 0 && range.position + range.length > segment.size();
   };
@@ -29,7 +29,7 @@ void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_
   rest.position = std::min(rest.position, segment.size());
   rest.length = segment.size() - rest.position;
   rest.end_offset = std::min(rest.end_offset, end_offset);
-  integrity.add_known(std::move(rest));
+  if (rest.length > 0 || !is_partition) integrity.add_known(std::move(rest));
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
   TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
   // The active segment has no digest that a repair could check.
   integrity().drop_if([&](const DamagedRange& range) { return range.first_offset >= end || (range.kind == DamagedRange::Kind::headers && range.file == segment.path()); });
-  forget_truncated_bytes(integrity(), segment, end);
+  forget_truncated_bytes(integrity(), segment, end, parts_.config.is_partition);
   // A power failure could bring the removed segments back behind what is appended next.
   if (removes_segments) TRY_VOID(sync_truncation(parts_));
   if (!planted(Fault::sequences_survive_cut)) TRY_VOID(ProducerReplay(parts_, {}, end).replay_all());

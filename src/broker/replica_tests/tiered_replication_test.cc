@@ -124,12 +124,17 @@ TEST_F(TieredReplication, a_follower_stores_the_log_start_before_it_continues_be
   begin({1, 2});
   leave_out(2);
   write_segments({"a", "b"});
+  fail_store(StoreFault::error, StoreOperation::remove);
   ASSERT_TRUE(eventually([&] { return is_offloaded(1); }) && log(1).advance_log_start(1));
-  cluster_->disk(2).fail_when([](auto /*operation*/, const std::string& path) {
-    return path.contains("log-start-offset-checkpoint") ? std::optional(EMFILE) : std::nullopt;
+  cluster_->disk(2).fail_when([](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::write && path.contains("log-start-offset");
+    return fails ? std::optional(EMFILE) : std::nullopt;
   });
   cluster_->reconnect(2);
   cluster_->run_for(5s);
+  EXPECT_EQ(log(2).log_end_offset(), 1);
+  cluster_->restart(2, [] {});
+  cluster_->run_for(10s);
   EXPECT_EQ(log(2).log_end_offset(), 1);
   cluster_->disk(2).fail_when(nullptr);
   rejoin(2);

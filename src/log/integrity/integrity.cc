@@ -184,7 +184,7 @@ Result<void> Integrity::finish_verify(VerifyTask& task) {
   VerifyCursor& cursor = task.is_scrub ? scrub_ : verification_;
   // After forget_verified the pass begins again.
   if (cursor.segment.lock() != segment || cursor.reading.position != task.from.reading.position) return {};
-  cursor.reading = task.reading;
+  if (task.bad) cursor.reading = task.reading;
   // A pass must end, also where appends are faster than it is. The verification waits for descriptors.
   if (task.bad ? task.reading.position >= task.size : task.is_scrub || !io::is_shortage(task.bad.error())) {
     cursor = {.base_offset = at->first + 1};

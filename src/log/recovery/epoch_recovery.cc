@@ -134,7 +134,8 @@ bool EpochRecovery::lacks_only_unsynced_epochs() const {
 Result<bool> EpochRecovery::finish(int64_t start_offset, int64_t end_offset) {
   const bool was_truncated = cache_.truncate_from_end(end_offset);
   has_changed_ |= was_truncated;
-  const bool may_omit_epochs = cache_.entries().empty() ? was_truncated : log_.config.is_partition && plan_.scan_from;
+  const bool may_omit_epochs =
+      cache_.entries().empty() ? was_truncated : log_.config.is_tiered || (log_.config.is_partition && plan_.scan_from);
   if (may_omit_epochs && start_offset < end_offset) TRY_VOID(read_before_first_entry());
   has_changed_ |= cache_.truncate_from_start(start_offset);
   log_.epochs.replace(cache_, !has_changed_);

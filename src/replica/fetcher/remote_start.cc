@@ -39,23 +39,24 @@ Result<void> Fetcher::install_prefix(Partition& partition, log::RemotePrefix pre
   if (!log.config().is_tiered || log.cleaner().is_swapping() || prefix.end_offset <= log.log_end_offset())
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the log cannot restart at offset {} now", prefix.end_offset);
   TRY_VOID(partitions_.seal(partition));
-  if (log.segments().first_offset() != prefix.log_start || log.log_end_offset() != prefix.log_start) {
+  const bool is_emptied = log.segments().first_offset() == prefix.log_start &&
+                          log.log_start_offset() == prefix.log_start && log.log_end_offset() == prefix.log_start;
+  if (!is_emptied) {
     if (auto emptied = log.truncate_fully_and_start_at(prefix.log_start); !emptied) {
       partitions_.on_storage_error(partition, emptied.error());
       return emptied;
     }
     partitions_.after_truncation(partition);
-    if (partition.offline()) return {};
-    if (partition.replica().awaits_checkpoints()) {
-      // The leader's log start may have moved again by the time of another attempt.
-      partitions_.store_log_start(partition,
-                                  [receive = prefix_receiver(partition), prefix](const Result<void>& stored) {
-                                    receive(stored ? Result<log::RemotePrefix>(prefix) : unexpected(stored.error()));
-                                  });
-      return {};
-    }
   }
   if (partition.offline()) return {};
+  if (partition.stored_log_start() < prefix.log_start || (!is_emptied && partition.replica().awaits_checkpoints())) {
+    // The leader's log start may have moved again by the time of another attempt.
+    const auto on_stored = [receive = prefix_receiver(partition), prefix](const Result<void>& stored) {
+      receive(stored ? Result<log::RemotePrefix>(prefix) : unexpected(stored.error()));
+    };
+    partitions_.store_log_start(partition, on_stored);
+    return {};
+  }
   if (waits_for_disk(partition))
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the checkpoints of the emptied log are not on disk yet");
   logging::server.info("{}: offsets {} to {} of leader {} are in the remote tier. The local log restarts behind them",

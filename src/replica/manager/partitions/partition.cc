@@ -66,7 +66,9 @@ partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<
   log_ = std::move(log);
   directory_ = std::move(directory);
   offline_reason_.clear();
-  stored_log_start_ = log_->log_start_offset();
+  // A log that is reopened gets its start from memory, and the files of a tiered one do not show it.
+  if (reopening_ && log_->config().is_tiered) reset_stored_log_start();
+  else stored_log_start_ = log_->log_start_offset();
   flush_ = {.required = required, .flushed_in_old_folder = flushed_in_old_folder, .in_flight = flush_.in_flight, .queued = flush_.queued, .holds = flush_.holds};
   reopening_.reset();
   state_.open(log_->log_end_offset(), log_->high_watermark());
