@@ -5,12 +5,14 @@
 
 #include "common/base/planted_fault.h"
 #include "broker/processor.h"
+#include "log/segment_scan.h"
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/recovery/repair_progress.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/partitions/sendable.h"
+#include "replica/manager/topic_names.h"
 
 namespace castellan::broker {
 
@@ -126,6 +128,21 @@ Result<log::FetchData> read_remote_copy(store::RemoteTier& tier, Partition& part
   return data;
 }
 
+// A broker that reads the remote log metadata stops at a damaged batch and asks for it again. Its tiered partitions cannot wait for the scrub.
+Result<void> check_first_checksum(log::Log& log, const log::FetchData& data) {
+  if (data.length == 0) return {};
+  const auto segment = log.segments().find(data.segment_base_offset);
+  log::SegmentScanner scanner(*data.file, data.position, data.position + data.first_size, data.segment_base_offset, data.first_offset, data.segment_end_offset,
+                              log::ScanDepth::checksums);
+  TRY_VOID(scanner.next());
+  if (scanner.bad().empty()) return {};
+  log::BadBytes bad = scanner.bad().front();
+  bad.good_follows = data.first_end_offset < data.segment_end_offset;
+  bad.resumed_offset = data.first_end_offset;
+  log.integrity().add(segment, bad);
+  return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", data.file->path(), data.position);
+}
+
 PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
   if (target.denied || target.topic.empty()) {
     result.at_once = true;
@@ -200,6 +217,9 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     return data;
   }
   auto read = log.read(target.offset, most, limit, first);
+  if (read && !from_follower && partition.topic() == store::remote_log_metadata_topic) {
+    if (auto checked = check_first_checksum(log, *read); !checked) read = unexpected(std::move(checked).error());
+  }
   if (read && from_follower) {
     if (auto checked = check_first_batch(log, *read); !checked) read = unexpected(std::move(checked).error());
     else if (read->corrected_epoch) {

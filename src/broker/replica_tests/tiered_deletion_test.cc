@@ -4,6 +4,7 @@
 // When remote segments are deleted and the log start moves, and when they must not.
 
 #include "broker/testing/test_tiered_cluster.h"
+#include "log/damage_testing.h"
 #include "log/segment.h"
 
 namespace castellan::broker {
@@ -82,6 +83,14 @@ TEST_F(TieredDeletion, lost_metadata_records_move_no_log_start_and_skip_no_recor
   EXPECT_EQ(list_offset(1, first_timestamp), -static_cast<int>(ErrorCode::KAFKA_STORAGE_ERROR));
   EXPECT_EQ(list_offset(1, first_timestamp + 2), 2);
   EXPECT_EQ(keys().size(), 9U);
+}
+
+TEST_F(TieredDeletion, the_leader_of_the_metadata_topic_finds_the_damage_at_which_a_reader_stops) {
+  offload();
+  log::flip_bits(cluster_->disk(3), "/data/__remote_log_metadata-0/00000000000000000000.log", 70, 1);
+  restart({});
+  cluster_->run_for(2s);  // The scrub begins later.
+  EXPECT_EQ(cluster_->partition(3, "__remote_log_metadata").damage().size(), 1U);
 }
 
 TEST_F(TieredDeletion, a_fetch_waits_while_the_catalog_cannot_be_loaded) {
@@ -252,6 +261,17 @@ TEST_F(TieredDeletion, any_broker_takes_over_if_the_leader_of_the_metadata_parti
   EXPECT_TRUE(eventually([&] { return keys().empty(); }));
 }
 
+TEST_F(TieredDeletion, a_late_upload_for_a_deleted_topic_is_deleted_too) {
+  offload();
+  cluster_->withhold_metadata(1);
+  cluster_->delete_topic("t");
+  ASSERT_TRUE(eventually([&] { return keys().empty(); }));
+  cluster_->run_for(3s);
+  roll(1);
+  ASSERT_TRUE(eventually([&] { return keys().size() == 3; }));
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
 TEST_F(TieredDeletion, a_topic_that_the_metadata_has_lost_keeps_its_objects) {
   offload();
   for (const int32_t broker : {1, 2, 3}) cluster_->withhold_metadata(broker);
@@ -263,27 +283,6 @@ TEST_F(TieredDeletion, a_topic_that_the_metadata_has_lost_keeps_its_objects) {
   cluster_->elect("__remote_log_metadata", 3, {3});
   cluster_->run_for(120s);
   EXPECT_EQ(keys().size(), 9U);
-}
-
-TEST_F(TieredDeletion, the_upload_of_a_former_leader_stays_until_its_replacement_is_verified) {
-  begin({1, 2}, {{"local.retention.bytes", "-1"}});
-  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
-  write_segments({"a"});
-  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
-  const std::string attempt = keys(".log").front();
-  fail_store(StoreFault::error, StoreOperation::get);
-  cluster_->elect("t", 2, {2});
-  cluster_->restart(1, [] {});
-  cluster_->run_for(10s);
-  ASSERT_EQ(keys(".log").size(), 2U);
-
-  std::erase_if(cluster_->bucket.objects,
-                [&](const auto& one) { return one.first.ends_with(".log") && one.first != attempt; });
-  fail_store(StoreFault::error, StoreOperation::put);
-  cluster_->run_for(10s);
-  EXPECT_EQ(keys(".log"), std::vector{attempt});
-  heal_store();
-  EXPECT_TRUE(eventually([&] { return keys(".log").size() == 1 && keys(".log").front() != attempt; }));
 }
 
 }  // namespace tiered_deletion_test

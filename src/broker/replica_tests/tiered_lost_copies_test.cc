@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Copies that a follower's local retention needs before that of the leader does.
+// Lost copies that a follower's local retention needs, or that replace the upload of a former leader.
 
 #include "broker/testing/test_tiered_cluster.h"
 
@@ -59,6 +59,91 @@ TEST_F(TieredLostCopies, the_leader_verifies_ever_more_rarely_and_only_above_the
   cluster_->run_for(200s);
   EXPECT_EQ(verifications, 3);
   heal_store();
+}
+
+using TieredReplacement = TieredTest;
+
+TEST_F(TieredReplacement, the_upload_of_a_former_leader_stays_until_its_replacement_is_verified) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+  const std::string attempt = keys(".log").front();
+  fail_store(StoreFault::error, StoreOperation::get);
+  cluster_->elect("t", 2, {2});
+  cluster_->restart(1, [] {});
+  cluster_->run_for(10s);
+  ASSERT_EQ(keys(".log").size(), 2U);
+
+  std::erase_if(cluster_->bucket.objects,
+                [&](const auto& one) { return one.first.ends_with(".log") && one.first != attempt; });
+  fail_store(StoreFault::error, StoreOperation::put);
+  cluster_->run_for(10s);
+  EXPECT_EQ(keys(".log"), std::vector{attempt});
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys(".log").size() == 1 && keys(".log").front() != attempt; }));
+}
+
+TEST_F(TieredReplacement, a_failed_verification_is_repeated_if_no_upload_can_replace_the_segment) {
+  begin({1, 2});
+  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+  const std::string attempt = keys(".log").front();
+  int downloads = 0;
+  // The first download is for the deletion of the attempt, and the second is for local retention.
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& /*key*/) {
+    return operation == StoreOperation::get && ++downloads != 2 ? StoreFault::error : StoreFault::none;
+  };
+  cluster_->elect("t", 2, {2});
+  cluster_->cut_off(1);
+  cluster_->restart(1, [] {});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+  const auto objects = std::exchange(cluster_->bucket.objects, {});
+  heal_store();
+  cluster_->run_for(5s);
+  cluster_->bucket.objects = objects;
+  ASSERT_EQ(keys(".log").size(), 2U);
+  EXPECT_TRUE(eventually([&] { return keys(".log").size() == 1 && keys(".log").front() != attempt; }));
+}
+
+TEST_F(TieredReplacement, a_replacement_that_was_missing_once_does_not_expire_early) {
+  // A young segment is followed by an old one. 0: nothing is missing. 1: a manifest is missing for five seconds.
+  for (const int variant : {0, 1}) {
+    begin({1, 2});
+    timestamp_ = first_timestamp * 2;
+    fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+    append("a");
+    roll(1);
+    roll(2);
+    timestamp_ = 1000;
+    append("-");
+    ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+    fail_store(StoreFault::error, StoreOperation::get);
+    cluster_->elect("t", 2, {2});
+    cluster_->restart(1, [] {});
+    cluster_->run_for(10s);
+    ASSERT_EQ(keys(".log").size(), 2U);
+    // Without its lease, the leader deletes its local segment, but not the former leader's attempt.
+    cluster_->withhold_metadata(2);
+    cluster_->run_for(60s);
+    heal_store();
+    ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+    ASSERT_EQ(keys(".log").size(), 2U);
+    const auto all = cluster_->bucket.objects;
+    if (variant > 0) cluster_->bucket.objects.erase(keys(".rsm-manifest").at(0));
+    cluster_->release_metadata(2);
+    cluster_->run_for(5s);
+    if (variant > 0) cluster_->bucket.objects = all;  // The operator brings the object back.
+    cluster_->run_for(30s);
+    ASSERT_EQ(values_of(fetch_at(2, 0)), Values{"a"});
+    write_segments({"old"});
+    ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+    cluster_->set_config("t", "retention.ms", "1000");
+    cluster_->run_for(30s);
+    EXPECT_EQ(log(2).log_start_offset(), 0) << variant;
+    EXPECT_EQ(values_of(fetch_at(2, 0)), Values{"a"}) << variant << ", objects: " << keys(".log").size();
+  }
 }
 
 }  // namespace tiered_lost_copies_test

@@ -32,6 +32,7 @@ void DeletedTopics::on_leader_removed(const TopicIdPartition& id) {
 
 void DeletedTopics::run_pass() {
   constexpr int passes_before_any_broker = 10;
+  static constexpr std::chrono::hours memory{24};
   std::set<TopicId> topics;
   const auto before = std::exchange(progress_, {});
   for (const auto& [id, segments] : services_.metadata.catalog().partitions()) {
@@ -45,7 +46,11 @@ void DeletedTopics::run_pass() {
     if (stalled_passes >= (services_.metadata.leads_metadata_of(id) ? 1 : passes_before_any_broker))
       deleted_here_.insert(id);
   }
-  std::erase_if(topics_, [&](const auto& entry) { return !topics.contains(entry.first); });
+  // A leader whose metadata is behind may still upload for a deleted topic.
+  const MonotonicTime now = services_.context.now().monotonic;
+  for (auto& [id, topic] : topics_)
+    topic.empty_since = topics.contains(id) ? std::nullopt : std::optional(topic.empty_since.value_or(now));
+  std::erase_if(topics_, [now](const auto& entry) { return now - entry.second.empty_since.value_or(now) > memory; });
   std::erase_if(deleted_here_, [&](const TopicIdPartition& id) { return !topics.contains(id.topic); });
   for (const TopicIdPartition& id : deleted_here_) services_.visit_after(id, {});
 }

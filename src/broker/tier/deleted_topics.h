@@ -36,6 +36,7 @@ class DeletedTopics {
     bool has_existed = false;
     int searches = 0;
     MonotonicTime next_search{INT64_MIN};
+    std::optional<MonotonicTime> empty_since;  // It has had no remote segment since that pass.
   };
 
   struct Progress {

@@ -69,8 +69,10 @@ void Deletions::verify_replacement(Deletion& deletion) {
   const SegmentPtr replacement = deletion.unverified_replacements.back();
   deletion.unverified_replacements.pop_back();
   services_.writer.verify(replacement, [this, replacement](const Result<void>& verified) {
-    if (!verified && verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR)
+    if (!verified && verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR) {
       services_.distrusted[replacement->partition].insert(replacement->id);
+      services_.visit_after(replacement->partition, {});
+    }
     on_ended(replacement, verified);
   });
 }

@@ -20,6 +20,24 @@ std::pair<uint64_t, int32_t> term_of(const Partition& partition) {
   return {partition.log_id().number, partition.leader_epoch()};
 }
 
+// No upload can replace a segment whose offsets have left the disk, and its failure may have been a bad download.
+void forget_irreplaceable_distrust(Services& services, const Partition& leader) {
+  const auto distrusted = services.distrusted.find(leader.id());
+  if (distrusted == services.distrusted.end()) return;
+  const catalog::PartitionCatalog& segments = services.segments_of(leader.id());
+  const catalog::History history = services.trusted_history(leader);
+  std::vector<Uuid> irreplaceable;
+  for (const Uuid& id : distrusted->second) {
+    const SegmentPtr segment = segments.find(id);
+    if (!segment || segment->state != SegmentState::copy_finished || segment->end_offset <= history.log_start) continue;
+    const int64_t end = segment->end_offset;
+    if (end > leader.log()->segments().start_offset()) continue;
+    const auto others = segments.covering(history, std::max(segment->start_offset, history.log_start), end);
+    if (others.empty() || others.back()->end_offset < end) irreplaceable.push_back(id);
+  }
+  for (const Uuid& id : irreplaceable) distrusted->second.erase(id);
+}
+
 }  // namespace
 
 void RemoteLogManager::visit(const TopicIdPartition& id) {
@@ -115,6 +133,7 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   // A broker without its lease may be a former leader with outdated settings.
   const bool may_delete = surroundings_.has_lease();
   if (!may_delete) visit_after(id, visit_retry_interval);
+  if (replica.is_in_pass) forget_irreplaceable_distrust(services_, partition);
   // Each record of the catalog brings a visit, so what looks at all remote segments waits for the pass.
   if (may_delete && config.is_enabled && replica.is_in_pass) apply_total_retention(services_, partition);
   if (partition.offline()) return;

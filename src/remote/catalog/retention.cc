@@ -22,9 +22,10 @@ bool is_too_old(const RemoteSegment& segment, const RetentionInput& input) {
   return input.retention_ms >= 0 && saturating_subtract(input.now.milliseconds, newest) > input.retention_ms;
 }
 
-// Segments that agree only in part can serve offsets between the valid ones.
-bool is_gap_too_old(const PartitionCatalog& catalog, const History& history, const RetentionInput& input, int64_t from,
+// Segments that agree only in part, or have failed a verification, can serve offsets between the valid ones.
+bool is_gap_too_old(const PartitionCatalog& catalog, History history, const RetentionInput& input, int64_t from,
                     int64_t until) {
+  history.excluded = nullptr;
   while (from < until) {
     const auto readable = catalog.next_from(history, from);
     if (!readable || readable->segment->start_offset >= until) break;
