@@ -130,6 +130,19 @@ TEST_F(LocalTierTest, a_snapshot_is_not_rebuilt_from_a_damaged_segment) {
   EXPECT_EQ(log_->local().begin_snapshot(2).run().error().code, ErrorCode::CORRUPT_MESSAGE);
 }
 
+TEST_F(LocalTierTest, an_interrupted_deletion_leaves_no_first_segment_without_its_snapshot) {
+  ASSERT_TRUE(log_->local().delete_below(2, now));
+  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains(segment_file_name(2, log_suffix)) ? std::optional(EIO) : std::nullopt;
+  });
+  ASSERT_FALSE(log_->local().delete_below(4, now));
+  bench_.files.fail_when(nullptr);
+  log_.reset();
+  log_ = bench_.open();
+  ASSERT_EQ(log_->local().start_offset(), 2);
+  EXPECT_FALSE((*log_->local().remote_prefix())->producer_snapshot.empty());
+}
+
 TEST_F(LocalTierTest, a_close_without_room_keeps_the_snapshot_of_the_remote_prefix) {
   ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
   bench_.files.fail_when([](auto operation, const std::string& path) {

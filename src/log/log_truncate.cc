@@ -123,7 +123,11 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
     TRY_VOID(offset >= parts_.segments.active_offset() ? parts_.manifest.void_below(offset) : parts_.manifest.clear());
     PendingRemoval removal;
     // The last segment goes first, so that a crash leaves no hole.
-    while (parts_.segments.count() > 0) TRY_VOID(parts_.segments.remove(parts_.segments.last(), parts_.config.is_partition ? &removal : nullptr));
+    while (parts_.segments.count() > 0) {
+      // The first segment of a tiered log must not outlive its snapshot, which stands for the remote prefix.
+      if (parts_.config.is_tiered && parts_.segments.count() == 1) TRY_VOID(folder().retire(parts_.segments.active().path(), &removal));
+      TRY_VOID(parts_.segments.remove(parts_.segments.last(), parts_.config.is_partition ? &removal : nullptr));
+    }
     folder().remove_later(std::move(removal));
     TRY_VOID(parts_.segments.create(offset, {}));
     epoch_file().replace({});

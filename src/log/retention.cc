@@ -53,7 +53,11 @@ Result<void> remove_segments_below(LogParts& log, int64_t base_offset, WallTime 
   TRY_VOID(log.manifest.void_below(base_offset));
   PendingRemoval removal{now + std::chrono::milliseconds(log.config.file_delete_delay_ms), {}};
   // The first segment goes first, so that a crash leaves no hole.
-  while (log.segments.first_offset() < base_offset) TRY_VOID(log.or_fail(log.segments.remove(log.segments.begin(), &removal)));
+  while (log.segments.first_offset() < base_offset) {
+    // A tiered segment must not outlive its snapshot, which stands for the remote prefix.
+    if (log.config.is_tiered) TRY_VOID(log.or_fail(log.folder.retire(log.segments.begin()->second->path(), &removal)));
+    TRY_VOID(log.or_fail(log.segments.remove(log.segments.begin(), &removal)));
+  }
   log.folder.remove_later(std::move(removal));
   log.integrity.drop_if([base_offset](const DamagedRange& range) { return range.end_offset <= base_offset; });
   return {};
