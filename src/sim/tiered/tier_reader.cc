@@ -109,7 +109,11 @@ void TierReader::check(Scan& scan, const log::Log& log, const Fetched& fetched) 
       return;
     }
     const record::BatchView& batch = **next;
-    if (batch.base_offset() > scan.position)
+    // An only replica closes the gap of its lost, unsynced records with an empty batch.
+    const bool closes_gap =
+        batch.base_offset() > scan.position && batch.records_count() == 0 && scan.name.topic == events_topic &&
+        !workloads_.ledger(events_topic, scan.name.index).has_committed(scan.position, batch.next_offset());
+    if (batch.base_offset() > scan.position && !closes_gap)
       return violate("no skipped offset", fmt::format("offset {}", batch.base_offset()));
     const int32_t epoch = environment_.flipped_headers.original_epoch(batch);
     if (const auto own = log.leader_epochs().epoch_for_offset(batch.last_offset()); own.value_or(epoch) != epoch)

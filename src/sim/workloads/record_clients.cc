@@ -189,7 +189,9 @@ void Consumer::on_response(int broker, const wire::FetchResponse* response) {
       return report.violate("no damage served", "broker {} has sent {} a damaged batch", broker, text());
     }
     const auto& batch = *next;
-    if (!ledger_.compacted() && batch->base_offset() > position_)
+    // An only replica closes the gap of its lost, unsynced records with an empty batch.
+    if (!ledger_.compacted() && batch->base_offset() > position_ &&
+        (batch->records_count() > 0 || ledger_.has_committed(position_, batch->next_offset())))
       return report.violate("acknowledged records", "broker {} has sent {} to offset {}", broker, text(),
                             batch->base_offset());
     record::RecordReader reader(*batch);

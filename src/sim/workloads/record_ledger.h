@@ -43,6 +43,9 @@ class RecordLedger {
 
   bool compacted() const { return topic == table_topic; }
   int64_t end_offset() const { return committed_.empty() ? 0 : committed_.rbegin()->first + 1; }
+  bool has_committed(int64_t from, int64_t end) const {
+    return committed_.lower_bound(from) != committed_.lower_bound(end);
+  }
   int64_t deletable_up_to() const { return deletable_; }
   int64_t deleted_up_to() const { return deleted_; }
 
