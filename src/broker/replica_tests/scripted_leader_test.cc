@@ -106,6 +106,16 @@ TEST_F(ScriptedLeader, a_follower_that_discards_new_offsets_asks_for_a_full_resp
   }
 }
 
+TEST_F(ScriptedLeader, a_follower_that_discards_new_offsets_without_a_leader_asks_for_a_full_response_later) {
+  const auto outdated = take_request();
+  change({.leader = -1});
+  test_.publish();
+  respond(outdated, Data{.high_watermark = 1});
+  change({.leader = 2});
+  test_.publish();
+  EXPECT_EQ(decoded(take_request()).session_epoch, 0);
+}
+
 // Only a response shows an unhealthy replica that it has caught up, and a session has none for an idle partition.
 TEST_F(ScriptedLeader, an_unhealthy_follower_asks_for_a_full_response_in_a_new_leader_epoch) {
   const auto outdated = take_request();

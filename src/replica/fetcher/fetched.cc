@@ -72,8 +72,8 @@ void Fetcher::take(const Response& response, const Asked& asked, const EarlyAppe
       const EarlyAppends::End* end = appended == early.ends.end() ? nullptr : &appended->second;
       // Since then it may have been paused, or have left this fetcher and come back.
       if (end ? !session_.position(id) : !position) {
-        const Followed* entry = followed(id);
-        if (entry && !entry->paused && has_only_new_offsets(data, partitions_.hosted(id))) session_.restart();
+        // If it comes back before the next request, the leader's session never learns that it has left.
+        if (has_only_new_offsets(data, partitions_.hosted(id))) session_.restart();
         continue;
       }
       auto* partition = still_followed(id, end ? end->leader_epoch : position->leader_epoch);
