@@ -40,10 +40,15 @@ LeaderEpochCache epochs_of(const RemotePrefix& prefix) {
 Result<SnapshotTask::Snapshot> SnapshotTask::run() const {
   ProducerStates producers;
   const std::string path = file_in(directory, offset, snapshot_suffix);
+  // It is opened first, so that the write below cannot reach a file that has replaced the one that was read.
+  const auto own = files.open(path, io::OpenMode::read_write);
   TRY(auto stored, load_snapshot_file(files, path, producers));
   if (stored) {
-    TRY(const auto file, files.open(path, io::OpenMode::read_write));
-    TRY_VOID(file->sync());
+    if (!own) return unexpected(own.error());
+    // After a failed sync the kernel takes the pages for clean. A full disk must still be able to delete segments.
+    if (auto written = (*own)->write_at(0, *stored); !written && !io::is_no_space(written.error()))
+      return unexpected(std::move(written).error());
+    TRY_VOID((*own)->sync());
     TRY_VOID(files.sync_directory(directory));
     return Snapshot{.bytes = std::move(*stored)};
   }

@@ -143,6 +143,21 @@ TEST_F(LocalTierTest, an_interrupted_deletion_leaves_no_first_segment_without_it
   EXPECT_FALSE((*log_->local().remote_prefix())->producer_snapshot.empty());
 }
 
+TEST_F(LocalTierTest, a_snapshot_whose_sync_has_failed_is_written_again) {
+  Bytes batch = bench_.batch(2);
+  ASSERT_TRUE(log_->append_as_leader(batch, 3, now) && log_->roll(now));
+  bench_.files.fail_when([&](auto operation, const std::string& path) {
+    const bool fails = operation == io::MemoryFileSystem::Operation::sync && path == snapshot_at(8);
+    return fails ? std::optional(ENOSPC) : std::nullopt;
+  });
+  ASSERT_FALSE(log_->local().begin_snapshot(8).run());
+  bench_.files.fail_when(nullptr);
+  const Bytes synced = log_->local().begin_snapshot(8).run().value().bytes;
+  log_.reset();
+  bench_.files.crash();
+  EXPECT_EQ(bench_.files.read_file(snapshot_at(8)).value_or(Bytes()), synced);
+}
+
 TEST_F(LocalTierTest, a_close_without_room_keeps_the_snapshot_of_the_remote_prefix) {
   ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
   bench_.files.fail_when([](auto operation, const std::string& path) {
