@@ -24,7 +24,7 @@ from soak import faults
 from soak.cluster import SoakCluster
 from soak.promises import Barrier, History, Promises
 from soak.replica_files import Copy, Record, read_replica
-from soak.workload import ALL_PRODUCERS, Workload
+from soak.workload import LOCAL_RETENTION_BYTES, ALL_PRODUCERS, Workload
 
 RECOVERY_SECONDS = 120  # after which a partition counts as stuck
 
@@ -177,8 +177,10 @@ class Run:
                 local = read_replica(f"node {node.node_id} ({node.kind})", node.data / partition)
                 is_tiered = self.cluster.bucket and partition not in compacted
                 views.append(self.cluster.bucket.complete(partition, local, views[0]) if is_tiered else local)
-        if self.cluster.bucket:
-            assert all(copy.start > 0 for copy in copies["synced-0"][-3:]), "a replica has deleted no local segment"
+                if is_tiered and partition == "synced-0" and views[-1].start == 0:
+                    # A short run may not have written enough for a deletion.
+                    size = sum(segment.stat().st_size for segment in (node.data / partition).glob("*.log"))
+                    assert size < 2 * LOCAL_RETENTION_BYTES, f"node {node.node_id} has deleted no local segment"
         promises = Promises(self.workload.producers, self.workload.journal, self.history)
         violations = list(promises.violations(self.workload.topics, copies))
         (self.folder / "violations.txt").write_text("\n".join([*violations, str(self.history), ""]))
