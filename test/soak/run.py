@@ -24,7 +24,7 @@ from soak import faults
 from soak.cluster import SoakCluster
 from soak.promises import Barrier, History, Promises
 from soak.replica_files import Copy, Record, read_replica
-from soak.workload import LOCAL_RETENTION_BYTES, ALL_PRODUCERS, Workload
+from soak.workload import ALL_PRODUCERS, LOCAL_RETENTION_BYTES, Workload
 
 RECOVERY_SECONDS = 120  # after which a partition counts as stuck
 

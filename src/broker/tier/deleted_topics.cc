@@ -32,7 +32,7 @@ void DeletedTopics::on_leader_removed(const TopicIdPartition& id) {
 
 void DeletedTopics::run_pass() {
   constexpr int passes_before_any_broker = 10;
-  static constexpr std::chrono::hours memory{24};
+  static constexpr std::chrono::hours empty_topic_retention{24};
   std::set<TopicId> topics;
   const auto before = std::exchange(progress_, {});
   for (const auto& [id, segments] : services_.metadata.catalog().partitions()) {
@@ -50,7 +50,9 @@ void DeletedTopics::run_pass() {
   const MonotonicTime now = services_.context.now().monotonic;
   for (auto& [id, topic] : topics_)
     topic.empty_since = topics.contains(id) ? std::nullopt : std::optional(topic.empty_since.value_or(now));
-  std::erase_if(topics_, [now](const auto& entry) { return now - entry.second.empty_since.value_or(now) > memory; });
+  std::erase_if(topics_, [now](const auto& entry) {
+    return now - entry.second.empty_since.value_or(now) > empty_topic_retention;
+  });
   std::erase_if(deleted_here_, [&](const TopicIdPartition& id) { return !topics.contains(id.topic); });
   for (const TopicIdPartition& id : deleted_here_) services_.visit_after(id, {});
 }

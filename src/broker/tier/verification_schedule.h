@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// When a leader verifies remote segments for its followers. The reason may last for ever, and each verification costs
-// requests to the store, so the pause doubles. Pure.
+// This class schedules a leader's verifications of remote segments for its followers. Each verification costs requests
+// to the store, and the need may be permanent, so the backoff doubles. It does no I/O.
 
 #pragma once
 
