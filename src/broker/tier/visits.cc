@@ -29,11 +29,9 @@ void forget_irreplaceable_distrust(Services& services, const Partition& leader) 
   std::vector<Uuid> irreplaceable;
   for (const Uuid& id : distrusted->second) {
     const SegmentPtr segment = segments.find(id);
-    if (!segment || segment->state != SegmentState::copy_finished || segment->end_offset <= history.log_start) continue;
-    const int64_t end = segment->end_offset;
-    if (end > leader.log()->segments().start_offset()) continue;
-    const auto others = segments.covering(history, std::max(segment->start_offset, history.log_start), end);
-    if (others.empty() || others.back()->end_offset < end) irreplaceable.push_back(id);
+    if (!segment || segment->state != SegmentState::copy_finished) continue;
+    const bool has_left_disk = segment->end_offset <= leader.log()->segments().start_offset();
+    if (has_left_disk && !catalog::is_covered(segments, history, *segment)) irreplaceable.push_back(id);
   }
   for (const Uuid& id : irreplaceable) distrusted->second.erase(id);
 }

@@ -35,6 +35,8 @@ bool is_gap_too_old(const PartitionCatalog& catalog, History history, const Rete
   return true;
 }
 
+}  // namespace
+
 bool is_covered(const PartitionCatalog& catalog, const History& history, const RemoteSegment& segment) {
   int64_t offset = std::max(segment.start_offset, history.log_start);
   catalog.visit_chain(history, offset, [&](const SegmentPtr& valid) {
@@ -44,8 +46,6 @@ bool is_covered(const PartitionCatalog& catalog, const History& history, const R
   });
   return offset >= segment.end_offset;
 }
-
-}  // namespace
 
 RemoteSize remote_size(const PartitionCatalog& catalog, const History& history) {
   RemoteSize size;

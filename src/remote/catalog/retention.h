@@ -34,6 +34,9 @@ struct RemoteSize {
 // of its offsets that are new.
 RemoteSize remote_size(const PartitionCatalog& catalog, const History& history);
 
+// Valid segments have all offsets of `segment` from the log start on.
+bool is_covered(const PartitionCatalog& catalog, const History& history, const RemoteSegment& segment);
+
 // What the leader deletes now, in the order of the start offsets:
 // - segments in delete_started;
 // - segments of any history that end at or below the log start;

@@ -76,6 +76,15 @@ TEST_F(Retention, a_recent_segment_that_agrees_in_part_is_not_passed) {
   EXPECT_EQ(start(older_than(600)), 200);
 }
 
+TEST_F(Retention, a_recent_segment_that_is_excluded_is_not_passed) {
+  catalog_.add(test_segment(1, 0, 600));
+  catalog_.add(test_segment(2, 100, 200));
+  const std::set<Uuid> excluded{{1, 1}};
+  const History without{epochs_, 0, 1000, &excluded};
+  EXPECT_EQ(retained_start(*catalog_, without, older_than(500)), 0);
+  EXPECT_EQ(retained_start(*catalog_, without, older_than(600)), 200);
+}
+
 TEST_F(Retention, an_unfinished_upload_is_garbage_once_valid_segments_cover_it) {
   catalog_.add(test_segment(1, 0, 100), copy_started);
   catalog_.add(test_segment(2, 20, 60));
