@@ -158,6 +158,17 @@ TEST_F(LocalTierTest, a_snapshot_whose_sync_has_failed_is_written_again) {
   EXPECT_EQ(bench_.files.read_file(snapshot_at(8)).value_or(Bytes()), synced);
 }
 
+TEST_F(LocalTierTest, an_interrupted_full_truncation_leaves_no_first_segment_without_its_snapshot) {
+  ASSERT_TRUE(log_->local().delete_below(2, now));
+  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains(segment_file_name(2, log_suffix)) ? std::optional(EIO) : std::nullopt;
+  });
+  ASSERT_FALSE(log_->truncate_fully_and_start_at(9));
+  bench_.files.fail_when(nullptr);
+  EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(2, log_suffix))));
+  EXPECT_TRUE(bench_.files.exists(snapshot_at(2)));
+}
+
 TEST_F(LocalTierTest, a_close_without_room_keeps_the_snapshot_of_the_remote_prefix) {
   ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
   bench_.files.fail_when([](auto operation, const std::string& path) {
