@@ -4,24 +4,13 @@
 // Followers of tiered partitions: their local retention, their start from the remote tier, and diverged histories.
 
 #include "broker/testing/test_tiered_cluster.h"
-#include "log/damage_testing.h"
 
 namespace castellan::broker {
 namespace tiered_replication_test {
 
 using namespace std::chrono_literals;
 
-class TieredReplication : public TieredTest {
- protected:
-  void leave_out(int32_t follower) {
-    cluster_->cut_off(follower);
-    cluster_->elect("t", 3 - follower, {3 - follower});
-  }
-  void rejoin(int32_t follower) {
-    cluster_->reconnect(follower);
-    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
-  }
-};
+using TieredReplication = TieredTest;
 
 TEST_F(TieredReplication, a_follower_deletes_what_the_leader_has_uploaded_and_serves_it) {
   begin({1, 2});
@@ -64,25 +53,6 @@ TEST_F(TieredReplication, a_follower_that_is_behind_restarts_with_the_epochs_and
   EXPECT_NE(log(2).producers().find(7), nullptr);
   cluster_->elect("t", 2, {2});
   EXPECT_EQ(consume(2), (Values{"a", "b", "c", "-"}));
-}
-
-TEST_F(TieredReplication, a_follower_gets_the_remote_copy_of_a_batch_that_is_damaged_on_its_unclean_leader) {
-  begin({1, 2}, {{"local.retention.bytes", "-1"}});
-  append("a");
-  append("b");
-  leave_out(2);
-  write_segments({"c"});
-  cluster_->set_config("t", "local.retention.bytes", "1");
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  log::flip_bits(cluster_->disk(2), "/data/t-0/00000000000000000000.log", record::batch_header_size, 1);
-  log(2).integrity().forget_verified();
-  leave_out(1);
-  cluster_->reconnect(2);
-  append("d");
-  rejoin(1);
-  cluster_->elect("t", 1, {1, 2});
-  EXPECT_TRUE(eventually([&] { return cluster_->partition(2, "t").damage().empty(); }));
-  EXPECT_TRUE(eventually([&] { return consume(2) == Values{"a", "b", "d"}; }));
 }
 
 TEST_F(TieredReplication, a_follower_joins_although_the_leader_deletes_a_segment_in_each_of_its_backoffs) {

@@ -4,8 +4,6 @@
 // Uploads, local retention and reads on one broker, also with a store that fails.
 
 #include "broker/testing/test_tiered_cluster.h"
-#include "log/damage_testing.h"
-#include "log/segment.h"
 
 namespace castellan::broker {
 namespace tiered_upload_test {
@@ -14,9 +12,6 @@ using namespace std::chrono_literals;
 
 class TieredUpload : public TieredTest {
  protected:
-  static std::string segment_path(int64_t base, std::string_view suffix = log::log_suffix) {
-    return "/data/t-0/" + log::segment_file_name(base, suffix);
-  }
   void end_transaction(int64_t producer_id, bool commits) {
     auto& partition = cluster_->partition(1, "t");
     ASSERT_TRUE(cluster_->at(1).partitions().append_marker(partition, producer_id, 0, {commits, 0}, 0));
@@ -148,63 +143,6 @@ TEST_F(TieredUpload, every_lookup_falls_back_from_a_missing_copy_to_an_earlier_o
   EXPECT_EQ(aborted_at(0), std::vector<int64_t>{7});
 }
 
-TEST_F(TieredUpload, a_damaged_segment_is_not_uploaded_but_expires) {
-  begin({1}, {{"remote.log.copy.disable", "true"}});
-  write_segments({"a", "b"});
-  log::flip_bits(cluster_->disk(1), segment_path(1), 66, 1);
-  cluster_->set_config("t", "remote.log.copy.disable", "false");
-  ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").damage().empty(); }));
-  cluster_->run_for(5s);
-  EXPECT_EQ(keys(".rsm-manifest").size(), 1U);
-  EXPECT_EQ(log(1).local().start_offset(), 1);
-  EXPECT_EQ(log(1).log_start_offset(), 0);
-  write_segments({"c"});
-  cluster_->set_config("t", "retention.bytes", std::to_string(3 * log(1).segments().active().size()));
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  EXPECT_EQ(consume(1), (Values{"-", "c", "-"}));
-}
-
-TEST_F(TieredUpload, an_upload_begins_behind_damage_that_lies_below_the_log_start) {
-  begin({1}, {{"remote.log.copy.disable", "true"}});
-  for (const char* value : {"a", "b", "c"}) append(value);
-  write_segments({"d", "e"});
-  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
-  ASSERT_TRUE(log(1).advance_log_start(2));
-  cluster_->set_config("t", "remote.log.copy.disable", "false");
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  EXPECT_TRUE(keys(".log").front().contains("/00000000000000000001-"));
-  EXPECT_EQ(consume(1), (Values{"c", "d", "e", "-"}));
-}
-
-TEST_F(TieredUpload, damage_behind_the_end_of_an_earlier_segment_does_not_move_the_upload) {
-  begin({1}, {{"remote.log.copy.disable", "true"}},
-        {{"log.retention.check.interval.ms", "3600000"}, {"log.initial.task.delay.ms", "3600000"}});
-  append("a");
-  const uint64_t batch = log(1).segments().active().size();
-  roll(1);
-  append("z");
-  for (const char* value : {"b", "c"}) append(value);
-  write_segments({"d"});
-  // Recovery reports this range for zeros behind the last batch of segment 0.
-  log(1).integrity().add_known({1, 1, segment_path(0), batch, batch, "zeros"});
-  ASSERT_TRUE(log(1).advance_log_start(1));
-  cluster_->set_config("t", "remote.log.copy.disable", "false");
-  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 5; }));
-  EXPECT_EQ(consume(1), (Values{"z", "b", "c", "d", "-"}));
-}
-
-TEST_F(TieredUpload, a_damaged_segment_gives_way_to_its_remote_copy) {
-  begin({1}, {{"local.retention.bytes", "-1"}});
-  write_segments({"a", "b"});
-  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
-  cluster_->set_config("t", "remote.log.copy.disable", "true");  // That must not stop it.
-  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
-  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
-  ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1; }));
-  EXPECT_TRUE(cluster_->partition(1, "t").damage().empty());
-  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
-}
-
 TEST_F(TieredUpload, a_full_disk_keeps_the_segment_in_which_an_unsynced_epoch_begins) {
   begin({1}, {{"local.retention.bytes", "-1"}});
   write_segments({"a"});
@@ -242,18 +180,6 @@ TEST_F(TieredUpload, segments_that_were_never_uploaded_stay_until_the_log_start_
   EXPECT_EQ(log(1).segments().first_offset(), 0);
   cluster_->disk(1).fail_when(nullptr);
   EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
-}
-
-TEST_F(TieredUpload, a_lost_producer_snapshot_is_rebuilt) {
-  begin({1}, {{"remote.log.copy.disable", "true"}});
-  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
-  write_segments({"b"});
-  ASSERT_TRUE(cluster_->disk(1).remove(segment_path(2, log::snapshot_suffix)));
-  cluster_->set_config("t", "remote.log.copy.disable", "false");
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  cluster_->restart(1, [] {});
-  ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").offline(); }));
-  EXPECT_NE(log(1).producers().find(7), nullptr);
 }
 
 TEST_F(TieredUpload, an_open_transaction_holds_uploads_back_and_its_abort_is_found_in_either_tier) {

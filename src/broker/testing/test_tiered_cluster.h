@@ -25,6 +25,15 @@ class TieredTest : public testing::Test {
   void roll(int32_t broker);
   // Each value gets a sealed segment of its own, on all replicas of the ISR. The active segment then gets "-".
   void write_segments(const Values& values);
+  // Both functions are for a partition on brokers 1 and 2.
+  void leave_out(int32_t follower) {
+    cluster_->cut_off(follower);
+    cluster_->elect("t", 3 - follower, {3 - follower});
+  }
+  void rejoin(int32_t follower) {
+    cluster_->reconnect(follower);
+    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
+  }
   bool is_offloaded(int32_t broker) { return log(broker).segments().count() == 1; }
   // It reads from the log start to the high watermark, or until an error or a fetch without records.
   Values consume(int32_t broker);

@@ -96,7 +96,8 @@ Result<void> RepairTask::advance() {
   return take_old(next_damage() ? next_damage()->first_offset : end_);
 }
 
-// Copies the intact old batches from next_ on that begin before `end_offset`.
+// Copies the intact old batches from next_ on that begin before `end_offset`. With a wrong digest any old batch may be
+// the changed one, so a batch that holds `end_offset` is left to the other replica.
 Result<void> RepairTask::take_old(int64_t end_offset) {
   while (next_ < end_offset && (old_scanner_ || next_source_ < sources_.size())) {
     if (!old_scanner_) {
@@ -110,7 +111,7 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       if (old_scanner_->bad().size() > sources_[next_source_ - 1].bad->size())
         return fail(ErrorCode::CORRUPT_MESSAGE, "{} was damaged again during the repair", old_file_->path());
       if (!old_batch_) old_scanner_.reset();
-    } else if (old_batch_->base_offset() >= end_offset) {
+    } else if ((digest_ ? old_batch_->last_offset() : old_batch_->base_offset()) >= end_offset) {
       break;
     } else if (const auto batch = *std::exchange(old_batch_, std::nullopt);
                batch.base_offset() >= copy_.end_offset() && batch.next_offset() > next_) {
@@ -120,6 +121,7 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
       TRY_VOID(copy_.append(batch, bytes));
       next_ = batch.next_offset();
+      last_old_offset_ = batch.last_offset();
       last_epoch_ = epochs_.epoch_for_offset(batch.last_offset()).value_or(-1);
     }
   }
@@ -200,7 +202,10 @@ Result<void> RepairTask::keep() {
 Result<void> RepairTask::finish() {
   old_scanner_.reset();
   old_file_.reset();
-  if (digest_) improved_ = copy_.digest() == digest_;
+  // No replica sends a batch before the log start, so the digest stays wrong if such a batch has changed. The size then
+  // shows that the other replica has lost none of the later ones.
+  const bool keeps_only_deleted = last_old_offset_ && *last_old_offset_ < log_start_offset_;
+  if (digest_) improved_ = copy_.digest() == digest_ || (keeps_only_deleted && copy_.size() == sources_.front().size);
   if (!improved_) return {};
   TRY(auto remaining, copy_.finish(end_));
   for (const DamagedRange& old : std::exchange(damage_, std::move(remaining))) {

@@ -25,6 +25,7 @@ class RepairCopy {
 
   int64_t end_offset() const { return end_offset_; }
   uint32_t digest() const { return digest_; }
+  uint64_t size() const { return size_; }  // It is the size of the last file.
   Result<void> check_fits(uint64_t bytes) const;
   // `bytes` are the whole of `batch`.
   Result<void> append(const record::BatchView& batch, BytesView bytes);
@@ -111,7 +112,7 @@ class RepairTask {
   Scope scope_;
   DamagedRange cause_;
   std::vector<DamagedRange> damage_;
-  std::optional<uint32_t> digest_;  // If it is set, the copy must have it.
+  std::optional<uint32_t> digest_;  // It is set if the old segment does not have this recorded digest.
   int64_t log_start_offset_;
   const LeaderEpochCache old_epochs_;
   LeaderEpochCache epochs_ = old_epochs_;    // It gains the epochs of batches that were unreadable, or compacted away.
@@ -124,6 +125,7 @@ class RepairTask {
   std::unique_ptr<io::File> old_file_;
   std::optional<SegmentScanner> old_scanner_;
   std::optional<record::BatchView> old_batch_;
+  std::optional<int64_t> last_old_offset_;  // This is the last offset that the copy has from the old segments.
 
   int64_t next_ = base_offset();
   const int64_t old_end_ = sources_.back().end_offset;

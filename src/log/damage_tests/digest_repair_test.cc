@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The repair of a segment with a wrong digest, which does not show the batch that has changed.
+
+#include "log/damage_testing.h"
+#include "log/replica_testing.h"
+
+namespace castellan::log {
+namespace digest_repair_test {
+
+class DigestRepair : public testing::Test {
+ protected:
+  // The first segment has batches of two records at offsets 0, 2 and 4.
+  DigestRepair() {
+    for (Replica* replica : {&leader_, &follower_}) {
+      for (int batch = 0; batch < 3; ++batch) {
+        record::BatchBuilder builder({});
+        for (const char* value : {"a", "b"}) builder.append(replica->now.milliseconds, as_bytes("k"), as_bytes(value));
+        replica->add(builder.finish());
+      }
+      replica->roll();
+      replica->data("k", "c");
+    }
+  }
+
+  static FetchData batch_at(Replica& replica, int64_t offset) { return *replica.log->read(offset, 1, 6, true); }
+  static void change_epoch(Replica& replica, int64_t offset) {
+    flip_bits(replica.files, replica.path(segment_file_name(0, log_suffix)),
+              batch_at(replica, offset).position + record::header::magic - 1, 1);
+  }
+  void delete_before(int64_t offset) {
+    for (Replica* replica : {&leader_, &follower_}) {
+      ASSERT_TRUE(replica->log->advance_log_start(offset));
+      replica->options.log_start_offset = offset;
+    }
+  }
+  bool copy_is_accepted() {
+    follower_.stop();
+    follower_.start();
+    return follower_.copy_from(leader_)->improved();
+  }
+
+  Replica leader_{false};
+  Replica follower_{false};
+};
+
+TEST_F(DigestRepair, a_change_before_the_log_start_does_not_fail_it) {
+  change_epoch(follower_, 0);
+  delete_before(2);
+  follower_.repair_from(leader_);
+  EXPECT_TRUE(follower_.log->integrity().damaged_ranges().empty());
+  EXPECT_EQ(*batch_at(follower_, 2).load(), *batch_at(leader_, 2).load());
+}
+
+TEST_F(DigestRepair, the_batch_that_holds_the_log_start_is_fetched) {
+  change_epoch(follower_, 2);
+  delete_before(3);
+  follower_.repair_from(leader_);
+  EXPECT_TRUE(follower_.log->integrity().damaged_ranges().empty());
+  EXPECT_EQ(*batch_at(follower_, 3).load(), *batch_at(leader_, 3).load());
+}
+
+TEST_F(DigestRepair, an_old_batch_replaces_one_that_the_leader_cannot_send) {
+  change_epoch(follower_, 4);
+  leader_.damage({2});
+  delete_before(3);
+  EXPECT_TRUE(copy_is_accepted());
+}
+
+TEST_F(DigestRepair, it_fails_if_the_leader_cannot_send_the_changed_batch) {
+  change_epoch(follower_, 2);
+  leader_.damage({2});
+  delete_before(3);
+  EXPECT_FALSE(copy_is_accepted());
+}
+
+TEST_F(DigestRepair, it_fails_if_the_leader_has_lost_a_batch) {
+  change_epoch(follower_, 0);
+  leader_.damage({2});
+  delete_before(2);
+  leader_.stop();
+  leader_.give_up();
+  EXPECT_FALSE(copy_is_accepted());
+}
+
+TEST_F(DigestRepair, a_copy_of_all_batches_must_have_the_recorded_digest) {
+  change_epoch(follower_, 0);
+  change_epoch(leader_, 4);
+  EXPECT_FALSE(copy_is_accepted());
+}
+
+}  // namespace digest_repair_test
+}  // namespace castellan::log
