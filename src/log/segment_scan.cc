@@ -102,10 +102,11 @@ Result<uint64_t> SegmentScanner::contradicted_bytes(uint64_t position, size_t si
     const int64_t end_of_both = saturating_add(follows, int64_t{next.last_offset_delta()} + 1);
     TRY(const BytesView third, load(behind + next_size, sizeof(int64_t)));
     const bool has_third = third.size() >= sizeof(int64_t);
-    if ((has_third ? load_big_endian<int64_t>(third.data()) : limit_offset_) != end_of_both) return 1;
+    const int64_t offset_behind = has_third ? load_big_endian<int64_t>(third.data()) : limit_offset_;
     // Compaction may have left a gap on either side. But a scan that begins at an index entry sees a gap where there is none.
     const bool knows_previous_offset = position == 0 || next_offset_ > base_offset_;
-    if (knows_previous_offset) return size + next_size;
+    if (knows_previous_offset && offset_behind >= end_of_both && offset_behind != INT64_MAX) return size + next_size;
+    if (offset_behind != end_of_both) return 1;
   }
   // If its checksum confirms where it ends, the next one is too low.
   TRY(const std::string own_fault, examine(position, ScanDepth::checksums, size));

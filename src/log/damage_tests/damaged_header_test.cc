@@ -174,5 +174,34 @@ TEST_F(DamagedHeader, a_lowered_offset_behind_a_gap_does_not_take_the_place_of_t
   }
 }
 
+TEST_F(DamagedHeader, a_lowered_offset_between_gaps_does_not_take_the_place_of_the_intact_batch) {
+  // The second offset of each log becomes 12, by one bit. Compaction has removed offsets 10 and 11.
+  for (const std::vector<int64_t>& offsets : {std::vector<int64_t>{12, 13, 15}, {12, 14, 15}, {12, 28, 40}}) {
+    LogBench bench;
+    bench.config.is_partition = bench.config.cleanup_compact = true;
+    auto log = bench.open();
+    bench.append(*log, 10);
+    for (const int64_t offset : offsets) {
+      Bytes batch = bench.batch(1, {}, 5000 + offset);
+      record::set_base_offset(batch, offset);
+      ASSERT_TRUE(log->append_as_follower(batch, WallTime{1000}));
+    }
+    const int64_t end = log->log_end_offset();
+    const uint64_t position = log->read(offsets[1], 1, end, true)->position;
+    ASSERT_TRUE(log->close());
+    const auto file = *bench.files.open(bench.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write);
+    ASSERT_TRUE(file->write_at(position + 7, Bytes{12}));
+    bench.options = {.clean_shutdown = true, .recovery_point = end, .now = WallTime{1000}};
+    log = bench.open();
+    ASSERT_TRUE(log->integrity().verify_now(log->segments().begin()));
+    const DamagedRange range = log->integrity().damaged_ranges().at(0);
+    EXPECT_TRUE(range.overlaps(offsets[1], offsets[1] + 1)) << range.text();
+    const auto read = log->read(12, 1, end, true);
+    if (!read) continue;
+    const Bytes bytes = read->load().value();
+    EXPECT_EQ(record::BatchView(bytes).max_timestamp(), 5012) << "at offset " << record::BatchView(bytes).base_offset();
+  }
+}
+
 }  // namespace damaged_header_test
 }  // namespace castellan::log
