@@ -90,5 +90,13 @@ TEST_F(DigestRepair, a_copy_of_all_batches_must_have_the_recorded_digest) {
   EXPECT_FALSE(copy_is_accepted());
 }
 
+// A leader of Apache Kafka sends a changed epoch as it is.
+TEST_F(DigestRepair, a_changed_epoch_of_the_leader_is_not_copied_behind_the_log_start) {
+  change_epoch(follower_, 2);
+  change_epoch(leader_, 4);
+  delete_before(2);
+  EXPECT_FALSE(copy_is_accepted());
+}
+
 }  // namespace digest_repair_test
 }  // namespace castellan::log

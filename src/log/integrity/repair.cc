@@ -121,7 +121,7 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
       TRY_VOID(copy_.append(batch, bytes));
       next_ = batch.next_offset();
-      last_old_offset_ = batch.last_offset();
+      only_deleted_are_unchecked_ = batch.last_offset() < log_start_offset_;
       last_epoch_ = epochs_.epoch_for_offset(batch.last_offset()).value_or(-1);
     }
   }
@@ -140,6 +140,8 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
                 batch.base_offset(), batch.last_offset(), batch.leader_epoch(), next_, folder_.directory());
   }
   TRY_VOID(copy_.append(batch, batch.bytes()));
+  only_deleted_are_unchecked_ &=
+      old_epochs_.epoch_for_offset(first_offset).value_or(record::no_leader_epoch) == batch.leader_epoch();
   improved_ |= range && range->first_offset < batch.next_offset();
   next_ = batch.next_offset();
   last_epoch_ = batch.leader_epoch();
@@ -204,8 +206,8 @@ Result<void> RepairTask::finish() {
   old_file_.reset();
   // No replica sends a batch before the log start, so the digest stays wrong if such a batch has changed. The size then
   // shows that the other replica has lost none of the later ones.
-  const bool keeps_only_deleted = last_old_offset_ && *last_old_offset_ < log_start_offset_;
-  if (digest_) improved_ = copy_.digest() == digest_ || (keeps_only_deleted && copy_.size() == sources_.front().size);
+  if (digest_)
+    improved_ = copy_.digest() == digest_ || (only_deleted_are_unchecked_ && copy_.size() == sources_.front().size);
   if (!improved_) return {};
   TRY(auto remaining, copy_.finish(end_));
   for (const DamagedRange& old : std::exchange(damage_, std::move(remaining))) {

@@ -125,7 +125,8 @@ class RepairTask {
   std::unique_ptr<io::File> old_file_;
   std::optional<SegmentScanner> old_scanner_;
   std::optional<record::BatchView> old_batch_;
-  std::optional<int64_t> last_old_offset_;  // This is the last offset that the copy has from the old segments.
+  // The copy has old batches before the log start. All others were fetched, and have the epochs that this log expects.
+  bool only_deleted_are_unchecked_ = false;
 
   int64_t next_ = base_offset();
   const int64_t old_end_ = sources_.back().end_offset;
