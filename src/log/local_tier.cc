@@ -29,6 +29,19 @@ Result<std::optional<Bytes>> load_snapshot_file(const io::FileSystem& files, con
   return std::nullopt;
 }
 
+// After a failed sync the kernel takes the pages for clean, so they are written again. A full disk may refuse that
+// write and must still be able to delete segments. The result then says whether the disk has the bytes.
+Result<bool> sync_again(io::File& file, BytesView bytes) {
+  const auto written = file.write_at(0, bytes);
+  if (!written && !io::is_no_space(written.error())) return unexpected(written.error());
+  TRY_VOID(file.sync());
+  if (written) return true;
+  file.forget_cached(0);
+  Bytes on_disk(bytes.size());
+  TRY(const size_t size, file.read_at(0, on_disk));
+  return size == bytes.size() && std::ranges::equal(on_disk, bytes);
+}
+
 LeaderEpochCache epochs_of(const RemotePrefix& prefix) {
   auto epochs = LeaderEpochCache::of(prefix.epochs, prefix.end_offset);
   epochs.truncate_from_start(prefix.log_start);
@@ -45,12 +58,9 @@ Result<SnapshotTask::Snapshot> SnapshotTask::run() const {
   TRY(auto stored, load_snapshot_file(files, path, producers));
   if (stored) {
     if (!own) return unexpected(own.error());
-    // After a failed sync the kernel takes the pages for clean. A full disk must still be able to delete segments.
-    if (auto written = (*own)->write_at(0, *stored); !written && !io::is_no_space(written.error()))
-      return unexpected(std::move(written).error());
-    TRY_VOID((*own)->sync());
+    TRY(const bool is_on_disk, sync_again(**own, *stored));
     TRY_VOID(files.sync_directory(directory));
-    return Snapshot{.bytes = std::move(*stored)};
+    return Snapshot{.bytes = std::move(*stored), .was_rebuilt = !is_on_disk};
   }
   auto from = earlier.end();
   while (from != earlier.begin() && !stored) {

@@ -2,41 +2,12 @@
 // Castellan authors
 
 #include "log/damage_testing.h"
-#include "log/log_testing.h"
-#include "log/segment.h"
+#include "log/local_tier_testing.h"
 
 namespace castellan::log {
 namespace local_tier_test {
 
 using Epochs = std::vector<EpochEntry>;
-
-class LocalTierTest : public LogTest {
- protected:
-  // Segments begin at 0, 2, 4 and 6. Producer 7 has written offsets 0 and 1. Epoch 3 begins at offset 4.
-  LocalTierTest() {
-    bench_.config = {.retention_bytes = 1, .is_partition = true, .is_tiered = true, .awaits_upload = true};
-    log_ = bench_.open();
-    for (int segment = 0; segment < 3; ++segment) {
-      Bytes batch = segment == 0 ? first_batch() : bench_.batch(2);
-      EXPECT_TRUE(log_->append_as_leader(batch, segment == 2 ? 3 : 0, now));
-      EXPECT_TRUE(log_->roll(now));
-    }
-    log_->set_high_watermark(6);
-    EXPECT_TRUE(log_->flush());
-  }
-
-  Bytes first_batch() const { return bench_.batch(2, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0}); }
-  std::string snapshot_at(int64_t offset) const { return bench_.path(segment_file_name(offset, snapshot_suffix)); }
-  void crash_and_open() {
-    log_.reset();
-    bench_.files.crash();
-    log_ = bench_.open();
-  }
-  static bool knows_producer(Log& log) { return log.producers().find(7) != nullptr; }
-
-  static constexpr WallTime now{1000};
-  std::unique_ptr<Log> log_;
-};
 
 TEST_F(LocalTierTest, retention_leaves_segments_that_await_their_upload_until_the_log_start_passes_them) {
   EXPECT_EQ(log_->delete_old_segments(now), 0);
@@ -110,91 +81,6 @@ TEST_F(LocalTierTest, a_truncation_keeps_the_prefix_unless_it_reaches_into_it) {
   EXPECT_EQ(log_->log_end_offset(), 1);
 }
 
-TEST_F(LocalTierTest, a_missing_or_damaged_snapshot_is_rebuilt_from_an_earlier_one_or_from_the_batches) {
-  const auto stored = log_->local().begin_snapshot(6).run();
-  ASSERT_TRUE(stored && !stored->was_rebuilt);
-  flip_bits(bench_.files, snapshot_at(6), 12, 1);
-  for (const int64_t removed : {4, 2}) {
-    ASSERT_TRUE(bench_.files.remove(snapshot_at(removed)));
-    const auto rebuilt = log_->local().begin_snapshot(6).run();
-    ASSERT_TRUE(rebuilt && rebuilt->was_rebuilt);
-    EXPECT_EQ(rebuilt->bytes, stored->bytes);
-  }
-  ASSERT_TRUE(log_->local().store_snapshot(6, stored->bytes));
-  EXPECT_FALSE(log_->local().begin_snapshot(6).run()->was_rebuilt);
-}
-
-TEST_F(LocalTierTest, a_snapshot_is_not_rebuilt_from_a_damaged_segment) {
-  ASSERT_TRUE(bench_.files.remove(snapshot_at(2)));
-  flip_bits(bench_.files, bench_.path(segment_file_name(0, log_suffix)), 70, 1);
-  EXPECT_EQ(log_->local().begin_snapshot(2).run().error().code, ErrorCode::CORRUPT_MESSAGE);
-}
-
-TEST_F(LocalTierTest, an_interrupted_deletion_leaves_no_first_segment_without_its_snapshot) {
-  ASSERT_TRUE(log_->local().delete_below(2, now));
-  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
-    return path.contains(segment_file_name(2, log_suffix)) ? std::optional(EIO) : std::nullopt;
-  });
-  ASSERT_FALSE(log_->local().delete_below(4, now));
-  bench_.files.fail_when(nullptr);
-  log_.reset();
-  log_ = bench_.open();
-  ASSERT_EQ(log_->local().start_offset(), 2);
-  EXPECT_FALSE((*log_->local().remote_prefix())->producer_snapshot.empty());
-}
-
-TEST_F(LocalTierTest, a_snapshot_whose_sync_has_failed_is_written_again) {
-  Bytes batch = bench_.batch(2);
-  ASSERT_TRUE(log_->append_as_leader(batch, 3, now) && log_->roll(now));
-  bench_.files.fail_when([&](auto operation, const std::string& path) {
-    const bool fails = operation == io::MemoryFileSystem::Operation::sync && path == snapshot_at(8);
-    return fails ? std::optional(ENOSPC) : std::nullopt;
-  });
-  ASSERT_FALSE(log_->local().begin_snapshot(8).run());
-  bench_.files.fail_when(nullptr);
-  const Bytes synced = log_->local().begin_snapshot(8).run().value().bytes;
-  log_.reset();
-  bench_.files.crash();
-  EXPECT_EQ(bench_.files.read_file(snapshot_at(8)).value_or(Bytes()), synced);
-}
-
-TEST_F(LocalTierTest, an_interrupted_full_truncation_leaves_no_first_segment_without_its_snapshot) {
-  ASSERT_TRUE(log_->local().delete_below(2, now));
-  bench_.files.fail_when([](auto /*operation*/, const std::string& path) {
-    return path.contains(segment_file_name(2, log_suffix)) ? std::optional(EIO) : std::nullopt;
-  });
-  ASSERT_FALSE(log_->truncate_fully_and_start_at(9));
-  bench_.files.fail_when(nullptr);
-  EXPECT_TRUE(bench_.files.exists(bench_.path(segment_file_name(2, log_suffix))));
-  EXPECT_TRUE(bench_.files.exists(snapshot_at(2)));
-}
-
-TEST_F(LocalTierTest, a_close_without_room_keeps_the_snapshot_of_the_remote_prefix) {
-  ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
-  bench_.files.fail_when([](auto operation, const std::string& path) {
-    const bool fails = operation == io::MemoryFileSystem::Operation::write && path.ends_with(snapshot_suffix);
-    return fails ? std::optional(ENOSPC) : std::nullopt;
-  });
-  EXPECT_TRUE(log_->close());
-  bench_.files.fail_when(nullptr);
-  crash_and_open();
-  EXPECT_TRUE(knows_producer(*log_));
-}
-
-TEST_F(LocalTierTest, a_postponed_snapshot_does_not_overwrite_the_rebuilt_one) {
-  Bytes batch = bench_.batch(2);
-  ASSERT_TRUE(log_->append_as_leader(batch, 3, now));
-  bench_.files.fail_when([&](auto operation, const std::string& path) {
-    const bool fails = operation == io::MemoryFileSystem::Operation::write && path == snapshot_at(8);
-    return fails ? std::optional(ENOSPC) : std::nullopt;
-  });
-  ASSERT_TRUE(log_->roll(now));
-  ASSERT_TRUE(log_->local().store_snapshot(8, log_->local().begin_snapshot(8).run()->bytes));
-  EXPECT_TRUE(log_->flush());
-  EXPECT_FALSE(log_->local().begin_snapshot(8).run()->was_rebuilt);
-  bench_.files.fail_when(nullptr);
-}
-
 TEST_F(LocalTierTest, a_log_start_that_a_crash_has_lowered_gets_its_epochs_from_the_batches) {
   ASSERT_TRUE(log_->local().delete_below(2, now) && log_->advance_log_start(5) && log_->flush());
   bench_.options.recovery_point = 6;
@@ -250,15 +136,6 @@ TEST_F(LocalTierTest, a_damaged_snapshot_is_not_installed) {
   const RemotePrefix prefix{.end_offset = 6, .producer_snapshot = Bytes(20, 1)};
   EXPECT_EQ(install_remote_prefix(other.files, other.directory, prefix).error().code, ErrorCode::CORRUPT_MESSAGE);
   EXPECT_EQ(other.open()->log_end_offset(), 0);
-}
-
-TEST_F(LocalTierTest, a_close_replaces_a_damaged_snapshot_of_the_remote_prefix) {
-  ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
-  flip_bits(bench_.files, snapshot_at(6), 12, 1);
-  ASSERT_TRUE(log_->close());
-  log_.reset();
-  log_ = bench_.open();
-  EXPECT_TRUE(knows_producer(*log_));
 }
 
 TEST_F(LocalTierTest, segments_await_their_upload_after_a_truncation_has_removed_the_damage) {
