@@ -110,11 +110,11 @@ void TierReader::check(Scan& scan, const log::Log& log, const Fetched& fetched) 
     }
     const record::BatchView& batch = **next;
     // An only replica closes the gap of its lost, unsynced records with an empty batch.
-    const bool closes_gap =
-        batch.base_offset() > scan.position && batch.records_count() == 0 && scan.name.topic == events_topic &&
-        !workloads_.ledger(events_topic, scan.name.index).has_committed(scan.position, batch.next_offset());
-    if (batch.base_offset() > scan.position && !closes_gap)
-      return violate("no skipped offset", fmt::format("offset {}", batch.base_offset()));
+    if (batch.base_offset() > scan.position) {
+      if (batch.records_count() > 0 || scan.name.topic != events_topic)
+        return violate("no skipped offset", fmt::format("offset {}", batch.base_offset()));
+      workloads_.ledger(events_topic, scan.name.index).passed_gap(scan.position, batch.next_offset());
+    }
     const int32_t epoch = environment_.flipped_headers.original_epoch(batch);
     if (const auto own = log.leader_epochs().epoch_for_offset(batch.last_offset()); own.value_or(epoch) != epoch)
       return violate("one history", fmt::format("a batch of epoch {}, and its log has epoch {} there", epoch, *own));

@@ -190,10 +190,12 @@ void Consumer::on_response(int broker, const wire::FetchResponse* response) {
     }
     const auto& batch = *next;
     // An only replica closes the gap of its lost, unsynced records with an empty batch.
-    if (!ledger_.compacted() && batch->base_offset() > position_ &&
-        (batch->records_count() > 0 || ledger_.has_committed(position_, batch->next_offset())))
-      return report.violate("acknowledged records", "broker {} has sent {} to offset {}", broker, text(),
-                            batch->base_offset());
+    if (!ledger_.compacted() && batch->base_offset() > position_) {
+      if (batch->records_count() > 0)
+        return report.violate("acknowledged records", "broker {} has sent {} to offset {}", broker, text(),
+                              batch->base_offset());
+      ledger_.passed_gap(position_, batch->next_offset());
+    }
     record::RecordReader reader(*batch);
     for (record::Record record; reader.next(record).value();) {
       ledger_.committed(record.offset, StoredRecord::of(record));

@@ -12,6 +12,7 @@ StoredRecord StoredRecord::of(const record::Record& record) {
 }
 
 void RecordLedger::committed(int64_t offset, const StoredRecord& record) {
+  check_gap(offset);
   const auto [known, is_new] = committed_.try_emplace(offset, record);
   if (is_new || known->second == record) return;
   environment_.report.violate("acknowledged records", "offset {} of {}-{} was {:.20}, and is {:.20} now", offset, topic,
@@ -23,12 +24,27 @@ void RecordLedger::delivered(int64_t min_offset, int64_t end_offset, const Store
   uncertain_keys_.insert(record.key);
 }
 
+void RecordLedger::passed_gap(int64_t from, int64_t end) {
+  gaps_.emplace(from, end);
+  if (const auto next = committed_.lower_bound(from); next != committed_.end()) check_gap(next->first);
+}
+
+bool RecordLedger::is_in_gap(int64_t offset) const {
+  return std::ranges::any_of(gaps_, [offset](const auto& gap) { return gap.first <= offset && offset < gap.second; });
+}
+
+void RecordLedger::check_gap(int64_t offset) {
+  if (is_in_gap(offset))
+    environment_.report.violate("acknowledged records", "a consumer has passed offset {} of {}-{} without its record",
+                                offset, topic, index);
+}
+
 void RecordLedger::check_delivered(const std::map<int64_t, StoredRecord>& records) {
   for (const Delivered& each : delivered_) {
     // An offset that was removed before anybody read it may have held the record.
     const auto may_hold = [&](int64_t offset) {
       const auto& source = committed_.contains(offset) ? committed_ : records;
-      return !source.contains(offset) || source.at(offset) == each.record;
+      return source.contains(offset) ? source.at(offset) == each.record : !is_in_gap(offset);
     };
     int64_t offset = each.min_offset;
     while (offset < each.end_offset && !may_hold(offset)) ++offset;

@@ -32,6 +32,8 @@ class RecordLedger {
   void committed(int64_t offset, const StoredRecord& record);
   // A producer has reported it as delivered without an offset. It must lie in that range.
   void delivered(int64_t min_offset, int64_t end_offset, const StoredRecord& record);
+  // A consumer has passed these offsets, and got no record. None of them may be acknowledged, now or later.
+  void passed_gap(int64_t from, int64_t end);
   // A producer has given up a record, which may or may not be in the log.
   void abandoned(const StoredRecord& record) { uncertain_keys_.insert(record.key); }
   void deletion_requested(int64_t offset) { deletable_ = std::max(deletable_, offset); }
@@ -43,9 +45,6 @@ class RecordLedger {
 
   bool compacted() const { return topic == table_topic; }
   int64_t end_offset() const { return committed_.empty() ? 0 : committed_.rbegin()->first + 1; }
-  bool has_committed(int64_t from, int64_t end) const {
-    return committed_.lower_bound(from) != committed_.lower_bound(end);
-  }
   int64_t deletable_up_to() const { return deletable_; }
   int64_t deleted_up_to() const { return deleted_; }
 
@@ -59,11 +58,14 @@ class RecordLedger {
     StoredRecord record;
   };
 
+  bool is_in_gap(int64_t offset) const;
+  void check_gap(int64_t offset);
   void check_delivered(const std::map<int64_t, StoredRecord>& records);
 
   Environment& environment_;
   std::map<int64_t, StoredRecord> committed_;
   std::vector<Delivered> delivered_;
+  std::set<std::pair<int64_t, int64_t>> gaps_;  // Each has its first offset and its end.
   std::set<std::string> uncertain_keys_;
   int64_t deletable_ = 0;
   int64_t deleted_ = 0;
