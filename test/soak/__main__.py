@@ -35,7 +35,7 @@ def main():
     options = arguments()
     begun = time.monotonic()
     deadline = begun + options.minutes * 60
-    clusters = failures = rounds = power_failures = records = mixed_seconds = 0
+    clusters = failures = rounds = power_failures = records = mixed_seconds = offloaded = 0
     while time.monotonic() < deadline and (options.keep_going or not failures):
         seed, started = options.seed + clusters, time.monotonic()
         kafka_nodes = int(seed % 4 == 0 and not options.tiered) if options.kafka is None else options.kafka
@@ -52,12 +52,13 @@ def main():
             failures += 1
         clusters += 1
         rounds += run.rounds
+        offloaded += run.offloaded_replicas
         power_failures += run.cluster.power_failures
         mixed_seconds += time.monotonic() - started if kafka_nodes else 0
     print(
         f"soak: {(time.monotonic() - begun) / 60:.1f} minutes ({mixed_seconds / 60:.1f} with Apache Kafka), "
         f"{clusters} clusters from seed {options.seed}, {rounds} rounds, {power_failures} power failures, "
-        f"{records} delivered records, {failures} failed"
+        f"{records} delivered records, {offloaded} replicas with a remote prefix, {failures} failed"
     )
     return 1 if failures else 0
 

@@ -43,6 +43,7 @@ class Run:
             raise
         self.history = History()
         self.rounds = 0
+        self.offloaded_replicas = 0  # They have deleted local segments of synced-0.
         self._synced_at = None  # since then, all replicas have had the earlier records on disk
 
     def __enter__(self):
@@ -177,7 +178,9 @@ class Run:
                 local = read_replica(f"node {node.node_id} ({node.kind})", node.data / partition)
                 is_tiered = self.cluster.bucket and partition not in compacted
                 views.append(self.cluster.bucket.complete(partition, local, views[0]) if is_tiered else local)
-                if is_tiered and partition == "synced-0" and views[-1].start == 0:
+                if is_tiered and partition == "synced-0" and views[-1].start > 0:
+                    self.offloaded_replicas += 1
+                elif is_tiered and partition == "synced-0":
                     # A short run may not have written enough for a deletion.
                     size = sum(segment.stat().st_size for segment in (node.data / partition).glob("*.log"))
                     assert size < 2 * LOCAL_RETENTION_BYTES, f"node {node.node_id} has deleted no local segment"
