@@ -112,6 +112,30 @@ TEST(ClusterLedger, a_record_may_be_missing_only_if_it_was_deleted_or_compacted)
   EXPECT_FALSE(is_clean(table_topic, 0, 0, {{0, first}}));
 }
 
+TEST(ClusterLedger, a_consumer_may_pass_only_offsets_that_are_never_acknowledged) {
+  const StoredRecord record{"key", "value"};
+  const auto is_clean = [](const std::function<void(RecordLedger&)>& before,
+                           const std::function<void(RecordLedger&)>& after) {
+    Environment environment{1, Plan{}, nullptr};
+    RecordLedger ledger(environment, events_topic, 0);
+    before(ledger);
+    ledger.passed_gap(2, 4);
+    after(ledger);
+    ledger.deletion_requested(5);
+    ledger.compare(1, 5, {});
+    return environment.report.clean();
+  };
+  const auto nothing = [](RecordLedger& /*ledger*/) {};
+  for (const int64_t offset : {1, 2, 3, 4}) {
+    const auto commit = [&](RecordLedger& ledger) { ledger.committed(offset, record); };
+    const auto deliver = [&](RecordLedger& ledger) { ledger.delivered(offset, offset + 1, record); };
+    const bool is_outside = offset == 1 || offset == 4;
+    EXPECT_EQ(is_clean(commit, nothing), is_outside) << offset;
+    EXPECT_EQ(is_clean(nothing, commit), is_outside) << offset;
+    EXPECT_EQ(is_clean(deliver, nothing), is_outside) << offset;
+  }
+}
+
 TEST(SegmentWrites, a_follower_may_copy_a_batch_but_not_write_a_new_one) {
   const auto batch_at = [](int64_t offset) {
     record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 3});
