@@ -76,7 +76,8 @@ std::string TierChecker::resume_uploads() {
 std::string TierChecker::delete_missing_offsets() {
   if (!environment_.log_start_was_lost) return {};
   for (auto& [name, remote] : remote_) {
-    const log::Log* log = cluster_.log_of(cluster_.metadata(name).leader().value, name);
+    const int leader = cluster_.metadata(name).leader().value;
+    const log::Log* log = leader < 0 ? nullptr : cluster_.log_of(leader, name);
     if (!log) return fmt::format("{} has no leader", name.text());
     remote.update();
     for (int64_t offset = log->segments().start_offset() - 1; offset >= log->log_start_offset(); --offset) {
