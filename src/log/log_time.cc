@@ -25,9 +25,7 @@ Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, con
   return bytes;
 }
 
-}  // namespace
-
-Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t timestamp, int64_t limit) {
+Result<std::optional<TimestampOffset>> search_segments(Log& log, int64_t timestamp, int64_t limit) {
   for (auto segment = log.segments().holding(log.segments().start_offset()); segment != log.segments().end();
        ++segment) {
     TRY(const int64_t largest, segment->second->load_largest_timestamp());
@@ -37,6 +35,10 @@ Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t ti
       std::vector<BadBytes> bad;
       TRY(const auto place, segment->second->find_timestamp(timestamp, from, bad));
       for (const BadBytes& range : bad) log.integrity().add(segment, range);
+      if (!bad.empty()) {
+        const int64_t passed_end = place ? place->base_offset : log.segments().end_of(segment);
+        TRY_VOID(log.integrity().check_readable(std::max(from, bad.front().next_offset), std::min(passed_end, limit)));
+      }
       if (!place) break;
       if (place->base_offset >= limit) return std::nullopt;
       TRY(const Bytes bytes, load_batch(log.integrity(), segment, *place));
@@ -54,6 +56,16 @@ Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t ti
     }
   }
   return std::nullopt;
+}
+
+}  // namespace
+
+Result<std::optional<TimestampOffset>> offset_for_timestamp(Log& log, int64_t timestamp, int64_t limit) {
+  TRY(const auto found, search_segments(log, timestamp, limit));
+  // A rebuilt index omits damaged batches. If one lies just before the result, it may have the wanted record.
+  const int64_t end = found ? found->offset : std::min(limit, log.log_end_offset());
+  if (end > log.segments().start_offset()) TRY_VOID(log.integrity().check_readable(end - 1, end));
+  return found;
 }
 
 Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {

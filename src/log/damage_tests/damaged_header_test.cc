@@ -27,7 +27,14 @@ class DamagedHeader : public LogTest {
     bench_.options = {.clean_shutdown = true, .recovery_point = 10, .now = WallTime{1000}};
     log_ = bench_.open();
   }
+  // It returns the offset, -1 if there is none, or minus the error code.
+  int64_t search(int64_t timestamp, int64_t limit = INT64_MAX) {
+    const auto found = offset_for_timestamp(*log_, timestamp, limit);
+    if (!found) return -static_cast<int64_t>(found.error().code);
+    return *found ? (*found)->offset : -1;
+  }
 
+  static constexpr int64_t corrupt = -static_cast<int64_t>(ErrorCode::CORRUPT_MESSAGE);
   std::unique_ptr<Log> log_;
 };
 
@@ -102,9 +109,38 @@ TEST_F(DamagedHeader, a_truncation_of_damage_that_holds_the_log_start_keeps_its_
 TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_a_lowered_timestamp) {
   restart();
   overwrite(5, record::header::max_timestamp + 6, 0);
-  std::ignore = offset_for_timestamp(*log_, 4096 + 5, 10);
+  EXPECT_EQ(search(4096 + 5), corrupt);
   ASSERT_EQ(log_->integrity().damaged_ranges().size(), 1U);
   EXPECT_EQ(log_->integrity().damaged_ranges()[0].first_offset, 5);
+}
+
+TEST_F(DamagedHeader, a_search_by_time_fails_only_at_damage_between_the_log_start_and_its_limit) {
+  restart();
+  for (const size_t batch : {5, 9}) overwrite(batch, record::header::magic, 9);
+  EXPECT_EQ(search(4096 + 5), corrupt);
+  EXPECT_EQ(search(4096 + 9), corrupt);
+  EXPECT_EQ(search(4096 + 4), 4);
+  EXPECT_EQ(search(4096 + 8), 8);
+  EXPECT_EQ(search(4096 + 5, 5), -1);
+  log_->set_high_watermark(10);
+  ASSERT_TRUE(log_->advance_log_start(6));
+  EXPECT_EQ(search(4096 + 5), 6);
+}
+
+TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_damage_before_an_older_record) {
+  for (const int64_t timestamp : {5000, 100, 5001}) bench_.append(*log_, 1, {}, timestamp);
+  overwrite(10, record::header::magic, 9);
+  EXPECT_EQ(search(5000), corrupt);
+}
+
+TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_damage_that_a_rebuilt_index_omits) {
+  ASSERT_TRUE(log_->roll(WallTime{1000}));
+  overwrite(9, record::header::magic, 9);
+  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().begin()));
+  ASSERT_TRUE(log_->segments().begin()->second->rebuild_indexes(1));
+  EXPECT_EQ(search(4096 + 9), corrupt);
+  bench_.append(*log_, 1, {}, 5000);
+  EXPECT_EQ(search(4096 + 9), corrupt);
 }
 
 TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
