@@ -7,6 +7,16 @@
 
 namespace castellan::tier {
 
+namespace {
+
+void report_postponed_deletion(Services& services, const catalog::RemoteSegment& segment, const Error& reason) {
+  services.metrics.add(segment.topic, Count::delete_errors);
+  services.context.lines.warn(fmt::format("{}-{}: a remote segment is deleted later: {}", segment.topic,
+                                          segment.partition.index, reason.message));
+}
+
+}  // namespace
+
 void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments, const catalog::History* kept) {
   constexpr size_t max_queued = 1024;
   if (segments.empty() || queues_.contains(id)) return;
@@ -68,10 +78,18 @@ void Deletions::delete_next(const TopicIdPartition& id) {
 void Deletions::verify_replacement(Deletion& deletion) {
   const SegmentPtr replacement = deletion.unverified_replacements.back();
   deletion.unverified_replacements.pop_back();
-  services_.writer.verify(replacement, [this, replacement](const Result<void>& verified) {
+  services_.writer.verify(replacement, [this, replacement, attempt = deletion.segment](const Result<void>& verified) {
     if (!verified && verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR) {
       services_.distrusted[replacement->partition].insert(replacement->id);
       services_.visit_after(replacement->partition, {});
+    } else if (!verified) {
+      // The store may refuse only this object. An empty queue ends as a failure, or its visit would retry at once.
+      auto& queue = queues_.at(attempt->partition);
+      std::erase_if(queue, [&](const Deletion& one) { return one.segment == attempt; });
+      if (!queue.empty()) {
+        report_postponed_deletion(services_, *attempt, verified.error());
+        return on_ended(attempt, {});
+      }
     }
     on_ended(replacement, verified);
   });
@@ -91,9 +109,7 @@ void Deletions::on_ended(const SegmentPtr& segment, const Result<void>& result) 
   if (result) {
     delete_next(segment->partition);
   } else {
-    services_.metrics.add(segment->topic, Count::delete_errors);
-    services_.context.lines.warn(fmt::format("{}-{}: a remote segment is deleted later: {}", segment->topic,
-                                             segment->partition.index, result.error().message));
+    report_postponed_deletion(services_, *segment, result.error());
     queues_.erase(segment->partition);
   }
   start_queues();

@@ -7,7 +7,7 @@
 // therefore finds no gap. A failure ends the partition's queue, and the next pass adds the segments again.
 //
 // A former leader's attempt may still finish, and a replica may then delete its local segment. So the attempt goes only
-// after the store has confirmed the segments that replace it.
+// after the store has confirmed the segments that replace it. A store error there postpones only that attempt.
 //
 // Owner: RemoteLogManager. Reactor 0.
 
