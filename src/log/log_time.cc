@@ -84,6 +84,7 @@ Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
   std::vector<BadBytes> bad;
   TRY(const auto place, holding->second->find(std::max(best.offset, holding->first), bad));
   for (const BadBytes& range : bad) log.integrity().add(holding, range);
+  if (best.offset >= log.log_start_offset()) TRY_VOID(log.integrity().check_readable(best.offset, best.offset + 1));
   if (!place) return std::nullopt;
   TRY(const Bytes bytes, load_batch(log.integrity(), holding, *place));
   record::LogReader reader(bytes, record::Detail::sizes);

@@ -137,6 +137,7 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
                     : found.partition->check_leader(asked.current_leader_epoch);
         if (error == ErrorCode::NONE) {
           error = answer(broker.partitions().remote_tier(), *found.partition, asked.timestamp, body.replica_id, body.isolation_level, version, partition_response);
+          if (error == ErrorCode::CORRUPT_MESSAGE) broker.partitions().note_damage(*found.partition);
         }
       }
       if (error != ErrorCode::NONE) refuse(partition_response, error);

@@ -92,6 +92,22 @@ TEST(DamagedLeader, an_offset_inside_a_response_is_found_before_the_scrub_comes)
   EXPECT_EQ(cluster.at(1).context().metrics.damage_found.value(), 1U);
 }
 
+TEST(DamagedLeader, a_search_by_time_fails_at_damage_and_starts_the_repair) {
+  constexpr int64_t max_timestamp = -3;
+  for (const int64_t timestamp : {int64_t{1'700'000'002'000}, max_timestamp}) {
+    SCOPED_TRACE(timestamp);
+    LaggingFollower cluster(10);
+    cluster.run_for(milliseconds(200));
+    cluster.flip(8, record::header::magic, 8);
+    wire::ListOffsetsRequest request{.replica_id = -1};
+    request.topics.push_back({.name = "t", .partitions = {{.timestamp = timestamp}}});
+    const auto found = cluster.call<wire::ListOffsetsResponse>(1, request, 7).topics.at(0).partitions.at(0);
+    EXPECT_EQ(ErrorCode{found.error_code}, ErrorCode::CORRUPT_MESSAGE);
+    EXPECT_EQ(cluster.at(1).context().metrics.damage_found.value(), 1U);
+    cluster.expect_all_whole_after_catching_up();
+  }
+}
+
 TEST(DamagedFollower, repeats_a_verification_that_lacks_descriptors_once_per_second) {
   LaggingFollower cluster(10, Lag::inside_isr);
   ASSERT_TRUE(cluster.partition(3, "t").log()->roll(WallTime{1}) && cluster.partition(3, "t").log()->flush());

@@ -143,6 +143,14 @@ TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_damage_that_a_rebuilt_
   EXPECT_EQ(search(4096 + 9), corrupt);
 }
 
+TEST_F(DamagedHeader, a_search_for_the_largest_timestamp_fails_if_its_batch_is_damaged) {
+  bench_.append(*log_, 1, {}, 100);
+  overwrite(9, record::header::length, 0x7f);
+  const auto found = offset_of_max_timestamp(*log_);
+  ASSERT_FALSE(found);
+  EXPECT_EQ(found.error().code, ErrorCode::CORRUPT_MESSAGE);
+}
+
 TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
   overwrite(9, 7, 11);
   while (auto task = log_->integrity().begin_scrub(1 << 20)) {
