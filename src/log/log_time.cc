@@ -11,17 +11,21 @@ namespace castellan::log {
 
 namespace {
 
-Result<Bytes> load_batch(Integrity& integrity, SegmentSet::Iterator segment, const BatchPlace& place) {
-  TRY(const uint64_t end, integrity.sendable_end(segment, place, place.position + place.size));
-  if (end < place.position + place.size) {
-    TRY_VOID(integrity.check_readable(place.base_offset, place.base_offset + 1));
-    return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
-  }
+// The result is one whole batch with a valid checksum.
+Result<Bytes> load_batch(Log& log, SegmentSet::Iterator segment, const BatchPlace& place) {
+  TRY_VOID(log.integrity().check_readable(place.base_offset, place.base_offset + 1));
   TRY(const auto file, segment->second->file());
-  Bytes bytes(place.size);
-  TRY(const size_t got, file->read_at(place.position, bytes));
-  if (got < bytes.size())
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", segment->second->path());
+  const FetchData data{.file = file,
+                       .position = place.position,
+                       .length = place.size,
+                       .segment_base_offset = segment->first,
+                       .segment_end_offset = log.segments().end_of(segment)};
+  auto bytes = data.load_checked();
+  // The batch may have been intact when it was verified. Only a new verification records its damage.
+  if (!bytes && bytes.error().code == ErrorCode::CORRUPT_MESSAGE) segment->second->forget_verified();
+  TRY(const uint64_t end, log.integrity().sendable_end(segment, place, place.position + place.size));
+  if (end < place.position + place.size)
+    return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
   return bytes;
 }
 
@@ -41,7 +45,7 @@ Result<std::optional<TimestampOffset>> search_segments(Log& log, int64_t timesta
       }
       if (!place) break;
       if (place->base_offset >= limit) return std::nullopt;
-      TRY(const Bytes bytes, load_batch(log.integrity(), segment, *place));
+      TRY(const Bytes bytes, load_batch(log, segment, *place));
       record::LogReader reader(bytes, record::Detail::sizes);
       TRY_VOID(reader.next_batch());
       record::Record record;
@@ -86,7 +90,7 @@ Result<std::optional<TimestampOffset>> offset_of_max_timestamp(Log& log) {
   for (const BadBytes& range : bad) log.integrity().add(holding, range);
   if (best.offset >= log.log_start_offset()) TRY_VOID(log.integrity().check_readable(best.offset, best.offset + 1));
   if (!place) return std::nullopt;
-  TRY(const Bytes bytes, load_batch(log.integrity(), holding, *place));
+  TRY(const Bytes bytes, load_batch(log, holding, *place));
   record::LogReader reader(bytes, record::Detail::sizes);
   TRY_VOID(reader.next_batch());
   const auto batch = reader.batch();

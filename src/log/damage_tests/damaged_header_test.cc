@@ -146,9 +146,14 @@ TEST_F(DamagedHeader, a_search_by_time_does_not_pass_over_damage_that_a_rebuilt_
 TEST_F(DamagedHeader, a_search_for_the_largest_timestamp_fails_if_its_batch_is_damaged) {
   bench_.append(*log_, 1, {}, 100);
   overwrite(9, record::header::length, 0x7f);
-  const auto found = offset_of_max_timestamp(*log_);
-  ASSERT_FALSE(found);
-  EXPECT_EQ(found.error().code, ErrorCode::CORRUPT_MESSAGE);
+  // The segment remembers the places of its last batches until the restart.
+  for (const bool restarts : {false, true}) {
+    if (restarts) restart();
+    const auto found = offset_of_max_timestamp(*log_);
+    ASSERT_FALSE(found) << restarts;
+    EXPECT_EQ(found.error().code, ErrorCode::CORRUPT_MESSAGE);
+    EXPECT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+  }
 }
 
 TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
