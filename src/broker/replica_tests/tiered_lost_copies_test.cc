@@ -84,18 +84,42 @@ TEST_F(TieredReplacement, the_upload_of_a_former_leader_stays_until_its_replacem
   EXPECT_TRUE(eventually([&] { return keys(".log").size() == 1 && keys(".log").front() != attempt; }));
 }
 
-TEST_F(TieredReplacement, an_unreadable_replacement_holds_up_no_other_deletion_and_no_upload) {
-  begin({1, 2}, {{"local.retention.bytes", "-1"}});
-  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
-  write_segments({"a"});
-  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
-  const std::string attempt = keys(".log").front();
-  fail_store(StoreFault::error, StoreOperation::get);
-  cluster_->elect("t", 2, {2});
-  cluster_->restart(1, [] {});
-  cluster_->run_for(10s);
-  const std::string unreadable = keys(".rsm-manifest").at(0);
+// Broker 2 has replaced an unfinished upload of broker 1, and cannot verify its replacement.
+class UnreadableReplacement : public TieredTest {
+ protected:
+  void SetUp() override {
+    begin({1, 2}, {{"local.retention.bytes", "-1"}});
+    fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+    write_segments({"a"});
+    ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+    attempt_ = keys(".log").front();
+    fail_store(StoreFault::error, StoreOperation::get);
+    cluster_->elect("t", 2, {2});
+    cluster_->restart(1, [] {});
+    cluster_->run_for(10s);
+    unreadable_ = keys(".rsm-manifest").at(0);
+  }
 
+  std::string attempt_;
+  std::string unreadable_;
+};
+
+TEST_F(UnreadableReplacement, holds_up_no_upload_after_a_deletion_was_slow_to_fail) {
+  cluster_->store_faults = [](StoreOperation operation, const std::string& /*key*/) {
+    const bool deletes = operation == StoreOperation::remove || operation == StoreOperation::abort_uploads;
+    return deletes ? StoreFault::hold : StoreFault::error;
+  };
+  write_segments({"b"});
+  cluster_->run_for(20s);
+  fail_store(StoreFault::error);
+  cluster_->release_stores();
+  cluster_->run_for(5s);
+  fail_store(StoreFault::error, std::nullopt, unreadable_);
+  cluster_->run_for(30s);
+  EXPECT_EQ(keys(".rsm-manifest").size(), 2U);
+}
+
+TEST_F(UnreadableReplacement, holds_up_no_other_deletion_and_no_upload) {
   // An outage leaves failed uploads, and the next upload waits for their deletion.
   fail_store(StoreFault::error);
   write_segments({"b"});
@@ -104,16 +128,16 @@ TEST_F(TieredReplacement, an_unreadable_replacement_holds_up_no_other_deletion_a
   int removals = 0;
   cluster_->store_faults = [&](StoreOperation operation, const std::string& key) {
     removals += operation == StoreOperation::remove ? 1 : 0;
-    verifications += key == unreadable ? 1 : 0;
-    return key == unreadable ? StoreFault::error : StoreFault::none;
+    verifications += key == unreadable_ ? 1 : 0;
+    return key == unreadable_ ? StoreFault::error : StoreFault::none;
   };
   cluster_->run_for(30s);
   EXPECT_GT(removals, 0);
   EXPECT_EQ(keys(".rsm-manifest").size(), 2U);
   EXPECT_LT(verifications, 60);
-  EXPECT_TRUE(cluster_->bucket.objects.contains(attempt));
+  EXPECT_TRUE(cluster_->bucket.objects.contains(attempt_));
   heal_store();
-  EXPECT_TRUE(eventually([&] { return !cluster_->bucket.objects.contains(attempt); }));
+  EXPECT_TRUE(eventually([&] { return !cluster_->bucket.objects.contains(attempt_); }));
 }
 
 TEST_F(TieredReplacement, a_failed_verification_is_repeated_if_no_upload_can_replace_the_segment) {

@@ -36,6 +36,7 @@ void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments
 void Deletions::add_failed_upload(SegmentPtr segment) {
   const TopicIdPartition id = segment->partition;
   if (!queues_.contains(id)) return add(id, {std::move(segment)});
+  std::erase_if(queues_[id], [&](const Deletion& queued) { return queued.segment->id == segment->id; });
   queues_[id].push_front({std::move(segment)});
 }
 

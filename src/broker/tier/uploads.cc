@@ -66,7 +66,7 @@ void Uploads::start(Partition& partition, int64_t overdue_from) {
   const bool is_outage = leader.failures >= failures_of_an_outage && leader.failed_attempt;
   const SegmentPtr undeleted = is_outage ? services_.segments_of(id).find(*leader.failed_attempt) : nullptr;
   // A failed deletion drops the rest of its queue, and an attempt that nothing covers is not garbage.
-  if (undeleted && undeleted->state == SegmentState::copy_started) deletions_.add(id, {undeleted});
+  if (undeleted && undeleted->state == SegmentState::copy_started) deletions_.add_failed_upload(undeleted);
   const MonotonicTime retry_at = undeleted ? leader.retry_at + outage_retry_interval : leader.retry_at;
   if (const MonotonicTime now = services_.context.now().monotonic; now < retry_at)
     return services_.visit_after(id, retry_at - now);
