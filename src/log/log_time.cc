@@ -15,16 +15,18 @@ namespace {
 Result<Bytes> load_batch(Log& log, SegmentSet::Iterator segment, const BatchPlace& place) {
   TRY_VOID(log.integrity().check_readable(place.base_offset, place.base_offset + 1));
   TRY(const auto file, segment->second->file());
+  // No checksum covers the base offset, so the batch must lie within the offsets of its place.
   const FetchData data{.file = file,
                        .position = place.position,
                        .length = place.size,
-                       .segment_base_offset = segment->first,
-                       .segment_end_offset = log.segments().end_of(segment)};
+                       .segment_base_offset = place.base_offset,
+                       .segment_end_offset = place.last_offset + 1};
   auto bytes = data.load_checked();
+  const bool is_damaged = !bytes && bytes.error().code == ErrorCode::CORRUPT_MESSAGE;
   // The batch may have been intact when it was verified. Only a new verification records its damage.
-  if (!bytes && bytes.error().code == ErrorCode::CORRUPT_MESSAGE) segment->second->forget_verified();
+  if (is_damaged) segment->second->forget_verified();
   TRY(const uint64_t end, log.integrity().sendable_end(segment, place, place.position + place.size));
-  if (end < place.position + place.size)
+  if (is_damaged || end < place.position + place.size)
     return fail(ErrorCode::CORRUPT_MESSAGE, "{} cannot be read at byte {}", segment->second->path(), place.position);
   return bytes;
 }

@@ -156,6 +156,12 @@ TEST_F(DamagedHeader, a_search_for_the_largest_timestamp_fails_if_its_batch_is_d
   }
 }
 
+TEST_F(DamagedHeader, a_search_for_the_largest_timestamp_returns_no_damaged_offset) {
+  overwrite(9, 7, 1);
+  EXPECT_FALSE(offset_of_max_timestamp(*log_));
+  EXPECT_EQ(log_->integrity().damaged_ranges().size(), 1U);
+}
+
 TEST_F(DamagedHeader, the_scrub_finds_a_raised_offset_in_the_last_batch) {
   overwrite(9, 7, 11);
   while (auto task = log_->integrity().begin_scrub(1 << 20)) {
