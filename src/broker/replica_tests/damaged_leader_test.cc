@@ -8,6 +8,8 @@
 #include "broker/testing/test_cluster.h"
 #include "log/damage_testing.h"
 #include "log/segment.h"
+#include "protocol/wire/messages/list_offsets_request.h"
+#include "protocol/wire/messages/list_offsets_response.h"
 
 namespace castellan::broker {
 namespace damaged_leader_test {
