@@ -189,6 +189,7 @@ class Run:
         (self.folder / "violations.txt").write_text("\n".join([*violations, str(self.history), ""]))
         assert not violations, f"{len(violations)} broken promises:\n" + "\n".join(violations[:8])
         assert promises.checked, "no record was promised"
+        assert not self.workload.has_stuck_consumer, "no record is lost, but the running consumer hangs: see follow.log"
         return len(self.workload.journal.delivered)
 
     def _stop_nodes(self):

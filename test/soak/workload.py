@@ -95,6 +95,7 @@ class Workload:
         self.topics = list(dict.fromkeys(topic for producer in producers for topic in producer.topics))
         self.partitions = [partition for topic in self.topics for partition in topic.partitions]
         self.journal = Journal()
+        self.has_stuck_consumer = False  # The running consumer has not reached the last offsets.
         self._commands = {
             client: clients.java_program(SOURCES / "SoakProducers.java") if client == "java" else librdkafka_command()
             for client in {producer.client for producer in producers}
@@ -169,7 +170,10 @@ class Workload:
         self._start_consumer("consume", bootstrap, self.partitions)
         records = self._finish_consumer("consume")
         last_offsets = {partition: offset for partition, offset, *_ in records if partition in self._followed}
-        followed = self._finish_consumer("follow", json.dumps(last_offsets).encode()) if self._follows else []
+        try:
+            followed = self._finish_consumer("follow", json.dumps(last_offsets).encode()) if self._follows else []
+        except subprocess.TimeoutExpired:
+            followed, self.has_stuck_consumer = [], True
         return {"the last consumer": records, "the running consumer": followed}
 
     def close(self):
