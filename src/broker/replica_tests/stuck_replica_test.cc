@@ -53,5 +53,23 @@ TEST(StuckReplica, a_full_disk_does_not_end_the_backoff_of_a_removal_that_has_fa
   EXPECT_FALSE(test.files->exists("/data/old"));
 }
 
+TEST(StuckReplica, a_folder_is_removed_although_a_failing_flush_adds_a_file_meanwhile) {
+  for (const int failures : {1, 100}) {
+    TestBroker test;
+    test.start();
+    TestBroker::must(test.files->make_directories("/data/old"));
+    int attempts = 0;
+    test.files->fail_when([&](auto operation, const std::string& path) {
+      const bool removes = operation == io::MemoryFileSystem::Operation::remove && path == "/data/old";
+      return removes && ++attempts <= failures ? std::optional(ENOTEMPTY) : std::nullopt;
+    });
+    test.broker->partitions().logs().file_remover().remove_later("/data", {"/data/old"}, {});
+    test.pass(seconds(3));
+    test.files->fail_when(nullptr);
+    EXPECT_EQ(test.files->exists("/data/old"), failures > 1);
+    EXPECT_EQ(attempts, 2) << "A lasting error must cause no loop.";
+  }
+}
+
 }  // namespace stuck_replica_test
 }  // namespace castellan::broker

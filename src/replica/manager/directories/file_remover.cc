@@ -35,7 +35,9 @@ void FileRemover::remove(const std::string& directory, std::vector<std::string> 
   workers.run([this, &loop = context_.loop, &files = context_.files, directory, paths = std::move(paths)] {
     std::vector<std::string> left;
     for (const std::string& path : paths) {
-      const auto removed = files.remove_all(path);
+      auto removed = files.remove_all(path);
+      // A flush on another worker may have failed meanwhile, and added log::failed_sync_mark to the folder.
+      if (!removed && !io::is_shortage(removed.error())) removed = files.remove_all(path);
       if (removed) continue;
       if (io::is_shortage(removed.error())) left.push_back(path);
       else logging::server.warn("{}; it is removed at the next start", removed.error().message);
