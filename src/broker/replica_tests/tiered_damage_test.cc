@@ -35,6 +35,31 @@ TEST_F(TieredDamage, a_damaged_segment_is_not_uploaded_but_expires) {
   EXPECT_EQ(consume(1), (Values{"-", "c", "-"}));
 }
 
+TEST_F(TieredDamage, remote_reads_pass_the_offsets_that_an_only_replica_has_lost_at_its_end) {
+  begin();
+  for (const char* value : {"a", "lost", "lost"}) append(value);
+  ASSERT_TRUE(log(1).epoch_file().assign(1, 3));  // The start of this epoch shows how far the log went.
+  ASSERT_TRUE(log(1).epoch_file().write_if_possible());
+  cluster_->elect("t", 1, {1});
+  cluster_->restart(1, [&] {
+    const auto file = cluster_->disk(1).open(segment_path(0), io::OpenMode::read_write).value();
+    ASSERT_TRUE(file->truncate(batch_of({"a"}).size()));
+  });
+  ASSERT_TRUE(eventually([&] { return error_of(fetch_at(1, 3)) == ErrorCode::NONE; }));
+  roll(1);
+  write_segments({"d"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(values_of(fetch_at(1, 0)), Values{"a"});
+  for (const int64_t offset : {1, 2}) {
+    const auto response = fetch_at(1, offset);
+    const Bytes batch = to_bytes(response.responses.at(0).partitions.at(0).records.view);
+    ASSERT_EQ(batch.size(), record::batch_header_size);
+    EXPECT_EQ(record::BatchView(batch).next_offset(), 3);
+  }
+  EXPECT_EQ(values_of(fetch_at(1, 3)), Values{"d"});
+  EXPECT_EQ(list_offset(1, first_timestamp + 1), 3);
+}
+
 TEST_F(TieredDamage, an_upload_begins_behind_damage_that_lies_below_the_log_start) {
   begin({1}, {{"remote.log.copy.disable", "true"}});
   for (const char* value : {"a", "b", "c"}) append(value);

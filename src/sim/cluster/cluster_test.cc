@@ -8,6 +8,7 @@
 #include "protocol/record/builder.h"
 #include "sim/cluster/data_disk.h"
 #include "sim/run.h"
+#include "sim/tiered/remote_records.h"
 #include "sim/workloads/record_ledger.h"
 
 namespace castellan::sim::cluster {
@@ -134,6 +135,26 @@ TEST(ClusterLedger, a_consumer_may_pass_only_offsets_that_are_never_acknowledged
     EXPECT_EQ(is_clean(nothing, commit), is_outside) << offset;
     EXPECT_EQ(is_clean(deliver, nothing), is_outside) << offset;
   }
+}
+
+TEST(RemoteRecords, an_uploaded_gap_counts_only_for_unacknowledged_offsets_of_an_only_replica) {
+  const auto has_copy = [](int replication_factor, int64_t acknowledged, int64_t offset) {
+    Environment environment{1, Plan{.replication_factor = replication_factor}, nullptr};
+    RecordLedger ledger(environment, events_topic, 0);
+    ledger.committed(acknowledged, {"key", "value"});
+    auto& objects = environment.bucket.contents.objects;
+    objects["t/0002-id.log"] = record::BatchBuilder({.base_offset = 3, .leader_epoch = 1}).finish(3);
+    objects["t/0002-id.indexes"] = objects["t/0002-id.rsm-manifest"] = {};
+    log::LeaderEpochCache epochs;
+    epochs.assign(0, 0);
+    RemoteRecords remote(environment, "t/", &ledger);
+    remote.update();
+    const auto* uploaded = remote.find(offset, epochs);
+    return environment.report.clean() && uploaded != nullptr && uploaded->copies == 1;
+  };
+  for (const int64_t offset : {1, 2, 3, 4}) EXPECT_EQ(has_copy(1, 0, offset), offset == 2 || offset == 3) << offset;
+  EXPECT_FALSE(has_copy(2, 0, 2));
+  EXPECT_FALSE(has_copy(1, 2, 2));
 }
 
 TEST(SegmentWrites, a_follower_may_copy_a_batch_but_not_write_a_new_one) {

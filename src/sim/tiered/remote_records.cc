@@ -3,6 +3,8 @@
 
 #include "sim/tiered/remote_records.h"
 
+#include "common/base/parse_number.h"
+
 namespace castellan::sim::cluster {
 
 void RemoteRecords::update() {
@@ -27,12 +29,18 @@ std::vector<RemoteRecords::Uploaded*> RemoteRecords::read_segment(const std::str
   const FlippedHeaders& flipped = environment_.flipped_headers;
   environment_.coverage.count(Feature::segments_uploaded);
   std::vector<Uploaded*> found;
+  const std::string_view name = std::string_view(key).substr(key_prefix_.size());
+  int64_t position = parse_number<int64_t>(name.substr(0, name.find('-'))).value();
   record::BatchScanner scanner(batches);
   for (auto next = scanner.next(); !next || *next; next = scanner.next()) {
     if (!next || !(*next)->crc_valid() || flipped.find((*next)->bytes())) {
       environment_.report.violate("no damage uploaded", "{} has a damaged batch", key);
       break;
     }
+    // An only replica closes the gap of its lost, unsynced records with an empty batch.
+    if ((*next)->records_count() == 0 && environment_.plan.replication_factor == 1)
+      add_gap(position, (*next)->next_offset(), found);
+    position = (*next)->next_offset();
     // The digest does not show an epoch that has changed before its segment was sealed.
     const int32_t epoch = flipped.original_epoch(**next);
     record::RecordReader reader(**next);
@@ -49,11 +57,23 @@ std::vector<RemoteRecords::Uploaded*> RemoteRecords::read_segment(const std::str
   return found;
 }
 
+// A gap has no epoch, because it may span several.
+void RemoteRecords::add_gap(int64_t from, int64_t end, std::vector<Uploaded*>& found) {
+  if (ledger_) ledger_->passed_gap(from, end);
+  for (int64_t offset = from; offset < end; ++offset) {
+    Uploaded& gap = records_[{offset, record::no_leader_epoch}];
+    ++gap.copies;
+    found.push_back(&gap);
+  }
+}
+
 const RemoteRecords::Uploaded* RemoteRecords::find(int64_t offset, const log::LeaderEpochCache& epochs) const {
   const std::optional<int32_t> epoch = epochs.epoch_for_offset(offset);
   const Uploaded* best = nullptr;
-  for (auto at = records_.lower_bound({offset, 0}); at != records_.end() && at->first.first == offset; ++at) {
-    if (epoch.value_or(at->first.second) == at->first.second && (!best || best->copies == 0)) best = &at->second;
+  for (auto at = records_.lower_bound({offset, record::no_leader_epoch});
+       at != records_.end() && at->first.first == offset; ++at) {
+    const bool fits = !at->second.record || epoch.value_or(at->first.second) == at->first.second;
+    if (fits && (!best || best->copies == 0)) best = &at->second;
   }
   return best;
 }

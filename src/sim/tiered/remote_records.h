@@ -14,8 +14,8 @@ namespace castellan::sim::cluster {
 class RemoteRecords {
  public:
   struct Uploaded {
-    StoredRecord record;
-    int copies = 0;  // in the bucket now
+    std::optional<StoredRecord> record;  // The offset has none if it lies in a gap that an empty batch closes.
+    int copies = 0;                      // in the bucket now
   };
 
   // `ledger` gets each uploaded record as a committed one. It may be null.
@@ -29,6 +29,7 @@ class RemoteRecords {
 
  private:
   std::vector<Uploaded*> read_segment(const std::string& key, BytesView batches);
+  void add_gap(int64_t from, int64_t end, std::vector<Uploaded*>& found);
 
   Environment& environment_;
   std::string key_prefix_;

@@ -60,7 +60,7 @@ bool TierChecker::is_due_for_deletion(const TopicPartition& name, int64_t offset
   if (name.topic != events_topic) return name.topic == unclean_topic && plan.tiered->deletes_unclean_topic;
   if (offset < workloads_.ledger(name.topic, name.index).deletable_up_to() || plan.retention_bytes >= 0) return true;
   return plan.retention_ms >= 0 &&
-         (!uploaded || uploaded->record.timestamp + plan.retention_ms < environment_.wall_ms());
+         (!uploaded || !uploaded->record || uploaded->record->timestamp + plan.retention_ms < environment_.wall_ms());
 }
 
 std::string TierChecker::resume_uploads() {
@@ -95,8 +95,8 @@ void TierChecker::add_remote_records(const TopicPartition& name, const log::Log&
   if (remote == remote_.end()) return;
   remote->second.update();
   for (int64_t offset = files.start_offset; offset < log.segments().start_offset(); ++offset) {
-    if (const auto* uploaded = remote->second.find(offset, log.leader_epochs()))
-      files.records[offset] = uploaded->record;
+    const auto* uploaded = remote->second.find(offset, log.leader_epochs());
+    if (uploaded && uploaded->record) files.records[offset] = *uploaded->record;
   }
 }
 

@@ -111,9 +111,10 @@ void TierReader::check(Scan& scan, const log::Log& log, const Fetched& fetched) 
     const record::BatchView& batch = **next;
     // An only replica closes the gap of its lost, unsynced records with an empty batch.
     if (batch.base_offset() > scan.position) {
-      if (batch.records_count() > 0 || scan.name.topic != events_topic)
+      if (batch.records_count() > 0 || environment_.plan.replication_factor > 1)
         return violate("no skipped offset", fmt::format("offset {}", batch.base_offset()));
-      workloads_.ledger(events_topic, scan.name.index).passed_gap(scan.position, batch.next_offset());
+      if (scan.name.topic == events_topic)
+        workloads_.ledger(events_topic, scan.name.index).passed_gap(scan.position, batch.next_offset());
     }
     const int32_t epoch = environment_.flipped_headers.original_epoch(batch);
     if (const auto own = log.leader_epochs().epoch_for_offset(batch.last_offset()); own.value_or(epoch) != epoch)
@@ -152,7 +153,7 @@ void TierReader::check_outcomes(const Scan& scan, Fetched fetched) {
 
 // A search for the batch's timestamp must not end behind the batch.
 void TierReader::check_time_search(Scan& scan, const record::BatchView& batch) {
-  if (scan.name.topic == unclean_topic || environment_.plan.damages_records()) return;
+  if (batch.records_count() == 0 || scan.name.topic == unclean_topic || environment_.plan.damages_records()) return;
   wire::ListOffsetsRequest request{.replica_id = -1};
   request.topics.push_back({.name = scan.name.topic,
                             .partitions = {{.partition_index = scan.name.index, .timestamp = batch.max_timestamp()}}});
