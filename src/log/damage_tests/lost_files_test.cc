@@ -134,6 +134,37 @@ TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) 
   EXPECT_EQ(bench_.records(*follower).size(), 4U);
 }
 
+TEST_F(LostFiles, records_behind_a_gap_that_a_full_disk_left_open_survive_a_kill) {
+  fill();
+  const std::string active = bench_.path(segment_file_name(4, log_suffix));
+  ASSERT_TRUE(bench_.files.open(active, io::OpenMode::read_write).value()->truncate(bench_.batch(1).size()));
+  bench_.options.only_replica = true;
+  bench_.options.known_end = 6;
+  bench_.files.fail_when([](Operation operation, const std::string&) {
+    return operation == Operation::write ? std::optional(ENOSPC) : std::nullopt;
+  });
+  auto log = bench_.open();
+  bench_.files.fail_when(nullptr);
+  bench_.append(*log, 1);
+  for (int restart = 0; restart < 2; ++restart) {
+    log.reset();
+    log = bench_.open();
+    EXPECT_EQ(log->log_end_offset(), 7);
+    EXPECT_EQ(bench_.records(*log).size(), 6U);
+    EXPECT_TRUE(log->integrity().manifest().has_file());
+  }
+}
+
+TEST_F(LostFiles, a_search_by_time_reports_a_shortened_segment_as_damage) {
+  const auto log = bench_.open();
+  bench_.append(*log, 1);
+  const Segment& active = log->segments().active();
+  ASSERT_TRUE(bench_.files.open(active.path(), io::OpenMode::read_write).value()->truncate(active.size() - 1));
+  const auto found = offset_for_timestamp(*log, 0);
+  ASSERT_FALSE(found);
+  EXPECT_EQ(found.error().code, ErrorCode::CORRUPT_MESSAGE);
+}
+
 TEST_F(LostFiles, a_later_epoch_replaces_one_without_records_at_the_same_offset) {
   {
     const auto log = bench_.open();
