@@ -72,6 +72,7 @@ Result<int64_t> SharePartitionLeader::reset_offset() const {
   const int64_t since = surroundings_.context.now().wall.milliseconds - settings_.reset_duration.count();
   const auto found_or_error = store::offset_for_timestamp(surroundings_.partitions.remote_tier(), *partition,
                                                           std::max<int64_t>(since, 0), log.high_watermark());
+  surroundings_.partitions.note_damage(*partition);
   // The member tries again at this code.
   if (!found_or_error && log.local().has_remote_prefix())
     return fail(ErrorCode::OFFSET_NOT_AVAILABLE, "The start offset is being looked up in the remote tier.");

@@ -4,6 +4,8 @@
 // The leaders of share partitions, and the manager that opens and closes them.
 
 #include "broker/share_fetch/test_surroundings.h"
+#include "log/damage_testing.h"
+#include "log/segment.h"
 #include "protocol/wire/messages/produce_response.h"
 
 namespace castellan::share_fetch {
@@ -68,6 +70,16 @@ TEST(SharePartitionLeader, a_new_share_partition_starts_at_the_reset_offset_and_
       EXPECT_EQ(test.respond_to_write().start_offset, one.start);
     }
   }
+}
+
+TEST(SharePartitionLeader, a_reset_by_duration_reports_the_damage_that_it_finds) {
+  Leader test;
+  test.configure_group({{"share.auto.offset.reset", "by_duration:PT1H"}});
+  test.append(2);
+  log::flip_bits(test.log().folder().files(), test.log().segments().active().path(), record::batch_header_size + 5, 1);
+  test.open();
+  test.respond_to_read({.start_offset = -1});
+  EXPECT_EQ(test.manager().surroundings().context.metrics.damage_found.value(), 1U);
 }
 
 TEST(SharePartitionLeader, a_failed_read_closes_it_with_an_error_that_clients_handle) {
