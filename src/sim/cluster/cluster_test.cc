@@ -157,6 +157,19 @@ TEST(RemoteRecords, an_uploaded_gap_counts_only_for_unacknowledged_offsets_of_an
   EXPECT_FALSE(has_copy(1, 2, 2));
 }
 
+TEST(RemoteRecords, a_gap_does_not_replace_an_uploaded_record) {
+  Environment environment{1, Plan{.replication_factor = 1}, nullptr};
+  RemoteRecords remote(environment, "t/", nullptr);
+  for (const std::string name : {"t/0-record", "t/0-gap"}) {
+    record::BatchBuilder builder({.leader_epoch = 0});
+    if (name.ends_with("record")) builder.append(0, std::nullopt, as_bytes("v"));
+    environment.bucket.contents.objects = {
+        {name + ".log", builder.finish(0)}, {name + ".indexes", {}}, {name + ".rsm-manifest", {}}};
+    remote.update();
+  }
+  EXPECT_EQ(remote.find(0, {})->copies, 0);
+}
+
 TEST(SegmentWrites, a_follower_may_copy_a_batch_but_not_write_a_new_one) {
   const auto batch_at = [](int64_t offset) {
     record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 3});

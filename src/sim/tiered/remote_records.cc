@@ -61,6 +61,9 @@ std::vector<RemoteRecords::Uploaded*> RemoteRecords::read_segment(const std::str
 void RemoteRecords::add_gap(int64_t from, int64_t end, std::vector<Uploaded*>& found) {
   if (ledger_) ledger_->passed_gap(from, end);
   for (int64_t offset = from; offset < end; ++offset) {
+    // A gap is no copy of a record that was uploaded before.
+    if (const auto own = records_.lower_bound({offset, 0}); own != records_.end() && own->first.first == offset)
+      continue;
     Uploaded& gap = records_[{offset, record::no_leader_epoch}];
     ++gap.copies;
     found.push_back(&gap);
