@@ -71,5 +71,17 @@ TEST(StuckReplica, a_folder_is_removed_although_a_failing_flush_adds_a_file_mean
   }
 }
 
+TEST(StuckReplica, a_start_removes_the_folder_of_a_move_that_has_only_the_mark_of_a_failed_sync) {
+  TestCluster cluster(1);
+  cluster.create_topic("t", {1});
+  const std::string folder = "/data/t-0.0123456789abcdef0123456789abcdef-future";
+  cluster.restart(1, [&] {
+    ASSERT_TRUE(cluster.disk(1).make_directories(folder));
+    ASSERT_TRUE(cluster.disk(1).open(io::join(folder, log::failed_sync_mark), io::OpenMode::create));
+  });
+  cluster.run_for(seconds(5));
+  EXPECT_FALSE(cluster.disk(1).exists(folder));
+}
+
 }  // namespace stuck_replica_test
 }  // namespace castellan::broker

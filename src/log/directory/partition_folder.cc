@@ -7,6 +7,7 @@
 
 #include "log/directory/partition_metadata.h"
 #include "log/leader_epochs.h"
+#include "log/log_folder.h"
 #include "log/segment.h"
 
 namespace castellan::log {
@@ -31,7 +32,7 @@ bool is_partition_folder(const io::FileSystem& files, const std::string& folder)
 
 bool is_empty_folder(const io::FileSystem& files, const std::string& folder) {
   const auto entries = files.list(folder);
-  return entries && entries->empty();
+  return entries && std::ranges::all_of(*entries, [](const auto& entry) { return entry.name == failed_sync_mark; });
 }
 
 Result<bool> has_never_had_records(io::FileSystem& files, const std::string& folder) {

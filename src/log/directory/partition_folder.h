@@ -19,6 +19,7 @@ inline constexpr std::string_view incomplete_copy_mark = "castellan.incomplete-c
 // It has a partition.metadata, a leader-epoch-checkpoint or a file of a segment. One that cannot be read counts as a
 // partition's, so that it is named and not passed over.
 bool is_partition_folder(const io::FileSystem& files, const std::string& folder);
+// The mark of a failed sync does not count, because a flush can add it during the removal of the folder.
 bool is_empty_folder(const io::FileSystem& files, const std::string& folder);
 // Its only segment is the first one, and empty.
 Result<bool> has_never_had_records(io::FileSystem& files, const std::string& folder);
