@@ -40,7 +40,10 @@ FlushTask Log::begin_flush() {
     note(segment->second->files_to_sync(task.sync_.files, sealed));
     task.sync_.includes_folder |= sealed;  // its indexes may be new files
   }
-  if (!task.failed_) task.manifest_ = parts_.manifest.stage(segments.active_offset(), leader_epochs(), task.sync_);
+  if (task.failed_) return task;
+  const auto staged = parts_.manifest.stage(segments.active_offset(), leader_epochs(), task.sync_);
+  if (staged) task.manifest_ = *staged;
+  else if (parts_.has_unrecorded_gap) task.failed_ = staged.error();
   return task;
 }
 
@@ -56,6 +59,7 @@ void Log::finish_flush(const FlushTask& task, const Result<void>& result) {
   const bool is_current = task.truncations_ == parts_.segments.truncations() && !folder().sync_failed();
   const bool is_synced = result && is_current;
   parts_.manifest.finish(task.manifest_, is_synced && !parts_.failed);
+  if (!parts_.manifest.is_unwritten()) parts_.has_unrecorded_gap = false;
   if (is_synced) parts_.recovery_point = std::max(parts_.recovery_point, task.offset_);
   // On a full disk the flush fails for a file that can be derived, and retention must still be able to roll.
   if (is_synced || (is_current && task.has_synced_segments_)) parts_.has_unsynced_truncation = false;
@@ -94,7 +98,7 @@ bool Log::flush_due(WallTime now, int64_t flushing) {
     last_flush_ms_ = now.milliseconds;
     return false;
   }
-  if (unflushed < config().flush_messages && now.milliseconds - last_flush_ms_ < config().flush_ms) return false;
+  if (!parts_.has_unrecorded_gap && unflushed < config().flush_messages && now.milliseconds - last_flush_ms_ < config().flush_ms) return false;
   last_flush_ms_ = now.milliseconds;
   return true;
 }

@@ -70,8 +70,8 @@ Result<void> Log::continue_at(int64_t known_end, WallTime now) {
   if (parts_.failed || !io::is_no_space(filled.error())) return unexpected(std::move(filled).error());
   TRY_VOID(roll_at(known_end, now));
   parts_.segments.set_end_offset(known_end);
-  // With a manifest that lacks this gap, the next recovery would truncate here, and drop the records behind it.
-  return parts_.manifest.has_file() ? parts_.manifest.remove_file() : Result<void>{};
+  parts_.has_unrecorded_gap = true;
+  return {};
 }
 
 }  // namespace castellan::log

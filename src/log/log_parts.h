@@ -53,6 +53,9 @@ struct LogParts {
   bool is_unchanged_since_clean_stop = false;  // All that a close writes is on disk already.
   // See sync_truncation in log/truncation.h. The metadata log's owner flushes before it appends, and never sets it.
   bool has_unsynced_truncation = false;
+  // The manifest's file lacks a gap between two segments, so a recovery would truncate there. Until a flush has
+  // stored the manifest, each append needs a flush.
+  bool has_unrecorded_gap = false;
 };
 
 }  // namespace castellan::log

@@ -134,25 +134,35 @@ TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) 
   EXPECT_EQ(bench_.records(*follower).size(), 4U);
 }
 
-TEST_F(LostFiles, records_behind_a_gap_that_a_full_disk_left_open_survive_a_kill) {
+TEST_F(LostFiles, records_behind_a_gap_that_a_full_disk_left_open_need_a_flush_with_the_manifest) {
   fill();
   const std::string active = bench_.path(segment_file_name(4, log_suffix));
   ASSERT_TRUE(bench_.files.open(active, io::OpenMode::read_write).value()->truncate(bench_.batch(1).size()));
   bench_.options.only_replica = true;
   bench_.options.known_end = 6;
-  bench_.files.fail_when([](Operation operation, const std::string&) {
-    return operation == Operation::write ? std::optional(ENOSPC) : std::nullopt;
+  std::string refused = "/";
+  bench_.files.fail_when([&](Operation operation, const std::string& path) {
+    return operation == Operation::write && path.contains(refused) ? std::optional(ENOSPC) : std::nullopt;
   });
+  const WallTime now{1000};
+  const OpenOptions at_start = bench_.options;
   auto log = bench_.open();
-  bench_.files.fail_when(nullptr);
+  EXPECT_TRUE(log->integrity().manifest().has_file());
+  refused = "manifest";
   bench_.append(*log, 1);
-  for (int restart = 0; restart < 2; ++restart) {
-    log.reset();
-    log = bench_.open();
-    EXPECT_EQ(log->log_end_offset(), 7);
-    EXPECT_EQ(bench_.records(*log).size(), 6U);
-    EXPECT_TRUE(log->integrity().manifest().has_file());
-  }
+  EXPECT_TRUE(log->flush_due(now, 0));
+  EXPECT_FALSE(log->flush());
+  bench_.options = log->recovery_options(now);
+  log = bench_.open();
+  EXPECT_TRUE(log->flush_due(now, 0));
+  bench_.files.fail_when(nullptr);
+  ASSERT_TRUE(log->flush());
+  bench_.append(*log, 1);
+  EXPECT_FALSE(log->flush_due(now, 0));
+  bench_.options = at_start;
+  log = bench_.open();
+  EXPECT_EQ(log->log_end_offset(), 8);
+  EXPECT_EQ(bench_.records(*log).size(), 7U);
 }
 
 TEST_F(LostFiles, a_search_by_time_reports_a_shortened_segment_as_damage) {

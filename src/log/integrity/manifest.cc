@@ -178,13 +178,12 @@ Result<std::shared_ptr<io::File>> Manifest::write_staged(int64_t synced_end) {
   return file;
 }
 
-Manifest::Ticket Manifest::stage(int64_t synced_end, const LeaderEpochCache& epochs, FolderSync& sync) {
+Result<Manifest::Ticket> Manifest::stage(int64_t synced_end, const LeaderEpochCache& epochs, FolderSync& sync) {
   if (!is_unwritten()) return 0;
   staged_.reset();
   content_.epochs = epochs.entries();
-  auto file = write_staged(synced_end);
-  if (!file) return 0;
-  sync.files.push_back(std::move(*file));
+  TRY(auto file, write_staged(synced_end));
+  sync.files.push_back(std::move(file));
   staged_ = {.version = ++version_, .synced_end = synced_end};
   return version_;
 }

@@ -77,11 +77,9 @@ class Manifest {
   Result<void> clear();
   // The segments with a base offset in that range have other content. This waits for the disk.
   Result<void> forget(int64_t first_offset, int64_t end_offset);
-  // It needs no space. The entries stay in memory, and the next flush writes them. There must be a file.
-  Result<void> remove_file();
 
   // For a flush that syncs all below `synced_end`. If the file cannot be written, a later flush tries again.
-  Ticket stage(int64_t synced_end, const LeaderEpochCache& epochs, FolderSync& sync);
+  Result<Ticket> stage(int64_t synced_end, const LeaderEpochCache& epochs, FolderSync& sync);
   // That flush has ended.
   void finish(Ticket ticket, bool is_synced);
 
@@ -96,6 +94,7 @@ class Manifest {
   Result<std::shared_ptr<io::File>> write_staged(int64_t synced_end);
   Result<void> install(const Staged& staged);
   Result<void> store_now();
+  Result<void> remove_file();
 
   LogFolder& folder_;
   ManifestContent content_;            // synced_end is the file's. The entries include those that it lacks.

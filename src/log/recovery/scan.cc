@@ -159,6 +159,7 @@ std::optional<BadBytes> Recovery::find_cut(SegmentSet::Iterator at, const Segmen
     const Flaw gap{
         .kind = Flaw::Kind::missing_offsets, .offset = log_.segments.end_of(at) - 1, .segment_follows = true};
     if (decide(gap, plan_) == Verdict::truncate) return cut_here("the file ends before the next segment begins");
+    log_.has_unrecorded_gap |= plan_.has_manifest && gap.offset >= plan_.synced_end;
     if (!log_.config.is_partition && !log_.config.cleanup_compact) {
       log_.folder.notice(Notice::Level::warning, fmt::format("offsets {} to {} are missing behind the end of {}",
                                                              before.next_offset, gap.offset, at->second->path()));
