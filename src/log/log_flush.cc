@@ -58,9 +58,11 @@ void Log::finish_flush(const FlushTask& task, const Result<void>& result) {
   if (task.sync_.directory() != folder().directory()) return;
   const bool is_current = task.truncations_ == parts_.segments.truncations() && !folder().sync_failed();
   const bool is_synced = result && is_current;
-  parts_.manifest.finish(task.manifest_, is_synced && !parts_.failed);
-  if (!parts_.manifest.is_unwritten()) parts_.has_unrecorded_gap = false;
-  if (is_synced) parts_.recovery_point = std::max(parts_.recovery_point, task.offset_);
+  const auto installed = parts_.manifest.finish(task.manifest_, is_synced && !parts_.failed);
+  if (parts_.has_unrecorded_gap && !installed) parts_.failed = installed.error();
+  // The flush after the one that has installed the manifest syncs its rename.
+  if (is_synced && task.manifest_ == 0) parts_.has_unrecorded_gap = false;
+  if (is_synced && !parts_.has_unrecorded_gap) parts_.recovery_point = std::max(parts_.recovery_point, task.offset_);
   // On a full disk the flush fails for a file that can be derived, and retention must still be able to roll.
   if (is_synced || (is_current && task.has_synced_segments_)) parts_.has_unsynced_truncation = false;
   if (result) return;
@@ -98,7 +100,9 @@ bool Log::flush_due(WallTime now, int64_t flushing) {
     last_flush_ms_ = now.milliseconds;
     return false;
   }
-  if (!parts_.has_unrecorded_gap && unflushed < config().flush_messages && now.milliseconds - last_flush_ms_ < config().flush_ms) return false;
+  // A flush that is due holds the high watermark back. Reads and retention must not wait for space.
+  const bool has_records_behind_gap = parts_.has_unrecorded_gap && parts_.segments.active().size() > 0;
+  if (!has_records_behind_gap && unflushed < config().flush_messages && now.milliseconds - last_flush_ms_ < config().flush_ms) return false;
   last_flush_ms_ = now.milliseconds;
   return true;
 }

@@ -202,12 +202,13 @@ Result<void> Manifest::install(const Staged& staged) {
 }
 
 // A staged file that is not installed stays until the next flush overwrites it, or an open removes it.
-void Manifest::finish(Ticket ticket, bool is_synced) {
-  if (!staged_ || staged_->version != ticket) return;
+Result<void> Manifest::finish(Ticket ticket, bool is_synced) {
+  if (!staged_ || staged_->version != ticket) return {};
   const Staged staged = *std::exchange(staged_, std::nullopt);
-  const auto installed = is_synced ? install(staged) : Result<void>{};
+  auto installed = is_synced ? install(staged) : Result<void>{};
   if (!installed && !io::is_shortage(installed.error()))
     folder_.notice(Notice::Level::warning, installed.error().message);
+  return installed;
 }
 
 }  // namespace castellan::log

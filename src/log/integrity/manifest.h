@@ -80,8 +80,8 @@ class Manifest {
 
   // For a flush that syncs all below `synced_end`. If the file cannot be written, a later flush tries again.
   Result<Ticket> stage(int64_t synced_end, const LeaderEpochCache& epochs, FolderSync& sync);
-  // That flush has ended.
-  void finish(Ticket ticket, bool is_synced);
+  // That flush has ended. The error is that of the rename, which a later flush repeats.
+  Result<void> finish(Ticket ticket, bool is_synced);
 
  private:
   struct Staged {
