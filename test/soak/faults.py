@@ -136,6 +136,9 @@ def _is_survivable(faults, is_mixed):
     names = [fault.name for fault in faults]
     if names.count("replace") > 1 or names.count("reassign") > 1:
         return False
+    # A node creates its reserve at its first start, so that start needs free space.
+    if set(names) == {"replace", "fill"} and faults[0].nodes == faults[1].nodes:
+        return False
     # Apache Kafka exits on a full disk, and does not compare logs before it elects a replica with a new disk.
     if any(fault.name == "fill" and fault.nodes[0].kind != "castellan" for fault in faults):
         return False
