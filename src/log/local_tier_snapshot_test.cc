@@ -29,6 +29,17 @@ TEST_F(LocalTierTest, a_snapshot_is_not_rebuilt_from_a_damaged_segment) {
   EXPECT_EQ(log_->local().begin_snapshot(2).run().error().code, ErrorCode::CORRUPT_MESSAGE);
 }
 
+// The mark stays if the disk is full after the repair.
+TEST_F(LocalTierTest, the_rescan_mark_of_a_deleted_segment_does_not_remove_the_first_snapshot) {
+  const std::string mark = bench_.path(segment_file_name(0, rescan_suffix));
+  ASSERT_TRUE(bench_.files.open(mark, io::OpenMode::create));
+  ASSERT_TRUE(log_->local().delete_below(4, now));
+  log_.reset();
+  log_ = bench_.open();
+  EXPECT_TRUE(knows_producer(*log_));
+  EXPECT_FALSE(bench_.files.exists(mark));
+}
+
 TEST_F(LocalTierTest, an_interrupted_deletion_leaves_no_first_segment_without_its_snapshot) {
   ASSERT_TRUE(log_->local().delete_below(2, now));
   bench_.files.fail_when([](auto /*operation*/, const std::string& path) {

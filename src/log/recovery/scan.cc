@@ -87,7 +87,11 @@ Result<void> Recovery::scan_segments() {
   SegmentSet& segments = log_.segments;
   const auto first = segments.holding(*plan_.scan_from);
   const bool is_repaired = !findings_.rescans.empty();
-  if (is_repaired) TRY_VOID(log_.snapshots.remove_if([this](int64_t at) { return at > *plan_.rebuild_from; }));
+  if (is_repaired) {
+    // Retention may have deleted the repaired segment. The snapshot of the first offset cannot be rebuilt.
+    const int64_t last_kept = std::max(*plan_.rebuild_from, segments.first_offset());
+    TRY_VOID(log_.snapshots.remove_if([last_kept](int64_t at) { return at > last_kept; }));
+  }
   if (plan_.rebuild_from && !is_repaired) {
     log_.folder.notice(Notice::Level::warning,
                        fmt::format("{} is missing or damaged. It is rebuilt from the log",
