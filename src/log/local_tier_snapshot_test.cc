@@ -40,6 +40,32 @@ TEST_F(LocalTierTest, the_rescan_mark_of_a_deleted_segment_does_not_remove_the_f
   EXPECT_FALSE(bench_.files.exists(mark));
 }
 
+std::optional<int> refuse_writes(io::MemoryFileSystem::Operation operation, const std::string& /*path*/) {
+  return operation == io::MemoryFileSystem::Operation::write ? std::optional(ENOSPC) : std::nullopt;
+}
+
+TEST_F(LocalTierTest, a_rescan_on_a_full_disk_removes_only_wrong_snapshots) {
+  log_.reset();
+  ASSERT_TRUE(bench_.files.open(bench_.path(segment_file_name(0, rescan_suffix)), io::OpenMode::create));
+  ASSERT_TRUE(bench_.files.replace_file(snapshot_at(2), ProducerStates().encode_snapshot()));
+  bench_.files.fail_when(refuse_writes);
+  log_ = bench_.open();
+  EXPECT_FALSE(bench_.files.exists(snapshot_at(2)));
+  EXPECT_FALSE(log_->local().begin_snapshot(4).run().value().was_rebuilt);
+}
+
+TEST_F(LocalTierTest, a_roll_past_lost_records_on_a_full_disk_keeps_the_first_snapshot) {
+  ASSERT_TRUE(log_->local().delete_below(6, now) && log_->flush());
+  bench_.options.only_replica = true;
+  bench_.options.known_end = 8;
+  bench_.files.fail_when(refuse_writes);
+  for (int start = 0; start < 2; ++start) {
+    log_.reset();
+    log_ = bench_.open();
+    EXPECT_TRUE(knows_producer(*log_));
+  }
+}
+
 TEST_F(LocalTierTest, an_interrupted_deletion_leaves_no_first_segment_without_its_snapshot) {
   ASSERT_TRUE(log_->local().delete_below(2, now));
   bench_.files.fail_when([](auto /*operation*/, const std::string& path) {

@@ -64,7 +64,8 @@ Result<void> Log::roll_at(int64_t base_offset, WallTime now) {
   TRY_VOID(parts_.segments.active().seal());
   if (parts_.config.is_partition)
     TRY_VOID(parts_.segments.active().aborted());  // It is read now, while a failure changes nothing.
-  TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
+  // An empty segment's snapshot may stand for the remote tier, and a failed write would remove it.
+  if (parts_.segments.active().size() > 0) TRY_VOID(parts_.snapshots.take(log_end_offset(), parts_.producers));
   if (auto created = parts_.segments.create(base_offset, now); !created) {
     // The file may exist all the same. The next start would take it for the end of the active segment, and what is
     // appended there for damage.

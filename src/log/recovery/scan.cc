@@ -18,6 +18,17 @@ BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batc
           batch.max_timestamp()};
 }
 
+// A correct snapshot stays, because local retention needs it on a full disk.
+Result<void> correct_snapshot(LogParts& log, int64_t offset) {
+  const Bytes wanted = log.producers.encode_snapshot();
+  const std::string path = log.folder.path(segment_file_name(offset, snapshot_suffix));
+  if (const auto stored = log.folder.files().read_file(path, wanted.size()); stored && *stored == wanted) return {};
+  TRY_VOID(log.snapshots.remove(offset));  // A power failure could undo a write into the old file.
+  TRY_VOID(log.snapshots.take(offset, log.producers));
+  log.snapshots.let_go();  // There may be thousands, and a lost one only costs time.
+  return {};
+}
+
 }  // namespace
 
 // Where the segment's index ends, when there really is the batch that its last entry means.
@@ -87,11 +98,9 @@ Result<void> Recovery::scan_segments() {
   SegmentSet& segments = log_.segments;
   const auto first = segments.holding(*plan_.scan_from);
   const bool is_repaired = !findings_.rescans.empty();
-  if (is_repaired) {
-    // Retention may have deleted the repaired segment. The snapshot of the first offset cannot be rebuilt.
-    const int64_t last_kept = std::max(*plan_.rebuild_from, segments.first_offset());
-    TRY_VOID(log_.snapshots.remove_if([last_kept](int64_t at) { return at > last_kept; }));
-  }
+  // The scan corrects the snapshots between segments. That of the first offset cannot be rebuilt.
+  if (is_repaired)
+    TRY_VOID(log_.snapshots.remove_if([&](int64_t at) { return at > *plan_.rebuild_from && !segments.contains(at); }));
   if (plan_.rebuild_from && !is_repaired) {
     log_.folder.notice(Notice::Level::warning,
                        fmt::format("{} is missing or damaged. It is rebuilt from the log",
@@ -102,10 +111,7 @@ Result<void> Recovery::scan_segments() {
   TRY_VOID(producers_.replay_up_to(first, is_repaired));
   for (auto at = first; at != segments.end(); ++at) {
     TRY_VOID(scan(at));
-    if (segments.is_sealed(at) && is_repaired) {
-      TRY_VOID(log_.snapshots.take(segments.end_of(at), log_.producers));
-      log_.snapshots.let_go();  // There may be thousands, and a lost one only costs time.
-    }
+    if (segments.is_sealed(at) && is_repaired) TRY_VOID(correct_snapshot(log_, segments.end_of(at)));
     at->second->let_go();
   }
   return continue_behind_damage();
