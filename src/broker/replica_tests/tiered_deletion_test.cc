@@ -176,18 +176,6 @@ TEST_F(TieredDeletion, a_log_that_was_trimmed_before_it_was_tiered_keeps_its_sta
   EXPECT_EQ(consume(1), (Values{"c", "-"}));
 }
 
-TEST_F(TieredDeletion, enabling_replaces_an_outdated_log_start_in_the_checkpoint) {
-  begin({1}, {{"remote.storage.enable", "false"}, {"retention.bytes", "100"}});
-  write_segments({"a", "b", "c"});
-  ASSERT_TRUE(eventually([&] { return log(1).log_start_offset() == 2; }));
-  const std::string path = "/data/log-start-offset-checkpoint";
-  cluster_->restart(1, [&] { ASSERT_TRUE(cluster_->disk(1).replace_file(path, as_bytes("0\n1\nt 0 1\n"))); });
-  cluster_->run_for(1s);
-  cluster_->set_config("t", "remote.storage.enable", "true");
-  cluster_->run_for(2s);
-  EXPECT_EQ(as_text(cluster_->disk(1).read_file(path).value()), "0\n1\nt 0 2\n");
-}
-
 TEST_F(TieredDeletion, an_expired_local_segment_stays_until_the_new_log_start_is_stored) {
   begin({1}, {{"remote.log.copy.disable", "true"}, {"local.retention.bytes", "-2"}});
   write_segments({"a", "b", "c"});

@@ -40,7 +40,9 @@ void ReplicaManager::store_log_start(Partition& partition, Checkpoints::Stored s
   const int64_t start = partition.log()->log_start_offset();
   directory.state->log_starts[partition.topic_partition()] = start;
   const auto then = [this, id = partition.log_id(), start, stored = std::move(stored)](const Result<void>& result) {
-    if (auto* same = result ? still_with(id) : nullptr) same->set_stored_log_start(start);
+    // A truncation may have lowered the start meanwhile, and the checkpoint follows it.
+    if (auto* same = result ? still_with(id) : nullptr)
+      same->set_stored_log_start(std::min(start, same->log()->log_start_offset()));
     stored(result);
   };
   logs_.checkpoints().store(directory.path, Checkpoints::log_starts, then, wait);

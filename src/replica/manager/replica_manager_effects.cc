@@ -101,10 +101,10 @@ void ReplicaManager::after_truncation(Partition& partition) {
 void ReplicaManager::lower_checkpoints(Partition& partition) {
   partition.reset_stored_log_start();
   unsigned files = logs_.lower_checkpoints(partition);
-  // The files of a tiered log do not show that it has restarted at a higher offset.
-  if (partition.log()->config().is_tiered && partition.stored_log_start() < partition.log()->log_start_offset()) {
+  if (partition.stored_log_start() < partition.log()->log_start_offset()) {
     store_log_start(partition, [](const Result<void>& /*stored*/) {}, Checkpoints::Wait::until_stored);
-    files |= Checkpoints::log_starts;
+    // The files of a tiered log do not show that it has restarted at a higher offset.
+    if (partition.log()->config().is_tiered) files |= Checkpoints::log_starts;
   }
   if (files != 0) store_before_fetching(partition, files);
 }
