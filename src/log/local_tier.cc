@@ -13,8 +13,6 @@ namespace castellan::log {
 
 namespace {
 
-constexpr uint64_t max_snapshot_bytes = uint64_t{1} << 30;
-
 std::string file_in(const std::string& directory, int64_t offset, std::string_view suffix) {
   return io::join(directory, segment_file_name(offset, suffix));
 }
@@ -40,6 +38,25 @@ Result<bool> sync_again(io::File& file, BytesView bytes) {
   Bytes on_disk(bytes.size());
   TRY(const size_t size, file.read_at(0, on_disk));
   return size == bytes.size() && std::ranges::equal(on_disk, bytes);
+}
+
+// Nothing repairs damage below the log start, and it may hide a marker. The replay therefore begins again behind it,
+// and knows at least as much as a new replica.
+Result<void> replay_sealed_segment(const io::File& file, const SegmentInfo& segment, int64_t log_start,
+                                   ProducerStates& producers) {
+  SegmentScanner scanner(file, 0, segment.size, segment.base_offset, segment.base_offset, segment.end_offset,
+                         ScanDepth::checksums);
+  for (;;) {
+    const size_t passed = scanner.bad().size();
+    TRY(const auto batch, scanner.next());
+    if (scanner.bad().size() > passed) {
+      if ((batch ? batch->base_offset() : segment.end_offset) > log_start)
+        return fail(ErrorCode::CORRUPT_MESSAGE, "{} is damaged: {}", file.path(), scanner.bad().back().reason);
+      producers.clear();
+    }
+    if (!batch) return {};
+    replay_batch(producers, *batch);
+  }
 }
 
 LeaderEpochCache epochs_of(const RemotePrefix& prefix) {
@@ -69,11 +86,7 @@ Result<SnapshotTask::Snapshot> SnapshotTask::run() const {
   }
   for (const SegmentInfo& segment : std::ranges::subrange(from, earlier.end())) {
     TRY(const auto file, files.open(file_in(directory, segment.base_offset, log_suffix), io::OpenMode::read_only));
-    SegmentScanner scanner(*file, 0, segment.size, segment.base_offset, segment.base_offset, segment.end_offset,
-                           ScanDepth::checksums);
-    TRY_VOID(scanner.for_each([&](const record::BatchView& batch) { replay_batch(producers, batch); }));
-    if (!scanner.bad().empty())
-      return fail(ErrorCode::CORRUPT_MESSAGE, "{} is damaged: {}", file->path(), scanner.bad().front().reason);
+    TRY_VOID(replay_sealed_segment(*file, segment, log_start, producers));
   }
   return Snapshot{.bytes = producers.encode_snapshot(), .was_rebuilt = true};
 }
@@ -96,7 +109,10 @@ Result<void> LocalTier::delete_below(int64_t base_offset, WallTime now) {
 }
 
 SnapshotTask LocalTier::begin_snapshot(int64_t base_offset) const {
-  SnapshotTask task{.files = log_.folder.files(), .directory = log_.folder.directory(), .offset = base_offset};
+  SnapshotTask task{.files = log_.folder.files(),
+                    .directory = log_.folder.directory(),
+                    .offset = base_offset,
+                    .log_start = log_.log_start_offset()};
   for (auto at = log_.segments.begin(); at != log_.segments.end() && at->first < base_offset; ++at)
     task.earlier.push_back({at->first, log_.segments.end_of(at), at->second->size()});
   return task;

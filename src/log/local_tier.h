@@ -29,11 +29,13 @@ struct SnapshotTask {
     Bytes bytes;
     bool was_rebuilt = false;  // The file is missing or damaged, and the batches were replayed.
   };
+  // CORRUPT_MESSAGE means that it cannot be rebuilt, because a batch at or above the log start is damaged.
   Result<Snapshot> run() const;
 
   io::FileSystem& files;
   std::string directory;
   int64_t offset = 0;
+  int64_t log_start = 0;
   std::vector<SegmentInfo> earlier;  // all segments before `offset`
 };
 
@@ -53,7 +55,7 @@ class LocalTier {
   Result<void> delete_below(int64_t base_offset, WallTime now);
 
   SnapshotTask begin_snapshot(int64_t base_offset) const;
-  // Stores a snapshot that a task has rebuilt. It is not synced yet.
+  // Stores a snapshot that was rebuilt or downloaded. It is not synced yet.
   Result<void> store_snapshot(int64_t base_offset, BytesView bytes);
 
   // The epochs of the remote prefix were lost with their file. Those that the batches show stay.

@@ -29,6 +29,21 @@ TEST_F(LocalTierTest, a_snapshot_is_not_rebuilt_from_a_damaged_segment) {
   EXPECT_EQ(log_->local().begin_snapshot(2).run().error().code, ErrorCode::CORRUPT_MESSAGE);
 }
 
+TEST_F(LocalTierTest, a_rebuilt_snapshot_begins_behind_damage_below_the_log_start) {
+  bench_.append(*log_, 2);
+  bench_.append(*log_, 2, {.producer_id = 8, .producer_epoch = 0, .base_sequence = 0});
+  ASSERT_TRUE(log_->roll(now) && bench_.files.remove(snapshot_at(10)));
+  log_->set_high_watermark(10);
+  flip_bits(bench_.files, bench_.path(segment_file_name(6, log_suffix)), 70, 1);
+  ASSERT_TRUE(log_->advance_log_start(7));
+  EXPECT_FALSE(log_->local().begin_snapshot(10).run());
+  ASSERT_TRUE(log_->advance_log_start(8));
+  ProducerStates producers;
+  ASSERT_TRUE(producers.decode_snapshot(log_->local().begin_snapshot(10).run().value().bytes, 0, INT64_MAX));
+  EXPECT_EQ(producers.find(7), nullptr);
+  EXPECT_NE(producers.find(8), nullptr);
+}
+
 // The mark stays if the disk is full after the repair.
 TEST_F(LocalTierTest, the_rescan_mark_of_a_deleted_segment_does_not_remove_the_first_snapshot) {
   const std::string mark = bench_.path(segment_file_name(0, rescan_suffix));
@@ -52,6 +67,17 @@ TEST_F(LocalTierTest, a_rescan_on_a_full_disk_removes_only_wrong_snapshots) {
   log_ = bench_.open();
   EXPECT_FALSE(bench_.files.exists(snapshot_at(2)));
   EXPECT_FALSE(log_->local().begin_snapshot(4).run().value().was_rebuilt);
+}
+
+TEST_F(LocalTierTest, a_rescan_on_a_full_disk_keeps_snapshots_whose_producers_have_expired) {
+  bench_.options.now = WallTime{log_->producers().find(7)->last_timestamp + bench_.config.producer_id_expiration_ms};
+  bench_.options.recovery_point = 6;
+  log_.reset();
+  ASSERT_TRUE(bench_.files.open(bench_.path(segment_file_name(2, rescan_suffix)), io::OpenMode::create));
+  bench_.files.fail_when(refuse_writes);
+  log_ = bench_.open();
+  EXPECT_FALSE(knows_producer(*log_));
+  EXPECT_TRUE(bench_.files.exists(snapshot_at(4)));
 }
 
 TEST_F(LocalTierTest, a_roll_past_lost_records_on_a_full_disk_keeps_the_first_snapshot) {

@@ -113,6 +113,25 @@ TEST_F(TieredDamage, a_lost_producer_snapshot_is_rebuilt) {
   EXPECT_NE(log(1).producers().find(7), nullptr);
 }
 
+TEST_F(TieredDamage, the_remote_copy_replaces_a_producer_snapshot_that_cannot_be_rebuilt) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
+  write_segments({"b"});
+  ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
+  const std::string path = segment_path(2, log::snapshot_suffix);
+  const Bytes snapshot = cluster_->disk(1).read_file(path).value();
+  ASSERT_TRUE(cluster_->disk(1).remove(path));
+  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
+  fail_store(StoreFault::error, StoreOperation::get, ".indexes");
+  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
+  cluster_->run_for(5s);
+  EXPECT_FALSE(is_offloaded(1));
+  heal_store();
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(cluster_->disk(1).read_file(path).value(), snapshot);
+  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
+}
+
 TEST_F(TieredDamage, a_follower_gets_the_remote_copy_of_a_batch_that_is_damaged_on_its_unclean_leader) {
   begin({1, 2}, {{"local.retention.bytes", "-1"}});
   append("a");

@@ -91,7 +91,7 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
     if (verifies) services_.writer.verify(copy, std::bind_front(&LocalRetention::on_verified, this, round, copy));
   }
   services_.read_snapshot(partition, log.local().begin_snapshot(local_start),
-                          std::bind_front(&LocalRetention::on_snapshot, this, round));
+                          std::bind_front(&LocalRetention::on_local_snapshot, this, round));
 }
 
 void LocalRetention::verify_copies(const Partition& partition, int64_t end) {
@@ -134,6 +134,17 @@ void LocalRetention::distrust(const catalog::RemoteSegment& segment, const Error
   services_.metrics.add(segment.topic, Count::bad_segments);
   services_.distrusted[segment.partition].insert(segment.id);
   services_.visit_after(segment.partition, {});
+}
+
+void LocalRetention::on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot) {
+  // The other replicas may have deleted the damaged batch, and then cannot repair it.
+  const bool is_damaged = !snapshot && snapshot.error().code == ErrorCode::CORRUPT_MESSAGE;
+  if (!is_damaged || round->copies.back()->end_offset != round->local_start) return on_snapshot(round, snapshot);
+  services_.download_indexes(round->copies.back(), [this, round, snapshot](const auto& indexes) {
+    if (!indexes) return on_snapshot(round, unexpected(indexes.error()));
+    if (!(*indexes)->stable_end) return on_snapshot(round, snapshot);  // The copy has no readable snapshot.
+    on_snapshot(round, log::SnapshotTask::Snapshot{.bytes = (*indexes)->producer_snapshot, .was_rebuilt = true});
+  });
 }
 
 // A rebuilt snapshot is stored now, and the next round syncs it.

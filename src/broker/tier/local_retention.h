@@ -45,6 +45,7 @@ class LocalRetention {
   void verify_copies_from(const store::LogId& log, int64_t offset, int64_t end);
   void distrust(const catalog::RemoteSegment& segment, const Error& reason);
   void on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified);
+  void on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);
   void on_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);
   void on_checked(const RoundPtr& round, bool has_passed);
   Partition* unchanged(const Round& round) const;

@@ -15,7 +15,6 @@ namespace {
 
 constexpr int64_t earliest_local_timestamp = -4;
 constexpr int64_t earliest_pending_upload_timestamp = -6;
-constexpr std::chrono::milliseconds download_poll_interval{10};
 constexpr size_t max_verified_at_once = 16;
 
 template <class Response>
@@ -102,17 +101,13 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
 
   // It waits for this segment. After the follower's backoff, the leader's local start may be in the next one.
   void download(const SegmentPtr& segment) {
-    if (services.is_stopped) return;
-    const auto indexes = services.reader.indexes(segment);
-    if (!indexes && indexes.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
-      services.context.deadlines.add(services.context.now().monotonic + download_poll_interval,
-                                     [self = shared_from_this(), segment] { self->download(segment); });
-      return;
-    }
-    if (!indexes) return try_next(indexes.error());
-    log::RemotePrefix prefix{log_start, segment->end_offset, (*indexes)->leader_epochs, (*indexes)->producer_snapshot};
-    if (planted(Fault::restart_without_producer_snapshot)) prefix.producer_snapshot.clear();
-    verify_skipped(segment, std::move(prefix));
+    services.download_indexes(segment, [self = shared_from_this(), segment](const auto& indexes) {
+      if (!indexes) return self->try_next(indexes.error());
+      log::RemotePrefix prefix{self->log_start, segment->end_offset, (*indexes)->leader_epochs,
+                               (*indexes)->producer_snapshot};
+      if (planted(Fault::restart_without_producer_snapshot)) prefix.producer_snapshot.clear();
+      self->verify_skipped(segment, std::move(prefix));
+    });
   }
 
   // The leader has verified only what it has deleted. A reassignment may remove its replica when this one has joined.

@@ -41,4 +41,14 @@ void Services::read_snapshot(const Partition& partition, log::SnapshotTask task,
       });
 }
 
+void Services::download_indexes(const SegmentPtr& segment,
+                                const io::Done<std::shared_ptr<const objects::SegmentIndexes>>& done) const {
+  constexpr std::chrono::milliseconds poll_interval{10};
+  if (is_stopped) return;
+  auto indexes = reader.indexes(segment);
+  if (indexes || indexes.error().code != ErrorCode::OPERATION_NOT_ATTEMPTED) return done(std::move(indexes));
+  context.deadlines.add(context.now().monotonic + poll_interval,
+                        [this, segment, done] { download_indexes(segment, done); });
+}
+
 }  // namespace castellan::tier

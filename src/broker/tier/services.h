@@ -50,6 +50,9 @@ struct Services {
   // Runs the task on a thread of the partition's log directory.
   void read_snapshot(const Partition& partition, log::SnapshotTask task,
                      io::Done<log::SnapshotTask::Snapshot> done) const;
+  // `done` is called at once if they are cached, and never after the stop.
+  void download_indexes(const SegmentPtr& segment,
+                        const io::Done<std::shared_ptr<const objects::SegmentIndexes>>& done) const;
 };
 
 }  // namespace castellan::tier

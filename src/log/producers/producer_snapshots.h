@@ -15,6 +15,8 @@
 
 namespace castellan::log {
 
+inline constexpr uint64_t max_snapshot_bytes = uint64_t{1} << 30;
+
 class ProducerSnapshots {
  public:
   explicit ProducerSnapshots(LogFolder& folder) : folder_(folder) {}

@@ -59,7 +59,7 @@ Result<int64_t> ProducerReplay::load_snapshot(int64_t limit) {
     // A clean shutdown leaves one inside a segment. The cleaner may since have removed the markers of its transactions.
     if (!segments.contains(offset) && offset < segments.holding(limit)->first) continue;
     const std::string path = folder.path(segment_file_name(offset, snapshot_suffix));
-    TRY(const Bytes bytes, folder.files().read_file(path, uint64_t{1} << 30));
+    TRY(const Bytes bytes, folder.files().read_file(path, max_snapshot_bytes));
     const auto decoded =
         log_.producers.decode_snapshot(bytes, now_.milliseconds, log_.config.producer_id_expiration_ms);
     if (decoded) return offset;

@@ -18,11 +18,22 @@ BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batc
           batch.max_timestamp()};
 }
 
-// A correct snapshot stays, because local retention needs it on a full disk.
-Result<void> correct_snapshot(LogParts& log, int64_t offset) {
-  const Bytes wanted = log.producers.encode_snapshot();
+// Expired producers do not count, because they make a snapshot depend on the time of its write.
+bool has_correct_snapshot(const LogParts& log, int64_t offset, WallTime now) {
+  const auto unexpired = [&](BytesView snapshot) -> std::optional<Bytes> {
+    ProducerStates producers;
+    if (!producers.decode_snapshot(snapshot, now.milliseconds, log.config.producer_id_expiration_ms))
+      return std::nullopt;
+    return producers.encode_snapshot();
+  };
   const std::string path = log.folder.path(segment_file_name(offset, snapshot_suffix));
-  if (const auto stored = log.folder.files().read_file(path, wanted.size()); stored && *stored == wanted) return {};
+  const auto stored = log.folder.files().read_file(path, max_snapshot_bytes);
+  return stored && unexpired(*stored) == unexpired(log.producers.encode_snapshot());
+}
+
+// A correct snapshot stays, because local retention needs it on a full disk.
+Result<void> correct_snapshot(LogParts& log, int64_t offset, WallTime now) {
+  if (has_correct_snapshot(log, offset, now)) return {};
   TRY_VOID(log.snapshots.remove(offset));  // A power failure could undo a write into the old file.
   TRY_VOID(log.snapshots.take(offset, log.producers));
   log.snapshots.let_go();  // There may be thousands, and a lost one only costs time.
@@ -111,7 +122,7 @@ Result<void> Recovery::scan_segments() {
   TRY_VOID(producers_.replay_up_to(first, is_repaired));
   for (auto at = first; at != segments.end(); ++at) {
     TRY_VOID(scan(at));
-    if (segments.is_sealed(at) && is_repaired) TRY_VOID(correct_snapshot(log_, segments.end_of(at)));
+    if (segments.is_sealed(at) && is_repaired) TRY_VOID(correct_snapshot(log_, segments.end_of(at), options_.now));
     at->second->let_go();
   }
   return continue_behind_damage();
