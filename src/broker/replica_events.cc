@@ -59,6 +59,7 @@ class Broker::ReplicaEvents final : public store::ReplicaListener {
     broker_.replication_->on_flushed(partition);
     if (broker_.remote_logs_) broker_.remote_logs_->on_flushed(partition);
   }
+  void on_log_start_stored(Partition& partition) override { broker_.replication_->on_log_start_stored(partition.id()); }
   void on_damaged(Partition& partition) override {
     broker_.replication_->on_damaged(partition);
     if (broker_.remote_logs_) broker_.remote_logs_->on_log_changed(partition);

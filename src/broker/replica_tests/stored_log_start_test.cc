@@ -19,6 +19,11 @@ class StoredLogStart : public TieredTest {
     ASSERT_TRUE(log(1).advance_log_start(offset));
     manager().store_log_start(replica(), [](const Result<void>& /*stored*/) {});
   }
+  void refuse_checkpoint(int32_t broker = 1) {
+    cluster_->disk(broker).fail_when([](auto /*operation*/, const std::string& file) {
+      return file.starts_with(path) ? std::optional(EMFILE) : std::nullopt;
+    });
+  }
 
   static constexpr const char* path = "/data/log-start-offset-checkpoint";
 };
@@ -34,12 +39,41 @@ TEST_F(StoredLogStart, enabling_tiering_replaces_an_outdated_log_start_in_the_ch
   EXPECT_EQ(checkpoint(), "0\n1\nt 0 2\n");
 }
 
+TEST_F(StoredLogStart, an_erased_entry_does_not_count_when_tiering_is_enabled) {
+  begin({1}, {{"remote.storage.enable", "false"}});
+  write_segments({"a", "b", "c"});
+  advance_to(2);
+  cluster_->run_for(130s);
+  ASSERT_EQ(checkpoint(), "0\n0\n");
+  refuse_checkpoint();
+  cluster_->set_config("t", "remote.storage.enable", "true");
+  ASSERT_TRUE(eventually([&] { return log(1).config().is_tiered; }));
+  EXPECT_EQ(replica().stored_log_start(), 0);
+  cluster_->disk(1).fail_when(nullptr);
+  EXPECT_TRUE(eventually([&] { return replica().stored_log_start() == 2; }));
+  EXPECT_EQ(checkpoint(), "0\n1\nt 0 2\n");
+}
+
+TEST_F(StoredLogStart, the_entry_of_the_checkpoint_counts_after_a_crash_without_another_write) {
+  begin({1}, {{"remote.storage.enable", "false"}});
+  for (const char* value : {"a", "b", "c"}) append(value);
+  advance_to(2);
+  ASSERT_TRUE(eventually([&] { return replica().stored_log_start() == 2; }));
+  cluster_->restart(1, [&] {
+    cluster_->disk(1).fail_when([](auto operation, const std::string& file) {
+      const bool fails = operation == io::MemoryFileSystem::Operation::write && file.starts_with(path);
+      return fails ? std::optional(ENOSPC) : std::nullopt;
+    });
+  });
+  ASSERT_TRUE(eventually([&] { return !replica().offline(); }));
+  EXPECT_EQ(replica().stored_log_start(), 2);
+  cluster_->disk(1).fail_when(nullptr);
+}
+
 TEST_F(StoredLogStart, a_reopened_log_still_waits_for_the_checkpoint) {
   begin({1}, {{"remote.storage.enable", "false"}});
   for (const char* value : {"a", "b", "c"}) append(value);
-  cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& file) {
-    return file.starts_with(path) ? std::optional(EMFILE) : std::nullopt;
-  });
+  refuse_checkpoint();
   advance_to(2);
   ASSERT_TRUE(manager().truncate(replica(), 2));  // A truncation of committed records reopens the log.
   ASSERT_TRUE(replica().offline());
@@ -59,6 +93,36 @@ TEST_F(StoredLogStart, a_write_that_ends_after_a_truncation_does_not_count_for_a
     cluster_->run_for(1s);
   }
   EXPECT_EQ(checkpoint(), "0\n1\nt 0 2\n");
+}
+
+TEST_F(StoredLogStart, a_start_that_falls_and_rises_during_a_write_counts_as_it_was_written) {
+  begin({1}, {{"remote.log.copy.disable", "true"}, {"local.retention.bytes", "-2"}});
+  write_segments({"a", "b", "c"});
+  const auto restart_at = [&](int64_t start) {
+    ASSERT_TRUE(log(1).truncate_fully_and_start_at(start));
+    manager().after_truncation(replica());
+  };
+  manager().store_log_start(replica(), [&](auto&) { cluster_->at(1).context().loop.post([&] { restart_at(2); }); });
+  ASSERT_TRUE(log(1).advance_log_start(2));
+  int64_t stored = -1;
+  manager().store_log_start(replica(), [&](auto&) { stored = replica().stored_log_start(); });
+  restart_at(0);
+  ASSERT_TRUE(eventually([&] { return replica().stored_log_start() == 2; }));
+  EXPECT_EQ(stored, 0);
+}
+
+TEST_F(StoredLogStart, a_reopened_follower_reports_its_start_without_another_append) {
+  begin({1, 2}, {{"remote.storage.enable", "false"}});
+  for (const char* value : {"a", "b", "c"}) append(value);
+  refuse_checkpoint(2);
+  advance_to(2);
+  ASSERT_TRUE(eventually([&] { return log(2).log_start_offset() == 2; }));
+  ASSERT_TRUE(cluster_->at(2).partitions().truncate(cluster_->partition(2, "t"), 2));
+  ASSERT_TRUE(cluster_->partition(2, "t").offline());
+  cluster_->run_for(3s);
+  ASSERT_EQ(replica().state().low_watermark(2), 0);
+  cluster_->disk(2).fail_when(nullptr);
+  EXPECT_TRUE(eventually([&] { return replica().state().low_watermark(2) == 2; }));
 }
 
 }  // namespace stored_log_start_test

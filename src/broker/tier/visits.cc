@@ -213,10 +213,7 @@ void RemoteLogManager::note_levels(const Partition& partition, const Replica& re
 
 // The files of a tiered log do not show its start, so the checkpoint always has an entry for it.
 void RemoteLogManager::store_log_start(Partition& partition) {
-  const auto& noted = services_.partitions.directories().by_path(partition.directory())->state->log_starts;
-  const auto entry = noted.find(partition.topic_partition());
-  const int64_t start = partition.log()->log_start_offset();
-  if ((entry == noted.end() && start > 0) || partition.stored_log_start() < start)
+  if (partition.stored_log_start() < partition.log()->log_start_offset())
     services_.partitions.store_log_start(partition, [](const Result<void>& /*stored*/) {});
 }
 

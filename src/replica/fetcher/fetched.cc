@@ -162,17 +162,16 @@ Result<void> Fetcher::advance_log_start(Partition& partition, int64_t leader_log
   TRY_VOID(log.advance_log_start(start));
   partition.waiting.look();
   partitions_.update_resignation(partition);  // its damage may lie before the new start
-  // The leader hears of it when it is on disk: what was deleted stays deleted, also when this replica leads after a
-  // crash.
-  const auto on_stored = [weak = weak_from_this(), id = partition.id()](const Result<void>& stored) {
-    const auto self = weak.lock();
-    const Followed* entry = self && stored ? self->followed(id) : nullptr;
-    if (!entry || entry->paused) return;
-    self->fresh_.insert(id);
-    self->send_soon();
-  };
-  partitions_.store_log_start(partition, on_stored, store::Checkpoints::Wait::until_stored);
+  partitions_.store_log_start(partition, [](const Result<void>& /*stored*/) {}, store::Checkpoints::Wait::until_stored);
   return {};
+}
+
+// The leader learns the log start only now, so that deleted records stay deleted if this replica leads after a crash.
+void Fetcher::on_log_start_stored(const TopicIdPartition& id) {
+  // A partition that is not being fetched reports its start when it resumes.
+  if (!session_.positions().contains(id) && !apart_.contains(id)) return;
+  fresh_.insert(id);
+  send_soon();
 }
 
 Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {

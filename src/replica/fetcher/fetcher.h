@@ -59,6 +59,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   void remove(const TopicIdPartition& id);
   // A flush of that partition has ended, well or not.
   void on_flushed(Partition& partition);
+  void on_log_start_stored(const TopicIdPartition& id);
   // The leader may have come back, or moved.
   void on_image();
   // Nothing is sent any more, and responses are dropped.

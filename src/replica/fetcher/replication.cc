@@ -29,6 +29,11 @@ void Replication::on_flushed(Partition& partition) {
     fetchers_.at(leader->second)->on_flushed(partition);
 }
 
+void Replication::on_log_start_stored(const TopicIdPartition& id) {
+  if (const auto leader = followed_.find(id); leader != followed_.end())
+    fetchers_.at(leader->second)->on_log_start_stored(id);
+}
+
 void Replication::start() { look_for_laggards(); }
 
 void Replication::stop() {

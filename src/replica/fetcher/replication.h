@@ -38,6 +38,7 @@ class Replication {
   void on_reconfigured(Partition& partition);
   void on_removed(const TopicIdPartition& id);
   void on_flushed(Partition& partition);
+  void on_log_start_stored(const TopicIdPartition& id);
   void on_damaged(Partition& partition) { follow(partition); }
   // What is in sync is looked at now and then, from now on.
   void start();

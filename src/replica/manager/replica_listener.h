@@ -35,6 +35,8 @@ class ReplicaListener {
   virtual void on_truncated(Partition& /*partition*/) {}
   // A flush has ended, or has failed.
   virtual void on_flushed(Partition& /*partition*/) {}
+  // The checkpoint of its log start was written.
+  virtual void on_log_start_stored(Partition& /*partition*/) {}
   // Its log has other damaged ranges than before.
   virtual void on_damaged(Partition& /*partition*/) {}
   // Its log has bytes that nobody has checked for damage.

@@ -197,6 +197,8 @@ class ReplicaManager {
   void start_leader_epoch(Partition& partition);
   // The log has lost its end. The records that are appended there next are not yet synced, committed or compacted.
   void lower_checkpoints(Partition& partition);
+  // The entry that the next write of the checkpoint stores, or 0.
+  int64_t checkpoint_log_start(const Partition& partition);
   Result<void> prepare_append(Partition& partition);
   void store_before_fetching(Partition& partition, unsigned files);
   void on_brokers_changed();

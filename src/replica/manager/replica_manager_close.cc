@@ -43,6 +43,7 @@ unsigned ReplicaManager::note_offsets(Partition& partition) {
   const bool starts_in_segment = log->segments().count() > 0 && log->log_start_offset() > log->segments().first_offset();
   if (starts_in_segment || log->config().is_tiered ? set(state.log_starts, log->log_start_offset()) : state.log_starts.erase(name) > 0)
     changed |= Checkpoints::log_starts;
+  partition.limit_stored_log_start(checkpoint_log_start(partition));
   return changed;
 }
 

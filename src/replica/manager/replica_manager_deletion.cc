@@ -9,6 +9,15 @@
 
 namespace castellan::store {
 
+namespace {
+
+int64_t entry_of(const log::OffsetsByPartition& entries, const Partition& partition) {
+  const auto entry = entries.find(partition.topic_partition());
+  return entry == entries.end() ? 0 : entry->second;
+}
+
+}  // namespace
+
 void ReplicaManager::collect_removals(Partition& partition) {
   for (auto& removal : partition.log()->folder().take_removals()) {
     logs_.remove_later(*directories().by_path(partition.directory()), std::move(removal.paths),
@@ -22,6 +31,7 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   logs_.sync_renamed();
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);
+  partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);
   report(partition, directory.id);
@@ -35,14 +45,19 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   return {};
 }
 
+int64_t ReplicaManager::checkpoint_log_start(const Partition& partition) {
+  return entry_of(directories().by_path(partition.directory())->state->log_starts, partition);
+}
+
 void ReplicaManager::store_log_start(Partition& partition, Checkpoints::Stored stored, Checkpoints::Wait wait) {
   auto& directory = *directories().by_path(partition.directory());
-  const int64_t start = partition.log()->log_start_offset();
-  directory.state->log_starts[partition.topic_partition()] = start;
-  const auto then = [this, id = partition.log_id(), start, stored = std::move(stored)](const Result<void>& result) {
-    // A truncation may have lowered the start meanwhile, and the checkpoint follows it.
-    if (auto* same = result ? still_with(id) : nullptr)
-      same->set_stored_log_start(std::min(start, same->log()->log_start_offset()));
+  directory.state->log_starts[partition.topic_partition()] = partition.log()->log_start_offset();
+  const auto then = [this, id = partition.log_id(), stored = std::move(stored)](const Result<void>& result) {
+    if (auto* same = result ? still_with(id) : nullptr) {
+      same->raise_stored_log_start(entry_of(logs_.checkpoints().written_log_starts(same->directory()), *same));
+      same->limit_stored_log_start(checkpoint_log_start(*same));
+      listener_.on_log_start_stored(*same);
+    }
     stored(result);
   };
   logs_.checkpoints().store(directory.path, Checkpoints::log_starts, then, wait);

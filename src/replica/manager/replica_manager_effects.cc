@@ -99,8 +99,8 @@ void ReplicaManager::after_truncation(Partition& partition) {
 }
 
 void ReplicaManager::lower_checkpoints(Partition& partition) {
-  partition.reset_stored_log_start();
   unsigned files = logs_.lower_checkpoints(partition);
+  partition.limit_stored_log_start(checkpoint_log_start(partition));
   if (partition.stored_log_start() < partition.log()->log_start_offset()) {
     store_log_start(partition, [](const Result<void>& /*stored*/) {}, Checkpoints::Wait::until_stored);
     // The files of a tiered log do not show that it has restarted at a higher offset.

@@ -49,6 +49,8 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
   place(partition, directory);
   TRY_VOID(logs_.prepare_to_open(partition, directory));
   const auto options = open_options(directory, partition, metadata);
+  // The entry in memory equals the one in the file until the partition has had a log.
+  if (partition.log_id().number == 0) partition.raise_stored_log_start(options.log_start_offset);
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
     TRY(opened, log::Log::open(context_.files, directory.state->folder_path(partition.topic_partition()),

@@ -54,6 +54,7 @@ void Checkpoints::write(const std::string& path) {
              fail(ErrorCode::KAFKA_STORAGE_ERROR, "log directory {} is offline", path));
     });
   }
+  if (files & log_starts) writes.log_starts = directory->state->log_starts;
   auto all = writes_of(*directory->state, context_.files, files);
   const auto purged = files & purge ? directory->state->begin_purge() : std::nullopt;
   if (purged) all.insert(all.end(), purged->writes.begin(), purged->writes.end());

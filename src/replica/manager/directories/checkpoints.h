@@ -43,6 +43,10 @@ class Checkpoints {
 
   // Writes what the directory's offsets are when the write begins. `stored` is called on the loop, later.
   void store(const std::string& directory, unsigned files, Stored stored = {}, Wait wait = Wait::two_attempts);
+  // The entries that the last write of the log starts took. A callback that reports success finds them in the file.
+  const log::OffsetsByPartition& written_log_starts(const std::string& directory) {
+    return writes_[directory].log_starts;
+  }
   // Why the last write failed, if it did: the next one waits for its backoff.
   const std::optional<Error>& failure(const std::string& directory) { return writes_[directory].failure; }
 
@@ -57,6 +61,7 @@ class Checkpoints {
     bool busy = false;  // a write is in flight, or the backoff runs
     unsigned files = 0;
     std::vector<Waiter> waiters;
+    log::OffsetsByPartition log_starts;
     Duration backoff{};
     std::optional<Error> failure;
   };

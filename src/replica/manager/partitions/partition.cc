@@ -66,11 +66,6 @@ partition::ReplicaActions Partition::set_log(MonotonicTime now, std::unique_ptr<
   log_ = std::move(log);
   directory_ = std::move(directory);
   offline_reason_.clear();
-  // A log that is reopened gets its start from memory.
-  if (reopening_) reset_stored_log_start();
-  // A start that only the first segment shows is not in the checkpoint, where it must be once the topic is tiered.
-  else if (!log_->config().is_tiered && log_->log_start_offset() == log_->segments().first_offset()) stored_log_start_ = 0;
-  else stored_log_start_ = log_->log_start_offset();
   flush_ = {.required = required, .flushed_in_old_folder = flushed_in_old_folder, .in_flight = flush_.in_flight, .queued = flush_.queued, .holds = flush_.holds};
   reopening_.reset();
   state_.open(log_->log_end_offset(), log_->high_watermark());

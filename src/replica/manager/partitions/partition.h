@@ -101,8 +101,10 @@ class Partition {
     const int64_t shown_by_files = log_->config().is_tiered ? 0 : log_->segments().first_offset();
     return std::min(log_->log_start_offset(), std::max(stored_log_start_, shown_by_files));
   }
-  void set_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
-  void reset_stored_log_start() { stored_log_start_ = std::min(stored_log_start_, log_->log_start_offset()); }
+  // The checkpoint file has at least this offset.
+  void raise_stored_log_start(int64_t offset) { stored_log_start_ = std::max(stored_log_start_, offset); }
+  // The next write of the checkpoint stores this offset.
+  void limit_stored_log_start(int64_t offset) { stored_log_start_ = std::min(stored_log_start_, offset); }
   // Records below `end_offset` must be on disk before they are acknowledged, and are not yet.
   bool awaits_flush(int64_t end_offset = INT64_MAX) const {
     return log_ && std::min(flush_.required, end_offset) > flushed_end();
