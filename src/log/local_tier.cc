@@ -108,6 +108,13 @@ Result<void> LocalTier::delete_below(int64_t base_offset, WallTime now) {
   return remove_segments_below(log_, base_offset, now);
 }
 
+// A mark at the base offset itself would declare that segment repaired.
+Result<void> LocalTier::request_rescan(int64_t base_offset) {
+  const std::string mark = file_in(log_.folder.directory(), base_offset - 1, rescan_suffix);
+  TRY_VOID(log_.folder.files().open(mark, io::OpenMode::create));
+  return {};
+}
+
 SnapshotTask LocalTier::begin_snapshot(int64_t base_offset) const {
   SnapshotTask task{.files = log_.folder.files(),
                     .directory = log_.folder.directory(),

@@ -53,6 +53,8 @@ class LocalTier {
   Result<int64_t> expired_end(WallTime now, int64_t retention_ms, int64_t retention_bytes) const;
   // Removes the segments below that base offset. The log start stays.
   Result<void> delete_below(int64_t base_offset, WallTime now);
+  // It precedes delete_below. The next open rebuilds the producer states from the snapshot at that base offset.
+  Result<void> request_rescan(int64_t base_offset);
 
   SnapshotTask begin_snapshot(int64_t base_offset) const;
   // Stores a snapshot that was rebuilt or downloaded. It is not synced yet.

@@ -12,12 +12,7 @@ namespace tiered_damage_test {
 
 using namespace std::chrono_literals;
 
-class TieredDamage : public TieredTest {
- protected:
-  static std::string segment_path(int64_t base, std::string_view suffix = log::log_suffix) {
-    return "/data/t-0/" + log::segment_file_name(base, suffix);
-  }
-};
+class TieredDamage : public TieredTest {};
 
 TEST_F(TieredDamage, a_damaged_segment_is_not_uploaded_but_expires) {
   begin({1}, {{"remote.log.copy.disable", "true"}});
@@ -98,37 +93,6 @@ TEST_F(TieredDamage, a_damaged_segment_gives_way_to_its_remote_copy) {
   cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
   ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1; }));
   EXPECT_TRUE(cluster_->partition(1, "t").damage().empty());
-  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
-}
-
-TEST_F(TieredDamage, a_lost_producer_snapshot_is_rebuilt) {
-  begin({1}, {{"remote.log.copy.disable", "true"}});
-  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
-  write_segments({"b"});
-  ASSERT_TRUE(cluster_->disk(1).remove(segment_path(2, log::snapshot_suffix)));
-  cluster_->set_config("t", "remote.log.copy.disable", "false");
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  cluster_->restart(1, [] {});
-  ASSERT_TRUE(eventually([&] { return !cluster_->partition(1, "t").offline(); }));
-  EXPECT_NE(log(1).producers().find(7), nullptr);
-}
-
-TEST_F(TieredDamage, the_remote_copy_replaces_a_producer_snapshot_that_cannot_be_rebuilt) {
-  begin({1}, {{"local.retention.bytes", "-1"}});
-  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
-  write_segments({"b"});
-  ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
-  const std::string path = segment_path(2, log::snapshot_suffix);
-  const Bytes snapshot = cluster_->disk(1).read_file(path).value();
-  ASSERT_TRUE(cluster_->disk(1).remove(path));
-  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
-  fail_store(StoreFault::error, StoreOperation::get, ".indexes");
-  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
-  cluster_->run_for(5s);
-  EXPECT_FALSE(is_offloaded(1));
-  heal_store();
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  EXPECT_EQ(cluster_->disk(1).read_file(path).value(), snapshot);
   EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
 }
 

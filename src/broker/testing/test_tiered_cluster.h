@@ -7,6 +7,7 @@
 #pragma once
 
 #include "broker/testing/test_cluster.h"
+#include "log/segment.h"
 #include "remote/catalog/remote_segment.h"
 
 namespace castellan::broker {
@@ -47,6 +48,9 @@ class TieredTest : public testing::Test {
   // The number of records in the metadata topic.
   int64_t metadata_records() { return cluster_->partition(3, "__remote_log_metadata").log()->log_end_offset(); }
 
+  static std::string segment_path(int64_t base, std::string_view suffix = log::log_suffix) {
+    return "/data/t-0/" + log::segment_file_name(base, suffix);
+  }
   log::Log& log(int32_t broker) { return *cluster_->partition(broker, "t").log(); }
   int32_t leader() const { return cluster_->leader("t"); }
 

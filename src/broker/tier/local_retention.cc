@@ -84,6 +84,7 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
 
   const auto round = std::make_shared<Round>(partition.log_id(), local.truncations(), local_start,
                                              copies_below(partition, local_start));
+  round->deletes_damage = !partition.damage().empty() && partition.damage().front().first_offset < local_start;
   running_.insert(partition.id());
   const bool verifies = !planted(Fault::local_deletion_unverified) && !planted(Fault::local_deletion_at_copy_started);
   round->unfinished_checks = 1 + (verifies ? round->copies.size() : 0);
@@ -136,14 +137,25 @@ void LocalRetention::distrust(const catalog::RemoteSegment& segment, const Error
   services_.visit_after(segment.partition, {});
 }
 
-void LocalRetention::on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot) {
-  // The other replicas may have deleted the damaged batch, and then cannot repair it.
-  const bool is_damaged = !snapshot && snapshot.error().code == ErrorCode::CORRUPT_MESSAGE;
-  if (!is_damaged || round->copies.back()->end_offset != round->local_start) return on_snapshot(round, snapshot);
-  services_.download_indexes(round->copies.back(), [this, round, snapshot](const auto& indexes) {
-    if (!indexes) return on_snapshot(round, unexpected(indexes.error()));
-    if (!(*indexes)->stable_end) return on_snapshot(round, snapshot);  // The copy has no readable snapshot.
-    on_snapshot(round, log::SnapshotTask::Snapshot{.bytes = (*indexes)->producer_snapshot, .was_rebuilt = true});
+// A snapshot behind damage may lack the damaged batches. The other replicas may have deleted them, so the snapshot of
+// the remote copy takes the place of a repair.
+void LocalRetention::on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& local) {
+  const bool is_behind_damage = local ? round->deletes_damage : local.error().code == ErrorCode::CORRUPT_MESSAGE;
+  if (!is_behind_damage || round->copies.back()->end_offset != round->local_start) return on_snapshot(round, local);
+  services_.download_indexes(round->copies.back(), [this, round, local](const auto& indexes) {
+    if (!indexes && indexes.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
+      return on_snapshot(round, unexpected(indexes.error()));
+    Partition* partition = unchanged(*round);
+    if (!partition) return on_checked(round, false);
+    const bool is_readable = indexes && (*indexes)->stable_end;
+    if (!is_readable) return on_snapshot(round, local);
+    const Bytes& remote = (*indexes)->producer_snapshot;
+    const int64_t expiration_ms = partition->log()->config().producer_id_expiration_ms;
+    if (!local || !log::have_same_producers(local->bytes, remote, services_.context.now().wall, expiration_ms))
+      return on_snapshot(round, log::SnapshotTask::Snapshot{.bytes = remote, .was_rebuilt = true});
+    // A log without producers has nothing to correct.
+    round->rescans = !partition->log()->producers().all().empty() || remote != log::ProducerStates().encode_snapshot();
+    on_snapshot(round, local);
   });
 }
 
@@ -176,8 +188,13 @@ void LocalRetention::on_checked(const RoundPtr& round, bool has_passed) {
   }
   running_.erase(round->log.partition);
   if (round->has_failed) return;
-  if (Partition* partition = unchanged(*round)) delete_segments(*partition, *round);
-  services_.visit_after(round->log.partition, {});
+  Partition* partition = unchanged(*round);
+  const auto deleted = partition ? delete_segments(*partition, *round) : Result<void>{};
+  if (deleted) return services_.visit_after(round->log.partition, {});
+  services_.context.lines.complain(
+      fmt::format("local retention of {}: {}", partition->name(), deleted.error().message));
+  services_.partitions.on_storage_error(*partition, deleted.error());
+  services_.visit_after(round->log.partition, std::chrono::seconds(1));
 }
 
 Partition* LocalRetention::unchanged(const Round& round) const {
@@ -187,24 +204,23 @@ Partition* LocalRetention::unchanged(const Round& round) const {
   return local.truncations() == round.truncations && local.contains(round.local_start) ? partition : nullptr;
 }
 
-void LocalRetention::delete_segments(Partition& partition, const Round& round) {
+Result<void> LocalRetention::delete_segments(Partition& partition, const Round& round) {
   const auto copies = copies_below(partition, round.local_start);
   const auto was_verified = [&round](const SegmentPtr& copy) {
     return std::ranges::any_of(round.copies, [&](const SegmentPtr& one) { return one->id == copy->id; });
   };
   if (copies.empty() || copies.back()->end_offset < round.local_start || !std::ranges::all_of(copies, was_verified))
-    return;
+    return {};
   store::ReplicaManager& partitions = services_.partitions;
   const bool was_damaged = !partition.damage().empty();
-  const auto deleted = partition.log()->local().delete_below(round.local_start, services_.context.now().wall);
+  if (round.rescans) TRY_VOID(partition.log()->local().request_rescan(round.local_start));
+  auto deleted = partition.log()->local().delete_below(round.local_start, services_.context.now().wall);
   partitions.collect_removals(partition);
-  if (!deleted) {
-    services_.context.lines.complain(
-        fmt::format("local retention of {}: {}", partition.name(), deleted.error().message));
-    return partitions.on_storage_error(partition, deleted.error());
-  }
+  if (!deleted) return deleted;
   logging::server.info("local retention of {}: the local log starts at {} now", partition.name(), round.local_start);
   if (was_damaged) partitions.note_damage(partition);
+  if (round.rescans && !partition.offline()) partitions.rescan(partition);
+  return {};
 }
 
 }  // namespace castellan::tier

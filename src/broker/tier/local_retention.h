@@ -33,6 +33,8 @@ class LocalRetention {
     uint64_t truncations = 0;
     int64_t local_start = 0;         // the new one
     std::vector<SegmentPtr> copies;  // of the segments below it
+    bool deletes_damage = false;
+    bool rescans = false;  // The remote copy has confirmed the snapshot behind that damage.
     size_t unfinished_checks = 0;
     bool has_failed = false;
     bool store_is_down = false;
@@ -45,11 +47,11 @@ class LocalRetention {
   void verify_copies_from(const store::LogId& log, int64_t offset, int64_t end);
   void distrust(const catalog::RemoteSegment& segment, const Error& reason);
   void on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified);
-  void on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);
+  void on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& local);
   void on_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& snapshot);
   void on_checked(const RoundPtr& round, bool has_passed);
   Partition* unchanged(const Round& round) const;
-  void delete_segments(Partition& partition, const Round& round);
+  Result<void> delete_segments(Partition& partition, const Round& round);
 
   Services& services_;
   std::set<TopicIdPartition> running_;

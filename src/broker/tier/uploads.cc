@@ -116,8 +116,10 @@ void Uploads::begin(Partition& partition) {
         if (!same || !**is_due) return end(*upload);
         rate_.add(services_.context.now().monotonic, upload->segment.size);
         services_.metrics.add(upload->segment.topic, Count::copy_requests);
-        services_.read_snapshot(*same, same->log()->local().begin_snapshot(upload->segment.end_offset),
-                                std::bind_front(&Uploads::publish_start, this, upload));
+        auto task = same->log()->local().begin_snapshot(upload->segment.end_offset);
+        // A crash or an election can bring back a lower log start, and the copy must serve that too.
+        task.log_start = same->state().low_watermark(same->stored_log_start());
+        services_.read_snapshot(*same, std::move(task), std::bind_front(&Uploads::publish_start, this, upload));
       });
 }
 

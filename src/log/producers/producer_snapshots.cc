@@ -22,6 +22,13 @@ std::vector<int64_t> snapshot_offsets(std::span<const io::DirectoryEntry> entrie
 
 }  // namespace
 
+bool have_same_producers(BytesView snapshot, BytesView other, WallTime now, int64_t expiration_ms) {
+  ProducerStates left;
+  ProducerStates right;
+  return left.decode_snapshot(snapshot, now.milliseconds, expiration_ms) &&
+         right.decode_snapshot(other, now.milliseconds, expiration_ms) && left.all() == right.all();
+}
+
 Result<std::vector<int64_t>> ProducerSnapshots::offsets() const {
   if (listed_) return *listed_;
   TRY(const auto entries, folder_.files().list(folder_.directory()));

@@ -17,6 +17,9 @@ namespace castellan::log {
 
 inline constexpr uint64_t max_snapshot_bytes = uint64_t{1} << 30;
 
+// Expired producers do not count, because they make a snapshot depend on the time of its write.
+bool have_same_producers(BytesView snapshot, BytesView other, WallTime now, int64_t expiration_ms);
+
 class ProducerSnapshots {
  public:
   explicit ProducerSnapshots(LogFolder& folder) : folder_(folder) {}

@@ -18,22 +18,12 @@ BatchPlace place_of(const SegmentScanner& scanner, const record::BatchView& batc
           batch.max_timestamp()};
 }
 
-// Expired producers do not count, because they make a snapshot depend on the time of its write.
-bool has_correct_snapshot(const LogParts& log, int64_t offset, WallTime now) {
-  const auto unexpired = [&](BytesView snapshot) -> std::optional<Bytes> {
-    ProducerStates producers;
-    if (!producers.decode_snapshot(snapshot, now.milliseconds, log.config.producer_id_expiration_ms))
-      return std::nullopt;
-    return producers.encode_snapshot();
-  };
-  const std::string path = log.folder.path(segment_file_name(offset, snapshot_suffix));
-  const auto stored = log.folder.files().read_file(path, max_snapshot_bytes);
-  return stored && unexpired(*stored) == unexpired(log.producers.encode_snapshot());
-}
-
 // A correct snapshot stays, because local retention needs it on a full disk.
 Result<void> correct_snapshot(LogParts& log, int64_t offset, WallTime now) {
-  if (has_correct_snapshot(log, offset, now)) return {};
+  const std::string path = log.folder.path(segment_file_name(offset, snapshot_suffix));
+  const auto stored = log.folder.files().read_file(path, max_snapshot_bytes);
+  const Bytes wanted = log.producers.encode_snapshot();
+  if (stored && have_same_producers(*stored, wanted, now, log.config.producer_id_expiration_ms)) return {};
   TRY_VOID(log.snapshots.remove(offset));  // A power failure could undo a write into the old file.
   TRY_VOID(log.snapshots.take(offset, log.producers));
   log.snapshots.let_go();  // There may be thousands, and a lost one only costs time.

@@ -135,6 +135,8 @@ class ReplicaManager {
   void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
   // The same for an empty log that continues behind the remote tier (log::install_remote_prefix).
   void install_remote_prefix(Partition& partition, log::RemotePrefix prefix);
+  // The same after log::LocalTier::request_rescan.
+  void rescan(Partition& partition);
   // Replica::CheckpointsStored with this ticket ends every wait that has begun so far.
   uint64_t last_checkpoint_ticket() const { return last_checkpoint_ticket_; }
   // Hands the files that have left the log to the remover.

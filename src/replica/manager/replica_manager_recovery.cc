@@ -104,6 +104,13 @@ void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePref
   take_offline_to_reopen(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
 }
 
+void ReplicaManager::rescan(Partition& partition) {
+  logging::server.info("{}: the producer states are rebuilt without the damaged segment", partition.name());
+  auto damage = partition.log()->integrity().damaged_ranges();
+  take_offline_to_reopen(partition, "its producer states are being rebuilt", Replica::Cause::planned, nullptr);
+  partition.reopening()->options.known_damage = std::move(damage);
+}
+
 void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
   const auto cause = io::is_shortage(error) ? Replica::Cause::failure : Replica::Cause::broken;
   const auto before = partition.replica().reopening_cause();
