@@ -119,7 +119,7 @@ TEST_F(TieredSnapshot, a_damaged_segment_stays_until_its_snapshot_and_the_rescan
   EXPECT_TRUE(eventually([&] { return is_online() && log(1).last_stable_offset() == 4; }));
 }
 
-TEST_F(TieredSnapshot, the_rescan_does_not_abort_a_transaction_with_a_damaged_commit_marker) {
+TEST_F(TieredSnapshot, a_damaged_commit_marker_postpones_the_rescan_and_does_not_count_as_repaired) {
   begin({1}, {{"local.retention.bytes", "-1"}});
   write_segments({"a"});
   ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
@@ -128,7 +128,15 @@ TEST_F(TieredSnapshot, the_rescan_does_not_abort_a_transaction_with_a_damaged_co
   append("z");
   ASSERT_TRUE(log(1).flush());
   log::flip_bits(cluster_->disk(1), segment_path(1), marker + 66, 1);
-  EXPECT_TRUE(reopens_after_damage());
+  fail_store(StoreFault::error);
+  log::flip_bits(cluster_->disk(1), segment_path(0), 67, 1);
+  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
+  ASSERT_TRUE(eventually([&] { return cluster_->partition(1, "t").damage().size() == 2; }));
+  heal_store();
+  EXPECT_FALSE(reopens_after_damage());
+  EXPECT_TRUE(cluster_->disk(1).exists(segment_path(0, log::rescan_suffix)));
+  cluster_->at(1).partitions().rescan(cluster_->partition(1, "t"));
+  ASSERT_TRUE(eventually([&] { return is_online(); }));
   EXPECT_EQ(log(1).segments().active().aborted().value()->at(0).first_offset, 4);
 }
 
@@ -139,6 +147,17 @@ TEST_F(TieredSnapshot, no_rescan_begins_at_a_snapshot_that_the_remote_copy_canno
   ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
   fail_store(StoreFault::flip, StoreOperation::get, ".indexes");
   EXPECT_FALSE(reopens_after_damage());
+}
+
+TEST_F(TieredSnapshot, a_rescan_that_finds_the_active_segment_lost_keeps_the_log_end_and_the_remote_tier) {
+  begin();
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  ASSERT_TRUE(cluster_->disk(1).remove(segment_path(1)));
+  cluster_->at(1).partitions().rescan(cluster_->partition(1, "t"));
+  ASSERT_TRUE(eventually([&] { return is_online(); }));
+  EXPECT_EQ(log(1).log_end_offset(), 2);
+  EXPECT_EQ(values_of(fetch_at(1, 0)), Values{"a"});
 }
 
 TEST_F(TieredSnapshot, a_log_without_producers_stays_online) {

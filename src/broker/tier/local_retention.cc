@@ -144,7 +144,7 @@ void LocalRetention::on_local_snapshot(const RoundPtr& round, const Result<log::
   if (!is_behind_damage || round->copies.back()->end_offset != round->local_start) return on_snapshot(round, local);
   services_.download_indexes(round->copies.back(), [this, round, local](const auto& indexes) {
     if (!indexes && indexes.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
-      return on_snapshot(round, unexpected(indexes.error()));
+      return on_verified(round, round->copies.back(), unexpected(indexes.error()));
     Partition* partition = unchanged(*round);
     if (!partition) return on_checked(round, false);
     const bool is_readable = indexes && (*indexes)->stable_end;
@@ -219,7 +219,8 @@ Result<void> LocalRetention::delete_segments(Partition& partition, const Round& 
   if (!deleted) return deleted;
   logging::server.info("local retention of {}: the local log starts at {} now", partition.name(), round.local_start);
   if (was_damaged) partitions.note_damage(partition);
-  if (round.rescans && !partition.offline()) partitions.rescan(partition);
+  // A scan across other damage would miss its batches. The mark waits for that repair.
+  if (round.rescans && !partition.offline() && partition.damage().empty()) partitions.rescan(partition);
   return {};
 }
 

@@ -108,7 +108,11 @@ void ReplicaManager::rescan(Partition& partition) {
   logging::server.info("{}: the producer states are rebuilt without the damaged segment", partition.name());
   auto damage = partition.log()->integrity().damaged_ranges();
   take_offline_to_reopen(partition, "its producer states are being rebuilt", Replica::Cause::planned, nullptr);
-  partition.reopening()->options.known_damage = std::move(damage);
+  log::OpenOptions& options = partition.reopening()->options;
+  options.known_damage = std::move(damage);
+  // The scan may find further losses, and an only replica must not use their offsets again.
+  options.only_replica = partition.metadata().replicas().size() <= 1;
+  if (options.only_replica) options.known_end = partition.reopening()->log->log_end_offset();
 }
 
 void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {

@@ -31,6 +31,7 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
     reopening.log->let_go();
     options = reopening.log->recovery_options(options.now);
     options.known_end = reopening.options.known_end;
+    options.only_replica = reopening.options.only_replica;
     options.known_damage = reopening.options.known_damage;
   }
   options.cancelled = &reopening.cancelled;
