@@ -165,7 +165,9 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     result.at_once = true;
     if (error == ErrorCode::KAFKA_STORAGE_ERROR && limits.version <= 5) error = ErrorCode::NOT_LEADER_OR_FOLLOWER;
     auto data = refused(target.index, error);
-    if (limits.version >= 16 && (error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::FENCED_LEADER_EPOCH)) {
+    // librdkafka reads uninitialized memory for a CurrentLeader without a leader id.
+    const bool names_leader = limits.version >= 16 && partition.leader() != no_node;
+    if (names_leader && (error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::FENCED_LEADER_EPOCH)) {
       data.current_leader.leader_id = partition.leader().value;
       data.current_leader.leader_epoch = partition.leader_epoch();
     }

@@ -240,5 +240,21 @@ TEST(Replication, a_follower_whose_disk_is_full_leaves_the_isr_and_goes_on_when_
   EXPECT_EQ(cluster.values(2, "t"), (Values{"a", "b"}));
 }
 
+TEST(Replication, a_fetch_response_has_a_current_leader_only_if_the_partition_has_one) {
+  TestCluster cluster(2);
+  cluster.create_topic("t", {1, 2});
+  wire::FetchRequest request = fetch("t", 0, 0);
+  request.topics[0].topic_id = cluster.partition(1, "t").id().topic.value;
+  request.topics[0].partitions[0].current_leader_epoch = 0;
+  for (const auto& [leader, epoch] : {std::pair(2, 1), std::pair(-1, -1)}) {
+    cluster.elect("t", leader, {2});
+    const auto response = cluster.call<wire::FetchResponse>(1, request, 16);
+    EXPECT_EQ(error_of(response), ErrorCode::FENCED_LEADER_EPOCH);
+    const auto& named = response.responses.at(0).partitions.at(0).current_leader;
+    EXPECT_EQ(named.leader_id, leader);
+    EXPECT_EQ(named.leader_epoch, epoch);
+  }
+}
+
 }  // namespace replication_test
 }  // namespace castellan::broker
