@@ -119,9 +119,14 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       bytes.resize(batch.size());
       // The scanner makes up the header of an old message.
       if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
+      // A changed offset would leave a gap in the old segment, and a changed epoch would differ from the checkpoint.
+      const VerifyTask& old = sources_[next_source_ - 1];
+      const bool is_contiguous = old.bad->empty() && !old.reading.has_gaps && old.reading.next_offset == old.end_offset;
+      only_deleted_are_unchecked_ &=
+          is_contiguous && old_epochs_.epoch_for_offset(batch.last_offset()) == batch.leader_epoch();
+      only_deleted_are_unchecked_ |= batch.last_offset() < log_start_offset_;
       TRY_VOID(copy_.append(batch, bytes));
       next_ = batch.next_offset();
-      only_deleted_are_unchecked_ = batch.last_offset() < log_start_offset_;
       last_epoch_ = epochs_.epoch_for_offset(batch.last_offset()).value_or(-1);
     }
   }

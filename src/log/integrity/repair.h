@@ -125,7 +125,7 @@ class RepairTask {
   std::unique_ptr<io::File> old_file_;
   std::optional<SegmentScanner> old_scanner_;
   std::optional<record::BatchView> old_batch_;
-  // The copy has old batches before the log start. All others were fetched, and have the epochs that this log expects.
+  // The copy has old batches before the log start. All others have the offsets and epochs that this log expects.
   bool only_deleted_are_unchecked_ = false;
 
   int64_t next_ = base_offset();
