@@ -11,20 +11,25 @@ namespace digest_repair_test {
 
 class DigestRepair : public testing::Test {
  protected:
-  // The first segment has batches of two records at offsets 0, 2 and 4.
-  DigestRepair() {
+  // The first segment has a batch of two records at each of `base_offsets`.
+  explicit DigestRepair(std::initializer_list<int64_t> base_offsets = {0, 2, 4}) {
     for (Replica* replica : {&leader_, &follower_}) {
-      for (int batch = 0; batch < 3; ++batch) {
+      for (const int64_t base_offset : base_offsets) {
         record::BatchBuilder builder({});
         for (const char* value : {"a", "b"}) builder.append(replica->now.milliseconds, as_bytes("k"), as_bytes(value));
-        replica->add(builder.finish());
+        Bytes batch = builder.finish();
+        record::set_base_offset(batch, base_offset);
+        record::set_leader_epoch(batch, 0);
+        EXPECT_TRUE(replica->log->append_as_follower(batch, replica->now));
       }
       replica->roll();
       replica->data("k", "c");
     }
   }
 
-  static FetchData batch_at(Replica& replica, int64_t offset) { return *replica.log->read(offset, 1, 6, true); }
+  static FetchData batch_at(Replica& replica, int64_t offset) {
+    return *replica.log->read(offset, 1, replica.log->log_end_offset(), true);
+  }
   static void change_epoch(Replica& replica, int64_t offset) {
     flip_bits(replica.files, replica.path(segment_file_name(0, log_suffix)),
               batch_at(replica, offset).position + record::header::magic - 1, 1);
@@ -103,6 +108,21 @@ TEST_F(DigestRepair, a_changed_epoch_of_the_leader_is_not_copied_behind_the_log_
   change_epoch(leader_, 4);
   delete_before(2);
   EXPECT_FALSE(copy_is_accepted());
+}
+
+class DigestRepairWithGap : public DigestRepair {
+ protected:
+  DigestRepairWithGap() : DigestRepair({0, 2, 6}) {}
+};
+
+// The batch moves from offset 6 to 4. Its checksum, its epoch and the size of the segment are still right.
+TEST_F(DigestRepairWithGap, an_old_batch_that_has_moved_into_the_gap_is_not_kept) {
+  flip_bits(follower_.files, follower_.path(segment_file_name(0, log_suffix)),
+            batch_at(follower_, 6).position + record::header::length - 1, 6 ^ 4);
+  leader_.damage({6});
+  delete_before(2);
+  EXPECT_FALSE(copy_is_accepted());
+  EXPECT_EQ(follower_.log->integrity().damaged_ranges().at(0).kind, DamagedRange::Kind::headers);
 }
 
 }  // namespace digest_repair_test
