@@ -110,6 +110,14 @@ TEST_F(DigestRepair, a_changed_epoch_of_the_leader_is_not_copied_behind_the_log_
   EXPECT_FALSE(copy_is_accepted());
 }
 
+TEST_F(DigestRepair, a_changed_epoch_that_a_scan_has_put_in_the_checkpoint_is_not_kept) {
+  change_epoch(follower_, 4);
+  leader_.damage({4});
+  delete_before(2);
+  ASSERT_TRUE(follower_.files.open(follower_.path(segment_file_name(0, rescan_suffix)), io::OpenMode::create));
+  EXPECT_FALSE(copy_is_accepted());
+}
+
 class DigestRepairWithGap : public DigestRepair {
  protected:
   DigestRepairWithGap() : DigestRepair({0, 2, 6}) {}
@@ -120,9 +128,11 @@ TEST_F(DigestRepairWithGap, an_old_batch_that_has_moved_into_the_gap_is_not_kept
   flip_bits(follower_.files, follower_.path(segment_file_name(0, log_suffix)),
             batch_at(follower_, 6).position + record::header::length - 1, 6 ^ 4);
   leader_.damage({6});
-  delete_before(2);
-  EXPECT_FALSE(copy_is_accepted());
-  EXPECT_EQ(follower_.log->integrity().damaged_ranges().at(0).kind, DamagedRange::Kind::headers);
+  for (const int64_t log_start : {2, 6}) {
+    delete_before(log_start);
+    EXPECT_FALSE(copy_is_accepted()) << log_start;
+    EXPECT_EQ(follower_.log->integrity().damaged_ranges().at(0).kind, DamagedRange::Kind::headers);
+  }
 }
 
 }  // namespace digest_repair_test

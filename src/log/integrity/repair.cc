@@ -119,11 +119,9 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       bytes.resize(batch.size());
       // The scanner makes up the header of an old message.
       if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
-      // A changed offset would leave a gap in the old segment, and a changed epoch would differ from the checkpoint.
-      const VerifyTask& old = sources_[next_source_ - 1];
-      const bool is_contiguous = old.bad->empty() && !old.reading.has_gaps && old.reading.next_offset == old.end_offset;
-      only_deleted_are_unchecked_ &=
-          is_contiguous && old_epochs_.epoch_for_offset(batch.last_offset()) == batch.leader_epoch();
+      // A recovery may have copied the changed epoch of a segment's last batch into the checkpoint.
+      only_deleted_are_unchecked_ &= old_epochs_.epoch_for_offset(batch.last_offset()) == batch.leader_epoch() &&
+                                     (batch.next_offset() < end_ || batch.leader_epoch() == last_epoch_);
       only_deleted_are_unchecked_ |= batch.last_offset() < log_start_offset_;
       TRY_VOID(copy_.append(batch, bytes));
       next_ = batch.next_offset();
@@ -190,6 +188,10 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs, int64_t com
 }
 
 Result<void> RepairTask::keep() {
+  // Beside a gap, the batch that the other replica cannot send may be in the old segment with a changed offset.
+  const VerifyTask& old = sources_.front();
+  only_deleted_are_unchecked_ &=
+      old.bad && old.bad->empty() && !old.reading.has_gaps && old.reading.next_offset == old.end_offset;
   const int64_t from = next_;
   const int64_t step_end = from + std::max<int64_t>(skipped_, 1);
   const DamagedRange* range = next_damage();
