@@ -140,6 +140,32 @@ TEST_F(TieredSnapshot, a_damaged_commit_marker_postpones_the_rescan_and_does_not
   EXPECT_EQ(log(1).segments().active().aborted().value()->at(0).first_offset, 4);
 }
 
+TEST_F(TieredSnapshot, a_start_between_the_rescan_mark_and_the_deletion_does_not_scan_the_damaged_segment) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  const uint64_t marker = write_transaction(0, true);
+  write_segments({"b"});
+  ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
+  fail_store(StoreFault::error);
+  ASSERT_TRUE(log(1).local().request_rescan(3));
+  cluster_->restart(1, [&] { log::flip_bits(cluster_->disk(1), segment_path(0), marker + 66, 1); });
+  ASSERT_TRUE(eventually([&] { return is_online(); }));
+  EXPECT_EQ(log(1).last_stable_offset(), 4);
+  write_transaction(1, false);
+  EXPECT_EQ(log(1).segments().active().aborted().value()->at(0).first_offset, 4);
+}
+
+TEST_F(TieredSnapshot, a_rescan_does_not_end_a_transaction_whose_only_batch_is_damaged) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  append("x", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  write_segments({"b"});
+  ASSERT_TRUE(cluster_->at(1).partitions().append_marker(cluster_->partition(1, "t"), 7, 0, {false, 0}, 0));
+  fail_store(StoreFault::error);
+  ASSERT_TRUE(log(1).local().request_rescan(2));
+  cluster_->restart(1, [&] { log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1); });
+  ASSERT_TRUE(eventually([&] { return is_online(); }));
+  EXPECT_EQ(log(1).segments().active().aborted().value()->size(), 1U);
+}
+
 TEST_F(TieredSnapshot, no_rescan_begins_at_a_snapshot_that_the_remote_copy_cannot_confirm) {
   begin({1}, {{"local.retention.bytes", "-1"}});
   write_transaction(0, true);

@@ -52,7 +52,12 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
   for (const auto& [base, checksum] : findings.transaction_indexes) {
     if (!checksum && findings.segments.contains(base)) rebuild_from(base);
   }
-  if (!findings.rescans.empty()) rebuild_from(*findings.rescans.begin());
+  // Local retention marks the last offset that it deletes. A crash may leave that damaged segment in place, and a scan
+  // across it would replace the correct snapshot behind it.
+  for (const int64_t mark : findings.rescans) {
+    const auto next = findings.segments.lower_bound(mark);
+    rebuild_from(config.is_tiered && next != findings.segments.end() && next->first - 1 == mark ? next->first : mark);
+  }
   if (options.clean_shutdown && !plan.rewrites_unsynced && !plan.rebuild_from) return plan;
   // The checkpoint alone does not prove that the indexes of the segment before it were synced. The manifest does.
   const int64_t first_unsynced = std::max(options.recovery_point - 1, manifest_end);

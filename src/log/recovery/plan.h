@@ -28,7 +28,7 @@ struct Findings {
   int64_t witnessed_end = 0;
   std::optional<int64_t> first_snapshot;
   bool has_failed_sync = false;
-  std::set<int64_t> rescans;  // A repair has replaced these segments.
+  std::set<int64_t> rescans;  // A repair marks its segment. Local retention marks the last offset that it deletes.
 
   // Storage format 3 kept what it knew of damage in empty files.
   std::vector<std::string> old_marks;  // their names

@@ -93,6 +93,8 @@ Result<void> ProducerReplay::end_transactions_without_batches(int64_t end) {
         unseen.erase(open);
     }
     at->second->let_go();
+    // The damage may hide a batch that consumers get from the remote tier.
+    if (log_.config.is_tiered && !scanner.bad().empty()) return {};
   }
   for (const auto& [id, state] : unseen)
     log_.producers.end_transaction(id, state.epoch, {true, state.coordinator_epoch}, end - 1, state.last_timestamp);
