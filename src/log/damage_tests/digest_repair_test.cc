@@ -76,8 +76,10 @@ TEST_F(DigestRepair, an_old_batch_replaces_one_that_the_leader_cannot_send) {
 TEST_F(DigestRepair, an_old_batch_is_also_kept_after_a_change_before_the_log_start) {
   change_epoch(follower_, 0);
   leader_.damage({4});
-  delete_before(2);
-  EXPECT_TRUE(copy_is_accepted());
+  for (const int64_t log_start : {2, 4}) {
+    delete_before(log_start);
+    EXPECT_TRUE(copy_is_accepted()) << log_start;
+  }
 }
 
 TEST_F(DigestRepair, it_fails_if_the_leader_cannot_send_the_changed_batch) {

@@ -121,9 +121,10 @@ Result<void> RepairTask::take_old(int64_t end_offset) {
       if (record::is_old(batch)) TRY_VOID(old_file_->read_at(old_scanner_->position(), bytes));
       // A recovery may have copied the changed epoch of a segment's last batch into the checkpoint.
       only_deleted_are_unchecked_ &= old_epochs_.epoch_for_offset(batch.last_offset()) == batch.leader_epoch() &&
-                                     (batch.next_offset() < end_ || batch.leader_epoch() == last_epoch_);
+                                     (batch.next_offset() < end_ || batch.leader_epoch() <= last_header_epoch_);
       only_deleted_are_unchecked_ |= batch.last_offset() < log_start_offset_;
       TRY_VOID(copy_.append(batch, bytes));
+      last_header_epoch_ = batch.leader_epoch();
       next_ = batch.next_offset();
       last_epoch_ = epochs_.epoch_for_offset(batch.last_offset()).value_or(-1);
     }
@@ -147,7 +148,7 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
       old_epochs_.epoch_for_offset(first_offset).value_or(record::no_leader_epoch) == batch.leader_epoch();
   improved_ |= range && range->first_offset < batch.next_offset();
   next_ = batch.next_offset();
-  last_epoch_ = batch.leader_epoch();
+  last_epoch_ = last_header_epoch_ = batch.leader_epoch();
   skipped_ = 0;
   if (last_epoch_ > epoch.value_or(record::no_leader_epoch)) epochs_.insert({last_epoch_, first_offset});
   needs_rescan_ |= batch.is_transactional();

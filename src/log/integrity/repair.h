@@ -134,6 +134,7 @@ class RepairTask {
   RepairCopy copy_;
   int64_t skipped_ = 0;  // offsets in a row that the other replica could not supply
   int32_t last_epoch_ = epochs_.epoch_for_offset(next_ - 1).value_or(-1);
+  int32_t last_header_epoch_ = -1;  // Unlike last_epoch_, it is also known below the log start.
   bool improved_ = false;
   bool accepted_gap_ = false;
   bool needs_rescan_ = scope_ == Scope::log;  // A replay has missed what the producers' states need.
