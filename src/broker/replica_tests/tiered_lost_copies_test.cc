@@ -61,6 +61,17 @@ TEST_F(TieredLostCopies, the_leader_verifies_ever_more_rarely_and_only_above_the
   heal_store();
 }
 
+TEST_F(TieredLostCopies, a_follower_keeps_offsets_that_only_it_has_and_uploads_them_as_the_leader) {
+  ASSERT_TRUE(log(1).local().delete_below(2, cluster_->at(1).now().wall));
+  cluster_->bucket.objects.clear();
+  retain_two_batches();
+  cluster_->run_for(60s);
+  EXPECT_EQ(log(2).local().start_offset(), 0);
+  cluster_->elect("t", 2, {1, 2});
+  ASSERT_TRUE(eventually([&] { return log(2).local().start_offset() == 1; }));
+  EXPECT_EQ(consume(2), (Values{"a", "b", "-"}));
+}
+
 using TieredReplacement = TieredTest;
 
 TEST_F(TieredReplacement, the_upload_of_a_former_leader_stays_until_its_replacement_is_verified) {

@@ -40,18 +40,20 @@ class Recovery {
       return;  // all copies of what was not synced are gone
     }
     if (environment_.report.clean()) restart_brokers();
-    await_files("cleanup", [&] { return pending_cleanup(); });
+    await_files("cleanup", [&] { return pending_cleanup(); }, [&] { return tier_.elect_follower_for_lost_copy(); });
   }
 
  private:
   // Reading every replica is expensive, so it is done less often.
-  void await_files(std::string_view checker, const std::function<std::string()>& obstacle) {
-    await(environment_, checker, [&] {
+  void await_files(std::string_view checker, const std::function<std::string()>& obstacle,
+                   const std::function<bool()>& runbook = nullptr) {
+    const auto slow_obstacle = [&] {
       std::string text = cluster_.unhealthy_because();
       if (text.empty()) text = obstacle();
       if (!text.empty()) environment_.run_for(std::chrono::milliseconds(400));
       return text;
-    });
+    };
+    await(environment_, checker, slow_obstacle, runbook);
   }
 
   ReplicaFiles files_of(NodeId broker, const TopicPartition& name) {
@@ -213,9 +215,12 @@ class Recovery {
 
 }  // namespace
 
-void await(Environment& environment, std::string_view checker, const std::function<std::string()>& obstacle) {
+void await(Environment& environment, std::string_view checker, const std::function<std::string()>& obstacle,
+           const std::function<bool()>& runbook) {
   std::string text;
-  if (environment.run_until([&] { return (text = obstacle()).empty(); }, recovery_time_max)) return;
+  const auto is_done = [&] { return (text = obstacle()).empty(); };
+  if (environment.run_until(is_done, recovery_time_max)) return;
+  if (runbook && environment.report.clean() && runbook() && environment.run_until(is_done, recovery_time_max)) return;
   environment.report.violate(checker, "after {} s of calm: {}", recovery_time_max.count(), text);
 }
 

@@ -13,7 +13,9 @@
 namespace castellan::sim::cluster {
 
 // Runs until `obstacle` returns an empty string. If it does not in time, its last text is a violation of `checker`.
-void await(Environment& environment, std::string_view checker, const std::function<std::string()>& obstacle);
+// `runbook` is called at the timeout. If it applies, it returns true, and the wait is repeated once.
+void await(Environment& environment, std::string_view checker, const std::function<std::string()>& obstacle,
+           const std::function<bool()>& runbook = nullptr);
 
 void check_recovery(Environment& environment, Cluster& cluster, Workloads& workloads, TierChecker& tier);
 

@@ -33,6 +33,9 @@ class TierChecker {
   void add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files);
   std::string different_producers();
   std::string pending_cleanup();
+  // The runbook for a lost object whose offsets have left the leader's disk. Only an unclean election may cause that,
+  // by invalidating the copy that the leader had verified. It returns false if it does not apply.
+  bool elect_follower_for_lost_copy();
 
   TierReader reader;
 

@@ -7,6 +7,7 @@
 #include "remote/objects/format/keys.h"
 #include "replica/manager/directories/deleted_replicas.h"
 #include "sim/tiered/tier_checker.h"
+#include "sim/tiered/tiered_plan.h"
 
 namespace castellan::sim::cluster {
 
@@ -47,7 +48,49 @@ std::string_view reason_to_delete(Cluster& cluster, BrokerMachine& metadata_lead
   return is_replaced ? "it is unfinished, and other segments have its offsets" : "";
 }
 
+// An offset of the follower's disk is below the leader's local start, and each of its valid segments lacks an object.
+// A complete segment of another history must have it, or else the leader has deleted it without a copy.
+bool keeps_lost_copy(const log::Log& follower, const log::Log& leader, const catalog::PartitionCatalog& segments,
+                     const Bucket& bucket) {
+  const catalog::History history{leader.leader_epochs(), leader.log_start_offset(), leader.log_end_offset()};
+  const auto is_complete = [&](const catalog::SegmentPtr& segment) {
+    const auto exists = [&](std::string_view suffix) {
+      return bucket.contents.objects.contains(objects::key_stem(*segment, Bucket::key_prefix).append(suffix));
+    };
+    return exists(objects::log_suffix) && exists(objects::indexes_suffix) && exists(objects::manifest_suffix);
+  };
+  for (int64_t offset = follower.segments().start_offset(); offset < leader.segments().start_offset(); ++offset) {
+    auto copies = segments.finished_holding(offset);
+    if (std::ranges::none_of(copies, is_complete)) return false;
+    std::erase_if(copies, [&](const auto& segment) { return !catalog::is_valid(*segment, history); });
+    if (!copies.empty() && std::ranges::none_of(copies, is_complete)) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+bool TierChecker::elect_follower_for_lost_copy() {
+  const TopicPartition name{std::string(unclean_topic), 0};
+  if (!remote_.contains(name) || !cluster_.unhealthy_because().empty()) return false;
+  std::vector<int32_t> replicas;
+  for (const NodeId id : cluster_.metadata(name).state().replicas) replicas.push_back(id.value);
+  std::ranges::stable_sort(replicas, {},
+                           [&](int32_t id) { return cluster_.log_of(id, name)->segments().start_offset(); });
+  const auto shows_lost_copy = [&](const TopicPartition& source) {
+    if (source.topic != catalog::metadata_topic) return false;
+    BrokerMachine& leader = cluster_.broker(cluster_.metadata(source).leader().value);
+    const catalog::Catalog catalog = read_catalog(leader, leader_log(cluster_, source), environment_.flipped_headers);
+    return keeps_lost_copy(*cluster_.log_of(replicas.front(), name), leader_log(cluster_, name),
+                           catalog.of({TopicId{workloads_.clients.id_of(name.topic)}, name.index}),
+                           environment_.bucket);
+  };
+  if (std::ranges::none_of(cluster_.partitions(), shows_lost_copy)) return false;
+  workloads_.admin.reassign(name.topic, name.index, replicas);
+  if (!environment_.run_until([&] { return workloads_.admin.idle(); }, std::chrono::seconds(10))) return false;
+  workloads_.admin.elect_preferred_leaders();
+  return true;
+}
 
 std::string TierChecker::pending_cleanup() {
   if (!environment_.plan.tiered) return {};

@@ -103,9 +103,10 @@ void Admin::churn_topic() {
                                    });
 }
 
-void Admin::reassign(const std::string& topic, int32_t index) {
+void Admin::reassign(const std::string& topic, int32_t index, std::vector<int32_t> replicas) {
+  if (replicas.empty()) replicas = any_replicas();
   wire::AlterPartitionReassignmentsRequest request;
-  request.topics.push_back({.name = topic, .partitions = {{.partition_index = index, .replicas = any_replicas()}}});
+  request.topics.push_back({.name = topic, .partitions = {{.partition_index = index, .replicas = replicas}}});
   send<wire::AlterPartitionReassignmentsResponse>(any_broker(), request, 0, [this](const auto& response) {
     clients_.count(Feature::reassignments, response.error_code == 0);
   });

@@ -22,7 +22,8 @@ class Admin {
   bool has_planned_topics() const;
   // Creates a topic that no other client uses, writes a record to it, or deletes it.
   void churn_topic();
-  void reassign(const std::string& topic, int32_t index);
+  // Without `replicas` it draws some.
+  void reassign(const std::string& topic, int32_t index, std::vector<int32_t> replicas = {});
   void elect_preferred_leaders();
   void elect_uncleanly(int broker, const TopicPartition& name);
   // To a log directory of that broker, which may be the one that has it.
