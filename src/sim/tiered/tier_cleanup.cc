@@ -3,6 +3,7 @@
 
 // What tiered storage must have deleted some time after the storm.
 
+#include "broker/tier/services.h"
 #include "remote/catalog/catalog.h"
 #include "remote/objects/format/keys.h"
 #include "replica/manager/directories/deleted_replicas.h"
@@ -52,7 +53,7 @@ std::string_view reason_to_delete(Cluster& cluster, BrokerMachine& metadata_lead
 // A complete segment of another history must have it, or else the leader has deleted it without a copy.
 bool keeps_lost_copy(const log::Log& follower, const log::Log& leader, const catalog::PartitionCatalog& segments,
                      const Bucket& bucket) {
-  const catalog::History history{leader.leader_epochs(), leader.log_start_offset(), leader.log_end_offset()};
+  const catalog::History history = tier::history_of(leader);
   const auto is_complete = [&](const catalog::SegmentPtr& segment) {
     const auto exists = [&](std::string_view suffix) {
       return bucket.contents.objects.contains(objects::key_stem(*segment, Bucket::key_prefix).append(suffix));
