@@ -8,6 +8,7 @@
 #include "log/integrity/repair.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/change_queue.h"
 
 namespace castellan::store {
 
@@ -16,6 +17,17 @@ namespace {
 Result<void> truncate_with_epochs(log::Log& log, int64_t offset, WallTime now) {
   TRY_VOID(log.truncate_to(offset, now));
   return planted(Fault::replica_epochs_survive_cut) ? Result<void>{} : log.epoch_file().forget_from(offset);
+}
+
+// A worker may wait for the disk, so it completes a truncation that a late read has interrupted on the loop.
+Result<void> truncate_on_worker(std::unique_ptr<log::Log>& log, int64_t offset, WallTime now) {
+  // After a failed sync, on_reopened needs the old log to find what was lost.
+  if (log->failed() && !log->folder().sync_failed()) {
+    log->let_go();
+    const log::LogFolder& folder = log->folder();
+    TRY(log, log::Log::open(folder.files(), folder.directory(), log->config(), log->recovery_options(now)));
+  }
+  return truncate_with_epochs(*log, offset, now);
 }
 
 }  // namespace
@@ -60,13 +72,13 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   // A move would begin again.
   if (cost == log::TruncationCost::low ||
       (cost == log::TruncationCost::long_replay && partition.replica().is_moving())) {
-    TRY_VOID(truncate_with_epochs(log, offset, now));
-    after_truncation(partition);
-    return {};
+    auto truncated = truncate_with_epochs(log, offset, now);
+    if (truncated) after_truncation(partition);
+    if (truncated || !io::is_delayed(truncated.error())) return truncated;
   }
   take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned,
                          [offset, now](Reopening& reopening) {
-                           const auto truncated = truncate_with_epochs(*reopening.log, offset, now);
+                           const auto truncated = truncate_on_worker(reopening.log, offset, now);
                            if (!truncated) logging::server.error("{}", truncated.error().message);
                            return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
                          });

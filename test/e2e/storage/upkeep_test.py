@@ -20,8 +20,9 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import wire
 from lib.cluster import Cluster, Writer
-from lib.effort import effort
+from lib.effort import effort, only_in_full
 from lib.messages import ask
+from lib.preload import preload
 
 SEED = int(os.environ.get("CRASH_SEED", time.time_ns() % 1000000))
 ROUNDS = effort(2, 40)
@@ -45,6 +46,20 @@ SCRATCH = {
     "trimmed": {"retention.ms": "300", "flush.messages": "20"},
 }
 ALARMS = ("is offline", "is not compacted", "compaction of", "retention of", "is damaged", "stays where it is")
+LATE_OPENS = r"""
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+int open(const char* path, int flags, ...) {
+  char thread[16] = "";
+  prctl(PR_GET_NAME, thread);
+  if (strncmp(thread, "writer", 6) == 0 && random() % 6 == 0) usleep(30000);
+  return ((__typeof__(&open))dlsym(RTLD_NEXT, "open"))(path, flags, 0644);
+}
+"""
 
 
 class Upkeep(unittest.TestCase):
@@ -54,10 +69,13 @@ class Upkeep(unittest.TestCase):
         for node in self.cluster.nodes:
             node.properties["log.dirs"] = f"{node.data},{node.data}-2"
             node.format()
-            node.start(wait=False)
+            node.start(wait=False, prefix=self.prefix(node))
         for node in self.cluster.nodes:
             node.wait_ready()
         self.stopping = threading.Event()
+
+    def prefix(self, _):
+        return []
 
     def write_to_scratch(self, node):
         """With acks=1, so that a former leader has something to cut."""
@@ -116,7 +134,7 @@ class Upkeep(unittest.TestCase):
                     cluster.wait_in_sync("kept")
                     node = self.chance.choice(cluster.nodes)
                     self.chance.choice([node.kill, node.stop])()
-                    node.start()
+                    node.start(prefix=self.prefix(node))
             finally:
                 self.stopping.set()
                 writer.going = False
@@ -134,6 +152,12 @@ class Upkeep(unittest.TestCase):
             segments = sorted(node.folder.glob("data*/kept-0/*.log"), key=lambda path: path.name)
             records = wire.read_batches(b"".join(path.read_bytes() for path in segments))
             self.assertEqual({key: value for _, key, value in records}, newest, f"node {node.node_id}, seed {SEED}")
+
+
+@only_in_full
+class UpkeepWithLateOpens(Upkeep):
+    def prefix(self, node):
+        return ["env", f"LD_PRELOAD={preload(node.folder, LATE_OPENS)}"]
 
 
 if __name__ == "__main__":

@@ -63,7 +63,8 @@ Result<std::shared_ptr<DirectoryMoves::Move>> DirectoryMoves::make(Partition& pa
     TRY_VOID(log::prepare_partition_folder(context_.files, folder, partition.id().topic));
     TRY(move->log, log::Log::open(context_.files, folder, partition.log()->config(),
                                   {.clean_shutdown = true, .now = context_.now().wall}));
-    return restart_copy(*move->log, *partition.log());
+    auto started = restart_copy(*move->log, *partition.log());
+    return started || io::is_delayed(started.error()) ? Result<void>{} : started;  // copy_slice repeats it
   }();
   if (made) return move;
   partitions_.logs().file_remover().remove_later(directory, {folder}, {});
@@ -94,7 +95,16 @@ DirectoryMoves::Continuation DirectoryMoves::then(const Move& move, Step step) {
 
 void DirectoryMoves::on_step_failed(const Move& move, Step step, const Error& error) {
   if (!io::is_delayed(error) || find(move.id) != &move) return fail_move(move.id, error);
+  if (move.log->failed()) return restart(move, error);
   context_.deadlines.add(context_.now().monotonic + pace, [again = then(move, step)] { again({}); });
+}
+
+void DirectoryMoves::restart(const Move& move, const Error& error) {
+  Partition& partition = *partitions_.hosted(move.id);
+  const std::string directory = move.directory;
+  logging::server.info("{}: its move begins again: {}", partition.name(), error.message);
+  end(partition.id());
+  begin(partition, directory);
 }
 
 // The last steps are not throttled: until they end, the partition has two folders with its name.
@@ -188,9 +198,12 @@ void DirectoryMoves::on_truncated(Partition& partition) {
   auto* move = find(partition.id());
   if (!move) return;
   const int64_t end = partition.log()->log_end_offset();
-  if (move->stage == Move::Stage::closed || move->stage == Move::Stage::opening)
+  if (move->stage == Move::Stage::closed || move->stage == Move::Stage::opening) {
     move->truncated_to = std::min(move->truncated_to, end);
-  else if (auto truncated = truncate_copy(*move->log, end); !truncated) fail_move(partition.id(), truncated.error());
+  } else if (const auto truncated = truncate_copy(*move->log, end); !truncated) {
+    if (io::is_delayed(truncated.error())) restart(*move, truncated.error());
+    else fail_move(partition.id(), truncated.error());
+  }
 }
 
 void DirectoryMoves::on_removed(const TopicIdPartition& id) {

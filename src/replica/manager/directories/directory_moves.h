@@ -72,6 +72,8 @@ class DirectoryMoves {
   // Runs `step` when it is called, unless the move has ended or what came before has failed.
   Continuation then(const Move& move, Step step);
   void on_step_failed(const Move& move, Step step, const Error& error);
+  // A late disk has interrupted a change of the copy, so the move begins again with a new folder.
+  void restart(const Move& move, const Error& error);
   bool is_throttled(const Move& move);
   Result<void> copy(Partition& partition, Move& move);
   // True when more is left to copy.

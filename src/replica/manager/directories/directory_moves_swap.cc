@@ -78,9 +78,8 @@ Result<void> DirectoryMoves::open_copy(Partition& partition, Move& move) {
   log::OpenOptions options = move.log->recovery_options(now);
   options.clean_shutdown = true;
   options.was_compacted = partition.log()->integrity().was_compacted();
-  TRY(auto opened, log::Log::open(context_.files, folder, partition.log()->config(), options));
-  TRY_VOID(truncate_copy(*opened, move.truncated_to));
-  move.log = std::move(opened);
+  TRY(move.log, log::Log::open(context_.files, folder, partition.log()->config(), options));
+  TRY_VOID(truncate_copy(*move.log, move.truncated_to));
   move.stage = Move::Stage::renamed;
   partitions_.logs().checkpoints().store(move.directory, Checkpoints::folders, then(move, &DirectoryMoves::copy));
   return {};
