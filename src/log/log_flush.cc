@@ -83,7 +83,8 @@ Result<void> Log::flush() { return run_flush(begin_flush()); }
 
 OpenOptions Log::recovery_options(WallTime now) const {
   return {.recovery_point = recovery_point(), .log_start_offset = log_start_offset(), .high_watermark = high_watermark(), .now = now,
-          .was_compacted = parts_.integrity.was_compacted(), .is_reopened = true, .rewrite_unsynced = parts_.folder.sync_failed()};
+          .was_compacted = parts_.integrity.was_compacted(), .is_reopened = true,
+          .has_unsynced_truncation = parts_.has_unsynced_truncation, .rewrite_unsynced = parts_.folder.sync_failed()};
 }
 
 FetchData take_filled_piece(Log& log) {

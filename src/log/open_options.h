@@ -38,6 +38,8 @@ struct OpenOptions {
   bool was_compacted = false;
   // This process has had the log open, so no power failure has occurred since.
   bool is_reopened = false;
+  // The log that is reopened had not synced its last truncation. The open syncs it.
+  bool has_unsynced_truncation = false;
   // The folder is known to have held records.
   bool had_records = false;
   // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point

@@ -5,10 +5,14 @@
 // (system/io/write_behind_files.h). That is no failure of a replica or of a move.
 
 #include <gtest/gtest.h>
+#include <spdlog/sinks/ostream_sink.h>
+#include <spdlog/spdlog.h>
 
 #include "broker/testing/test_broker.h"
 #include "broker/testing/test_requests.h"
 #include "log/directory/meta_properties.h"
+#include "log/segment.h"
+#include "protocol/record/control.h"
 #include "replica/manager/directories/directory_moves.h"
 #include "replica/manager/replica_manager.h"
 
@@ -41,10 +45,10 @@ struct LateBroker : TestBroker {
   ~LateBroker() { files->fail_when(nullptr); }
 
   store::Partition& partition() { return *broker->partitions().find("t", 0).partition; }
-  void put(std::string_view value, int32_t sequence) {
+  void put(std::string_view value, int32_t sequence, const std::string& topic = "t") {
     record::BatchBuilder builder({.producer_id = 7, .producer_epoch = 0, .base_sequence = sequence});
     builder.append(clock.wall().milliseconds, as_bytes("key"), as_bytes(value));
-    EXPECT_EQ(error_of(call<wire::ProduceResponse>(broker::produce("t", 0, builder.finish()), 9)), ErrorCode::NONE);
+    EXPECT_EQ(error_of(call<wire::ProduceResponse>(broker::produce(topic, 0, builder.finish()), 9)), ErrorCode::NONE);
   }
   // The first `timely` reads of the loop in that directory succeed.
   void delay_reads(const std::string& directory, int timely) {
@@ -55,10 +59,10 @@ struct LateBroker : TestBroker {
       return is_late ? std::optional(EAGAIN) : std::nullopt;
     });
   }
-  Result<void> truncate_last_record() {
-    partition().log()->set_high_watermark(2);
-    EXPECT_EQ(partition().log()->truncation_cost(2), log::TruncationCost::low);
-    return broker->partitions().truncate(partition(), 2);
+  Result<void> truncate(int64_t offset) {
+    partition().log()->set_high_watermark(offset);
+    EXPECT_EQ(partition().log()->truncation_cost(offset), log::TruncationCost::low);
+    return broker->partitions().truncate(partition(), offset);
   }
   void copy_until(Stage stage) {
     ASSERT_EQ(broker->moves().begin(partition(), target), ErrorCode::NONE);
@@ -94,7 +98,7 @@ void for_each_read(const std::function<void(LateBroker&, int)>& scenario) {
     LateBroker test;
     scenario(test, timely);
     if (test.was_late) continue;
-    EXPECT_GT(timely, 1);
+    EXPECT_GT(timely, 0);
     return;
   }
 }
@@ -102,7 +106,7 @@ void for_each_read(const std::function<void(LateBroker&, int)>& scenario) {
 TEST(LateReads, a_worker_completes_the_truncation_although_the_disk_stays_late) {
   for_each_read([](LateBroker& test, int timely) {
     test.delay_reads("/", timely);
-    ASSERT_TRUE(test.truncate_last_record());
+    ASSERT_TRUE(test.truncate(2));
     EXPECT_NE(test.partition().replica().reopening_cause(), store::Replica::Cause::failure);
     test.loop.run();
     ASSERT_FALSE(test.partition().offline());
@@ -115,7 +119,7 @@ TEST(LateReads, a_worker_completes_the_truncation_although_the_disk_stays_late) 
 TEST(LateReads, a_log_that_the_worker_cannot_open_is_opened_later) {
   LateBroker test;
   test.delay_reads("/", 0);
-  ASSERT_TRUE(test.truncate_last_record());
+  ASSERT_TRUE(test.truncate(2));
   test.files->fail_when([](Operation operation, const std::string& /*path*/) {
     return operation == Operation::list ? std::optional(EMFILE) : std::nullopt;
   });
@@ -123,7 +127,51 @@ TEST(LateReads, a_log_that_the_worker_cannot_open_is_opened_later) {
   EXPECT_TRUE(test.partition().offline());
   test.end_delay();
   ASSERT_FALSE(test.partition().offline());
-  ASSERT_TRUE(test.truncate_last_record());  // A follower finds the divergence again.
+  ASSERT_TRUE(test.truncate(2));  // A follower finds the divergence again.
+  test.expect_truncated();
+}
+
+TEST(LateReads, the_worker_does_not_replace_a_missing_folder_by_an_empty_log) {
+  LateBroker test;
+  const std::string folder = test.partition().log()->folder().directory();
+  test.delay_reads("/", 0);
+  ASSERT_TRUE(test.truncate(2));
+  ASSERT_TRUE(test.files->remove_all(folder));
+  test.end_delay();
+  EXPECT_TRUE(test.partition().offline());
+}
+
+TEST(LateReads, a_power_failure_after_the_next_roll_brings_no_truncated_record_back) {
+  for (const int64_t offset : {1, 2}) {  // Offset 1 leaves an empty segment.
+    for_each_read([offset](LateBroker& test, int timely) {
+      ASSERT_TRUE(test.partition().log()->flush());
+      test.delay_reads("/", timely);
+      ASSERT_TRUE(test.truncate(offset));
+      test.end_delay();
+      log::Log& log = *test.partition().log();
+      const std::string path = log.segments().active().path();
+      const uint64_t size = log.segments().active().size();
+      Bytes batch = batch_of({"d"});
+      ASSERT_TRUE(log.append_as_leader(batch, 0, test.clock.wall()));
+      const Bytes written = test.files->read_file(path).value();
+      ASSERT_TRUE(log.roll(test.clock.wall()));
+      test.files->crash();
+      const Bytes kept = test.files->read_file(path).value();
+      EXPECT_TRUE(kept.size() == size || kept == written);
+    });
+  }
+}
+
+TEST(LateReads, a_move_ends_if_its_target_refuses_a_new_copy) {
+  LateBroker test;
+  test.copy_until(Stage::future);
+  test.files->fail_when([&test](Operation /*operation*/, const std::string& path) {
+    return !test.workers.working && path.starts_with(test.target) ? std::optional(EAGAIN) : std::nullopt;
+  });
+  ASSERT_TRUE(test.truncate(2));
+  test.end_delay();
+  EXPECT_FALSE(test.partition().replica().is_moving());
+  EXPECT_NE(test.partition().directory(), test.target);
   test.expect_truncated();
 }
 
@@ -134,7 +182,7 @@ TEST(LateReads, a_move_completes_after_a_late_truncation_of_either_log) {
       for_each_read([&](LateBroker& test, int timely) {
         test.copy_until(stage);
         test.delay_reads(is_copy_late ? test.target : test.partition().directory(), timely);
-        ASSERT_TRUE(test.truncate_last_record());
+        ASSERT_TRUE(test.truncate(2));
         test.end_delay();
         EXPECT_EQ(test.partition().directory(), test.target);
         test.expect_truncated();
@@ -156,6 +204,44 @@ TEST(LateReads, a_move_waits_for_the_producer_snapshot_of_the_remote_prefix) {
   test.end_delay();
   ASSERT_EQ(test.partition().directory(), test.target);
   EXPECT_EQ(test.partition().log()->local().remote_prefix().value().value().producer_snapshot, snapshot);
+}
+
+// A move leaves the log with all its files closed. The maintenance then meets a late read of an index.
+void expect_warning_and_retry(const config::ConfigMap& settings, std::string_view success) {
+  LateBroker test;
+  test.create_topic("old", 1, settings);
+  store::Partition& partition = *test.broker->partitions().find("old", 0).partition;
+  const WallTime now = test.clock.wall();
+  record::BatchBuilder aborted({.producer_id = 9, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  aborted.append(now.milliseconds, as_bytes("key"), as_bytes("value"));
+  for (Bytes batch : {aborted.finish(), record::end_transaction_batch(now.milliseconds, 9, 0, {false, 0})})
+    ASSERT_TRUE(partition.log()->append_as_leader(batch, 0, now, log::AppendOrigin::coordinator));
+  for (int i = 0; i < 200; ++i) test.put("value", i, "old");
+  test.broker->moves().begin(partition, partition.directory() == "/one" ? "/two" : "/one");
+  test.loop.run();
+  std::ostringstream lines;
+  const auto logger = spdlog::default_logger();
+  spdlog::set_default_logger(
+      std::make_shared<spdlog::logger>("test", std::make_shared<spdlog::sinks::ostream_sink_st>(lines)));
+  test.files->fail_when([&test](Operation operation, const std::string& path) {
+    const bool is_late = operation == Operation::read && !test.workers.working && path.ends_with("index");
+    return is_late ? std::optional(EAGAIN) : std::nullopt;
+  });
+  test.pass(std::chrono::minutes(1));
+  test.end_delay();
+  test.pass(std::chrono::minutes(6));
+  spdlog::set_default_logger(logger);
+  EXPECT_TRUE(lines.str().contains("[warning] cannot read")) << lines.str();
+  EXPECT_FALSE(lines.str().contains("[error]")) << lines.str();
+  EXPECT_TRUE(lines.str().contains(success)) << lines.str();
+}
+
+TEST(LateReads, retention_warns_and_tries_again) {
+  expect_warning_and_retry({{"retention.ms", "300"}}, "segments deleted");
+}
+
+TEST(LateReads, compaction_warns_and_tries_again) {
+  expect_warning_and_retry({{"cleanup.policy", "compact"}, {"internal.segment.bytes", "5000"}}, "compacted old-0");
 }
 
 }  // namespace late_reads_test

@@ -115,6 +115,11 @@ Result<void> Recovery::scan_segments() {
     if (segments.is_sealed(at) && is_repaired) TRY_VOID(correct_snapshot(log_, segments.end_of(at), options_.now));
     at->second->let_go();
   }
+  if (options_.has_unsynced_truncation) {
+    TRY_VOID(segments.active().file());  // A sync skips an empty segment that is not open.
+    log_.has_unsynced_truncation = true;
+    TRY_VOID(sync_truncation(log_));
+  }
   return continue_behind_damage();
 }
 

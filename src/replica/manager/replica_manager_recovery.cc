@@ -20,12 +20,11 @@ Result<void> truncate_with_epochs(log::Log& log, int64_t offset, WallTime now) {
 }
 
 // A worker may wait for the disk, so it completes a truncation that a late read has interrupted on the loop.
-Result<void> truncate_on_worker(std::unique_ptr<log::Log>& log, int64_t offset, WallTime now) {
+Result<void> truncate_on_worker(Reopening& reopening, int64_t offset, WallTime now) {
+  std::unique_ptr<log::Log>& log = reopening.log;
   // After a failed sync, on_reopened needs the old log to find what was lost.
   if (log->failed() && !log->folder().sync_failed()) {
-    log->let_go();
-    const log::LogFolder& folder = log->folder();
-    TRY(log, log::Log::open(folder.files(), folder.directory(), log->config(), log->recovery_options(now)));
+    TRY(log, open_folder(reopening, log->folder().files(), log->folder().directory(), log->config()));
   }
   return truncate_with_epochs(*log, offset, now);
 }
@@ -78,7 +77,7 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   }
   take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned,
                          [offset, now](Reopening& reopening) {
-                           const auto truncated = truncate_on_worker(reopening.log, offset, now);
+                           const auto truncated = truncate_on_worker(reopening, offset, now);
                            if (!truncated) logging::server.error("{}", truncated.error().message);
                            return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
                          });

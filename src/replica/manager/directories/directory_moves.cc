@@ -104,7 +104,8 @@ void DirectoryMoves::restart(const Move& move, const Error& error) {
   const std::string directory = move.directory;
   logging::server.info("{}: its move begins again: {}", partition.name(), error.message);
   end(partition.id());
-  begin(partition, directory);
+  if (const ErrorCode code = begin(partition, directory); code != ErrorCode::NONE)
+    fail_move(partition.id(), {code, fmt::format("{} takes no new copy ({})", directory, error_name(code))});
 }
 
 // The last steps are not throttled: until they end, the partition has two folders with its name.

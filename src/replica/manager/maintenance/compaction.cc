@@ -13,6 +13,7 @@
 #include "replica/manager/maintenance/maintenance.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/change_queue.h"
 
 namespace castellan::store {
 
@@ -162,8 +163,10 @@ void Compaction::on_failed(Partition& partition, const Error& error) {
   failure.retry_at = context_.now().monotonic + failure.backoff;
   failure.usable_bytes = io::is_no_space(error) ? room_for(partition) : std::nullopt;
   cleaned_any_ |= planted(Fault::compaction_without_backoff);
-  context_.lines.complain(
-      fmt::format("compaction of {} failed and is tried again later: {}", partition.name(), error.message));
+  if (!io::is_delayed(error)) {
+    context_.lines.complain(
+        fmt::format("compaction of {} failed and is tried again later: {}", partition.name(), error.message));
+  }
   partitions_.on_storage_error(partition, error);
 }
 

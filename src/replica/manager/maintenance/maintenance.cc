@@ -9,6 +9,7 @@
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
+#include "system/io/change_queue.h"
 
 namespace castellan::store {
 
@@ -103,7 +104,8 @@ void Maintenance::delete_old_segments_below(Partition& partition, int64_t max_lo
   const auto deleted = partition.log()->delete_old_segments(context_.now().wall, disk_full, max_log_start);
   partitions_.collect_removals(partition);
   if (!deleted) {
-    context_.lines.complain(fmt::format("retention of {}: {}", partition.name(), deleted.error().message));
+    if (!io::is_delayed(deleted.error()))
+      context_.lines.complain(fmt::format("retention of {}: {}", partition.name(), deleted.error().message));
     if (deleted.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
       partitions_.on_storage_error(partition, deleted.error());
   } else if (*deleted > 0) {

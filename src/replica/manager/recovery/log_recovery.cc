@@ -24,6 +24,13 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
                           const log::LogConfig& config) {
   if (const auto step = std::exchange(reopening.step, nullptr); step && step(reopening))
     return std::move(reopening.log);
+  return open_folder(reopening, files, folder, config);
+}
+
+}  // namespace
+
+OpenedLog open_folder(Reopening& reopening, io::FileSystem& files, const std::string& folder,
+                      const log::LogConfig& config) {
   // Log::open would make an empty one.
   if (!files.is_directory(folder)) return unexpected(io::storage_error("open", folder, ENOENT));
   log::OpenOptions options = reopening.options;
@@ -37,8 +44,6 @@ OpenedLog attempt_to_open(Reopening& reopening, io::FileSystem& files, const std
   options.cancelled = &reopening.cancelled;
   return log::Log::open(files, folder, config, options);
 }
-
-}  // namespace
 
 Partition* LogRecovery::waiting_for(const TopicIdPartition& id, const Reopening& reopening) {
   auto* partition = stopped_ || reopening.cancelled ? nullptr : partitions_.hosted(id);

@@ -39,6 +39,10 @@ struct Reopening {
   std::atomic<bool> cancelled = false;
 };
 
+// Recovers the log from its files, on the worker. A missing folder is an error.
+Result<std::unique_ptr<log::Log>> open_folder(Reopening& reopening, io::FileSystem& files, const std::string& folder,
+                                              const log::LogConfig& config);
+
 class LogRecovery {
  public:
   LogRecovery(Context& context, ReplicaManager& partitions) : context_(context), partitions_(partitions) {}
