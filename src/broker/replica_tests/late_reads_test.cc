@@ -162,6 +162,22 @@ TEST(LateReads, a_power_failure_after_the_next_roll_brings_no_truncated_record_b
   }
 }
 
+TEST(LateReads, a_failed_sync_of_the_truncation_takes_the_directory_offline) {
+  for_each_read([](LateBroker& test, int timely) {
+    const std::string directory = test.partition().directory();
+    test.delay_reads("/", timely);
+    ASSERT_TRUE(test.truncate(2));
+    if (!test.was_late) return;
+    test.files->fail_when([has_failed = false](Operation operation, const std::string& path) mutable {
+      const bool fails = operation == Operation::sync && path.ends_with(".log") && !std::exchange(has_failed, true);
+      return fails ? std::optional(EIO) : std::nullopt;
+    });
+    test.loop.run();
+    test.pass(std::chrono::seconds(61));
+    EXPECT_FALSE(test.broker->partitions().directories().by_path(directory)->online());
+  });
+}
+
 TEST(LateReads, a_move_ends_if_its_target_refuses_a_new_copy) {
   LateBroker test;
   test.copy_until(Stage::future);

@@ -116,9 +116,9 @@ Result<void> Recovery::scan_segments() {
     at->second->let_go();
   }
   if (options_.has_unsynced_truncation) {
-    TRY_VOID(segments.active().file());  // A sync skips an empty segment that is not open.
     log_.has_unsynced_truncation = true;
-    TRY_VOID(sync_truncation(log_));
+    // A flush skips an empty segment unless this log has truncated it.
+    if (segments.active().size() == 0) TRY_VOID(segments.active().truncate(0, segments.active_offset()));
   }
   return continue_behind_damage();
 }
@@ -218,6 +218,7 @@ Result<void> Recovery::truncate(SegmentSet::Iterator at, const BadBytes& cut) {
 Result<void> Recovery::continue_behind_damage() {
   SegmentSet& segments = log_.segments;
   if (bad_.empty() || bad_.back().first != segments.active_offset() || bad_.back().second.good_follows) return {};
+  TRY_VOID(sync_truncation(log_));
   TRY_VOID(segments.active().seal());
   segments.set_end_offset(plan_.synced_end);
   return segments.create(plan_.synced_end, options_.now);

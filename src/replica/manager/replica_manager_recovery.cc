@@ -78,7 +78,8 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned,
                          [offset, now](Reopening& reopening) {
                            const auto truncated = truncate_on_worker(reopening, offset, now);
-                           if (!truncated) logging::server.error("{}", truncated.error().message);
+                           if (!truncated && !reopening.cancelled)
+                             logging::server.error("{}", truncated.error().message);
                            return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
                          });
   return {};
