@@ -155,7 +155,7 @@ class Upkeep(unittest.TestCase):
 
 
 @only_in_full
-class UpkeepWithLateOpens(Upkeep):
+class MaintenanceWithDelayedOpens(Upkeep):
     def prefix(self, node):
         return ["env", f"LD_PRELOAD={preload(node.folder, LATE_OPENS)}"]
 
