@@ -114,10 +114,11 @@ PartitionData read_remote(store::RemoteTier& tier, Partition& partition, const s
 // A follower that has deleted its uploaded segments cannot repair its leader before it has copied them again. So it gets the remote copy of a damaged batch.
 // OPERATION_NOT_ATTEMPTED means that the download is running. Without a usable copy, the result is `damage`.
 Result<log::FetchData> read_remote_copy(store::RemoteTier& tier, Partition& partition, const store::RemoteFetch& fetch, const Error& damage) {
-  auto read = tier.read(partition, fetch);
+  auto read = tier.read_copy(partition, fetch);
   if (!read) return unexpected(read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED ? read.error() : damage);
   log::FetchData& data = read->data;
-  if (data.length == 0) return data;
+  if (data.first_batch_too_large) return data;
+  if (data.length == 0) return unexpected(damage);
   // The batch may have been uploaded with a damaged leader epoch.
   data.length = data.first_size;
   std::array<uint8_t, record::batch_header_size> header{};

@@ -168,6 +168,10 @@ Result<store::RemoteRecords> RemoteLogManager::read(Partition& partition, const 
   return reads_.read(partition, fetch);
 }
 
+Result<store::RemoteCopy> RemoteLogManager::read_copy(Partition& partition, const store::RemoteFetch& fetch) {
+  return reads_.read_copy(partition, fetch);
+}
+
 store::FoundOffset RemoteLogManager::offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) {
   return reads_.offset_for_timestamp(partition, timestamp, limit);
 }

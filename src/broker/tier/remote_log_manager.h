@@ -51,6 +51,8 @@ class RemoteLogManager final : public store::RemoteTier {
   void on_disk_full();
 
   Result<store::RemoteRecords> read(Partition& partition, const store::RemoteFetch& fetch) override;
+  Result<store::RemoteCopy> read_copy(Partition& partition, const store::RemoteFetch& fetch) override;
+  void evict(const Uuid& segment) override { reader_.forget(segment); }
   store::FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) override;
   store::FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) override;
   Result<store::UploadProgress> upload_progress(Partition& partition) override;

@@ -93,36 +93,58 @@ store::FoundOffset RemoteReads::find_time(const Partition& partition, catalog::R
 
 Result<store::RemoteRecords> RemoteReads::read(Partition& partition, const store::RemoteFetch& fetch) {
   TRY_VOID(check_loaded(partition));
-  // Local damage without a remote copy is no failure of the remote tier.
-  if (fetch.offset >= store::remote_read_end(*partition.log())) TRY_VOID(holding(partition, fetch.offset));
-  const io::Clock& clock = services_.context.clock;
   if (const std::lock_guard lock(mutex_);
-      rate_.per_second(clock.monotonic()) > static_cast<double>(max_bytes_per_second_))
+      rate_.per_second(services_.context.clock.monotonic()) > static_cast<double>(max_bytes_per_second_))
     return fail(ErrorCode::THROTTLING_QUOTA_EXCEEDED, "remote.log.manager.fetch.max.bytes.per.second is reached");
   auto records = read_records(partition, fetch);
   if (!records) return unexpected(report(partition, std::move(records).error()));
-  services_.metrics.add(partition.topic(), Count::fetch_requests);
-  services_.metrics.add(partition.topic(), Count::fetch_bytes, records->data.length);
-  const std::lock_guard lock(mutex_);
-  rate_.add(clock.monotonic(), records->data.length);
+  count_read(partition, records->data.length);
   return records;
+}
+
+Result<store::RemoteCopy> RemoteReads::read_copy(Partition& partition, const store::RemoteFetch& fetch) {
+  TRY_VOID(check_loaded(partition));
+  auto source = holding(partition, fetch.offset);
+  // Local damage without a remote copy is no failure of the remote tier, so it is not reported.
+  if (!source) return fail(ErrorCode::RESOURCE_NOT_FOUND, "no remote segment has offset {}", fetch.offset);
+  auto read = read_segment(partition, *source, fetch.offset, fetch);
+  if (!read) return unexpected(report(partition, std::move(read).error()));
+  count_read(partition, read->data.length);
+  store::RemoteCopy copy{source->segment->id, source->end_offset, std::move(read->data),
+                         partition.log()->leader_epochs()};
+  for (const log::EpochEntry& entry : source->segment->epochs) {
+    if (entry.start_offset < source->end_offset) copy.epochs.insert(entry);
+  }
+  return copy;
+}
+
+void RemoteReads::count_read(const Partition& partition, uint32_t bytes) {
+  services_.metrics.add(partition.topic(), Count::fetch_requests);
+  services_.metrics.add(partition.topic(), Count::fetch_bytes, bytes);
+  const std::lock_guard lock(mutex_);
+  rate_.add(services_.context.clock.monotonic(), bytes);
+}
+
+Result<objects::Reader::Read> RemoteReads::read_segment(const Partition& partition, catalog::Readable& source,
+                                                        int64_t offset, const store::RemoteFetch& fetch) {
+  const auto read_source = [&] {
+    const auto next = next_from(partition, source.end_offset);
+    return services_.reader.read(source.segment, offset, fetch.max_bytes, std::min(fetch.limit, source.end_offset),
+                                 fetch.min_one_batch, next ? next->segment : nullptr);
+  };
+  return with_usable_copy(partition, offset, source, read_source);
 }
 
 Result<store::RemoteRecords> RemoteReads::read_records(Partition& partition, const store::RemoteFetch& fetch) {
   log::Log& log = *partition.log();
   store::RemoteRecords records;
-  const int64_t remote_end = std::max(store::remote_read_end(log), fetch.offset + 1);
+  const int64_t remote_end = store::remote_read_end(log);
   for (int64_t offset = fetch.offset; offset < remote_end;) {
     if (offset >= fetch.limit) return records;
     auto source = holding(partition, offset);
     if (!source && offset >= log.local().start_offset()) break;
     if (!source) return unexpected(std::move(source).error());
-    const auto read_source = [&] {
-      const auto next = next_from(partition, source->end_offset);
-      return services_.reader.read(source->segment, offset, fetch.max_bytes, std::min(fetch.limit, source->end_offset),
-                                   fetch.min_one_batch, next ? next->segment : nullptr);
-    };
-    TRY(auto read, with_usable_copy(partition, offset, *source, read_source));
+    TRY(auto read, read_segment(partition, *source, offset, fetch));
     if (read.data.length == 0 && !read.data.first_batch_too_large) {
       offset = source->end_offset;  // The topic was compacted before it was tiered.
       continue;

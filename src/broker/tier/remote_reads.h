@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Serves the offsets of a tiered log that lie below store::remote_read_end. store::RemoteTier describes the functions
-// and their errors.
+// Serves the offsets of a tiered log that lie below store::remote_read_end, and the copies of damaged local batches.
+// store::RemoteTier describes the functions and their errors.
 //
 // A read uses the segments that agree with the log's leader epochs, and only as far as they agree.
 //
@@ -20,6 +20,7 @@ class RemoteReads {
   explicit RemoteReads(Services& services);
 
   Result<store::RemoteRecords> read(Partition& partition, const store::RemoteFetch& fetch);
+  Result<store::RemoteCopy> read_copy(Partition& partition, const store::RemoteFetch& fetch);
   store::FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit);
   store::FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least);
 
@@ -29,6 +30,9 @@ class RemoteReads {
   using Aborted = std::vector<log::AbortedTransaction>;
 
   Result<store::RemoteRecords> read_records(Partition& partition, const store::RemoteFetch& fetch);
+  Result<objects::Reader::Read> read_segment(const Partition& partition, catalog::Readable& source, int64_t offset,
+                                             const store::RemoteFetch& fetch);
+  void count_read(const Partition& partition, uint32_t bytes);
   Result<catalog::Readable> holding(const Partition& partition, int64_t offset, const std::set<Uuid>* excluded = {});
   std::optional<catalog::Readable> next_from(const Partition& partition, int64_t offset);
   // Calls `use`, which looks into `source`. While that segment is missing or damaged, `source` becomes another one that

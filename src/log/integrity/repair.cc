@@ -188,6 +188,19 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs, int64_t com
   return advance();
 }
 
+Result<void> RepairTask::add_remote(BytesView batches, int64_t segment_end) {
+  if (scope_ == Scope::segment) return batches.empty() ? keep() : add(batches, false);
+  // The copy could not get the successors behind this log's end.
+  if (segment_end >= old_end_)
+    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
+                "the log was compacted, and must first fetch beyond the remote tier");
+  if (!batches.empty()) return add(batches, false);
+  improved_ |= next_damage() && next_damage()->first_offset < segment_end;
+  next_ = segment_end;
+  last_epoch_ = epochs_.epoch_for_offset(next_ - 1).value_or(-1);
+  return {};
+}
+
 Result<void> RepairTask::keep() {
   // Beside a gap, the batch that the other replica cannot send may be in the old segment with a changed offset.
   const VerifyTask& old = sources_.front();

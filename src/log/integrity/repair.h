@@ -76,6 +76,9 @@ class RepairTask {
   // Batches of another replica from wanted() on. INVALID_RECORD when they do not fit this log's offsets or, with
   // `compare_epochs`, its epochs. `committed_end` is that replica's high watermark.
   Result<void> add(BytesView batches, bool compare_epochs, int64_t committed_end = 0);
+  // Batches of a remote segment that agrees with this log's history below `segment_end`. They are empty if it has none
+  // from wanted() on. OPERATION_NOT_ATTEMPTED if the segment would complete the copy of a compacted log.
+  Result<void> add_remote(BytesView batches, int64_t segment_end);
   // The other replica cannot supply wanted(). The old batches are taken instead, and what is damaged in them stays
   // damaged. It moves on by growing steps, since the other replica's later batches may be intact.
   Result<void> keep();

@@ -49,7 +49,7 @@ class Reader {
   Result<std::optional<log::TimestampOffset>> find_time(const catalog::SegmentPtr& segment, int64_t timestamp,
                                                         int64_t from, int64_t limit);
 
-  // The segment was deleted. Any reactor.
+  // The segment was deleted, or its cached bytes are damaged. Any reactor.
   void forget(const Uuid& segment_id);
   // Later lookups fail with KAFKA_STORAGE_ERROR.
   void stop();

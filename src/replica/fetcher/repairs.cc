@@ -5,6 +5,7 @@
 
 #include "common/logging/logger.h"
 #include "replica/manager/context.h"
+#include "replica/manager/remote_tier.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -98,6 +99,8 @@ void Repairs::after_step(const RepairPtr& repair, const Result<void>& result) {
     cancel(partition->id());
     partitions_.update_resignation(*partition);
   } else {
+    if (repair->remote_segment && result.error().code == ErrorCode::CORRUPT_MESSAGE)
+      partitions_.remote_tier()->evict(*repair->remote_segment);
     postpone(*partition, result.error());
   }
   if (!partition->offline()) on_ended(*partition);
@@ -114,7 +117,7 @@ void Repairs::fetch(const RepairPtr& repair) {
 }
 
 void Repairs::on_response(const RepairPtr& repair, const Result<LeaderClient::PartitionData>& data) {
-  const auto* partition = running(repair);
+  auto* partition = running(repair);
   if (!partition) return;
   if (data && !data->records.view.empty()) {
     repair->failed_requests = 0;
@@ -127,6 +130,32 @@ void Repairs::on_response(const RepairPtr& repair, const Result<LeaderClient::Pa
   }
   const Error error = data ? Error{ErrorCode::REQUEST_TIMED_OUT, "the leader sends no records"} : data.error();
   if (error.code == ErrorCode::CORRUPT_MESSAGE) return on_worker(repair, &log::RepairTask::keep);
+  if (error.code == ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE && partitions_.remote_tier() != nullptr)
+    return read_remote(repair, *partition);
+  retry(repair, error);
+}
+
+// No error counts as damage of the leader: the store may recover, and this broker's catalog may be behind.
+void Repairs::read_remote(const RepairPtr& repair, store::Partition& partition) {
+  const auto max_bytes = static_cast<uint32_t>(context_.server().values.integer("replica.fetch.max.bytes"));
+  auto copy = partitions_.remote_tier()->read_copy(
+      partition,
+      {.offset = *repair->task->wanted(), .max_bytes = max_bytes, .limit = INT64_MAX, .min_one_batch = true});
+  if (!copy) {
+    return retry(repair, {ErrorCode::OPERATION_NOT_ATTEMPTED,
+                          "no read of the remote tier has succeeded. The last result: " + copy.error().message});
+  }
+  repair->failed_requests = 0;
+  repair->remote_segment = copy->segment;
+  on_worker(repair, [copy = std::move(*copy)](log::RepairTask& task) -> Result<void> {
+    const auto batches = copy.load();
+    if (batches) return task.add_remote(*batches, copy.segment_end);
+    // KAFKA_STORAGE_ERROR would count against the log directory.
+    return fail(ErrorCode::CORRUPT_MESSAGE, "the cached download cannot be used: {}", batches.error().message);
+  });
+}
+
+void Repairs::retry(const RepairPtr& repair, const Error& error) {
   // The ordinary fetch truncates this log, or moves its start.
   if (error.code == ErrorCode::OFFSET_OUT_OF_RANGE || ++repair->failed_requests >= max_failed_repair_requests)
     return after_step(repair, fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{}", error.message));
@@ -146,7 +175,8 @@ void Repairs::install(const RepairPtr& repair, const Result<void>& checkpoint) {
   if (task->accepted_gap())
     logging::server.warn("the gap behind {} is accepted, because the log of broker {} has it too", task->file(),
                          leader);
-  logging::server.info("{} is repaired from broker {}{}", task->file(), leader,
+  logging::server.info("{} is repaired from broker {}{}{}", task->file(), leader,
+                       repair->remote_segment ? " and the remote tier" : "",
                        task->damage().empty() ? "" : ", except where that broker is damaged too");
   context_.metrics.segments_repaired.add();
   if (!task->damage().empty()) note_tried(*partition, task->end_offset());

@@ -3,6 +3,7 @@
 
 // Repairs the damaged segments of followers: fetches the batches that a log::RepairTask asks for from the leader, and
 // installs its copy. The requests are ordinary follower's Fetch requests, which a leader of Apache Kafka serves too.
+// Batches that the leader has only in the remote tier are read from that tier.
 //
 // Owner: Replication. One loop; the files are written on the recovery workers.
 
@@ -37,6 +38,7 @@ class Repairs {
     std::shared_ptr<log::RepairTask> task;  // null once it has ended
     uint64_t budget = 0;                    // bytes that the copy may take
     int failed_requests = 0;                // in a row
+    std::optional<Uuid> remote_segment;     // It is the last one that the repair has read.
   };
   using RepairPtr = std::shared_ptr<Repair>;
 
@@ -45,6 +47,8 @@ class Repairs {
   void after_step(const RepairPtr& repair, const Result<void>& result);
   void fetch(const RepairPtr& repair);
   void on_response(const RepairPtr& repair, const Result<LeaderClient::PartitionData>& data);
+  void read_remote(const RepairPtr& repair, store::Partition& partition);
+  void retry(const RepairPtr& repair, const Error& error);
   void install(const RepairPtr& repair, const Result<void>& checkpoint);
   void note_tried(store::Partition& partition, int64_t below);
   void postpone(store::Partition& partition, const Error& error);

@@ -5,6 +5,17 @@
 
 namespace castellan::store {
 
+Result<Bytes> RemoteCopy::load() const {
+  TRY(Bytes bytes, data.load_checked());
+  record::BatchScanner scanner(bytes);
+  while (const auto batch = scanner.next().value_or(std::nullopt)) {
+    const auto epoch = epochs.epoch_for_offset(batch->last_offset());
+    if (epoch && batch->leader_epoch() != record::no_leader_epoch)
+      record::set_leader_epoch(std::span(bytes).subspan(scanner.position() - batch->size()), *epoch);
+  }
+  return bytes;
+}
+
 int64_t remote_read_end(const log::Log& log) {
   int64_t end = log.segments().start_offset();
   if (!log.config().is_tiered) return end;

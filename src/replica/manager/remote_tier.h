@@ -17,7 +17,7 @@
 namespace castellan::store {
 
 struct RemoteFetch {
-  int64_t offset = 0;  // It lies between the log start and remote_read_end(), or in a damaged local batch.
+  int64_t offset = 0;  // It lies between the log start and remote_read_end(), except for read_copy.
   uint32_t max_bytes = 0;
   int64_t limit = 0;
   bool min_one_batch = false;
@@ -27,6 +27,17 @@ struct RemoteFetch {
 struct RemoteRecords {
   log::FetchData data;
   std::vector<log::AbortedTransaction> aborted;
+};
+
+// Batches of one remote segment that take the place of damaged local ones.
+struct RemoteCopy {
+  Uuid segment;
+  int64_t segment_end = 0;       // The segment agrees with the log's history below this offset.
+  log::FetchData data;           // It is empty if the segment has no further batch before segment_end.
+  log::LeaderEpochCache epochs;  // These are the log's epochs, and those of the segment that the log lacks.
+
+  // Any thread. The batches get their epochs from `epochs`, because a header may have been damaged before the upload.
+  Result<Bytes> load() const;
 };
 
 struct UploadProgress {
@@ -42,6 +53,11 @@ class RemoteTier {
 
   // Any reactor. THROTTLING_QUOTA_EXCEEDED brings no look.
   virtual Result<RemoteRecords> read(Partition& partition, const RemoteFetch& fetch) = 0;
+  // Any reactor. It reads a local offset from a remote segment, and never from the log. The quota does not delay it.
+  // RESOURCE_NOT_FOUND means that no remote segment of the log's history covers the offset.
+  virtual Result<RemoteCopy> read_copy(Partition& partition, const RemoteFetch& fetch) = 0;
+  // The next read of that segment downloads it again.
+  virtual void evict(const Uuid& segment) = 0;
   // These two search the offsets below remote_read_end(). The second ignores timestamps below `at_least`.
   virtual FoundOffset offset_for_timestamp(Partition& partition, int64_t timestamp, int64_t limit) = 0;
   virtual FoundOffset offset_of_max_timestamp(Partition& partition, int64_t at_least) = 0;
