@@ -118,7 +118,10 @@ Result<log::FetchData> read_remote_copy(store::RemoteTier& tier, Partition& part
   if (!read) return unexpected(read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED ? read.error() : damage);
   log::FetchData& data = read->data;
   if (data.first_batch_too_large) return data;
-  if (data.length == 0) return unexpected(damage);
+  const auto is_skipped = [&](const log::DamagedRange& range) {
+    return fetch.offset == range.first_offset && fetch.offset < range.end_offset && range.end_offset <= data.first_offset;
+  };
+  if (data.length == 0 || (!partition.log()->integrity().was_compacted() && std::ranges::any_of(partition.damage(), is_skipped))) return unexpected(damage);
   // The batch may have been uploaded with a damaged leader epoch.
   data.length = data.first_size;
   std::array<uint8_t, record::batch_header_size> header{};

@@ -26,7 +26,7 @@ class TieredRepair : public TieredTest {
     intact_ = segment();
   }
   // The same, but the leader's segment has lost "c" before its upload, as after a compaction.
-  void offload_with_gap() {
+  void offload_with_gap(bool ends_segment = true) {
     begin({1, 2});
     for (const char* value : {"a", "b"}) append(value);
     batch_size_ = log(2).segments().active().size() / 2;
@@ -34,6 +34,7 @@ class TieredRepair : public TieredTest {
     append("c");
     ASSERT_TRUE(log(1).segments().active().truncate(2 * batch_size_, 2));
     log(1).integrity().note_compacted();
+    if (!ends_segment) append("behind the gap");
     roll(1);
     append("d");
     ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
@@ -45,12 +46,23 @@ class TieredRepair : public TieredTest {
     cluster_->at(2).partitions().suspect_damage(cluster_->partition(2, "t"));
   }
   Bytes segment() { return cluster_->disk(2).read_file(segment_path(0), 1000).value(); }
-  bool is_repaired() {
-    const auto& partition = cluster_->partition(2, "t");
-    return !partition.offline() && partition.damage().empty() && segment() == intact_;
+  void lose_all_but_first_batch() {
+    cluster_->restart(2, [&] {
+      ASSERT_TRUE(cluster_->disk(2).open(segment_path(0), io::OpenMode::read_write).value()->truncate(batch_size_));
+    });
+  }
+  void on_install(const std::function<void()>& action) {
+    cluster_->disk(2).fail_when([action](auto operation, const std::string& path) {
+      if (operation == decltype(operation)::rename && (path.contains(".swap") || path.contains(".cleaned"))) action();
+      return std::optional<int>();
+    });
+  }
+  bool is_damaged(int32_t broker) {
+    const auto& partition = cluster_->partition(broker, "t");
+    return partition.offline() || !partition.damage().empty();
   }
   void expect_repair() {
-    EXPECT_TRUE(eventually([&] { return is_repaired(); }));
+    EXPECT_TRUE(eventually([&] { return !is_damaged(2) && segment() == intact_; }));
   }
   void expect_postponement() {
     auto& partition = cluster_->partition(2, "t");
@@ -124,9 +136,7 @@ TEST_F(TieredRepair, a_repair_waits_for_a_failing_store) {
 TEST_F(TieredRepair, a_lost_segment_end_stays_damage_while_its_copy_is_missing) {
   offload_leader();
   const auto objects = std::exchange(cluster_->bucket.objects, {});
-  cluster_->restart(2, [&] {
-    ASSERT_TRUE(cluster_->disk(2).open(segment_path(0), io::OpenMode::read_write).value()->truncate(batch_size_));
-  });
+  lose_all_but_first_batch();
   expect_postponement();
   cluster_->bucket.objects = objects;
   expect_repair();
@@ -147,16 +157,45 @@ TEST_F(TieredRepair, a_cache_file_that_cannot_be_read_does_not_fail_the_log_dire
 }
 
 TEST_F(TieredRepair, a_damaged_cache_file_is_downloaded_again) {
+  constexpr uint64_t last_offset_byte = 7;
+  for (const uint64_t byte : {last_offset_byte, uint64_t{record::batch_header_size}}) {
+    offload_leader({{"replica.fetch.max.bytes", "1"}});
+    log(2).integrity().note_compacted();  // A raised offset then looks like a gap.
+    const auto read = [&] {
+      return cluster_->at(2).partitions().remote_tier()->read_copy(cluster_->partition(2, "t"), {0, 1000, INT64_MAX});
+    };
+    ASSERT_TRUE(eventually([&] { return read().has_value(); }));
+    const log::FetchData cached = read()->data;
+    ASSERT_TRUE(std::const_pointer_cast<io::File>(cached.file)->write_at(cached.position + byte, Bytes{2}));
+    damage({3});
+    expect_repair();
+  }
+}
+
+TEST_F(TieredRepair, a_gap_that_the_remote_segment_has_too_is_accepted) {
+  offload_with_gap();
+  roll(2);
+  append("e");
+  lose_all_but_first_batch();
+  cluster_->run_for(std::chrono::seconds(10));
+  EXPECT_FALSE(is_damaged(2));
+  EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "b", "d", "e"}));
+}
+
+TEST_F(TieredRepair, a_compacted_copy_reaches_the_high_watermark_of_a_leader_that_is_damaged_too) {
   offload_leader();
-  const auto read = [&] {
-    return cluster_->at(2).partitions().remote_tier()->read_copy(cluster_->partition(2, "t"), {1, 1000, INT64_MAX});
-  };
-  ASSERT_TRUE(eventually([&] { return read().has_value(); }));
-  const log::FetchData cached = read()->data;
-  ASSERT_TRUE(std::const_pointer_cast<io::File>(cached.file)
-                  ->write_at(cached.position + record::batch_header_size, Bytes{0xff}));
-  damage({1});
-  expect_repair();
+  leave_out(2);
+  append("successor");
+  log::flip_bits(cluster_->disk(1), segment_path(3), record::batch_header_size, 64);
+  log(1).integrity().forget_verified();
+  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
+  log(2).integrity().note_compacted();
+  damage({0});
+  ASSERT_TRUE(eventually([&] { return is_damaged(1) && is_damaged(2); }));
+  on_install([this] { cluster_->cut_off(1); });
+  cluster_->reconnect(2);
+  ASSERT_TRUE(eventually([&] { return !is_damaged(2); }));
+  EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "b", "c", "d", "successor"}));
 }
 
 TEST_F(TieredRepair, a_compacted_log_continues_on_the_leader_behind_the_last_remote_batch) {
@@ -165,22 +204,24 @@ TEST_F(TieredRepair, a_compacted_log_continues_on_the_leader_behind_the_last_rem
     log(2).integrity().note_compacted();
     damage({offset});
     cluster_->run_for(std::chrono::seconds(10));
-    EXPECT_TRUE(cluster_->partition(2, "t").damage().empty());
+    EXPECT_FALSE(is_damaged(2));
     EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "b", "d"}));
   }
 }
 
 TEST_F(TieredRepair, a_batch_that_the_remote_segment_lacks_stays_damaged) {
-  offload_with_gap();
-  damage({2});
-  auto& partition = cluster_->partition(2, "t");
-  ASSERT_TRUE(eventually([&] { return partition.repairs().repair_tried.contains(NodeId{1}); }));
-  EXPECT_FALSE(partition.damage().empty());
+  for (const bool ends_segment : {true, false}) {
+    offload_with_gap(ends_segment);
+    damage({2});
+    auto& partition = cluster_->partition(2, "t");
+    ASSERT_TRUE(eventually([&] { return partition.repairs().repair_tried.contains(NodeId{1}); }));
+    EXPECT_FALSE(partition.damage().empty());
 
-  leave_out(1);
-  wire::FetchRequest request = fetch("t", 0, 2);
-  request.replica_id = 1;
-  EXPECT_EQ(error_of(cluster_->call<wire::FetchResponse>(2, request, 12)), ErrorCode::CORRUPT_MESSAGE);
+    leave_out(1);
+    wire::FetchRequest request = fetch("t", 0, 2);
+    request.replica_id = 1;
+    EXPECT_EQ(error_of(cluster_->call<wire::FetchResponse>(2, request, 12)), ErrorCode::CORRUPT_MESSAGE);
+  }
 }
 
 // The leader's cleaner may have removed a record for a successor at offset 1.
@@ -192,17 +233,11 @@ TEST_F(TieredRepair, a_compacted_log_that_ends_inside_the_remote_tier_is_not_rep
   ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
   log(2).integrity().note_compacted();
   damage({0});
-  ASSERT_TRUE(eventually([&] { return !cluster_->partition(2, "t").damage().empty(); }));
-  bool has_installed = false;
-  cluster_->disk(2).fail_when([&](auto operation, const std::string& path) {
-    has_installed |= operation == decltype(operation)::rename && (path.contains(".swap") || path.contains(".cleaned"));
-    return std::optional<int>();
-  });
+  ASSERT_TRUE(eventually([&] { return is_damaged(2); }));
+  on_install([] { ADD_FAILURE() << "a copy is installed"; });
   rejoin(2);
-  EXPECT_FALSE(has_installed);
-  EXPECT_TRUE(cluster_->partition(2, "t").damage().empty());
+  EXPECT_FALSE(is_damaged(2));
   EXPECT_TRUE(eventually([&] { return consume(2) == Values{"a", "b", "-"}; }));
-  cluster_.reset();
 }
 
 }  // namespace tiered_repair_test

@@ -110,7 +110,7 @@ Result<store::RemoteCopy> RemoteReads::read_copy(Partition& partition, const sto
   auto read = read_segment(partition, *source, fetch.offset, fetch);
   if (!read) return unexpected(report(partition, std::move(read).error()));
   count_read(partition, read->data.length);
-  store::RemoteCopy copy{source->segment->id, source->end_offset, std::move(read->data),
+  store::RemoteCopy copy{source->segment->id, source->end_offset, std::move(read->data), read->end_offset,
                          partition.log()->leader_epochs()};
   for (const log::EpochEntry& entry : source->segment->epochs) {
     if (entry.start_offset < source->end_offset) copy.epochs.insert(entry);

@@ -159,10 +159,9 @@ Result<void> RepairTask::take(const record::BatchView& batch, bool compare_epoch
 
 // The other replica has no batch before `end_offset`, and does not know of a loss there. In a copy of the whole log,
 // its cleaner has removed them.
-Result<void> RepairTask::pass(int64_t end_offset, const record::BatchView& next) {
+Result<void> RepairTask::pass(int64_t end_offset, bool was_salvaged) {
   if (next_ >= end_offset || scope_ == Scope::log) return {};
-  // What a salvage puts in the place of lost offsets has no records of a client.
-  const bool is_loss = !digest_ && next.records_count() > 0 && !next.is_control();
+  const bool is_loss = !digest_ && !was_salvaged;
   const bool stays_damaged = is_loss && !next_damage()->is_gap();
   next_ = end_offset;
   if (stays_damaged) return copy_.append_placeholder();
@@ -181,24 +180,29 @@ Result<void> RepairTask::add(BytesView batches, bool compare_epochs, int64_t com
     const bool is_intact = batch && batch->crc_valid();
     if (!is_intact && first) return keep();
     if (!is_intact) break;
-    TRY_VOID(pass(std::min(batch->base_offset(), end), *batch));
+    // What a salvage puts in the place of lost offsets has no records of a client.
+    TRY_VOID(pass(std::min(batch->base_offset(), end), batch->records_count() <= 0 || batch->is_control()));
     if (next_ < end) TRY_VOID(take(*batch, compare_epochs));
   }
   end_ = std::max(end_, copy_.end_offset());
   return advance();
 }
 
-Result<void> RepairTask::add_remote(BytesView batches, int64_t segment_end) {
-  if (scope_ == Scope::segment) return batches.empty() ? keep() : add(batches, false);
+Result<void> RepairTask::add_remote(BytesView batches, int64_t segment_end, int64_t committed_end) {
   // The copy could not get the successors behind this log's end.
-  if (segment_end >= old_end_)
+  if (scope_ == Scope::log && segment_end >= old_end_)
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
                 "the log was compacted, and must first fetch beyond the remote tier");
-  if (!batches.empty()) return add(batches, false);
-  improved_ |= next_damage() && next_damage()->first_offset < segment_end;
-  next_ = segment_end;
+  if (!batches.empty()) return add(batches, false, committed_end);
+  if (scope_ == Scope::log) {
+    improved_ |= next_damage() && next_damage()->first_offset < segment_end;
+    next_ = segment_end;
+    end_ = std::max(old_end_, committed_end);
+  } else {
+    TRY_VOID(pass(std::min(segment_end, next_damage()->end_offset), false));
+  }
   last_epoch_ = epochs_.epoch_for_offset(next_ - 1).value_or(-1);
-  return {};
+  return advance();
 }
 
 Result<void> RepairTask::keep() {

@@ -78,7 +78,7 @@ class RepairTask {
   Result<void> add(BytesView batches, bool compare_epochs, int64_t committed_end = 0);
   // Batches of a remote segment that agrees with this log's history below `segment_end`. They are empty if it has none
   // from wanted() on. OPERATION_NOT_ATTEMPTED if the segment would complete the copy of a compacted log.
-  Result<void> add_remote(BytesView batches, int64_t segment_end);
+  Result<void> add_remote(BytesView batches, int64_t segment_end, int64_t committed_end);
   // The other replica cannot supply wanted(). The old batches are taken instead, and what is damaged in them stays
   // damaged. It moves on by growing steps, since the other replica's later batches may be intact.
   Result<void> keep();
@@ -108,7 +108,7 @@ class RepairTask {
   const DamagedRange* next_damage() const;
   Result<void> advance();
   Result<void> take_old(int64_t end_offset);
-  Result<void> pass(int64_t end_offset, const record::BatchView& next);
+  Result<void> pass(int64_t end_offset, bool was_salvaged);
   Result<void> take(const record::BatchView& batch, bool compare_epochs);
 
   LogFolder folder_;

@@ -27,7 +27,8 @@ Result<LeaderClient::PartitionData> only_partition(Result<wire::FetchResponse>& 
   if (response->responses.size() != 1 || response->responses[0].partitions.size() != 1)
     return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the leader's response names no partition");
   auto& data = response->responses[0].partitions[0];
-  TRY_VOID(check_error_code(data.error_code));
+  if (data.error_code != std::to_underlying(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE))
+    TRY_VOID(check_error_code(data.error_code));
   if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
     return fail(ErrorCode::OFFSET_OUT_OF_RANGE, "the log diverges from the leader's before that offset");
   return std::move(data);

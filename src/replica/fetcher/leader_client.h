@@ -39,6 +39,7 @@ class LeaderClient {
                 std::function<void(Result<wire::FetchResponse>)> done);
   // One partition at any offset, without a session and without waiting. The leader takes the offset for this replica's
   // log end. The partition's error code is an error, and so is a log that diverges: OFFSET_OUT_OF_RANGE.
+  // Only OFFSET_MOVED_TO_TIERED_STORAGE stays in the data, because it comes with the high watermark.
   void fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,
                 std::function<void(const Result<PartitionData>&)> done);
   void list_offset(const store::Partition& partition, Position position, std::function<void(Result<int64_t>)> done);

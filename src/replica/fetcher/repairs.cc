@@ -93,8 +93,9 @@ void Repairs::after_step(const RepairPtr& repair, const Result<void>& result) {
     partition->repairs().space_retry_at = context_.now().monotonic + space_retry_interval;
     postpone(*partition, no_space_error(*partition, repair->budget).error());
   } else if (result) {
-    context_.lines.complain(fmt::format("{} cannot be repaired from broker {}, which is damaged in the same place",
-                                        task.file(), partition->leader()));
+    context_.lines.complain(fmt::format("{} cannot be repaired from broker {}{}, which is damaged in the same place",
+                                        task.file(), partition->leader(),
+                                        repair->remote_segment ? " or the remote tier" : ""));
     note_tried(*partition, task.end_offset());
     cancel(partition->id());
     partitions_.update_resignation(*partition);
@@ -128,15 +129,15 @@ void Repairs::on_response(const RepairPtr& repair, const Result<LeaderClient::Pa
       return task.add(batches, compare_epochs, end);
     });
   }
+  const bool is_remote = data && data->error_code == std::to_underlying(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE);
+  if (is_remote && partitions_.remote_tier() != nullptr) return read_remote(repair, *partition, data->high_watermark);
   const Error error = data ? Error{ErrorCode::REQUEST_TIMED_OUT, "the leader sends no records"} : data.error();
   if (error.code == ErrorCode::CORRUPT_MESSAGE) return on_worker(repair, &log::RepairTask::keep);
-  if (error.code == ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE && partitions_.remote_tier() != nullptr)
-    return read_remote(repair, *partition);
   retry(repair, error);
 }
 
 // No error counts as damage of the leader: the store may recover, and this broker's catalog may be behind.
-void Repairs::read_remote(const RepairPtr& repair, store::Partition& partition) {
+void Repairs::read_remote(const RepairPtr& repair, store::Partition& partition, int64_t committed_end) {
   const auto max_bytes = static_cast<uint32_t>(context_.server().values.integer("replica.fetch.max.bytes"));
   auto copy = partitions_.remote_tier()->read_copy(
       partition,
@@ -147,9 +148,9 @@ void Repairs::read_remote(const RepairPtr& repair, store::Partition& partition) 
   }
   repair->failed_requests = 0;
   repair->remote_segment = copy->segment;
-  on_worker(repair, [copy = std::move(*copy)](log::RepairTask& task) -> Result<void> {
+  on_worker(repair, [copy = std::move(*copy), committed_end](log::RepairTask& task) -> Result<void> {
     const auto batches = copy.load();
-    if (batches) return task.add_remote(*batches, copy.segment_end);
+    if (batches) return task.add_remote(*batches, copy.segment_end, committed_end);
     // KAFKA_STORAGE_ERROR would count against the log directory.
     return fail(ErrorCode::CORRUPT_MESSAGE, "the cached download cannot be used: {}", batches.error().message);
   });

@@ -47,7 +47,7 @@ class Repairs {
   void after_step(const RepairPtr& repair, const Result<void>& result);
   void fetch(const RepairPtr& repair);
   void on_response(const RepairPtr& repair, const Result<LeaderClient::PartitionData>& data);
-  void read_remote(const RepairPtr& repair, store::Partition& partition);
+  void read_remote(const RepairPtr& repair, store::Partition& partition, int64_t committed_end);
   void retry(const RepairPtr& repair, const Error& error);
   void install(const RepairPtr& repair, const Result<void>& checkpoint);
   void note_tried(store::Partition& partition, int64_t below);

@@ -7,12 +7,20 @@ namespace castellan::store {
 
 Result<Bytes> RemoteCopy::load() const {
   TRY(Bytes bytes, data.load_checked());
+  bool has_changed = bytes.size() != data.length;
   record::BatchScanner scanner(bytes);
   while (const auto batch = scanner.next().value_or(std::nullopt)) {
+    const size_t position = scanner.position() - batch->size();
+    // No checksum covers a base offset, and these two batches have a neighbour on one side only.
+    has_changed |= position == 0 && batch->base_offset() != data.first_offset;
+    has_changed |= scanner.remaining().empty() && batch->next_offset() != data_end;
     const auto epoch = epochs.epoch_for_offset(batch->last_offset());
     if (epoch && batch->leader_epoch() != record::no_leader_epoch)
-      record::set_leader_epoch(std::span(bytes).subspan(scanner.position() - batch->size()), *epoch);
+      record::set_leader_epoch(std::span(bytes).subspan(position), *epoch);
   }
+  if (has_changed)
+    return fail(ErrorCode::CORRUPT_MESSAGE, "the batches of offsets {} to {} have changed", data.first_offset,
+                data_end - 1);
   return bytes;
 }
 

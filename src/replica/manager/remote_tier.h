@@ -34,9 +34,11 @@ struct RemoteCopy {
   Uuid segment;
   int64_t segment_end = 0;       // The segment agrees with the log's history below this offset.
   log::FetchData data;           // It is empty if the segment has no further batch before segment_end.
+  int64_t data_end = 0;          // It is the offset behind the last batch of `data`.
   log::LeaderEpochCache epochs;  // These are the log's epochs, and those of the segment that the log lacks.
 
   // Any thread. The batches get their epochs from `epochs`, because a header may have been damaged before the upload.
+  // CORRUPT_MESSAGE if the cache file has changed since the download.
   Result<Bytes> load() const;
 };
 
