@@ -111,6 +111,22 @@ TEST(Transactions, AMarkerVoidsTheVerificationInFlight) {
   EXPECT_EQ(error_of(TestBroker::read<wire::ProduceResponse>(*request)), NOT_ENOUGH_REPLICAS);
 }
 
+TEST(Transactions, ACoordinatorDoesNotVerifyAfterAMarkerOfItsSuccessor) {
+  Transacting node;
+  ASSERT_EQ(node.add(), NONE);
+  ASSERT_EQ(node.write(node.records(0), 11), NONE);
+  ASSERT_EQ(node.abort(0, 2, 0), NONE);
+  EXPECT_EQ(node.write(node.records(1), 11), NOT_ENOUGH_REPLICAS);
+  EXPECT_EQ(node.broker->partitions().find("t", 0).partition->log()->log_end_offset(), 2);
+
+  // The coordinator of epoch 2 decides, and its transaction is open.
+  for (const int32_t leader : {-1, 1}) {
+    node.apply(wire::PartitionChangeRecord{.partition_id = 0, .topic_id = node.state_topic.value, .leader = leader}, 1);
+    node.publish();
+  }
+  EXPECT_EQ(node.write(node.records(1), 11), NONE);
+}
+
 TEST(Transactions, RecordsNeedOneProducerWithAnIdAndACoordinator) {
   Transacting node;
   auto request = node.records(0);

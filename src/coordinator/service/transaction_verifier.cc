@@ -37,6 +37,19 @@ ErrorCode for_producer(ErrorCode error, const Claim& claim) {
   }
 }
 
+// A replaced coordinator would still confirm a transaction that its successor has ended. `marker_epoch` is the
+// coordinator epoch of the producer's last marker. With transaction version 2, that marker fences the producer epoch.
+NodeId find_coordinator(store::Context& context, int32_t index, const Claim& claim, int32_t marker_epoch) {
+  const auto* partition = context.image().topics.partition(store::transactions_topic, index);
+  if (!partition) return no_node;
+  if (claim.adds || marker_epoch <= partition->leader_epoch().value) return partition->leader();
+  context.lines.warn(
+      fmt::format("producer {} must retry: its last marker has coordinator epoch {}, but this broker's metadata has "
+                  "epoch {} for {}-{}",
+                  claim.producer.id, marker_epoch, partition->leader_epoch().value, store::transactions_topic, index));
+  return no_node;
+}
+
 }  // namespace
 
 TransactionVerifier::TransactionVerifier(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
@@ -74,14 +87,17 @@ void TransactionVerifier::verify(Claim claim, Done done) {
 void TransactionVerifier::begin(Question question) {
   question.asked.clear();
   question.guards.clear();
+  int32_t marker_epoch = -1;
   for (const auto& [id, sequence] : question.claim.first_sequences) {
     const Partition* partition = partitions_.hosted(id);
     if (own_verdict(partition, question.claim.producer)) continue;
     question.guards[id] = guard(*partition, question.claim.producer, sequence);
     question.asked.insert({partition->topic(), id.index});
+    if (const auto* known = partition->log()->producers().find(question.claim.producer.id))
+      marker_epoch = std::max(marker_epoch, known->coordinator_epoch);
   }
   const NodeId coordinator =
-      peers_.leader_of(store::transactions_topic, transactions_.partition_for(question.claim.id));
+      find_coordinator(context_, transactions_.partition_for(question.claim.id), question.claim, marker_epoch);
   if (question.asked.empty() || coordinator == no_node)
     return finish(std::move(question), {.of_others = ErrorCode::COORDINATOR_NOT_AVAILABLE});
   outbox_.add(coordinator, std::move(question));
