@@ -199,6 +199,7 @@ void BrokerProcess::start() {
 void BrokerProcess::on_image() {
   const auto image = images_->take();
   if (!image) return;
+  for (const auto& [id, topic] : image->topics.by_id) seen_topics_.insert(id);
   broker_->on_image(image, [this, image] {
     if (Published<broker::Broker::State>::Reader(broker_->published())->image->last_offset < image->last_offset)
       environment_.report.violate("image on every reactor", "broker {} has applied an image that only reactor 0 has",

@@ -41,6 +41,8 @@ class BrokerProcess final : public io::Loop {
   MonotonicTime stalled_until() const { return stalled_until_; }
   // No reactor has a task, and none waits for a read from the disk.
   bool is_idle() const;
+  // An image that this process received had the topic.
+  bool has_seen(TopicId topic) const { return seen_topics_.contains(topic); }
   Duration sync_time_max{0};
 
   // io::Loop
@@ -83,6 +85,7 @@ class BrokerProcess final : public io::Loop {
   std::unique_ptr<node::ActiveController> controller_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<quorum::ImageReader> images_;
+  std::set<TopicId> seen_topics_;
 };
 
 }  // namespace castellan::sim::cluster

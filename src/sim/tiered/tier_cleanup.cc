@@ -26,14 +26,22 @@ catalog::Catalog read_catalog(BrokerMachine& leader, log::Log& log, const Flippe
   return catalog;
 }
 
-// This is a documented limit. No running broker has seen the topic exist, and the leader of its metadata partition has
-// only a later snapshot. No broker can then tell a deleted topic from one that the metadata has lost.
-bool may_keep_objects(Cluster& cluster, BrokerMachine& metadata_leader, const TopicIdPartition& deleted) {
-  io::FileSystem& files = metadata_leader.node().disk().memory();
+bool has_only_later_snapshot(BrokerMachine& broker, const TopicIdPartition& deleted) {
+  io::FileSystem& files = broker.node().disk().memory();
   const std::string folder = io::join(Node::directory, "__cluster_metadata-0");
-  return std::ranges::all_of(cluster.brokers, [](const auto& broker) { return broker->life() > 1; }) &&
-         !files.exists(io::join(folder, "00000000000000000000.log")) &&
+  return !files.exists(io::join(folder, "00000000000000000000.log")) &&
          store::find_deleted_replicas(files, folder, Offset{INT64_MAX}, no_node, {deleted}).empty();
+}
+
+// This is a documented limit. Each broker has restarted or has skipped the topic's whole life with a snapshot, and the
+// leader of its metadata partition has only a later snapshot. No broker can then tell a deleted topic from one that the
+// metadata has lost.
+bool may_keep_objects(Cluster& cluster, BrokerMachine& metadata_leader, const TopicIdPartition& deleted) {
+  const auto lacks_evidence = [&](const auto& broker) {
+    return broker->life() > 1 || (broker->running() && !broker->process().has_seen(deleted.topic) &&
+                                  has_only_later_snapshot(*broker, deleted));
+  };
+  return std::ranges::all_of(cluster.brokers, lacks_evidence) && has_only_later_snapshot(metadata_leader, deleted);
 }
 
 // Why the segment should be gone. It is empty if the segment may stay.
