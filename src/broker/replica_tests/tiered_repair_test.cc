@@ -46,6 +46,10 @@ class TieredRepair : public TieredTest {
     cluster_->at(2).partitions().suspect_damage(cluster_->partition(2, "t"));
   }
   Bytes segment() { return cluster_->disk(2).read_file(segment_path(0), 1000).value(); }
+  Result<store::RemoteCopy> read_copy(int64_t offset) {
+    return cluster_->at(2).partitions().remote_tier()->read_copy(cluster_->partition(2, "t"),
+                                                                 {offset, 1000, INT64_MAX});
+  }
   void lose_all_but_first_batch() {
     cluster_->restart(2, [&] {
       ASSERT_TRUE(cluster_->disk(2).open(segment_path(0), io::OpenMode::read_write).value()->truncate(batch_size_));
@@ -161,15 +165,34 @@ TEST_F(TieredRepair, a_damaged_cache_file_is_downloaded_again) {
   for (const uint64_t byte : {last_offset_byte, uint64_t{record::batch_header_size}}) {
     offload_leader({{"replica.fetch.max.bytes", "1"}});
     log(2).integrity().note_compacted();  // A raised offset then looks like a gap.
-    const auto read = [&] {
-      return cluster_->at(2).partitions().remote_tier()->read_copy(cluster_->partition(2, "t"), {0, 1000, INT64_MAX});
-    };
-    ASSERT_TRUE(eventually([&] { return read().has_value(); }));
-    const log::FetchData cached = read()->data;
+    ASSERT_TRUE(eventually([&] { return read_copy(0).has_value(); }));
+    const log::FetchData cached = read_copy(0)->data;
     ASSERT_TRUE(std::const_pointer_cast<io::File>(cached.file)->write_at(cached.position + byte, Bytes{2}));
     damage({3});
     expect_repair();
   }
+}
+
+TEST_F(TieredRepair, a_change_in_the_last_cached_batch_is_detected) {
+  constexpr uint64_t last_offset_byte = 7;
+  for (const uint64_t byte : {last_offset_byte, uint64_t{record::batch_header_size}}) {
+    offload_leader();
+    ASSERT_TRUE(eventually([&] { return read_copy(0).has_value(); }));
+    const store::RemoteCopy copy = *read_copy(0);
+    ASSERT_EQ(copy.load().value().size(), 3 * batch_size_);
+    const uint64_t position = copy.data.position + 2 * batch_size_ + byte;
+    ASSERT_TRUE(std::const_pointer_cast<io::File>(copy.data.file)->write_at(position, Bytes{9}));
+    const auto changed = copy.load();
+    ASSERT_FALSE(changed);
+    EXPECT_EQ(changed.error().code, ErrorCode::CORRUPT_MESSAGE);
+  }
+}
+
+TEST_F(TieredRepair, an_offset_that_is_not_uploaded_has_no_copy) {
+  offload_leader();
+  const auto copy = read_copy(3);
+  ASSERT_FALSE(copy);
+  EXPECT_EQ(copy.error().code, ErrorCode::RESOURCE_NOT_FOUND);
 }
 
 TEST_F(TieredRepair, a_gap_that_the_remote_segment_has_too_is_accepted) {

@@ -129,8 +129,8 @@ void Repairs::on_response(const RepairPtr& repair, const Result<LeaderClient::Pa
       return task.add(batches, compare_epochs, end);
     });
   }
-  const bool is_remote = data && data->error_code == std::to_underlying(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE);
-  if (is_remote && partitions_.remote_tier() != nullptr) return read_remote(repair, *partition, data->high_watermark);
+  if (data && data->error_code == std::to_underlying(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE))
+    return read_remote(repair, *partition, data->high_watermark);
   const Error error = data ? Error{ErrorCode::REQUEST_TIMED_OUT, "the leader sends no records"} : data.error();
   if (error.code == ErrorCode::CORRUPT_MESSAGE) return on_worker(repair, &log::RepairTask::keep);
   retry(repair, error);
@@ -138,6 +138,12 @@ void Repairs::on_response(const RepairPtr& repair, const Result<LeaderClient::Pa
 
 // No error counts as damage of the leader: the store may recover, and this broker's catalog may be behind.
 void Repairs::read_remote(const RepairPtr& repair, store::Partition& partition, int64_t committed_end) {
+  if (partitions_.remote_tier() == nullptr) {
+    return retry(
+        repair,
+        {ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE,
+         "the offsets are only in the remote tier. Set remote.log.storage.system.enable=true and restart this node"});
+  }
   const auto max_bytes = static_cast<uint32_t>(context_.server().values.integer("replica.fetch.max.bytes"));
   auto copy = partitions_.remote_tier()->read_copy(
       partition,
