@@ -33,13 +33,11 @@ bool has_only_later_snapshot(BrokerMachine& broker, const TopicIdPartition& dele
          store::find_deleted_replicas(files, folder, Offset{INT64_MAX}, no_node, {deleted}).empty();
 }
 
-// This is a documented limit. Each broker has restarted or has skipped the topic's whole life with a snapshot, and the
-// leader of its metadata partition has only a later snapshot. No broker can then tell a deleted topic from one that the
-// metadata has lost.
+// This is a documented limit. Each broker has restarted or has never had the topic in an image, and the leader of its
+// metadata partition has only a later snapshot. Only that leader searches its metadata log for the deletion.
 bool may_keep_objects(Cluster& cluster, BrokerMachine& metadata_leader, const TopicIdPartition& deleted) {
   const auto lacks_evidence = [&](const auto& broker) {
-    return broker->life() > 1 || (broker->running() && !broker->process().has_seen(deleted.topic) &&
-                                  has_only_later_snapshot(*broker, deleted));
+    return broker->life() > 1 || (broker->running() && !broker->process().has_seen(deleted.topic));
   };
   return std::ranges::all_of(cluster.brokers, lacks_evidence) && has_only_later_snapshot(metadata_leader, deleted);
 }
