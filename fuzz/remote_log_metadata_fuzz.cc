@@ -29,7 +29,7 @@ void look_up(const PartitionCatalog& catalog, const RemoteSegment& segment) {
   const auto held = catalog.holding(history, segment.start_offset);
   CHECK(held || !is_valid(segment, history));
   CHECK(catalog.uploaded_end(history) >= segment.end_offset || !is_valid(segment, history));
-  CHECK(catalog.deleted_end(history) <= segment.start_offset || !held);
+  CHECK(start_after_deletions(catalog, history, INT64_MAX) == segment.start_offset || !is_valid(segment, history));
   CHECK(retained_start(catalog, history, {.retention_ms = 1, .retention_bytes = 1}) >= history.log_start);
   CHECK(garbage(catalog, history, {}).size() <= catalog.size());
 }

@@ -4,6 +4,7 @@
 // Lost copies that a follower's local retention needs, or that replace the upload of a former leader.
 
 #include "broker/testing/test_tiered_cluster.h"
+#include "remote/catalog/events.h"
 
 namespace castellan::broker {
 namespace tiered_lost_copies_test {
@@ -93,6 +94,31 @@ TEST_F(TieredReplacement, the_upload_of_a_former_leader_stays_until_its_replacem
   EXPECT_EQ(keys(".log"), std::vector{attempt});
   heal_store();
   EXPECT_TRUE(eventually([&] { return keys(".log").size() == 1 && keys(".log").front() != attempt; }));
+}
+
+TEST_F(TieredReplacement, an_upload_that_finishes_while_its_deletion_is_queued_stays) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  fail_store(StoreFault::hold, StoreOperation::put, ".rsm-manifest");
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
+  bool is_verifying = false;
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& /*key*/) {
+    is_verifying |= operation == StoreOperation::get;
+    return operation == StoreOperation::get ? StoreFault::hold : StoreFault::none;
+  };
+  cluster_->elect("t", 2, {2});
+  cluster_->restart(1, [] {});
+  ASSERT_TRUE(eventually([&] { return is_verifying; }));
+
+  const std::string topic(catalog::metadata_topic);
+  auto attempt = std::get<catalog::RemoteSegment>(*catalog::decode_event(as_bytes(cluster_->values(3, topic).front())));
+  attempt.state = catalog::SegmentState::copy_finished;
+  const Bytes finish = catalog::encode_event(attempt);
+  ASSERT_EQ(cluster_->produce(3, topic, std::string(finish.begin(), finish.end())), ErrorCode::NONE);
+  cluster_->run_for(1s);
+  heal_store();
+  cluster_->run_for(10s);
+  EXPECT_EQ(keys(".log").size(), 2U);
 }
 
 // Broker 2 has replaced an unfinished upload of broker 1, and cannot verify its replacement.

@@ -4,6 +4,7 @@
 #include "broker/tier/deletions.h"
 
 #include "common/logging/logger.h"
+#include "remote/catalog/retention.h"
 
 namespace castellan::tier {
 
@@ -20,8 +21,7 @@ void report_postponed_deletion(Services& services, const catalog::RemoteSegment&
 void Deletions::add(const TopicIdPartition& id, std::vector<SegmentPtr> segments, const catalog::History* kept) {
   constexpr size_t max_queued = 1024;
   if (segments.empty() || queues_.contains(id)) return;
-  // A segment whose objects cannot be removed must not hold up the others.
-  std::ranges::stable_partition(segments, [](const auto& one) { return one->state != SegmentState::delete_started; });
+  catalog::sort_for_deletion(segments);
   segments.resize(std::min(segments.size(), max_queued));
   for (const SegmentPtr& segment : segments) {
     Deletion& deletion = queues_[id].emplace_back(segment);
@@ -56,7 +56,11 @@ void Deletions::start_queues() {
 void Deletions::delete_next(const TopicIdPartition& id) {
   auto& queue = queues_.at(id);
   while (!queue.empty() && !services_.segments_of(id).find(queue.front().segment->id)) queue.pop_front();
-  if (queue.empty()) {
+  // An attempt that has finished meanwhile may be the only copy. The next visit decides again, and keeps the order.
+  const auto has_finished = [this](const catalog::RemoteSegment& queued) {
+    return queued.state == SegmentState::copy_started && services_.find(queued, SegmentState::copy_finished);
+  };
+  if (queue.empty() || has_finished(*queue.front().segment)) {
     queues_.erase(id);
     return services_.visit_after(id, {});
   }

@@ -3,7 +3,7 @@
 
 // Deletes remote segments: DELETE_SEGMENT_STARTED, the objects, DELETE_SEGMENT_FINISHED.
 //
-// The segments of one partition go one at a time, in the order of their offsets. A leader that takes over in between
+// The segments of one partition go one at a time, in the order of their ends. A leader that takes over in between
 // therefore finds no gap. A failure ends the partition's queue, and the next pass adds the segments again.
 //
 // A former leader's attempt may still finish, and a replica may then delete its local segment. So the attempt goes only

@@ -88,9 +88,9 @@ bool reconcile_log_start(Services& services, Partition& partition) {
   if (!partition.log()->local().has_remote_prefix()) return true;
   if (!restore_epochs(services, partition) || partition.offline()) return false;
   log::Log& log = *partition.log();
-  const int64_t deleted_end = services.segments_of(partition.id()).deleted_end(history_of(log));
-  raise_log_start(services, partition, std::min(deleted_end, log.local().start_offset()),
-                  "a leader has deleted the remote segments before it");
+  const int64_t start =
+      catalog::start_after_deletions(services.segments_of(partition.id()), history_of(log), log.local().start_offset());
+  raise_log_start(services, partition, start, "a leader has deleted the remote segments before it");
   return !partition.offline();
 }
 

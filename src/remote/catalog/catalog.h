@@ -54,9 +54,8 @@ class PartitionCatalog {
   void visit_chain(const History& history, int64_t from, const std::function<bool(const SegmentPtr&)>& visit) const;
   // The highest end of a valid segment, or -1 if none ends above the log start.
   int64_t uploaded_end(const History& history) const;
-  // The offset up to which a leader has deleted this history's copy_finished segments, or -1. It is the evidence that
-  // the log start was raised on purpose. Duplicates and damaged segments are deleted too, so the result is never above
-  // the first readable offset of the remote tier. It can be above the first local offset.
+  // The offset up to which a leader has deleted this history's copy_finished segments, or -1. Duplicates are deleted
+  // too, so start_after_deletions decides what that means for the log start.
   int64_t deleted_end(const History& history) const;
 
   // For a replica without a history: the copy_finished segments that have `offset`, in the order of their ends.

@@ -92,15 +92,6 @@ TEST(Catalog, a_covering_has_no_more_segments_than_asked_for) {
   EXPECT_EQ(ids_of(catalog->covering({epochs, 0, 300}, 0, 300, 2)), (Ids{1, 2}));
 }
 
-TEST(Catalog, a_deletion_above_a_readable_segment_is_no_evidence_of_retention) {
-  TestCatalog catalog;
-  catalog.add(test_segment(1, 0, 100), delete_finished);
-  catalog.add(test_segment(2, 100, 200));
-  catalog.add(test_segment(3, 200, 300), delete_finished);
-  const auto epochs = epochs_from({{0, 0}});
-  EXPECT_EQ(catalog->deleted_end({epochs, 0, 400}), 100);
-}
-
 TEST(Catalog, a_segment_that_never_finished_is_no_evidence_of_retention) {
   TestCatalog catalog;
   for (const SegmentState state : {copy_started, delete_started}) catalog.apply(test_segment(1, 0, 100), state);

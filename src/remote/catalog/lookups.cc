@@ -103,10 +103,8 @@ int64_t PartitionCatalog::deleted_end(const History& history) const {
   for (const log::EpochEntry& entry : history.epochs.entries() | std::views::reverse) {
     const auto deleted = deleted_ends_.find(entry.epoch);
     const int64_t end = deleted == deleted_ends_.end() ? -1 : std::min(deleted->second, epoch_end);
-    if (end > entry.start_offset) {
-      const auto kept = next_from(history, history.log_start);
-      return kept ? std::min(end, std::max(kept->segment->start_offset, history.log_start)) : end;
-    }
+    // A compacted replica may date the epoch from a later offset than the deleted segment does.
+    if (end > history.epochs.entries().front().start_offset) return end;
     epoch_end = std::min(epoch_end, entry.start_offset);
   }
   return -1;

@@ -179,7 +179,7 @@ TEST_F(CatalogModel, lookups_without_a_history_see_every_finished_segment) {
   });
 }
 
-TEST_F(CatalogModel, the_deleted_end_has_a_deleted_segment_behind_it_and_hides_no_readable_offset) {
+TEST_F(CatalogModel, the_deleted_end_has_a_deleted_segment_behind_it) {
   for_each_seed([&](const History& history) {
     // A deleted segment proves a log start above each offset of its epochs up to its own offsets.
     int64_t proven = -1;
@@ -189,7 +189,38 @@ TEST_F(CatalogModel, the_deleted_end_has_a_deleted_segment_behind_it_and_hides_n
         for (int64_t offset = first_known_; offset <= deleted && offset < log_end_; ++offset)
           if (own_[offset] == source[deleted]) proven = std::max(proven, offset + 1);
     }
-    EXPECT_EQ(catalog_->deleted_end(history), std::min(proven, first_served(log_start_, false)));
+    EXPECT_EQ(catalog_->deleted_end(history), proven);
+  });
+}
+
+TEST_F(CatalogModel, the_start_after_deletions_follows_a_gap_and_hides_no_valid_or_local_offset) {
+  for_each_seed([&](const History& history) {
+    const int64_t local_start = prng_.between(log_start_, log_end_);
+    const int64_t limit = std::clamp(catalog_->deleted_end(history), log_start_, local_start);
+    const int64_t start = start_after_deletions(*catalog_, history, local_start);
+    EXPECT_GE(start, std::min(limit, first_served(log_start_, false)));
+    EXPECT_LE(start, std::min(limit, first_served(log_start_, true)));
+    EXPECT_TRUE(start == log_start_ || reach(start - 1, false) < 0);
+  });
+}
+
+TEST_F(CatalogModel, the_interrupted_retention_of_another_history_leaves_no_gap_behind_the_start) {
+  for_each_seed([&](const History& history) {
+    catalog_ = {};
+    for (ModelSegment& segment : segments_) {
+      segment.value.state = copy_finished;
+      catalog_.add(segment.value);
+    }
+    int64_t local_start = log_start_;
+    while (reach(local_start, false) >= 0) ++local_start;
+    std::vector<SegmentPtr> all = catalog_->all();
+    sort_for_deletion(all);
+    for (const SegmentPtr& expired : all) {
+      catalog_.apply(*expired, delete_started);
+      segments_[expired->id.low - 1].value.state = delete_started;
+      for (int64_t offset = start_after_deletions(*catalog_, history, local_start); offset < local_start; ++offset)
+        ASSERT_GE(reach(offset, false), 0) << offset;
+    }
   });
 }
 

@@ -76,6 +76,26 @@ int64_t retained_start(const PartitionCatalog& catalog, const History& history, 
   return start;
 }
 
+int64_t start_after_deletions(const PartitionCatalog& catalog, const History& history, int64_t local_start) {
+  const int64_t deleted_end = catalog.deleted_end(history);
+  int64_t limit = std::min(deleted_end, local_start);
+  if (limit <= history.log_start) return history.log_start;
+  catalog.visit_chain(history, history.log_start, [&limit](const SegmentPtr& first_valid) {
+    limit = std::min(limit, first_valid->start_offset);
+    return false;
+  });
+  int64_t start = history.log_start;
+  for (int64_t offset = start; offset < limit;) {
+    const auto kept = catalog.next_from(history, offset);
+    if (!kept || kept->segment->start_offset >= limit) return limit;
+    if (kept->segment->start_offset > offset) start = kept->segment->start_offset;
+    // Retention would have deleted this segment first, so the later deletion had another reason.
+    if (kept->segment->end_offset < deleted_end) break;
+    offset = kept->end_offset;
+  }
+  return start;
+}
+
 std::vector<SegmentPtr> garbage(const PartitionCatalog& catalog, const History& history,
                                 std::optional<Uuid> own_upload) {
   const auto latest = history.epochs.latest();
@@ -96,6 +116,12 @@ std::vector<SegmentPtr> garbage(const PartitionCatalog& catalog, const History& 
   }
   std::ranges::sort(found, {}, [](const SegmentPtr& segment) { return std::pair(segment->start_offset, segment->id); });
   return found;
+}
+
+void sort_for_deletion(std::vector<SegmentPtr>& segments) {
+  std::ranges::stable_sort(segments, {}, [](const SegmentPtr& segment) {
+    return std::pair(segment->state == SegmentState::delete_started, segment->end_offset);
+  });
 }
 
 }  // namespace castellan::catalog
