@@ -52,6 +52,7 @@ class TierChecker {
   Cluster& cluster_;
   Workloads& workloads_;
   std::map<TopicPartition, RemoteRecords> remote_;
+  std::map<TopicPartition, int64_t> highest_log_starts_;
   std::set<std::string> unresumed_;  // topics
 };
 
