@@ -100,11 +100,7 @@ void adopt_uploaded_epochs(Services& services, Partition& partition) {
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   const int64_t end = covered_end(segments, history_of(log));
   if (segments.finished_holding(end).empty()) return;
-  SegmentPtr source;
-  segments.visit_chain(history_of(log), end, [&source](const SegmentPtr& valid) {
-    source = valid;
-    return false;
-  });
+  const SegmentPtr source = segments.first_valid_from(history_of(log), end);
   if (!source || source->end_offset > log.high_watermark()) return;
   const auto indexes = services.reader.indexes(source);
   if (!indexes) return;

@@ -52,6 +52,8 @@ class PartitionCatalog {
   // Visits the fewest valid segments that have all validly uploaded offsets from `from` on, in order and across gaps,
   // until `visit` returns false.
   void visit_chain(const History& history, int64_t from, const std::function<bool(const SegmentPtr&)>& visit) const;
+  // It returns the first segment of that chain, or null.
+  SegmentPtr first_valid_from(const History& history, int64_t from) const;
   // The highest end of a valid segment, or -1 if none ends above the log start.
   int64_t uploaded_end(const History& history) const;
   // The offset up to which a leader has deleted this history's copy_finished segments, or -1. Duplicates are deleted

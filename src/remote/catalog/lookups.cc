@@ -69,6 +69,15 @@ void PartitionCatalog::visit_chain(const History& history, int64_t from,
   }
 }
 
+SegmentPtr PartitionCatalog::first_valid_from(const History& history, int64_t from) const {
+  SegmentPtr first;
+  visit_chain(history, from, [&first](const SegmentPtr& valid) {
+    first = valid;
+    return false;
+  });
+  return first;
+}
+
 std::vector<SegmentPtr> PartitionCatalog::covering(const History& history, int64_t from, int64_t until,
                                                    size_t max_segments) const {
   std::vector<SegmentPtr> chain;

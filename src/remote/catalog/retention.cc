@@ -80,10 +80,8 @@ int64_t start_after_deletions(const PartitionCatalog& catalog, const History& hi
   const int64_t deleted_end = catalog.deleted_end(history);
   int64_t limit = std::min(deleted_end, local_start);
   if (limit <= history.log_start) return history.log_start;
-  catalog.visit_chain(history, history.log_start, [&limit](const SegmentPtr& first_valid) {
-    limit = std::min(limit, first_valid->start_offset);
-    return false;
-  });
+  if (const SegmentPtr valid = catalog.first_valid_from(history, history.log_start))
+    limit = std::min(limit, valid->start_offset);
   int64_t start = history.log_start;
   for (int64_t offset = start; offset < limit;) {
     const auto kept = catalog.next_from(history, offset);
