@@ -77,6 +77,9 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {directory_not_synced, "directory-not-synced", "The directory is not synced after a file was put into its place (KAFKA-13391)."},
     {torn_tail_kept, "torn-tail-kept", "A batch that a power cut has torn is not cut off the log."},
     {truncated_tail_served, "truncated-tail-served", "Batches that were truncated away are still served from memory."},
+    {metadata_hole_taken_for_damage, "metadata-hole-taken-for-damage", "A hole in the unacknowledged end of the metadata log counts as damage."},
+    {restart_forgets_committed, "restart-forgets-committed", "After a restart, a replica truncates its metadata log below its snapshot."},
+    {empty_leader_takes_over, "empty-leader-takes-over", "A leader raises its epoch above that of a replica whose log has later epochs than its own."},
 
     {answer_before_commit, "answer-before-commit", "The controller answers when it has decided, not when that is committed."},
     {answer_on_lost_leadership, "answer-on-lost-leadership", "A controller that loses its leadership answers what waits as if it were committed."},
@@ -176,6 +179,8 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {unsynced_bytes_taken_for_damage, "unsynced-bytes-taken-for-damage", "Recovery keeps torn unsynced bytes as damage when anything valid follows them."},
     {compaction_gap_taken_for_loss, "compaction-gap-taken-for-loss", "After a crash, the manifest still describes the segments that a compaction has replaced."},
     {idle_fetches_not_counted, "idle-fetches-not-counted", "The requests of a fetch session do not count as fetches of its idle partitions."},
+    {valid_batch_proves_sync, "valid-batch-proves-sync", "With flush.messages=1, a valid batch counts as proof that the bytes before it were synced."},
+    {duplicate_across_marker, "duplicate-across-marker", "A transactional batch counts as a duplicate of a batch of an ended transaction."},
     {waiter_registered_late, "waiter-registered-late", "A Fetch that begins to wait misses a change that came after it read the partition."},
     {leader_checked_early, "leader-checked-early", "Produce checks the leadership under one hold of the partition's lock, and appends under the next."},
     {transaction_checked_early, "transaction-checked-early", "Produce finds the transaction open under one hold of the partition's lock, and appends under the next."},
@@ -194,6 +199,9 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {retention_before_catalog_loaded, "retention-before-catalog-loaded", "A leader moves its log start to the first remote segment that it knows, before it has read all metadata."},
     {restart_without_producer_snapshot, "restart-without-producer-snapshot", "A replica that starts from the remote tier ignores the producer snapshot."},
     {local_deletion_unverified, "local-deletion-unverified", "A local segment is deleted without a look at its objects."},
+    {lost_folder_stays_eligible, "lost-folder-stays-eligible", "A broker that starts without the folder of a replica registers as after a clean shutdown."},
+    {only_last_epoch_compared, "only-last-epoch-compared", "The comparison of logs sees only where the last epoch of each log starts."},
+    {timeout_without_last_leader, "timeout-without-last-leader", "Without the last leader's log, a timeout ends the wait for the other replicas."},
 });
 
 // Name by name, so that the enumeration and the table cannot drift apart.

@@ -88,6 +88,9 @@ enum class Fault : uint8_t {
   directory_not_synced,
   torn_tail_kept,
   truncated_tail_served,
+  metadata_hole_taken_for_damage,
+  restart_forgets_committed,
+  empty_leader_takes_over,
   // The controller
   answer_before_commit,
   answer_on_lost_leadership,
@@ -188,6 +191,8 @@ enum class Fault : uint8_t {
   unsynced_bytes_taken_for_damage,
   compaction_gap_taken_for_loss,
   idle_fetches_not_counted,
+  valid_batch_proves_sync,
+  duplicate_across_marker,
   // Several reactors
   waiter_registered_late,
   leader_checked_early,
@@ -208,6 +213,10 @@ enum class Fault : uint8_t {
   retention_before_catalog_loaded,
   restart_without_producer_snapshot,
   local_deletion_unverified,
+  // The election of partition leaders: found by its explorer
+  lost_folder_stays_eligible,
+  only_last_epoch_compared,
+  timeout_without_last_leader,
   count_,
 };
 
@@ -221,8 +230,9 @@ struct PlantedFault {
   bool of_transactions() const { return fault >= Fault::markers_before_commit && fault < Fault::failed_append_kept; }
   // These need failing disks, background work or groups beside replication.
   bool of_cluster() const { return fault >= Fault::failed_append_kept && fault < Fault::balancer_ignores_failure_time; }
-  bool of_balancer() const { return fault >= Fault::balancer_ignores_failure_time && !of_tiered_storage(); }
-  bool of_tiered_storage() const { return fault >= Fault::local_deletion_at_copy_started; }
+  bool of_balancer() const { return fault >= Fault::balancer_ignores_failure_time && fault < Fault::local_deletion_at_copy_started; }
+  bool of_tiered_storage() const { return fault >= Fault::local_deletion_at_copy_started && !of_leadership(); }
+  bool of_leadership() const { return fault >= Fault::lost_folder_stays_eligible; }
 };
 
 // All but `none`.
