@@ -87,7 +87,7 @@ endfunction()
 
 add_library(castellan_flags INTERFACE)
 target_compile_options(castellan_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wno-invalid-offsetof -Werror=return-type -Werror=switch
-  -fno-omit-frame-pointer -fsigned-char)   # on ARM a char is unsigned by default
+  -Werror=unused-result -fno-omit-frame-pointer -fsigned-char)   # on ARM a char is unsigned by default
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # A fused multiply-add rounds once, where Java and baseline x86-64 round twice. -Wpsabi only reports changes since gcc 9.
   target_compile_options(castellan_flags INTERFACE -ffp-contract=off -Wno-psabi)

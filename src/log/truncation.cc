@@ -97,7 +97,7 @@ Result<void> sync_truncation(LogParts& log) {
   if (synced) log.has_unsynced_truncation = false;
   // The next open reads the unsynced bytes, and so finds the damage that the sync has met.
   if (!synced && synced.error().code == ErrorCode::CORRUPT_MESSAGE)
-    return log.or_fail(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", synced.error().message));
+    return log.or_fail(fail(ErrorCode::KAFKA_STORAGE_ERROR, synced.error().cause, "{}", synced.error().message));
   return log.folder.sync_failed() ? log.or_fail(std::move(synced)) : synced;
 }
 

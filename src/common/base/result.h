@@ -11,6 +11,7 @@
 //   return fail(ErrorCode::CORRUPT_MESSAGE, "{}: batch at {} has length {}", file, position, length);
 //
 // An Error's message is for people: it names the thing, the value and the way out. Its code is what goes on the wire.
+// Code decides by the code and the cause, never by the message.
 
 #pragma once
 
@@ -18,27 +19,60 @@
 
 #include <expected>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "common/base/error_code.h"
 
 namespace castellan {
 
+// Distinguishes errors that share a code. It stays in the process.
+enum class Cause : uint8_t {
+  unspecified,
+  not_found,
+  no_space,  // The disk is full, or a quota is used up.
+  too_many_open_files,
+  busy,    // The same call may succeed later.
+  locked,  // Another process holds the lock.
+  connection_closed,
+  tls_handshake,
+  certificate_purpose,
+};
+
 struct Error {
   ErrorCode code = ErrorCode::UNKNOWN_SERVER_ERROR;
   std::string message;
+  Cause cause = Cause::unspecified;
+
+  // Returns the same code and cause, with the message "CONTEXT: MESSAGE".
+  [[nodiscard]] Error with_context(std::string_view context) const;
 
   friend bool operator==(const Error&, const Error&) = default;
 };
 
+// This is a class because an alias cannot be [[nodiscard]]. A cast to void drops a result on purpose.
 template <class T = void>
-using Result = std::expected<T, Error>;
+struct [[nodiscard]] Result : std::expected<T, Error> {
+  using Base = std::expected<T, Error>;
+  using Base::Base;
+
+  // std::expected would compare its value with the whole other Result.
+  template <class Other>
+  friend bool operator==(const Result& left, const Result<Other>& right) {
+    return static_cast<const Base&>(left) == static_cast<const std::expected<Other, Error>&>(right);
+  }
+};
 
 inline std::unexpected<Error> unexpected(Error error) { return std::unexpected<Error>(std::move(error)); }
 
 template <class... Args>
 std::unexpected<Error> fail(ErrorCode code, fmt::format_string<Args...> format, Args&&... args) {
   return std::unexpected<Error>(Error{code, fmt::format(format, std::forward<Args>(args)...)});
+}
+
+template <class... Args>
+std::unexpected<Error> fail(ErrorCode code, Cause cause, fmt::format_string<Args...> format, Args&&... args) {
+  return std::unexpected<Error>(Error{code, fmt::format(format, std::forward<Args>(args)...), cause});
 }
 
 }  // namespace castellan
@@ -54,6 +88,8 @@ std::unexpected<Error> fail(ErrorCode code, fmt::format_string<Args...> format, 
   declaration = std::move(*name)
 
 // TRY_VOID(expression): the same for a Result without a value.
-#define TRY_VOID(...)                                                                                  \
-  if (auto try_void_result = (__VA_ARGS__); !try_void_result)                                          \
-  return ::castellan::unexpected(std::move(try_void_result).error())
+#define TRY_VOID(...)                                                     \
+  do {                                                                    \
+    if (auto try_void_result = (__VA_ARGS__); !try_void_result)           \
+      return ::castellan::unexpected(std::move(try_void_result).error()); \
+  } while (false)

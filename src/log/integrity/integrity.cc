@@ -191,7 +191,7 @@ Result<void> Integrity::finish_verify(VerifyTask& task) {
     if (!task.is_scrub) segment->set_needs_verification(false);
   }
   if (!task.bad)
-    return fail(task.bad.error().code, "{} cannot be checked for damage: {}", task.path, task.bad.error().message);
+    return unexpected(task.bad.error().with_context(task.path + " cannot be checked for damage"));
   segment->note_verified(task.from.reading.position, task.reading.position);
   if (task.reading.position == segment->size()) compare_with_manifest(at, task.reading);
   return {};

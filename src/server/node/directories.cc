@@ -103,7 +103,7 @@ Result<ClaimedDirectories> claim_directories(io::FileSystem& files, io::Entropy&
       return fail(ErrorCode::INVALID_CONFIG, "the {} directory {} does not exist; {}", metadata ? "metadata" : "log", path, metadata ? format_it : format_added);
     }
     // Held by another process: never go on beside it, whatever the directory is for.
-    const bool held = lock.error().message.find("another process") != std::string::npos;
+    const bool held = lock.error().cause == Cause::locked;
     if (metadata || held) return unexpected(lock.error());
     claimed.notes.push_back(fmt::format("log directory {} cannot be used: {}", path, lock.error().message));
   }

@@ -21,7 +21,7 @@ Error delayed_error(std::string_view action, std::string_view path) {
 }
 
 bool is_delayed(const Error& error) {
-  return is_shortage(error) && !is_no_space(error) && !is_too_many_open_files(error);
+  return error.cause == Cause::busy;
 }
 
 ChangeQueue::~ChangeQueue() {
@@ -114,7 +114,7 @@ void ChangeQueue::work() {
         has_work_.wait_for(lock, shortage_backoff);
         continue;
       }
-      // The suffix keeps it from counting as a shortage, which callers would wait out.
+      // The cause is dropped: the caller was told of a success, so even a shortage is a failure of the directory.
       failure_ = {ErrorCode::KAFKA_STORAGE_ERROR, result.error().message + ", after the change had been delayed"};
       return has_progressed_.notify_all();
     }

@@ -10,15 +10,18 @@
 
 namespace castellan::io {
 
-Error storage_error(std::string_view action, std::string_view path, int error_number) {
-  return {ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("cannot {} {}: {}", action, path, std::generic_category().message(error_number))};
-}
-
 namespace {
 
-// The reason is the message's end; both implementations make their errors above.
-bool has_reason(const Error& error, int error_number) {
-  return error.code == ErrorCode::KAFKA_STORAGE_ERROR && error.message.ends_with(": " + std::generic_category().message(error_number));
+Cause cause_of(int error_number) {
+  switch (error_number) {
+    case ENOENT: return Cause::not_found;
+    case ENOSPC:
+    case EDQUOT: return Cause::no_space;
+    case EMFILE:
+    case ENFILE: return Cause::too_many_open_files;
+    case EAGAIN: return Cause::busy;
+    default: return Cause::unspecified;
+  }
 }
 
 Result<std::shared_ptr<File>> open_to_read(const FileSystem& files, const std::string& path) {
@@ -38,10 +41,15 @@ Result<Bytes> read_whole(const File& file, uint64_t limit) {
 
 }  // namespace
 
-bool is_not_found(const Error& error) { return has_reason(error, ENOENT); }
-bool is_no_space(const Error& error) { return has_reason(error, ENOSPC) || has_reason(error, EDQUOT); }
-bool is_too_many_open_files(const Error& error) { return has_reason(error, EMFILE) || has_reason(error, ENFILE); }
-bool is_shortage(const Error& error) { return is_no_space(error) || is_too_many_open_files(error) || has_reason(error, EAGAIN); }
+Error storage_error(std::string_view action, std::string_view path, int error_number) {
+  return {ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("cannot {} {}: {}", action, path, std::generic_category().message(error_number)),
+          cause_of(error_number)};
+}
+
+bool is_not_found(const Error& error) { return error.cause == Cause::not_found; }
+bool is_no_space(const Error& error) { return error.cause == Cause::no_space; }
+bool is_too_many_open_files(const Error& error) { return error.cause == Cause::too_many_open_files; }
+bool is_shortage(const Error& error) { return is_no_space(error) || is_too_many_open_files(error) || error.cause == Cause::busy; }
 
 Result<void> File::write_at(uint64_t position, std::span<const BytesView> pieces) {
   for (const BytesView piece : pieces) {

@@ -412,7 +412,7 @@ Result<std::unique_ptr<FileLock>> MemoryFileSystem::lock(const std::string& path
   const std::lock_guard guard(mutex_);
   TRY_VOID(allowed(Operation::lock, "lock", path));
   if (!locked_.insert(path).second)
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "cannot lock {}: another process has it; is a server running on this directory already?", path);
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR, Cause::locked, "cannot lock {}: another process has it; is a server running on this directory already?", path);
   return std::make_unique<Lock>(*this, path);
 }
 

@@ -294,7 +294,7 @@ class PosixFileSystem final : public FileSystem {
     whole_file.l_whence = SEEK_SET;
     if (::fcntl(fd.get(), F_OFD_SETLK, &whole_file) != 0) {
       if (errno == EAGAIN || errno == EACCES)
-        return fail(ErrorCode::KAFKA_STORAGE_ERROR, "cannot lock {}: another process has it; is a server running on this directory already?", path);
+        return fail(ErrorCode::KAFKA_STORAGE_ERROR, Cause::locked, "cannot lock {}: another process has it; is a server running on this directory already?", path);
       return failed("lock", path);
     }
     // Somebody may have removed or replaced the file between open and lock: then this lock guards nothing.
