@@ -9,7 +9,7 @@
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/partitions/cold_reads.h"
-#include "replica/manager/recovery/repair_progress.h"
+#include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/partitions/sendable.h"
 #include "replica/manager/topic_names.h"

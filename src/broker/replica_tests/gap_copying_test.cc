@@ -3,7 +3,7 @@
 
 // A follower copies past offsets that its leader has lost only when no other replica may have them.
 
-#include "replica/manager/recovery/repair_progress.h"
+#include "replica/manager/recovery/gap_copying.h"
 
 #include <gtest/gtest.h>
 

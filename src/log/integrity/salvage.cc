@@ -138,6 +138,11 @@ struct StandIns {
 
 }  // namespace
 
+std::string UnknownOutcome::text() const {
+  return fmt::format("The marker of producer {}'s transaction at offset {} may be lost. {}.", producer_id, offset,
+                     consequence);
+}
+
 Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options, bool apply) {
   // The topic's settings are in the metadata. With these no producer, valid batch or leader epoch is dropped.
   const LogConfig config{

@@ -19,10 +19,7 @@ struct UnknownOutcome {
   int64_t offset = -1;  // of its last record before the damage
   std::string_view consequence;
 
-  std::string text() const {
-    return fmt::format("The marker of producer {}'s transaction at offset {} may be lost. {}.", producer_id, offset,
-                       consequence);
-  }
+  std::string text() const;
 };
 
 struct SalvageReport {

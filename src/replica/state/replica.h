@@ -167,6 +167,7 @@ class Replica {
  private:
   void enter(Phase phase, std::optional<Cause> cause = std::nullopt);
   void check_invariants() const;
+  // --- replica_resignation.cc
   ReplicaActions review(const ReplicaView& view);
   bool should_resign(const ReplicaView& view, bool is_blocked) const;
 

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// What has been tried to repair the damage of one replica (replica/fetcher/repairs.h), and what its followers may copy
-// meanwhile (doc/internals/protocols/repair.md). Any reactor, with the partition locked.
+// What has been tried to repair the damage of one replica (replica/fetcher/repairs.h).
+// Any reactor, with the partition locked.
 
 #pragma once
 
+#include "common/base/ids.h"
 #include "log/log.h"
-#include "metadata/image/cluster.h"
 
 namespace castellan::store {
-
-class Partition;
 
 struct RepairProgress {
   // For each broker, the offset below which that broker could not supply what is damaged here.
@@ -45,10 +43,5 @@ struct RepairProgress {
     return found == damage.end() ? nullptr : &*found;
   }
 };
-
-// A follower that has copied past its leader's gap later seems to confirm that those offsets never had records. So it
-// gets CORRUPT_MESSAGE while another replica may have them. It lacks `offset`, and its Fetch has read `data`.
-Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
-                               const log::FetchData& data, bool is_repair = false);
 
 }  // namespace castellan::store

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/partitions/partition.h"
+#include "replica/manager/recovery/gap_copying.h"
 
 namespace castellan::store {
 
