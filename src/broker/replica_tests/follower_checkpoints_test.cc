@@ -86,7 +86,8 @@ TEST(FollowerCheckpoints, a_new_leader_that_cannot_store_its_lowered_recovery_po
   EXPECT_EQ(cluster.produce(2, "t", "c"), ErrorCode::NONE);
   cluster.disk(1).fail_when(nullptr);
   cluster.run_for_seconds(10);
-  EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", 2));
+  EXPECT_TRUE(cluster.has_stored(1, "recovery-point-offset-checkpoint", cluster.partition(1, "t").flushed_end()));
+  EXPECT_FALSE(cluster.partition(1, "t").replica().awaits_recovery_point());
   EXPECT_EQ(cluster.isr("t").size(), 2U);
 }
 

@@ -31,7 +31,7 @@ class World {
   explicit World(uint64_t seed) : random_(seed), bumps_epochs_(random_.chance(0.5)) {
     bench_.config.segment_bytes = static_cast<int32_t>(random_.between(200, 900));
     bench_.config.is_partition = true;
-    bench_.config.flush_messages = 1;
+    bench_.options.is_reopened = true;  // Damage above the recovery point then stays.
     log_ = bench_.open();
     append_some();
     append_some();

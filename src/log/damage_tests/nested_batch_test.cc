@@ -14,7 +14,7 @@ namespace nested_batch_test {
 // Offsets 0 to 5, one in each batch. The values of 2 and 3 hold a batch with offset 5000.
 class NestedBatch : public LostFiles {
  protected:
-  NestedBatch() { bench_.config.flush_messages = 1; }  // The batches behind damage then stay.
+  NestedBatch() { bench_.options.is_reopened = true; }  // The batches behind damage then stay.
   void fill_with_nested_batches() {
     bench_.config.segment_bytes = 1 << 20;
     ASSERT_TRUE(bench_.files.remove_all(bench_.open()->folder().directory()));

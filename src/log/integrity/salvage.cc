@@ -145,8 +145,8 @@ std::string UnknownOutcome::text() const {
 
 Result<SalvageReport> salvage(io::FileSystem& files, const std::string& folder, OpenOptions options, bool apply) {
   // The topic's settings are in the metadata. With these no producer, valid batch or leader epoch is dropped.
-  const LogConfig config{
-      .flush_messages = 1, .producer_id_expiration_ms = INT64_MAX, .is_partition = true, .is_tiered = true};
+  const LogConfig config{.producer_id_expiration_ms = INT64_MAX, .is_partition = true, .is_tiered = true};
+  options.is_reopened = true;
   TRY(auto log, Log::open(files, folder, config, options));
   for (auto at = log->segments().begin(); at != log->segments().end(); ++at) {
     if (at->second->needs_verification()) TRY_VOID(log->integrity().verify_now(at));

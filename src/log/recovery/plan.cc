@@ -12,7 +12,9 @@ namespace {
 Survived what_survived(const Findings& findings, const OpenOptions& options, const LogConfig& config) {
   const bool sync_failed = findings.has_failed_sync || options.rewrite_unsynced;
   if ((options.clean_shutdown || options.is_reopened) && !sync_failed) return Survived::everything;
-  return !config.is_partition || config.flush_messages == 1 ? Survived::every_append : Survived::synced_bytes;
+  // Many batches share one sync, and its pages reach the disk in any order. So a valid batch proves nothing.
+  if (planted(Fault::valid_batch_proves_sync) && config.flush_messages == 1) return Survived::every_append;
+  return config.is_partition ? Survived::synced_bytes : Survived::every_append;
 }
 
 void compare_segments(const Findings& findings, const OpenOptions& options, Plan& plan) {
@@ -41,10 +43,8 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
             .rewrites_unsynced = findings.has_failed_sync || options.rewrite_unsynced,
             .suspects = findings.marked_damaged};
   plan.synced_end = std::max(plan.recovery_point, options.compacted_end);
-  const bool may_be_compacted = config.cleanup_compact || options.compacted_end > 0 || options.was_compacted;
   // After a power failure a gap above the cleaner's checkpoint is more likely a loss, which another replica can fill.
-  const bool is_cleaners = may_be_compacted && plan.survived == Survived::every_append;
-  plan.keeps_gaps = !findings.manifest && (is_cleaners || options.only_replica || !config.is_partition);
+  plan.keeps_gaps = !findings.manifest && (options.only_replica || !config.is_partition);
   if (findings.manifest) compare_segments(findings, options, plan);
   const auto rebuild_from = [&plan](int64_t base) {
     plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base));

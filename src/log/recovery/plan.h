@@ -40,14 +40,14 @@ struct Findings {
 // Which written bytes have survived the end of the log's last use.
 enum class Survived : uint8_t {
   everything,    // A clean shutdown, or this process had the log open.
-  every_append,  // Each append was synced before it was acknowledged.
+  every_append,  // The metadata log keeps a hole as damage. Its owner knows what it has acknowledged, and decides.
   synced_bytes,  // The power may have failed.
 };
 
 struct Plan {
   Survived survived = Survived::synced_bytes;
   bool has_manifest = false;
-  // Without a manifest, a gap above the recovery point may be the cleaner's. Or no replica could fill it.
+  // Without a manifest, a gap above the recovery point stays if no replica could fill it.
   bool keeps_gaps = false;
   int64_t recovery_point = 0;
   int64_t synced_end = 0;  // The cleaner's checkpoint may prove more than the recovery point does.

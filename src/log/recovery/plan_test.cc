@@ -49,13 +49,13 @@ TEST(RecoveryPlan, a_transaction_index_that_differs_from_the_manifest_is_rebuilt
   EXPECT_EQ(decide(findings, {.clean_shutdown = true}, partition).rebuild_from, std::nullopt);
 }
 
-TEST(RecoveryPlan, what_survived_follows_from_the_stop_and_the_flush_setting) {
+TEST(RecoveryPlan, what_survived_follows_from_the_stop_whatever_the_flush_setting) {
   const auto survived = [](const OpenOptions& options, const LogConfig& config) {
     return decide(four_segments(), options, config).survived;
   };
   EXPECT_EQ(survived({}, partition), Survived::synced_bytes);
   EXPECT_EQ(survived({}, {.flush_messages = 2, .is_partition = true}), Survived::synced_bytes);
-  EXPECT_EQ(survived({}, {.flush_messages = 1, .is_partition = true}), Survived::every_append);
+  EXPECT_EQ(survived({}, {.flush_messages = 1, .is_partition = true}), Survived::synced_bytes);
   EXPECT_EQ(survived({}, {}), Survived::every_append);
   EXPECT_EQ(survived({.is_reopened = true}, partition), Survived::everything);
   EXPECT_EQ(survived({.is_reopened = true, .rewrite_unsynced = true}, partition), Survived::synced_bytes);
@@ -71,7 +71,7 @@ TEST(RecoveryPlan, without_a_manifest_an_unsynced_gap_stays_only_if_it_is_the_cl
   EXPECT_EQ(decide({.kind = Flaw::Kind::missing_offsets, .offset = 9}, plan), Verdict::keep);
   EXPECT_EQ(decide({.kind = Flaw::Kind::missing_offsets, .offset = 10}, plan), Verdict::truncate);
   compacted.flush_messages = 1;
-  EXPECT_TRUE(decide(findings, {}, compacted).keeps_gaps);
+  EXPECT_FALSE(decide(findings, {}, compacted).keeps_gaps);
   EXPECT_TRUE(decide(findings, {.only_replica = true}, partition).keeps_gaps);
   EXPECT_TRUE(decide(findings, {}, {}).keeps_gaps);
 }

@@ -62,13 +62,17 @@ TEST(PowerFailure, a_full_disk_does_not_stop_the_truncation) {
   EXPECT_EQ(replica.log->log_end_offset(), 0);
 }
 
-TEST(PowerFailure, where_every_append_is_synced_a_batch_behind_invalid_bytes_is_never_truncated) {
-  Unsynced replica;
-  ASSERT_TRUE(replica.segment_file(4)->write_at(30, Bytes(10, 0xff)));
-  replica.config.flush_messages = 1;
-  replica.start();
-  EXPECT_EQ(replica.log->log_end_offset(), 6);
-  EXPECT_EQ(replica.log->integrity().damaged_ranges().size(), 1U);
+TEST(PowerFailure, only_the_recovery_point_makes_a_hole_damage_also_where_every_append_is_synced) {
+  for (const bool was_synced : {false, true}) {
+    Unsynced replica;
+    ASSERT_TRUE(replica.segment_file(4)->write_at(0, Bytes(40)));
+    replica.config.flush_messages = 1;
+    replica.options.recovery_point = was_synced ? 5 : 4;
+    replica.start();
+    EXPECT_EQ(replica.log->log_end_offset(), was_synced ? 6 : 4);
+    EXPECT_EQ(replica.log->integrity().damaged_ranges().size(), was_synced ? 1U : 0U);
+    EXPECT_EQ(truncated_files(replica).size(), was_synced ? 0U : 1U);
+  }
 }
 
 TEST(PowerFailure, a_salvage_reports_the_torn_tail_that_its_open_has_truncated) {

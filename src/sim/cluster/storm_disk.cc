@@ -3,6 +3,7 @@
 
 // The disturbances of the brokers' disks.
 
+#include "log/directory/checkpoints.h"
 #include "log/integrity/manifest.h"
 #include "protocol/record/batch.h"
 #include "replica/manager/topic_names.h"
@@ -21,11 +22,14 @@ bool is_inside_epoch(std::span<const BatchPosition> batches, size_t index) {
 }
 
 // After a crash, a recovery truncates at a flipped bit behind this offset.
-int64_t recorded_end(io::FileSystem& files, const std::string& directory) {
+int64_t recorded_end(io::FileSystem& files, const std::string& log_directory, const TopicPartition& partition) {
+  const std::string directory = io::join(log_directory, partition.text());
   log::LogFolder folder(files, directory, true);
   log::Manifest manifest(folder);
   if (const auto names = files.list(directory)) CHECK(manifest.load(*names).has_value());
-  return manifest.content().synced_end;
+  auto recovery_points = log::read_checkpoint(files, io::join(log_directory, log::recovery_point_name))
+                             .value_or(log::OffsetsByPartition{});
+  return std::max(manifest.content().synced_end, recovery_points[log::parse_folder_name(partition.text())->partition]);
 }
 
 bool may_end_uncleanly(const Plan& plan) {
@@ -162,10 +166,9 @@ void Storm::flip_bit(BrokerMachine& victim, const TopicPartition& partition, int
   std::set<int64_t>& damaged = damaged_[partition];
   for (const std::string& directory : environment_.plan.directories()) {
     auto batches = find_batches(files, environment_.flipped_headers, io::join(directory, partition.text()));
-    const bool syncs_every_append = environment_.plan.flushes && !store::is_internal_topic(partition.topic);
-    const int64_t end = syncs_every_append || !may_end_uncleanly(environment_.plan)
-                            ? committed_end
-                            : std::min(committed_end, recorded_end(files, io::join(directory, partition.text())));
+    const int64_t end = may_end_uncleanly(environment_.plan)
+                            ? std::min(committed_end, recorded_end(files, directory, partition))
+                            : committed_end;
     std::erase_if(batches, [&](const BatchPosition& batch) {
       return batch.base_offset < 0 || batch.base_offset >= end || damaged.contains(batch.base_offset);
     });

@@ -164,9 +164,14 @@ void Maintenance::write_high_watermarks() {
   const auto changed = std::make_shared<ChangedFiles>();
   const auto visit = [this, changed](Partition& partition) {
     if (partition.offline()) return false;
-    auto& offsets = partitions_.directories().by_path(partition.directory())->state->high_watermarks;
-    if (std::exchange(offsets[partition.topic_partition()], partition.high_watermark()) != partition.high_watermark())
-      (*changed)[partition.directory()] = Checkpoints::high_watermarks;
+    log::LogDirectory& state = *partitions_.directories().by_path(partition.directory())->state;
+    const auto note = [&](log::OffsetsByPartition& offsets, int64_t offset, Checkpoints::File file) {
+      if (std::exchange(offsets[partition.topic_partition()], offset) != offset)
+        (*changed)[partition.directory()] |= file;
+    };
+    note(state.high_watermarks, partition.high_watermark(), Checkpoints::high_watermarks);
+    // Above the stored recovery point, a recovery takes damage for a torn write.
+    note(state.recovery_points, partition.log()->recovery_point(), Checkpoints::recovery_points);
     return false;
   };
   partitions_.for_each_due(Periodic::high_watermark_checkpoint, visit,
