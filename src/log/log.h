@@ -32,6 +32,7 @@
 #include "log/local_tier.h"
 #include "log/open_options.h"
 #include "log/transaction_index.h"
+#include "log/truncated_files.h"
 #include "protocol/record/batch.h"
 
 namespace castellan::log {
@@ -150,8 +151,8 @@ class Log {
   Result<void> roll(WallTime now);
   // A truncation or the swap of a compaction is not synced yet. A roll or a repair would wait for the disk.
   bool has_unsynced_change() const { return parts_.has_unsynced_truncation || cleaner_.is_swapping(); }
-  // Cuts everything from `offset` on; false when there was nothing to cut. A partition keeps what lay below its high watermark in
-  // a side file, whose time runs from `now` (log/truncation.h).
+  // Cuts everything from `offset` on; false when there was nothing to cut. A partition keeps what may have been committed in
+  // a side file. On a full disk the log can then end before `offset` (log/truncation.h).
   Result<bool> truncate_to(int64_t offset, WallTime now = {});
   TruncationCost truncation_cost(int64_t offset) const;
   // Empties the log; it goes on at `offset`.
@@ -189,7 +190,8 @@ class Log {
   Result<AppendResult> append_batches(BytesView bytes, WallTime now);
   // The batch that this one repeats, from what is known and, after a start, from the log's end (log/producers/producer_history.cc).
   Result<std::optional<BatchMetadata>> find_duplicate(const record::BatchView& batch);
-  Result<void> truncate_files(int64_t offset, std::optional<WallTime> keeps_from);
+  Keep what_to_keep_from(int64_t offset) const;
+  Result<void> truncate_files(int64_t offset, Keep keep, WallTime now);
   Result<void> run_flush(FlushTask task);
 
   LogParts parts_;

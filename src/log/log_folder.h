@@ -79,6 +79,9 @@ class LogFolder {
   void remove_deleted_files(WallTime now);
   // The caller removes the files instead.
   std::vector<PendingRemoval> take_removals() { return std::exchange(removals_, {}); }
+  // The paths of files with truncated committed records, each once (log/truncated_files.h).
+  void note_kept_file(std::string_view name) { kept_files_.push_back(path(name)); }
+  std::vector<std::string> take_kept_files() { return std::exchange(kept_files_, {}); }
 
   void notice(Notice::Level level, std::string text) { notices_.push_back({level, std::move(text)}); }
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
@@ -90,6 +93,7 @@ class LogFolder {
   bool has_changed_names_ = false;
   std::shared_ptr<std::atomic<bool>> sync_failed_ = std::make_shared<std::atomic<bool>>(false);
   std::vector<PendingRemoval> removals_;
+  std::vector<std::string> kept_files_;
   std::vector<std::shared_ptr<io::File>> unsynced_files_;
   std::vector<Notice> notices_;
 };

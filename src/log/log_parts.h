@@ -49,6 +49,8 @@ struct LogParts {
   int64_t remote_start = INT64_MAX;  // It is the log start if that lies below the segments (log/local_tier.h).
   int64_t high_watermark = 0;
   int64_t recovery_point = 0;  // All offsets below are synced.
+  // An earlier process wrote the offsets below. Its high watermark may have been higher than its checkpoint.
+  int64_t inherited_end = 0;
   std::optional<Error> failed;
   bool is_unchanged_since_clean_stop = false;  // All that a close writes is on disk already.
   // See sync_truncation in log/truncation.h. The metadata log's owner flushes before it appends, and never sets it.

@@ -34,29 +34,35 @@ void forget_truncated_bytes(Integrity& integrity, const Segment& segment, int64_
 
 }  // namespace
 
+Keep Log::what_to_keep_from(int64_t offset) const {
+  if (!parts_.config.is_partition) return Keep::nothing;
+  if (offset < parts_.high_watermark) return Keep::until_removed;
+  return offset < parts_.inherited_end ? Keep::for_some_days : Keep::nothing;
+}
+
 Result<bool> Log::truncate_to(int64_t offset, WallTime now) {
   TRY_VOID(parts_.usable());
   CHECK(offset >= 0, "{}: cannot truncate to {}", folder().directory(), offset);
   if (offset >= log_end_offset()) return false;
-  const auto keeps_from = parts_.config.is_partition && offset < parts_.high_watermark ? std::optional(now) : std::nullopt;
+  const Keep keep = what_to_keep_from(offset);
   for (const DamagedRange& range : integrity().damaged_ranges())
     if (range.is_gap() && range.first_offset < offset && offset < range.end_offset) offset = std::max(range.first_offset, std::min(offset, segments().start_offset()));
   TRY_VOID(cleaner_.finish_pending_swap());
   if (offset >= segments().start_offset()) {
-    TRY_VOID(parts_.or_fail(truncate_files(offset, keeps_from)));
+    TRY_VOID(parts_.or_fail(truncate_files(offset, keep, now)));
     return true;
   }
-  if (keeps_from) TRY_VOID(parts_.or_fail(truncate_files(segments().start_offset(), keeps_from)));
+  if (keep != Keep::nothing) TRY_VOID(parts_.or_fail(truncate_files(segments().start_offset(), keep, now)));
   // No producer snapshot is left for an offset in the remote tier, so the replica starts from that tier again.
   TRY_VOID(truncate_fully_and_start_at(std::min(offset, log_start_offset())));
   return true;
 }
 
-Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_from) {
+Result<void> Log::truncate_files(int64_t offset, Keep keep, WallTime now) {
   parts_.segments.note_truncation();
   parts_.is_unchanged_since_clean_stop = false;
   parts_.recovery_point = std::min(parts_.recovery_point, offset);
-  Truncation cut{.segment = parts_.segments.holding(offset), .offset = offset, .keeps_from = keeps_from};
+  Truncation cut{.segment = parts_.segments.holding(offset), .offset = offset, .keep = keep, .now = now};
   Segment& segment = *cut.segment->second;
   const bool removes_segments = parts_.segments.is_sealed(cut.segment);
   TRY_VOID(remove_later_segments(parts_, cut));
@@ -73,8 +79,7 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
     cut.offset = std::min(cut.offset, std::max(range.next_offset, segments().start_offset()));
   }
   parts_.recovery_point = std::min(parts_.recovery_point, cut.offset);
-  TRY_VOID(truncate_segment(parts_, cut));
-  int64_t end = cut.offset;
+  TRY(int64_t end, truncate_segment(parts_, cut));
   // A scan that starts at the damage knows only the segment's base offset. The log must not end before the batches that it keeps.
   if (end < end_outside_damage) {
     TRY(const int64_t kept_end, segment.read_next_offset());
@@ -91,6 +96,7 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
   std::ranges::copy_if(*aborted, std::back_inserter(kept), [end](const auto& entry) { return entry.last_offset < end; });
   if (kept.size() != aborted->size()) TRY_VOID(segment.write_aborted(std::move(kept)));
   parts_.segments.set_end_offset(end);
+  parts_.inherited_end = std::min(parts_.inherited_end, end);
   TRY_VOID(epoch_file().keep_between(log_start_offset(), end));
   TRY_VOID(parts_.snapshots.remove_if([end](int64_t at) { return at > end; }));
   // The active segment has no digest that a repair could check.
@@ -105,7 +111,7 @@ Result<void> Log::truncate_files(int64_t offset, std::optional<WallTime> keeps_f
 
 TruncationCost Log::truncation_cost(int64_t offset) const {
   if (offset >= log_end_offset()) return TruncationCost::low;
-  if (cleaner_.is_swapping() || offset < std::max(high_watermark(), parts_.segments.active_offset())) return TruncationCost::sync;
+  if (cleaner_.is_swapping() || offset < std::max({high_watermark(), parts_.inherited_end, parts_.segments.active_offset()})) return TruncationCost::sync;
   uint64_t bytes = 0;
   for (auto segment = parts_.segments.last();; --segment) {
     bytes += segment->second->size();
@@ -142,6 +148,7 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   parts_.segments.set_start_offset(offset);
   parts_.segments.set_end_offset(offset);
   parts_.high_watermark = offset;
+  parts_.inherited_end = 0;
   return {};
 }
 

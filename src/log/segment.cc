@@ -272,6 +272,14 @@ Result<void> Segment::truncate(uint64_t position, int64_t offset) {
   return {};
 }
 
+Result<void> Segment::start_new_file() {
+  file_.reset();
+  size_ = 0;
+  TRY_VOID(begin_rebuild());
+  TRY(file_, files_.open(path_, io::OpenMode::create));
+  return truncate(0, base_offset_);
+}
+
 Result<void> Segment::rewrite() {
   TRY(const auto log, file());
   Bytes block(std::min<uint64_t>(size_, 1 << 20));

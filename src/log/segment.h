@@ -99,6 +99,8 @@ class Segment {
 
   // --- shape
   Result<void> truncate(uint64_t position, int64_t offset);
+  // Its .log file was renamed. The segment is empty afterwards.
+  Result<void> start_new_file();
   // Behind its last batch; its base offset when it has none; INT64_MAX when damage hides it.
   Result<int64_t> read_next_offset();
   // Writes every byte again, so that the next sync covers pages that a failed one has marked as clean.

@@ -133,6 +133,8 @@ class MetricsSampler : public std::enable_shared_from_this<MetricsSampler> {
         compaction_.time_since_last_run() / std::chrono::milliseconds(1));
     set(metric::castellan_damaged_partitions, damaged_);
     set(metric::castellan_stray_replicas, static_cast<int64_t>(broker_.partitions().logs().strays().count()));
+    set(metric::castellan_truncated_record_files,
+        static_cast<int64_t>(broker_.partitions().logs().kept_records().count()));
     set(metric::castellan_broker_lease_held, broker_.lease().is_held(broker_.now()) ? 1 : 0);
     set(metric::castellan_isolated_partitions, isolated_);
     set(metric::castellan_log_bytes, bytes_);

@@ -154,6 +154,8 @@ COUNTER(castellan_segments_repaired_total, "", "",
     "Corrupt segments that were repaired from another replica.")
 COUNTER(castellan_committed_truncations_total, "", "",
     "Truncations that removed records which this replica knew as committed. Healthy: 0.")
+GAUGE(castellan_truncated_record_files, "", "",
+    "Files with committed records that a replica has truncated. They stay until an operator removes them. Healthy: 0.")
 
 SECTION("Log cleaner", "")
 GAUGE(kafka_log_logcleanermanager_time_since_last_run_ms, "",

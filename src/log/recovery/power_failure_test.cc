@@ -83,20 +83,6 @@ TEST(PowerFailure, a_salvage_reports_the_torn_tail_that_its_open_has_truncated) 
   EXPECT_TRUE(report.warnings[0].contains("has a torn tail"));
 }
 
-TEST(Truncation, keeps_what_lay_below_the_high_watermark_and_nothing_else) {
-  for (const int64_t offset : {0, 1, 4}) {
-    Unsynced replica;
-    replica.start();
-    replica.log->set_high_watermark(4);
-    ASSERT_TRUE(replica.log->truncate_to(offset, replica.now));
-    Bytes kept, expected;
-    for (const Bytes& file : truncated_files(replica)) kept.insert(kept.end(), file.begin(), file.end());
-    for (int64_t i = offset; i < 6 && offset < 4; ++i)
-      expected.insert(expected.end(), replica.batches[i].begin(), replica.batches[i].end());
-    EXPECT_EQ(kept, expected) << offset;
-  }
-}
-
 // Appends, truncates, deletes, compacts and flushes at random. The power fails at a random file operation.
 class RandomWork {
  public:

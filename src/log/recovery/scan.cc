@@ -208,7 +208,7 @@ Result<void> Recovery::truncate(SegmentSet::Iterator at, const BadBytes& cut) {
   log_.is_unchanged_since_clean_stop = false;
   if (planted(Fault::torn_tail_kept)) return {};
   const Truncation truncation{at, cut.position, cut.next_offset,
-                              log_.config.is_partition ? std::optional(options_.now) : std::nullopt};
+                              log_.config.is_partition ? Keep::for_some_days : Keep::nothing, options_.now};
   TRY_VOID(remove_later_segments(log_, truncation));
   TRY_VOID(truncate_segment(log_, truncation));
   return sync_truncation(log_);

@@ -4,7 +4,7 @@
 #include "log/recovery/survey.h"
 
 #include "log/segment.h"
-#include "log/truncation.h"
+#include "log/truncated_files.h"
 
 namespace castellan::log {
 
@@ -58,7 +58,7 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
     } else if (suffix == rescan_suffix) {
       findings.rescans.insert(*base);
     } else if (suffix.ends_with(truncated_suffix)) {
-      remove_truncated_file_later(folder, entry.name);
+      note_truncated_file(folder, entry.name);
     } else if (suffix == ".damaged" || suffix == ".gap" || suffix == ".unconfirmed") {
       findings.old_marks.push_back(entry.name);
       (suffix == ".damaged" ? findings.marked_damaged : findings.marked_gaps).insert(*base);

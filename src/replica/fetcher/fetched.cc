@@ -188,8 +188,8 @@ Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
 Result<void> Fetcher::truncate(Partition& partition, int64_t offset) {
   if (const int64_t committed_end = partition.log()->high_watermark(); offset < committed_end) {
     logging::server.error(
-        "{}: offsets {} to {} were committed here and are not in the log of leader {}. They are kept for three days "
-        "in the .truncated files of {}",
+        "{}: offsets {} to {} were committed here and are not in the log of leader {}. They are kept in the "
+        ".truncated files of {}. castellan resend reads them, and produces them again",
         partition.name(), offset, committed_end - 1, leader_, partition.log()->folder().directory());
     metrics_.committed_truncations.add();
   }

@@ -139,7 +139,7 @@ class ReplicaManager {
   void rescan(Partition& partition);
   // Replica::CheckpointsStored with this ticket ends every wait that has begun so far.
   uint64_t last_checkpoint_ticket() const { return last_checkpoint_ticket_; }
-  // Hands the files that have left the log to the remover.
+  // Hands the files that have left the log to the remover, or to KeptRecords.
   void collect_removals(Partition& partition);
   // Brings the partition's offsets in its directory up to date. Returns the Checkpoints::File bits that have changed.
   unsigned note_offsets(Partition& partition);

@@ -19,6 +19,7 @@ int64_t entry_of(const log::OffsetsByPartition& entries, const Partition& partit
 }  // namespace
 
 void ReplicaManager::collect_removals(Partition& partition) {
+  for (auto& path : partition.log()->folder().take_kept_files()) logs_.kept_records().add(std::move(path));
   for (auto& removal : partition.log()->folder().take_removals()) {
     logs_.remove_later(*directories().by_path(partition.directory()), std::move(removal.paths),
                        removal.due.milliseconds - context_.now().wall.milliseconds);

@@ -36,6 +36,7 @@ class LogManager {
   const LogDirectories& directories() const { return directories_; }
   Checkpoints& checkpoints() { return checkpoints_; }
   FileRemover& file_remover() { return remover_; }
+  KeptRecords& kept_records() { return kept_; }
   Strays& strays() { return strays_; }
   WriteBack& write_back() { return write_back_; }
 
@@ -95,6 +96,8 @@ class LogManager {
 
  private:
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);
+  // Before the folder is deleted, its truncated committed records move to a stray folder.
+  Result<void> save_kept_records(const Partition& partition, Directory& directory);
   // Takes those out of `found` that a crash has left as a move's copy beside the original.
   Result<void> drop_incomplete_copies(const Partition& partition, DirectoryId assigned, std::vector<Directory*>& found);
   // The copy of a move takes the place of a folder that is gone. False when it is not that.
@@ -105,6 +108,7 @@ class LogManager {
   LogDirectories directories_;
   Checkpoints checkpoints_;
   FileRemover remover_;
+  KeptRecords kept_;
   Strays strays_;
   NewFolders new_folders_;
   WriteBack write_back_;

@@ -54,7 +54,20 @@ void LogManager::set_folder_aside(const Partition& partition) {
   directory.state->forget_made(partition.id().topic, partition.index());
 }
 
+Result<void> LogManager::save_kept_records(const Partition& partition, Directory& directory) {
+  if (context_.image().topics.topic(partition.id().topic) == nullptr) return {};
+  const auto name = partition.topic_partition();
+  const auto paths = kept_.find_in(directory.state->folder_path(name));
+  if (paths.empty()) return {};
+  const auto stray = io::join(directory.path, log::folder_name(name, log::FolderKind::stray, context_.prng.uuid()));
+  TRY_VOID(kept_.move(paths, stray));
+  logging::server.warn("the committed records that {} has truncated are in {} now", partition.name(), stray);
+  strays_.add(directory, name, stray);
+  return {};
+}
+
 Result<void> LogManager::delete_folder(const Partition& partition, Directory& directory) {
+  TRY_VOID(save_kept_records(partition, directory));
   const auto name = partition.topic_partition();
   const auto folder = directory.state->folder_path(name);
   const auto deleted = io::join(directory.path, log::folder_name(name, log::FolderKind::deleted, context_.prng.uuid()));

@@ -45,7 +45,8 @@ void Strays::examine() {
     const auto topic = log::read_partition_metadata(context_.files, path).value_or(std::nullopt);
     const TopicIdPartition id{topic.value_or(TopicId{}), strays_.at(path).name.partition};
     strays_.at(path).topic = id.topic;
-    if (topic && may_be_deleted(id) && !context_.files.exists(io::join(path, kept_stray_file)))
+    const bool has_kept_records = !kept_.find_in(path).empty() && context_.image().topics.topic(id.topic) != nullptr;
+    if (topic && may_be_deleted(id) && !has_kept_records && !context_.files.exists(io::join(path, kept_stray_file)))
       candidates.insert(ids[path] = id);
     else on_examined(path, false);
   }
