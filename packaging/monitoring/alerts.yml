@@ -205,8 +205,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has truncated committed records."
-          description: "Its leader lacks them. The broker keeps them for three days."
-          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/unclean-election.md
+          description: "Its leader lacks them. The broker keeps them in files."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/truncated-records.md
+
+      - alert: CastellanTruncatedRecordsKept
+        expr: castellan_truncated_record_files > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps {{ $value }} files with truncated committed records."
+          description: "They may be the only copy, and stay until an operator removes them."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/truncated-records.md
 
       - alert: CastellanHangingTransaction
         expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0

@@ -32,6 +32,7 @@ constexpr Tool table[] = {
     {"balance", "", "rebalance the cluster, drain brokers, and check whether they can stop", run_balance, balance_manual},
     {"dump-log", "kafka-dump-log.sh", "show what is in the files of a log", run_dump_log, dump_log_manual},
     {"salvage", "", "give up the damaged batches of a partition, so that the rest can be read", run_salvage, salvage_manual},
+    {"resend", "", "read the records that a replica has truncated, and produce them again", records::run_resend, records::resend_manual},
     {"restore", "", "restore tiered topics from their bucket, after their disks were lost", run_restore, restore_manual},
     {"metadata-shell", "kafka-metadata-shell.sh", "look around in the cluster's metadata, live or in a file", run_metadata_shell, metadata_shell_manual},
     admin_tool<admin::topics_tool>("topics", "kafka-topics.sh", "create, list, describe, grow and delete topics"),

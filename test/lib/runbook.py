@@ -31,7 +31,7 @@ TOPIC = "orders"
 
 class Runbook:
     def __init__(self, name: str) -> None:
-        self.commands = re.findall(r"(?m)^ {4,}((?:castellan|kafka-\S+) .*)", (RUNBOOKS / f"{name}.md").read_text())
+        self.commands = re.findall(r"(?m)^ {4,}((?:castellan|find|rm|kafka-\S+) .*)", (RUNBOOKS / f"{name}.md").read_text())
 
     def run(self, words: str, values: dict[str, object]) -> str:
         """Returns the output. `values` replace the page's placeholders and example names."""
@@ -39,7 +39,8 @@ class Runbook:
         assert all(name in command for name in values), f"{command} lacks one of {list(values)}"
         command = re.sub("|".join(map(re.escape, values)), lambda found: str(values[found[0]]), command)
         with tempfile.TemporaryDirectory() as folder:
-            (Path(folder) / command.split()[0]).symlink_to(castellan_binary())
+            if command.startswith(("castellan", "kafka-")):
+                (Path(folder) / command.split()[0]).symlink_to(castellan_binary())
             environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}
             done = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True, timeout=90)
         assert done.returncode == 0, f"{command} -> {done.returncode}\n{done.stdout}{done.stderr}"

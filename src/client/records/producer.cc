@@ -36,7 +36,7 @@ Producer::Producer(ProducerSettings settings, std::string topic, Surroundings su
 
 Producer::~Producer() = default;
 
-Result<void> Producer::send(const OutgoingRecord& record) {
+Result<void> Producer::send(const OutgoingRecord& record, std::optional<size_t> partition) {
   const size_t size = max_size(record);
   const size_t alone = size + record::batch_header_size;
   if (leaders_.empty() || alone > settings_.request_size_max || bytes_held_ + alone > settings_.buffer_memory ||
@@ -46,7 +46,11 @@ Result<void> Producer::send(const OutgoingRecord& record) {
       return way;
     }
   }
-  BatchQueue& queue = queues_[choose_partition(record, size)];
+  if (partition && *partition >= leaders_.size()) {
+    return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic {} has no partition {}. Its last one is {}.", topic_,
+                *partition, leaders_.size() - 1);
+  }
+  BatchQueue& queue = queues_[partition ? *partition : choose_partition(record, size)];
   const bool fits = queue.fits(size);
   if (!fits) queue.begin_batch(monotonic_now());
   queue.append(record);

@@ -28,8 +28,8 @@ class Producer {
   ~Producer();
 
   // Copies the record. Waits up to max.block.ms for the topic and for room (REQUEST_TIMED_OUT); other errors are
-  // MESSAGE_TOO_LARGE, those of the topic, and health().
-  Result<void> send(const OutgoingRecord& record);
+  // MESSAGE_TOO_LARGE, those of the topic or of a given partition, and health().
+  Result<void> send(const OutgoingRecord& record, std::optional<size_t> partition = std::nullopt);
   // Works until `until`, an interruption, or the descriptor `input` can be read; true in the last case.
   bool wait(MonotonicTime until, int input = -1);
   // Until every record has its outcome. After an interruption the rest fails within seconds.

@@ -24,6 +24,7 @@ int run_verifiable_producer(std::span<const std::string> arguments, Environment&
 int run_verifiable_consumer(std::span<const std::string> arguments, Environment& environment);
 int run_verifiable_share_consumer(std::span<const std::string> arguments, Environment& environment);
 int run_replica_verification(std::span<const std::string> arguments, Environment& environment);
+int run_resend(std::span<const std::string> arguments, Environment& environment);
 
 Manual console_producer_manual();
 Manual console_consumer_manual();
@@ -36,5 +37,6 @@ Manual verifiable_producer_manual();
 Manual verifiable_consumer_manual();
 Manual verifiable_share_consumer_manual();
 Manual replica_verification_manual();
+Manual resend_manual();
 
 }  // namespace castellan::cli::records

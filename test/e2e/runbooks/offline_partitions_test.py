@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""doc/operations/runbooks/offline-partitions.md, and unclean-election.md after its last step."""
+"""doc/operations/runbooks/offline-partitions.md, and unclean-election.md and truncated-records.md after its last step."""
 
 import itertools
 import os
@@ -11,9 +11,11 @@ import unittest
 from lib.effort import effort
 from lib.node import wait_until
 from lib.runbook import TOPIC, Records, Runbook, SeparateRoles, node_id, start
+from lib.watching import metrics, watched
 
 OFFLINE = Runbook("offline-partitions")
 UNCLEAN = Runbook("unclean-election")
+TRUNCATED = Runbook("truncated-records")
 UNCLEAN_ELECTIONS = "kafka_controller_controllerstats_uncleanleaderelections_total"
 
 
@@ -82,13 +84,29 @@ class OfflinePartitions(unittest.TestCase):
         copy = shutil.copytree(segment(self.first).parent, self.first.folder / "copy") / segment(self.first).name
         lost, self.records.values[0] = self.records.values[0][15:], self.records.values[0][:15]
         self.records.write(1)
-        self.first.start()
+        watched(self.first).start()
         self.records.assert_all_served()
         (truncated,) = segment(self.first).parent.glob("*.truncated")
         for file in (copy, shutil.copy(truncated, self.first.folder / f"{15:020}.log")):
             dump = UNCLEAN.run("--print-data-log", {"COPY.log": file})
             self.assertEqual([value for value in lost if value.decode() not in dump], [])
         self.assertIn("were committed here", self.first.log_text())
+        self.produce_again(truncated, lost)
+
+    def produce_again(self, file, lost):
+        def kept_files():
+            return metrics(self.first)["castellan_truncated_record_files"]
+
+        wait_until(lambda: kept_files() == 1, 30, "the file is counted")
+        self.assertEqual(TRUNCATED.run("find ", {"LOG_DIR": self.first.data}).split(), [str(file)])
+        folder = {"FOLDER": file.parent}
+        listed = TRUNCATED.run("resend FOLDER", folder)
+        self.assertEqual(re.findall(rb'value: "(.*)"', listed.encode()), lost)
+        TRUNCATED.run("--topic", {**folder, "HOST:PORT": self.first.bootstrap, "TOPIC": TOPIC, "PARTITION": 0})
+        self.records.values[0] += lost
+        self.records.assert_all_served()
+        TRUNCATED.run("rm ", folder)
+        wait_until(lambda: kept_files() == 0, 30, "the alert ends")
 
     def test_an_empty_replica_is_elected_and_reported_when_every_disk_is_new(self):
         self.begin(min_isr=2)

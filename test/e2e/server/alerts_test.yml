@@ -23,6 +23,7 @@ tests:
       - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="a"}', values: 0x10 1x20}
       - {series: 'castellan_empty_replica_elections_total{job="a"}', values: 0x10 1x20}
       - {series: 'castellan_committed_truncations_total{job="a"}', values: 0x10 1x20}
+      - {series: 'castellan_truncated_record_files{job="a"}', values: 0x10 1x20}
       - {series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{job="a"}', values: 0x10 1x20}
       - {series: 'kafka_log_logmanager_offlinelogdirectorycount{job="a"}', values: 0x10 1x20}
       - {series: 'castellan_damaged_partitions{job="a"}', values: 0x10 1x20}
@@ -49,6 +50,7 @@ tests:
           - {labels: '{alertname="CastellanUncleanElection"}', value: 1}
           - {labels: '{alertname="CastellanEmptyReplicaElected"}', value: 1}
           - {labels: '{alertname="CastellanCommittedRecordsTruncated"}', value: 1}
+          - {labels: '{alertname="CastellanTruncatedRecordsKept"}', value: 1}
           - {labels: '{alertname="CastellanHangingTransaction"}', value: 1}
           - {labels: '{alertname="CastellanLogDirectoryOffline"}', value: 1}
           - {labels: '{alertname="CastellanDamagedPartitions"}', value: 1}

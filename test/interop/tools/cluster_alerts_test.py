@@ -93,7 +93,7 @@ class BrokenCluster(AlertCase):
             self.assertEqual(admin.set_configs(2, TOPIC, {"unclean.leader.election.enable": "true"}), 0)
         second.produce(TOPIC, 0, wire.record_batch([(None, b"new")]))
         first.start()
-        self.assert_fires("UncleanElection", "CommittedRecordsTruncated")
+        self.assert_fires("UncleanElection", "CommittedRecordsTruncated", "TruncatedRecordsKept")
 
     def test_a_follower_cannot_fetch_a_corrupt_batch(self):
         self.separate_roles(2)
