@@ -13,15 +13,31 @@ namespace castellan::log {
 Result<void> EpochRecovery::load() {
   auto stored = LeaderEpochCache::read(log_.folder.files(), log_.folder.path(leader_epochs_name));
   if (!stored && stored.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(std::move(stored).error());
-  if (stored) stored_ = *stored;
+  const std::string path = log_.folder.path(leader_epochs_name);
+  // The file is renamed before it is synced.
+  if (!stored && plan_.survived != Survived::everything)
+    return rebuild(Notice::Level::info, path + " is incomplete after an unclean shutdown");
+  if (!stored) return rebuild(Notice::Level::warning, stored.error().message);
+  stored_ = cache_ = std::move(*stored);
   const bool has_records = log_.segments.count() > 1 || log_.segments.active().size() > 0;
-  if (stored && !(stored->entries().empty() && has_records)) {
-    cache_ = std::move(*stored);
-    return {};
-  }
+  if (cache_.entries().empty()) return has_records ? rebuild(Notice::Level::debug, {}) : Result<void>{};
+  // The flush that stored the manifest had synced the checkpoint.
+  const ManifestContent& recorded = log_.manifest.content();
+  if (!recorded.epochs.empty() && recorded.synced_end > log_.segments.start_offset() &&
+      cache_.latest()->epoch < recorded.epochs.back().epoch)
+    return rebuild(Notice::Level::warning, path + " is older than the manifest");
+  // No batch in the active segment can show that the checkpoint is as old as the manifest.
+  const bool has_unrecorded_segments = plan_.contiguous_from.value_or(INT64_MAX) < log_.segments.active_offset();
+  if (has_unrecorded_segments && log_.segments.count() > 1 && !plan_.scan_from && log_.segments.active().size() == 0)
+    return check_last_batches();
+  return {};
+}
+
+Result<void> EpochRecovery::rebuild(Notice::Level level, const std::string& why) {
+  if (!why.empty()) log_.folder.notice(level, why + "; the epochs are read from the log");
   has_changed_ = true;
-  if (!stored)
-    log_.folder.notice(Notice::Level::warning, stored.error().message + "; the epochs are read from the log");
+  // The epochs of the remote tier are in no local batch.
+  cache_.truncate_from_end(log_.segments.first_offset());
   const ManifestContent& manifest = log_.manifest.content();
   for (const EpochEntry& entry : manifest.epochs) cache_.assign(entry.epoch, entry.start_offset);
   return read_from_batches(manifest.epochs.empty() ? 0 : manifest.synced_end);
@@ -90,6 +106,30 @@ void EpochRecovery::drop_epochs_that_are_not_there(EpochEntry batch) {
 void EpochRecovery::note_tail(std::span<const EpochEntry> batches) {
   if (has_changed_) return;  // load() has read these batches too.
   for (const EpochEntry& batch : batches) note(batch);
+}
+
+Result<void> EpochRecovery::check_last_batch(EpochEntry last) {
+  if (has_changed_ || cache_.epoch_for_offset(last.start_offset).value_or(last.epoch) == last.epoch) return {};
+  return check_last_batches();
+}
+
+// One batch may have a damaged epoch. Two in a row show that the checkpoint belongs to another state of the log.
+Result<void> EpochRecovery::check_last_batches() {
+  int in_a_row = 0;
+  auto at = log_.segments.last();
+  for (int with_batches = 0; at != log_.segments.begin(); --at) {
+    if (at->second->size() > 0 && ++with_batches == 2) break;
+  }
+  for (; at != log_.segments.end(); ++at) {
+    TRY(const auto file, at->second->file());
+    TRY_VOID(at->second->scan(*file, 0, ScanDepth::headers).for_each([&](const record::BatchView& batch) {
+      const int32_t epoch = batch.leader_epoch();
+      const bool differs = epoch >= 0 && cache_.epoch_for_offset(batch.last_offset()).value_or(epoch) != epoch;
+      in_a_row = differs ? in_a_row + 1 : 0;
+    }));
+  }
+  if (in_a_row < 2) return {};
+  return rebuild(Notice::Level::warning, log_.folder.path(leader_epochs_name) + " contradicts the last batches");
 }
 
 void EpochRecovery::note_scanned(const std::optional<record::BatchView>& next) {

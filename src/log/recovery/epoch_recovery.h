@@ -29,10 +29,14 @@ class EpochRecovery {
   void note_scanned(const std::optional<record::BatchView>& next);
   // For the last batches after a clean shutdown, if the checkpoint may be older than they are.
   void note_tail(std::span<const EpochEntry> batches);
+  // Otherwise. If the batch before it contradicts the checkpoint too, the epochs are read from the log.
+  Result<void> check_last_batch(EpochEntry last);
   // Hands the epochs between those offsets to the log. Returns whether they differ from the checkpoint's.
   Result<bool> finish(int64_t start_offset, int64_t end_offset);
 
  private:
+  Result<void> rebuild(Notice::Level level, const std::string& why);
+  Result<void> check_last_batches();
   Result<void> read_from_batches(int64_t from_offset, int64_t end_offset = INT64_MAX);
   Result<void> read_before_first_entry();
   void note(EpochEntry batch);

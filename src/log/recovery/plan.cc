@@ -33,7 +33,22 @@ void compare_segments(const Findings& findings, const OpenOptions& options, Plan
   plan.suspects.insert(findings.manifest->damaged.begin(), findings.manifest->damaged.end());
 }
 
+// The checkpoints and the manifest may be older than the segments. Then another segment may be an old copy too.
+void compare_ages(const Findings& findings, const OpenOptions& options, const LogConfig& config, Plan& plan) {
+  if (!config.is_partition || options.is_reopened || findings.segments.size() < 2) return;
+  const auto behind_recovery_point = findings.segments.upper_bound(options.recovery_point);
+  plan.contradicts_clean_shutdown =
+      options.clean_shutdown && options.recovery_point > 0 && behind_recovery_point != findings.segments.end();
+  if (findings.manifest) plan.contiguous_from = findings.manifest->synced_end;
+  else if (!may_be_compacted(options, config) && (plan.contradicts_clean_shutdown || findings.manifest_files > 1))
+    plan.contiguous_from = 0;
+}
+
 }  // namespace
+
+bool may_be_compacted(const OpenOptions& options, const LogConfig& config) {
+  return config.cleanup_compact || options.compacted_end > 0 || options.was_compacted;
+}
 
 Plan decide(const Findings& findings, const OpenOptions& options, const LogConfig& config) {
   const int64_t manifest_end = findings.manifest ? findings.manifest->synced_end : 0;
@@ -46,6 +61,7 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
   // After a power failure a gap above the cleaner's checkpoint is more likely a loss, which another replica can fill.
   plan.keeps_gaps = !findings.manifest && (options.only_replica || !config.is_partition);
   if (findings.manifest) compare_segments(findings, options, plan);
+  compare_ages(findings, options, config, plan);
   const auto rebuild_from = [&plan](int64_t base) {
     plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base));
   };
@@ -58,7 +74,8 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
     const auto next = findings.segments.lower_bound(mark);
     rebuild_from(config.is_tiered && next != findings.segments.end() && next->first - 1 == mark ? next->first : mark);
   }
-  if (options.clean_shutdown && !plan.rewrites_unsynced && !plan.rebuild_from) return plan;
+  const bool is_clean = options.clean_shutdown && !plan.contradicts_clean_shutdown;
+  if (is_clean && !plan.rewrites_unsynced && !plan.rebuild_from) return plan;
   // The checkpoint alone does not prove that the indexes of the segment before it were synced. The manifest does.
   const int64_t first_unsynced = std::max(options.recovery_point - 1, manifest_end);
   plan.scan_from = std::min(first_unsynced, plan.rebuild_from.value_or(first_unsynced));

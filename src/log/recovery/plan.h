@@ -22,7 +22,8 @@ namespace castellan::log {
 struct Findings {
   std::map<int64_t, uint64_t> segments;  // their sizes
   std::optional<ManifestContent> manifest;
-  std::map<int64_t, int> index_files;                              // a complete segment has two
+  int manifest_files = 0;              // Only a copy over another copy leaves more than one.
+  std::map<int64_t, int> index_files;  // a complete segment has two
   std::map<int64_t, std::optional<uint32_t>> transaction_indexes;  // their checksums, or nothing for an invalid file
   // The log has reached this offset, by the names of producer snapshots and by an index without a segment.
   int64_t witnessed_end = 0;
@@ -55,11 +56,16 @@ struct Plan {
   std::optional<int64_t> scan_from;
   // The transaction indexes from this segment on are wrong, and are rebuilt by the scan.
   std::optional<int64_t> rebuild_from;
+  // The clean shutdown was recorded before the last segments were written, as after a copy of an old backup.
+  bool contradicts_clean_shutdown = false;
+  // From this segment on, the manifest has no entries, and no gap between segments is the cleaner's.
+  std::optional<int64_t> contiguous_from;
   bool rewrites_unsynced = false;
   std::vector<SealedSegment> lost;  // The manifest has them, and the folder has only later segments.
   std::set<int64_t> suspects;       // These segments were damaged, and are read whole.
 };
 
+bool may_be_compacted(const OpenOptions& options, const LogConfig& config);
 Plan decide(const Findings& findings, const OpenOptions& options, const LogConfig& config);
 
 // The base offset of the new segment of a folder that has none.

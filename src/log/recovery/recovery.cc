@@ -18,8 +18,13 @@ Result<void> Recovery::restore() {
   SegmentSet& segments = log_.segments;
   // The remote tier may have a copy of what is lost.
   if (options_.only_replica && !log_.config.is_tiered) log_.integrity.accept_losses();
-  if (options_.was_compacted || options_.compacted_end > 0 || log_.config.cleanup_compact)
-    log_.integrity.note_compacted();
+  if (may_be_compacted(options_, log_.config)) log_.integrity.note_compacted();
+  if (plan_.contradicts_clean_shutdown) {
+    log_.folder.notice(Notice::Level::warning,
+                       fmt::format("{} was shut down cleanly at offset {}, but has later segments. Its files may come "
+                                   "from different copies, and are checked from that offset on",
+                                   log_.folder.directory(), options_.recovery_point));
+  }
   TRY_VOID(restore_segments());
   segments.set_start_offset(std::max(options_.log_start_offset, segments.first_offset()));
   if (log_.config.is_tiered && options_.log_start_offset < segments.first_offset())
@@ -93,7 +98,24 @@ Result<void> Recovery::remove_orphan_indexes() {
   return {};
 }
 
-// Each sealed segment gets an entry. One without an entry is taken as it is, as Apache Kafka takes it.
+// Returns whether the segment needs a repair. An only replica reports the loss, and accepts it.
+Result<bool> Recovery::lacks_unrecorded_end(SegmentSet::Iterator at) {
+  const int64_t end = log_.segments.end_of(at);
+  if (at->first < plan_.contiguous_from.value_or(INT64_MAX) || end <= log_.segments.start_offset()) return false;
+  const auto scanned = scanned_.find(at->first);
+  TRY(const int64_t next, scanned != scanned_.end() ? scanned->second.next_offset : at->second->read_next_offset());
+  at->second->let_go();
+  const bool has_bad_end =
+      std::ranges::any_of(bad_, [&](const auto& bad) { return bad.first == at->first && !bad.second.good_follows; });
+  // A follower rolls past a gap of compaction that no segment can span.
+  if (next >= end || has_bad_end || end - next > INT32_MAX) return false;
+  if (!options_.only_replica) return true;
+  log_.folder.notice(Notice::Level::error, fmt::format("offsets {} to {} are missing behind the end of {}", next,
+                                                       end - 1, at->second->path()));
+  return false;
+}
+
+// Each sealed segment gets an entry. Below Plan::contiguous_from, one without an entry is taken as it is.
 Result<void> Recovery::record_segments() {
   if (!log_.config.is_partition) return {};
   const SegmentSet& segments = log_.segments;
@@ -113,7 +135,8 @@ Result<void> Recovery::record_segments() {
                !known && index != findings_.transaction_indexes.end()) {
       entry.transaction_index_checksum = index->second.value_or(0);
     }
-    if (findings_.marked_gaps.contains(entry.end_offset)) entry.size = SealedSegment::unknown_size;
+    TRY(const bool lacks_end, lacks_unrecorded_end(at));
+    if (lacks_end || findings_.marked_gaps.contains(entry.end_offset)) entry.size = SealedSegment::unknown_size;
     log_.manifest.record(entry);
   }
   return {};

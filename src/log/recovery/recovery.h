@@ -37,6 +37,7 @@ class Recovery {
  private:
   Result<void> restore_segments();
   Result<void> remove_orphan_indexes();
+  Result<bool> lacks_unrecorded_end(SegmentSet::Iterator at);
   Result<void> record_segments();
   Result<void> find_damage();
 

@@ -88,6 +88,7 @@ Result<void> Recovery::walk_tail() {
   }
   // A partition's clean shutdown has synced its checkpoint.
   if (!log_.config.is_partition || findings_.has_stale_epochs) epochs_.note_tail(epochs);
+  else if (!epochs.empty()) TRY_VOID(epochs_.check_last_batch(epochs.back()));
   log_.segments.set_end_offset(scanner.next_offset());
   for (const BadBytes& bad : scanner.bad()) {
     if (judge(last, bad) == Verdict::truncate) return truncate(last, bad);

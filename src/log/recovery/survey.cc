@@ -37,6 +37,7 @@ Result<Findings> survey(LogParts& log, std::span<const io::DirectoryEntry> entri
   if (log.manifest.has_file()) findings.manifest = log.manifest.content();
   for (const auto& entry : entries) {
     findings.has_failed_sync |= entry.name == failed_sync_mark;
+    findings.manifest_files += entry.name.ends_with(manifest_suffix) ? 1 : 0;
     if (entry.name == "castellan.stale-epochs") {
       findings.old_marks.push_back(entry.name);
       findings.has_stale_epochs = true;

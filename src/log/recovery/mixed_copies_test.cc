@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// An operator copies one state of a folder over another one, and removes no file.
+
+#include "log/replica_testing.h"
+
+namespace castellan::log {
+namespace mixed_copies_test {
+
+struct Copied : Replica {
+  using Replica::Replica;
+  using Files = std::map<std::string, Bytes>;
+
+  // A segment has four batches.
+  void append_up_to(int64_t end, int32_t epoch = 0) {
+    for (int64_t offset = log->log_end_offset(); offset < end; ++offset) {
+      if (offset % 4 == 0) roll();
+      record::BatchBuilder builder({.base_offset = offset, .leader_epoch = epoch});
+      builder.append(now.milliseconds, as_bytes(std::to_string(offset % 10)), as_bytes("value"));
+      ASSERT_TRUE(log->append_as_follower(builder.finish(), now));
+    }
+    log->set_high_watermark(end);
+  }
+  Files back_up(std::string_view suffix = "") {
+    stop();
+    Files copy;
+    for (const auto names = files.list(directory).value(); const auto& entry : names) {
+      if (entry.name.ends_with(suffix)) copy[entry.name] = *files.read_file(path(entry.name));
+    }
+    start();
+    return copy;
+  }
+  void restore(const Files& copy, bool has_manifest) {
+    stop();
+    for (const auto& [name, bytes] : copy) ASSERT_TRUE(files.replace_file(path(name), bytes));
+    for (const auto names = files.list(directory).value(); const auto& entry : names)
+      ASSERT_TRUE(has_manifest || !entry.name.ends_with(manifest_suffix) || files.remove(path(entry.name)));
+  }
+  bool has_logged(Notice::Level level) const {
+    return std::ranges::any_of(log->folder().take_notices(), [&](const Notice& one) { return one.level == level; });
+  }
+};
+
+TEST(MixedCopies, a_segment_that_an_old_backup_has_shortened_is_repaired) {
+  struct Case {
+    bool is_clean, has_manifest;
+    int64_t recovery_point;
+  };
+  for (const Case one : {Case{true, true, 6}, {true, false, 6}, {true, true, 15}, {false, true, 15}}) {
+    Copied follower(false), leader(false);
+    follower.append_up_to(6);
+    const auto backup = follower.back_up();
+    for (Copied* replica : {&follower, &leader}) replica->append_up_to(15);
+    follower.restore(backup, one.has_manifest);
+    follower.options.clean_shutdown = one.is_clean;
+    follower.options.recovery_point = one.recovery_point;
+    follower.start();
+    ASSERT_EQ(follower.log->integrity().damaged_ranges().size(), 1U);
+    follower.repair_from(leader);
+    EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
+  }
+}
+
+TEST(MixedCopies, an_only_replica_reports_that_gap_and_keeps_the_later_segments) {
+  Copied replica(false);
+  replica.options.only_replica = true;
+  replica.append_up_to(6);
+  const auto backup = replica.back_up();
+  replica.append_up_to(15);
+  replica.restore(backup, true);
+  replica.options.recovery_point = 6;
+  replica.start();
+  EXPECT_TRUE(replica.has_logged(Notice::Level::error));
+  EXPECT_EQ(replica.read_all(*replica.log).size(), 13U);
+}
+
+TEST(MixedCopies, an_old_leader_epoch_checkpoint_is_rebuilt) {
+  for (const auto& [is_clean, has_manifest] : {std::pair{true, true}, {true, false}, {false, true}}) {
+    for (const int64_t end : {4, 5, 15}) {
+      Copied replica(false);
+      replica.append_up_to(2);
+      const auto backup = replica.back_up(leader_epochs_name);
+      replica.append_up_to(3, 2);
+      replica.append_up_to(end, 5);
+      const auto epochs = replica.log->leader_epochs().entries();
+      replica.restore(backup, has_manifest);
+      replica.options.clean_shutdown = is_clean;
+      replica.start();
+      EXPECT_EQ(replica.log->leader_epochs().entries(), epochs) << end;
+    }
+  }
+}
+
+TEST(MixedCopies, an_unreadable_leader_epoch_checkpoint_is_a_warning_only_after_a_clean_shutdown) {
+  for (const bool is_clean : {false, true}) {
+    Copied replica(false);
+    replica.append_up_to(2, 3);
+    replica.restore({{std::string(leader_epochs_name), Bytes(8)}}, true);
+    replica.options.clean_shutdown = is_clean;
+    replica.start();
+    EXPECT_EQ(replica.has_logged(Notice::Level::warning), is_clean);
+    EXPECT_EQ(replica.log->leader_epochs().epoch_for_offset(0), 3);
+  }
+}
+
+}  // namespace mixed_copies_test
+}  // namespace castellan::log
