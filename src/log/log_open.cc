@@ -8,6 +8,7 @@
 #include "log/leftovers.h"
 #include "log/log.h"
 #include "log/recovery/recovery.h"
+#include "log/recovery/superseded.h"
 #include "log/recovery/survey.h"
 #include "protocol/record/builder.h"
 
@@ -24,7 +25,8 @@ Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string direct
 
 Result<void> Log::recover(const OpenOptions& options) {
   TRY(const auto entries, remove_leftovers(folder().files(), folder().directory()));
-  TRY(const Findings findings, survey(parts_, entries, options.now));
+  TRY(Findings findings, survey(parts_, entries, options.now));
+  TRY_VOID(set_superseded_segments_aside(parts_, options, findings));
   const Plan plan = decide(findings, options, config());
   Recovery recovery(parts_, options, findings, plan);
   TRY_VOID(recovery.restore());

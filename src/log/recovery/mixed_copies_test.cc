@@ -104,5 +104,37 @@ TEST(MixedCopies, an_unreadable_leader_epoch_checkpoint_is_a_warning_only_after_
   }
 }
 
+TEST(MixedCopies, segments_that_a_compaction_has_merged_between_two_passes_are_set_aside) {
+  for (const bool has_manifest : {true, false}) {
+    Copied replica;
+    replica.append_up_to(10);
+    const auto first_pass = replica.back_up();
+    replica.append_up_to(17);
+    replica.compact(1);
+    replica.options.compacted_end = *replica.checkpoint;
+    const auto batches = replica.read_all(*replica.log);
+    auto both_passes = replica.back_up();
+    both_passes.insert(first_pass.begin(), first_pass.end());
+    replica.restore(both_passes, has_manifest);
+    replica.start();
+    EXPECT_TRUE(replica.has_logged(Notice::Level::warning));
+    EXPECT_TRUE(replica.log->integrity().damaged_ranges().empty());
+    EXPECT_EQ(replica.read_all(*replica.log), batches);
+  }
+}
+
+TEST(MixedCopies, a_segment_that_is_restored_after_its_loss_was_accepted_stays) {
+  Copied replica(false);
+  replica.options.only_replica = true;
+  replica.append_up_to(15);
+  const auto backup = replica.back_up(segment_file_name(4, log_suffix));
+  replica.stop();
+  ASSERT_TRUE(replica.files.remove(replica.path(backup.begin()->first)));
+  replica.start();
+  replica.restore(backup, true);
+  replica.start();
+  EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
+}
+
 }  // namespace mixed_copies_test
 }  // namespace castellan::log
