@@ -27,5 +27,63 @@ TEST(Restarts, the_recovery_point_is_stored_as_often_as_the_high_watermark) {
   EXPECT_EQ(cluster.partition(1, "t").damage()[0].end_offset, 1);
 }
 
+// One broker with the log directories /a and /b. New folders are created in /a.
+struct TwoDirectories {
+  TwoDirectories() { start({}); }
+  void start(const image::Image& image, const std::function<void(Surroundings&)>& adapt = nullptr) {
+    test = std::make_unique<TestBroker>(config::ConfigMap{{"log.dirs", "/a,/b"}}, disk, adapt);
+    test->image = image;
+    test->start();
+  }
+  image::Image stop(bool is_clean = true) {
+    if (is_clean) test->broker->partitions().close(10);
+    return std::exchange(test, nullptr)->image;
+  }
+  TopicId create_topic(int records, int64_t deleted) const {
+    const TopicId id = test->create_topic("t", 1);
+    for (int i = 0; i < records; ++i) test->produce("t", test->clock.wall().milliseconds);
+    wire::DeleteRecordsRequest request;
+    request.topics.push_back({.name = "t", .partitions = {{.partition_index = 0, .offset = deleted}}});
+    test->send(request, 2);
+    return id;
+  }
+  void move_folder(const std::string& from, const std::string& to, bool is_clean) {
+    const auto image = stop(is_clean);
+    TestBroker::must(disk->rename(from + "/t-0", to + "/t-0"));
+    start(image);
+  }
+  store::Partition& partition() const { return *test->broker->partitions().find("t", 0).partition; }
+
+  std::shared_ptr<io::MemoryFileSystem> disk = std::make_shared<io::MemoryFileSystem>();
+  std::unique_ptr<TestBroker> test;
+};
+
+TEST(Restarts, checkpoint_entries_follow_a_folder_that_an_operator_moves) {
+  for (const bool is_clean : {true, false}) {
+    TwoDirectories node;
+    const TopicId first = node.create_topic(10, 9);
+    for (const auto& [from, to] : {std::pair{"/a", "/b"}, {"/b", "/a"}}) {
+      node.move_folder(from, to, is_clean);
+      EXPECT_EQ(node.partition().log()->log_start_offset(), 9);
+    }
+    node.test->delete_topic(first);
+    node.test->create_topic("takes-the-first-topic-id", 0);
+    node.create_topic(5, 0);
+    node.move_folder("/a", "/b", is_clean);
+    EXPECT_EQ(node.partition().log()->log_start_offset(), 0);
+    EXPECT_EQ(node.partition().log()->log_end_offset(), 5);
+  }
+}
+
+TEST(Restarts, checkpoint_entries_without_a_folder_are_dropped) {
+  TwoDirectories node;
+  node.create_topic(1, 0);
+  const auto image = node.stop();
+  const std::string file = io::join("/b", log::log_start_name);
+  TestBroker::must(node.disk->replace_file(file, as_bytes("0\n2\nt 0 9\ngone 0 9\n")));
+  node.start(image);
+  EXPECT_TRUE(log::read_checkpoint(*node.disk, file).value().empty());
+}
+
 }  // namespace restarts_test
 }  // namespace castellan::broker

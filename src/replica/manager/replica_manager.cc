@@ -77,7 +77,7 @@ void ReplicaManager::on_image(ImagePtr before, ImagePtr after, std::function<voi
     }
     work_.push_back([this] { work_waits_for_ = [this] { return recovery_.running() == 0; }; });
     work_.push_back([this] {
-      logs_.forget_departed([this](const TopicIdPartition& id) { return hosted(id) != nullptr; });
+      logs_.forget_departed([this](const TopicIdPartition& id) { return hosted(id); });
       all_opened_ = true;
       if (context_.write_behind) start_write_behind();
     });

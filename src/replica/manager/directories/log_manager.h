@@ -43,8 +43,8 @@ class LogManager {
   // --- at the start (log_manager_start.cc)
   // A folder that belongs to no partition of this broker is set aside, and one that is marked as deleted is removed.
   void look_at_folder(const std::string& directory, const log::PartitionFolder& folder);
-  // Forgets the folders of partitions that went while this node was down.
-  void forget_departed(const std::function<bool(const TopicIdPartition&)>& is_hosted);
+  // Forgets the folders and the checkpoint entries of partitions that went while this node was down.
+  void forget_departed(const std::function<const Partition*(const TopicIdPartition&)>& hosted);
   // An earlier process had begun to copy these partitions to those directories.
   const std::map<log::TopicPartition, std::string>& unfinished_moves() const { return unfinished_moves_; }
 
@@ -95,6 +95,8 @@ class LogManager {
   void sync_renamed();
 
  private:
+  // An operator may have moved the folder to `directory`. Its checkpoint entries then follow it.
+  void carry_entries_over(const Partition& partition, Directory& directory);
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);
   // Before the folder is deleted, its truncated committed records move to a stray folder.
   Result<void> save_kept_records(const Partition& partition, Directory& directory);

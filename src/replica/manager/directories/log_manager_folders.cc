@@ -132,7 +132,9 @@ Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& 
     if (never_used &&
         std::max({known.recovery_point, known.log_start_offset, known.high_watermark, known.compacted_end}) > 0)
       directory.state->forget(name);
+    if (never_used) return {};
   }
+  carry_entries_over(partition, directory);
   return {};
 }
 

@@ -95,15 +95,62 @@ void LogManager::set_aside(Directory& directory, const log::TopicPartition& name
   renamed_in_.insert(directory.path);
 }
 
-void LogManager::forget_departed(const std::function<bool(const TopicIdPartition&)>& is_hosted) {
+// The checkpoints have only names. The journal of folders shows that an entry belongs to this topic id.
+void LogManager::carry_entries_over(const Partition& partition, Directory& directory) {
+  using State = log::LogDirectory;
+  const auto name = partition.topic_partition();
+  const TopicIdPartition id = partition.id();
+  State& to = *directory.state;
+  for (const auto& other : directories_.all()) {
+    if (other.get() == &directory || !other->online() || !other->state->made(id.topic, id.index)) continue;
+    const State& from = *other->state;
+    // A second copy that was set aside has no entries any more.
+    if (!to.made(id.topic, id.index) && !from.needs_purge(name)) {
+      // After a crash this may be the broker's own move, which has stored the log start and nothing else.
+      for (const auto file : {&State::log_starts, &State::recovery_points, &State::high_watermarks, &State::cleaned}) {
+        if (from.clean_shutdown()) (to.*file).erase(name);
+        if (const auto entry = (from.*file).find(name); entry != (from.*file).end()) (to.*file).insert(*entry);
+        if (!from.clean_shutdown()) break;
+      }
+    }
+    const auto forget = [this, name, id, source = other.get()](const Result<void>& stored) {
+      if (!stored || !source->online() || context_.files.is_directory(source->state->folder_path(name))) return;
+      source->state->forget_made(id.topic, id.index);
+      source->state->forget(name);
+      checkpoints_.store(source->path, Checkpoints::purge | Checkpoints::folders);
+    };
+    to.note_made({{id.topic, id.index}});
+    checkpoints_.store(directory.path,
+                       Checkpoints::log_starts | Checkpoints::recovery_points | Checkpoints::high_watermarks |
+                           Checkpoints::cleaned | Checkpoints::folders,
+                       forget, Checkpoints::Wait::until_stored);
+  }
+}
+
+void LogManager::forget_departed(const std::function<const Partition*(const TopicIdPartition&)>& hosted) {
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
-    const auto made = directory->state->made_partitions();
-    for (const auto& [topic, index] : made) {
-      if (is_hosted({topic, index})) continue;
-      directory->state->forget_made(topic, index);
+    log::LogDirectory& state = *directory->state;
+    for (const auto& [topic, index] : std::set(state.made_partitions())) {
+      if (hosted({topic, index})) continue;
+      state.forget_made(topic, index);
       renamed_in_.insert(directory->path);
     }
+    // An operator may bring back the folder of an offline partition.
+    const auto belongs_here = [&](const log::TopicPartition& name) {
+      const auto* topic = context_.image().topics.by_name(name.topic);
+      const Partition* partition = topic ? hosted({topic->id, name.partition}) : nullptr;
+      return partition && (partition->directory() == directory->path || partition->offline() ||
+                           state.made(topic->id, name.partition));
+    };
+    std::set<log::TopicPartition> departed;
+    for (const auto* entries : {&state.log_starts, &state.recovery_points, &state.high_watermarks, &state.cleaned}) {
+      for (const auto& [name, offset] : *entries) {
+        if (!belongs_here(name)) departed.insert(name);
+      }
+    }
+    for (const auto& name : departed) state.forget(name);
+    if (!departed.empty()) checkpoints_.store(directory->path, Checkpoints::purge);
   }
 }
 
