@@ -85,5 +85,35 @@ TEST(Restarts, checkpoint_entries_without_a_folder_are_dropped) {
   EXPECT_TRUE(log::read_checkpoint(*node.disk, file).value().empty());
 }
 
+struct FailingStat final : io::ForwardingFiles {
+  using ForwardingFiles::ForwardingFiles;
+  bool is_directory(const std::string& path) const override { return path != failing && below().is_directory(path); }
+  Result<int64_t> modified_ms(const std::string& path) const override {
+    return path == failing ? unexpected(io::storage_error("stat", path, EIO)) : below().modified_ms(path);
+  }
+  std::string failing = "/a/t-0";
+};
+
+TEST(Restarts, a_folder_that_cannot_be_examined_is_not_taken_for_lost) {
+  TwoDirectories node;
+  node.create_topic(3, 0);
+  FailingStat files(*node.disk);
+  node.start(node.stop(), [&](Surroundings& given) {
+    const Surroundings changed{.files = files,
+                               .clock = given.clock,
+                               .loop = given.loop,
+                               .workers = given.workers,
+                               .controller = given.controller,
+                               .brokers = given.brokers};
+    std::destroy_at(&given);
+    std::construct_at(&given, changed);
+  });
+  EXPECT_TRUE(node.partition().offline_reason().contains("Input/output error"));
+  files.failing.clear();
+  node.test->pass(std::chrono::seconds(1));
+  EXPECT_FALSE(node.partition().offline());
+  node.stop();
+}
+
 }  // namespace restarts_test
 }  // namespace castellan::broker

@@ -27,6 +27,20 @@ bool is_added_by_balancer(const Context& context, const Partition& partition) {
   return image.configs.of_broker(context.node_id).contains(balance::replication_rates().mark);
 }
 
+// FileSystem::is_directory takes every error for "absent". A folder that this directory knows of is absent only if the
+// file system says so, or an empty replica would take its place.
+Result<bool> has_folder(const io::FileSystem& files, const log::LogDirectory& state, const Partition& partition) {
+  const auto name = partition.topic_partition();
+  const auto folder = state.folder_path(name);
+  if (files.is_directory(folder)) return true;
+  if (!state.made(partition.id().topic, partition.index()) && !state.recovery_points.contains(name) &&
+      !std::ranges::binary_search(state.folders(), log::folder_name(name), {}, &log::PartitionFolder::name))
+    return false;
+  const auto found = files.modified_ms(folder);
+  if (!found && !io::is_not_found(found.error())) return unexpected(found.error());
+  return found && files.is_directory(folder);
+}
+
 }  // namespace
 
 Result<LogManager::Placement> LogManager::find_folder(const Partition& partition, DirectoryId assigned) {
@@ -36,7 +50,8 @@ Result<LogManager::Placement> LogManager::find_folder(const Partition& partition
   for (auto& directory : directories_.all()) {
     if (!directory->online()) continue;
     const auto folder = directory->state->folder_path(name);
-    if (!context_.files.is_directory(folder)) continue;
+    TRY(const bool is_present, has_folder(context_.files, *directory->state, partition));
+    if (!is_present) continue;
     if (!log::is_partition_folder(context_.files, folder)) {
       if (log::is_empty_folder(context_.files, folder)) {
         found.push_back(directory.get());
