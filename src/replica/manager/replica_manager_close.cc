@@ -63,9 +63,11 @@ bool ReplicaManager::close_logs(std::span<Partition*> partitions) {
     tasks.emplace_back(partition, std::move(*begun));
   }
   // Each log has half a dozen files: one sync of the file system for all of them is a matter of moments, one by one of minutes.
-  const bool synced = tasks.size() >= synced_together_from && directories().by_path(partitions.front()->directory())->file_system->run();
+  io::FileSystemSync& file_system = *directories().by_path(partitions.front()->directory())->file_system;
+  const bool synced = tasks.size() >= synced_together_from && file_system.run();
   for (auto& [partition, task] : tasks) {
-    if (auto done = synced && !task.failed() ? Result<void>{} : task.run(); !done) {
+    const bool is_on_disk = synced && file_system.covers(partition->log()->folder().directory());
+    if (auto done = is_on_disk && !task.failed() ? Result<void>{} : task.run(); !done) {
       complain(*partition, done.error());
       continue;
     }

@@ -16,6 +16,9 @@
 
 namespace castellan::io {
 
+// `kernel_release` is the output of uname -r. Before Linux 5.8, syncfs reports no write error.
+bool syncfs_reports_errors(std::string_view kernel_release);
+
 class FileSystemSync {
  public:
   // `path` is any file of that file system.
@@ -23,10 +26,13 @@ class FileSystemSync {
 
   // True if all that was written before is on disk. Otherwise only the sync of a file proves that the file is on disk.
   bool run();
+  // Whether run() syncs that path too. A symbolic link or a mount point may lead to another file system.
+  bool covers(const std::string& path) const;
 
  private:
   std::mutex mutex_;
   FileDescriptor descriptor_;
+  std::optional<uint64_t> device_;
 };
 
 }  // namespace castellan::io

@@ -37,5 +37,18 @@ TEST(FileSystemSync, never_succeeds_after_a_failure) {
   }
 }
 
+TEST(FileSystemSync, covers_only_its_own_file_system_also_behind_a_link) {
+  const auto files = make_posix_file_system();
+  const FileSystemSync sync(*files, "/proc/version");
+  EXPECT_TRUE(sync.covers("/proc/self"));
+  EXPECT_FALSE(sync.covers("/proc/self/cwd"));
+  EXPECT_FALSE(sync.covers("/proc/absent"));
+}
+
+TEST(FileSystemSync, is_not_used_before_linux_5_8) {
+  for (const auto* release : {"4.18.0-553.el8", "5.7.19", "5", ""}) EXPECT_FALSE(syncfs_reports_errors(release));
+  for (const auto* release : {"5.8.0", "5.10.0-28-amd64", "6.1"}) EXPECT_TRUE(syncfs_reports_errors(release));
+}
+
 }  // namespace file_system_sync_test
 }  // namespace castellan::io

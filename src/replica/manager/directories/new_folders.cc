@@ -79,7 +79,10 @@ Result<void> NewFolders::finish_all(LogDirectories::Directory& directory) {
   const Folders folders = std::exchange(left.waiting, {});
   if (folders.empty()) return directory.state->sync_made();
   Made made;
-  if (folders.size() > at_once && directory.file_system->run()) {
+  const auto is_elsewhere = [&](const auto& one) {
+    return !directory.file_system->covers(one.second) && context_.files.is_directory(one.second);
+  };
+  if (folders.size() > at_once && std::ranges::none_of(folders, is_elsewhere) && directory.file_system->run()) {
     for (const auto& [id, folder] : folders) {
       if (context_.files.is_directory(folder)) made.emplace_back(id.topic, id.index);
     }
