@@ -88,7 +88,7 @@ Result<void> IndexFile::get(size_t i, std::span<uint8_t> entry) {
   }
   TRY_VOID(open_file());
   TRY(const size_t got, file_->read_at(i * entry_size_, entry.first(entry_size_)));
-  if (got < entry_size_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", path_);
+  if (got < entry_size_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, Cause::not_found, "{} became shorter while it was in use", path_);
   if (is_last) remember_last_in_file(entry.first(entry_size_));
   return {};
 }
@@ -104,7 +104,7 @@ Result<void> IndexFile::get(size_t first, size_t end, Bytes& entries) {
   if (from_file > 0) {
     TRY_VOID(open_file());
     TRY(const size_t got, file_->read_at(first * entry_size_, std::span(entries).first(from_file * entry_size_)));
-    if (got < from_file * entry_size_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{} became shorter while it was in use", path_);
+    if (got < from_file * entry_size_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, Cause::not_found, "{} became shorter while it was in use", path_);
   }
   if (from_file < end - first) {
     const size_t in_tail = first + from_file - in_file_;

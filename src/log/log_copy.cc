@@ -26,6 +26,7 @@ Result<void> check_first_batch(Log& log, FetchData& data) {
     return {};
   }
   const auto segment = log.segments().find(data.segment_base_offset);
+  if (log.config().is_partition) TRY_VOID(segment->second->check_size());
   const uint64_t end = data.position + data.first_size;
   log.integrity().add(segment, {.position = data.position,
                                 .end = end,

@@ -49,6 +49,7 @@ Result<FetchData> Log::read(int64_t offset, uint32_t max_bytes, int64_t limit, b
     Segment& bytes = *segment->second;
     std::vector<BadBytes> bad;
     TRY(const auto place, bytes.find(offset, bad));
+    if (!bad.empty() && config().is_partition) TRY_VOID(bytes.check_size());
     for (const BadBytes& range : bad) integrity().add(segment, range);
     // From a gap that compaction has left, the read must not pass over damage either.
     const int64_t passed_end = std::max(offset + 1, place ? place->base_offset : parts_.segments.end_of(segment));

@@ -60,6 +60,13 @@ Result<std::shared_ptr<io::File>> Segment::file() {
   return file_;
 }
 
+Result<void> Segment::check_size() {
+  TRY(const auto log, file());
+  TRY(const uint64_t size, log->size());
+  if (size >= size_) return {};
+  return fail(ErrorCode::KAFKA_STORAGE_ERROR, Cause::not_found, "{} became shorter while it was in use", path_);
+}
+
 void Segment::let_go() {
   file_.reset();
   offset_index_.file().let_go();

@@ -70,6 +70,8 @@ class Segment {
   // Where the next whole piece of that size begins which was not taken yet; what the file had when it was opened counts as taken.
   std::optional<uint64_t> take_filled(uint64_t piece_bytes);
   bool broken() const { return broken_; }
+  // Cause::not_found if another program has shortened the file. Only an open finds out what is left.
+  Result<void> check_size();
   Result<bool> indexes_full(int32_t segment_index_bytes);
   // Timestamp that its age counts from: of its first batch, or of its making.
   Result<int64_t> first_timestamp();

@@ -258,6 +258,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     auto aborted = log.aborted_transactions(target.offset, *read);
     if (!aborted) {
       if (aborted.error().code == ErrorCode::CORRUPT_MESSAGE) processor.context().lines.complain(aborted.error().message);
+      if (io::is_not_found(aborted.error())) broker.partitions().on_read_error(partition, aborted.error());
       return refuse(aborted.error().code);
     }
     for (const auto& transaction : *aborted) {
@@ -265,6 +266,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     }
   }
   auto records = records_of(*read, limits, result);
+  if (!records && io::is_not_found(records.error())) broker.partitions().on_read_error(partition, records.error());
   if (!records) return refuse(records.error().code);
   data.records = std::move(*records);
   result.bytes += read->length;

@@ -63,7 +63,8 @@ log::TimestampOffset with_epoch(const log::Log& log, int64_t offset) {
   return {-1, offset, known ? log.leader_epochs().epoch_for_offset(offset).value_or(epochs.front().epoch) : -1};
 }
 
-ErrorCode answer(store::RemoteTier* tier, Partition& partition, int64_t timestamp, int32_t replica_id, int8_t isolation, int16_t version, ListedPartition& response) {
+ErrorCode answer(store::ReplicaManager& partitions, Partition& partition, int64_t timestamp, int32_t replica_id, int8_t isolation, int16_t version, ListedPartition& response) {
+  store::RemoteTier* tier = partitions.remote_tier();
   log::Log& log = *partition.log();
   const int64_t end = visible_end(partition, log, replica_id, isolation);
   // A new leader does not know how far the old one had come until its watermark reaches its own epoch (KIP-207).
@@ -93,6 +94,8 @@ ErrorCode answer(store::RemoteTier* tier, Partition& partition, int64_t timestam
     }
     default: {
       auto found = timestamp == max_timestamp ? store::offset_of_max_timestamp(tier, partition) : store::offset_for_timestamp(tier, partition, timestamp, end);
+      // In a tiered log the missing file may be a download.
+      if (!found && !log.config().is_tiered && io::is_not_found(found.error())) partitions.on_read_error(partition, found.error());
       if (!found) return found.error().code;
       if (*found && (*found)->offset >= end) found->reset();
       if (unsure && !*found) return not_available;
@@ -136,7 +139,7 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
                     ? (found.partition->offline() ? ErrorCode::KAFKA_STORAGE_ERROR : found.partition->check_leader_epoch(asked.current_leader_epoch))
                     : found.partition->check_leader(asked.current_leader_epoch);
         if (error == ErrorCode::NONE) {
-          error = answer(broker.partitions().remote_tier(), *found.partition, asked.timestamp, body.replica_id, body.isolation_level, version, partition_response);
+          error = answer(broker.partitions(), *found.partition, asked.timestamp, body.replica_id, body.isolation_level, version, partition_response);
           if (error == ErrorCode::CORRUPT_MESSAGE) broker.partitions().note_damage(*found.partition);
         }
       }

@@ -134,14 +134,14 @@ TEST_F(LostFiles, a_reader_of_a_log_that_lost_its_last_segment_reaches_the_end) 
   EXPECT_EQ(bench_.records(*follower).size(), 4U);
 }
 
-TEST_F(LostFiles, a_search_by_time_reports_a_shortened_segment_as_damage) {
+TEST_F(LostFiles, a_search_by_time_reports_a_segment_that_was_shortened_while_in_use) {
   const auto log = bench_.open();
   bench_.append(*log, 1);
   const Segment& active = log->segments().active();
   ASSERT_TRUE(bench_.files.open(active.path(), io::OpenMode::read_write).value()->truncate(active.size() - 1));
   const auto found = offset_for_timestamp(*log, 0);
   ASSERT_FALSE(found);
-  EXPECT_EQ(found.error().code, ErrorCode::CORRUPT_MESSAGE);
+  EXPECT_EQ(found.error().cause, Cause::not_found);
 }
 
 TEST_F(LostFiles, a_later_epoch_replaces_one_without_records_at_the_same_offset) {

@@ -174,6 +174,9 @@ Result<void> Integrity::finish_verify(VerifyTask& task) {
   const auto at = segments_.find(task.from.base_offset);
   const auto segment = task.from.segment.lock();
   if (at == segments_.end() || at->second != segment || task.from.truncations != segments_.truncations()) return {};
+  if (task.bad && !task.bad->empty() && folder_.is_partition()) {
+    if (auto whole = segment->check_size(); !whole) task.bad = unexpected(std::move(whole).error());
+  }
   for (BadBytes& bad : task.bad ? std::span(*task.bad) : std::span<BadBytes>()) {
     // What was appended since the task began follows the bad bytes.
     if (!bad.good_follows) bad.resumed_offset = task.end_offset;
@@ -190,8 +193,7 @@ Result<void> Integrity::finish_verify(VerifyTask& task) {
     cursor = {.base_offset = at->first + 1};
     if (!task.is_scrub) segment->set_needs_verification(false);
   }
-  if (!task.bad)
-    return unexpected(task.bad.error().with_context(task.path + " cannot be checked for damage"));
+  if (!task.bad) return unexpected(task.bad.error().with_context(task.path + " cannot be checked for damage"));
   segment->note_verified(task.from.reading.position, task.reading.position);
   if (task.reading.position == segment->size()) compare_with_manifest(at, task.reading);
   return {};
@@ -216,6 +218,7 @@ Result<uint64_t> Integrity::sendable_end(SegmentSet::Iterator at, const BatchPla
                            place.position == 0 ? at->first : place.base_offset, segment.limit_offset(),
                            ScanDepth::checksums);
     while (scanner.end_position() < end) TRY_VOID(scanner.next());
+    if (!scanner.bad().empty() && folder_.is_partition()) TRY_VOID(segment.check_size());
     for (const BadBytes& bad : scanner.bad()) add(at, bad);
     segment.note_verified(place.position, scanner.bad().empty() ? scanner.end_position() : scanner.bad()[0].position);
   }

@@ -123,7 +123,7 @@ class ReplicaManager {
 
   // What every failed file operation of a log ends in. A disk that fails takes its whole directory offline. After a
   // lack of space or descriptors the log stays, or is recovered if it has failed: the partition may be offline
-  // afterwards.
+  // afterwards. So it is after the loss of one of its files.
   void on_storage_error(Partition& partition, const Error& error);
   // The same of an append. On a full disk the replica also resigns, where another one is in sync. Any reactor.
   void on_append_error(Partition& partition, const Error& error);
@@ -210,7 +210,11 @@ class ReplicaManager {
 
   // --- replica_manager_recovery.cc
   void take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step);
-  void recover(Partition& partition);
+  void recover(Partition& partition, const std::string& reason);
+  // After take_offline_to_reopen, unless the log is being truncated. Its files may have been removed while it was open.
+  static void expect_same_end(Partition& partition);
+  // The reopened log lacks records. Returns whether it may serve as a follower.
+  bool on_end_lost(Partition& partition, const log::Log& log);
   void on_open_failed(Partition& partition, const Error& error);
   bool on_reopened(Partition& partition, std::unique_ptr<log::Log> log);
   // It has a log again, and the metadata was applied while it had none.

@@ -79,6 +79,8 @@ bool ReplicaManager::close_logs(std::span<Partition*> partitions) {
 
 void ReplicaManager::close(int64_t broker_epoch) {
   if (context_.write_behind) context_.write_behind->stop();
+  // The next process cannot see that a replica has lost records, because its checkpoints were lowered.
+  for (const auto& [id, partition] : all()) eligible_in_error_ |= partition->replica().is_incomplete();
   for (auto& directory : directories().all()) {
     if (!directory->online()) continue;
     // A stop before all logs are open leaves some that nobody has looked at since the last one, which may have been a crash.

@@ -28,8 +28,13 @@ constexpr std::chrono::seconds full_disk_memory{10};
 void ReplicaManager::on_storage_error(Partition& partition, const Error& error) {
   auto* directory = directories().by_path(partition.directory());
   if (!directory || !directory->online()) return;
+  // Somebody has removed or shortened one file, and the disk is well. An open compares the files with the manifest.
+  if (io::is_not_found(error) && context_.files.exists(io::join(directory->path, log::meta_properties_name))) {
+    if (partition.log()) recover(partition, error.message);
+    return;
+  }
   fail_directory(*directory, error);
-  if (partition.log() && partition.log()->failed()) recover(partition);
+  if (partition.log() && partition.log()->failed()) recover(partition, partition.log()->failed()->message);
 }
 
 void ReplicaManager::on_append_error(Partition& partition, const Error& error) {

@@ -29,6 +29,13 @@ Result<void> truncate_on_worker(Reopening& reopening, int64_t offset, WallTime n
   return truncate_with_epochs(*log, offset, now);
 }
 
+// The follower would fetch and fail again at once. A step that is left makes on_reopened wait for the backoff.
+void fail_step(Reopening& reopening, const Error& error) {
+  logging::server.error("{}", error.message);
+  reopening.backoff = std::chrono::milliseconds(250);
+  reopening.step = [](Reopening& /*again*/) { return false; };
+}
+
 }  // namespace
 
 void ReplicaManager::take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause,
@@ -53,11 +60,19 @@ void ReplicaManager::take_offline_to_reopen(Partition& partition, std::string re
   });
 }
 
-void ReplicaManager::recover(Partition& partition) {
-  const std::string reason = partition.log()->failed()->message;
+void ReplicaManager::expect_same_end(Partition& partition) {
+  Reopening& reopening = *partition.reopening();
+  reopening.expected_end = reopening.log->log_end_offset();
+  reopening.options.only_replica = partition.metadata().replicas().size() <= 1;
+  if (reopening.options.only_replica) reopening.options.known_end = reopening.expected_end;
+}
+
+void ReplicaManager::recover(Partition& partition, const std::string& reason) {
+  const bool may_be_truncated = partition.log()->failed() && !partition.leads();
   context_.lines.complain(fmt::format("{} is offline until its log is recovered: {}", partition.name(), reason));
   const bool soon_again = partition.replica().has_just_recovered(context_.now().monotonic);
   take_offline_to_reopen(partition, reason, Replica::Cause::failure, nullptr);
+  if (!may_be_truncated) expect_same_end(partition);
   if (!soon_again && !planted(Fault::offline_log_not_reopened)) return;
   // A disk that fails every sync must not keep a thread busy with recoveries.
   partition.reopening()->backoff = std::chrono::milliseconds(500);
@@ -75,13 +90,16 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
     if (truncated) after_truncation(partition);
     if (truncated || !io::is_delayed(truncated.error())) return truncated;
   }
-  take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned,
-                         [offset, now](Reopening& reopening) {
-                           const auto truncated = truncate_on_worker(reopening, offset, now);
-                           if (!truncated && !reopening.cancelled)
-                             logging::server.error("{}", truncated.error().message);
-                           return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
-                         });
+  // On a full disk, a truncation of committed records can end before `offset`.
+  const bool is_counted_on =
+      offset < log.high_watermark() && image::contains(partition.metadata().isr(), context_.node_id);
+  const auto step = [offset, now](Reopening& reopening) {
+    const auto truncated = truncate_on_worker(reopening, offset, now);
+    if (!truncated && !reopening.cancelled) fail_step(reopening, truncated.error());
+    return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
+  };
+  take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned, step);
+  if (is_counted_on) partition.reopening()->expected_end = offset;
   return {};
 }
 
@@ -99,6 +117,7 @@ void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::R
   };
   take_offline_to_reopen(partition, "a repaired segment is taking the place of a damaged one", Replica::Cause::planned,
                          install);
+  expect_same_end(partition);
 }
 
 void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePrefix prefix) {
@@ -106,11 +125,7 @@ void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePref
     const log::LogFolder& folder = reopening.log->folder();
     reopening.log->let_go();
     const auto installed = log::install_remote_prefix(folder.files(), folder.directory(), prefix);
-    if (installed) return false;
-    logging::server.error("{}", installed.error().message);
-    // The follower would fetch and fail again at once. A step that is left makes on_reopened wait for the backoff.
-    reopening.backoff = std::chrono::milliseconds(250);
-    reopening.step = [](Reopening& /*again*/) { return false; };
+    if (!installed) fail_step(reopening, installed.error());
     return false;
   };
   take_offline_to_reopen(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
@@ -120,11 +135,8 @@ void ReplicaManager::rescan(Partition& partition) {
   logging::server.info("{}: the producer states are rebuilt without the damaged segment", partition.name());
   auto damage = partition.log()->integrity().damaged_ranges();
   take_offline_to_reopen(partition, "its producer states are being rebuilt", Replica::Cause::planned, nullptr);
-  log::OpenOptions& options = partition.reopening()->options;
-  options.known_damage = std::move(damage);
-  // The scan may find further losses, and an only replica must not use their offsets again.
-  options.only_replica = partition.metadata().replicas().size() <= 1;
-  if (options.only_replica) options.known_end = partition.reopening()->log->log_end_offset();
+  partition.reopening()->options.known_damage = std::move(damage);
+  expect_same_end(partition);
 }
 
 void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
@@ -150,25 +162,40 @@ void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
   recovery_.retry_later(partition);
 }
 
+bool ReplicaManager::on_end_lost(Partition& partition, const log::Log& log) {
+  const log::Log* before = partition.reopening()->log.get();
+  const bool sync_failed = before != nullptr && before->folder().sync_failed();
+  const Error lost{ErrorCode::KAFKA_STORAGE_ERROR,
+                   fmt::format("{} has lost the offsets from {} on{}", partition.name(), log.log_end_offset(),
+                               sync_failed ? " in a failed sync" : "")};
+  if (!can_resign()) {
+    give_directory_up(*directories().by_path(partition.directory()), lost);
+    return false;
+  }
+  context_.lines.complain(lost.message + "; they are fetched from another replica");
+  partition.step(Replica::RecordsLost{});
+  if (partition.leads()) {
+    partition.set_offline(Replica::OpenPostponed{Replica::Cause::failure}, lost.message);
+    update_resignation(partition);
+    return false;
+  }
+  // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
+  if (sync_failed && before->config().flush_messages == 1 && log.log_end_offset() >= before->recovery_point()) {
+    partition.step(Replica::LossAccepted{});
+    partition.step(Replica::WriteRefused{});
+  }
+  return true;
+}
+
 bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
   auto* directory = directories().by_path(partition.directory());
-  const Reopening& reopening = *partition.reopening();
+  Reopening& reopening = *partition.reopening();
   if (!directory->online() || why_not_served(partition) || reopening.step) return false;
-  if (reopening.log && reopening.log->folder().sync_failed() &&
-      log->log_end_offset() < reopening.log->log_end_offset()) {
-    const Error lost{ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} has lost the offsets from {} on in a failed sync",
-                                                                 partition.name(), log->log_end_offset())};
-    if (!can_resign()) {
-      give_directory_up(*directory, lost);
+  const bool sync_failed = reopening.log && reopening.log->folder().sync_failed();
+  if (log->log_end_offset() < (sync_failed ? reopening.log->log_end_offset() : reopening.expected_end)) {
+    if (!on_end_lost(partition, *log)) {
+      if (!reopening.log) reopening.log = std::move(log);  // The next attempt needs its offsets.
       return false;
-    }
-    context_.lines.complain(lost.message + "; they are fetched from another replica");
-    partition.step(Replica::RecordsLost{});
-    if (partition.leads()) return false;
-    // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
-    if (reopening.log->config().flush_messages == 1 && log->log_end_offset() >= reopening.log->recovery_point()) {
-      partition.step(Replica::LossAccepted{});
-      partition.step(Replica::WriteRefused{});
     }
   } else if (reopening.log && reopening.options.known_end > 0) {
     partition.step(Replica::LossAccepted{});  // it is the last in sync, and has gone on behind what it lost

@@ -99,7 +99,7 @@ void ReplicaManager::wait_for_space(Partition& partition) {
 void ReplicaManager::offer_what_is_left(Partition& partition) {
   if (!partition.config().unclean_leader_election_enable) {
     return context_.lines.complain(
-        fmt::format("{} has no leader, and this replica has lost records in a failed sync. If no other replica has "
+        fmt::format("{} has no leader, and this replica has lost its last records. If no other replica has "
                     "them, restart this broker to go on without them",
                     partition.name()));
   }
