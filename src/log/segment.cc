@@ -185,6 +185,10 @@ Result<int64_t> Segment::load_largest_timestamp() {
 }
 
 Result<void> Segment::seal() {
+  // A lookup in a sealed segment reads the header, and so notices damage to it.
+  recent_ = std::vector<BatchPlace>();
+  recent_next_ = 0;
+  found_.fill({});
   TRY(const TimeIndex::Entry entry, largest());
   if (entry.timestamp >= 0) TRY_VOID(time_index_.maybe_append(entry.timestamp, entry.offset));
   TRY_VOID(offset_index_.file().seal());

@@ -165,5 +165,15 @@ TEST_F(LostSegment, a_truncation_that_removes_a_batch_with_a_wrong_offset_ends_b
   EXPECT_EQ(log->log_end_offset(), 5);
 }
 
+TEST_F(LostFiles, a_damaged_length_in_a_segment_that_this_process_has_sealed_fails_the_read) {
+  const auto log = bench_.open();
+  for (int i = 0; i < 3; ++i) bench_.append(*log, 1);
+  const auto file = bench_.files.open(bench_.path(segment_file_name(0, log_suffix)), io::OpenMode::read_write).value();
+  ASSERT_TRUE(file->write_at(record::header::length, Bytes(4)));
+  const auto read = log->read(0, 1000, 3, true);
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code, ErrorCode::CORRUPT_MESSAGE);
+}
+
 }  // namespace lost_segments_test
 }  // namespace castellan::log
