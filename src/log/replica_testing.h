@@ -81,22 +81,24 @@ struct Replica : CleanerBench {
     }
   }
   // Everything up to the installation. The leader sends one batch at a time.
-  std::unique_ptr<RepairTask> copy_from(Replica& leader) {
-    auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now).value();
+  std::unique_ptr<RepairTask> copy_from(Replica& leader, RepairTask::Purpose purpose = RepairTask::Purpose::repair) {
+    auto task = RepairTask::begin(*log, log->integrity().damaged_ranges().at(0), now, purpose).value();
     EXPECT_TRUE(task->scan());
     while (const auto offset = task->wanted()) {
       const auto data = leader.log->read(*offset, 1, leader.log->log_end_offset(), true);
       const auto step = data ? task->add(*data->load(), false, leader.log->high_watermark()) : task->keep();
-      EXPECT_TRUE(step) << step.error().message;
+      EXPECT_TRUE(step || task->may_widen()) << step.error().message;
       if (!step) break;
     }
     EXPECT_TRUE(task->finish());
-    return task;
+    if (task->improved() || !task->may_widen()) return task;
+    task->discard();
+    return copy_from(leader, RepairTask::Purpose::repair_whole_log);
   }
-  void repair_from(Replica& leader) {
+  void repair_from(Replica& leader, RepairTask::Purpose purpose = RepairTask::Purpose::repair) {
     stop();
     start();
-    const auto task = copy_from(leader);
+    const auto task = copy_from(leader, purpose);
     ASSERT_TRUE(task->improved() && task->is_current(*log));
     stop();
     ASSERT_TRUE(task->install());

@@ -45,6 +45,13 @@ class TieredRepair : public TieredTest {
     log(2).integrity().forget_verified();
     cluster_->at(2).partitions().suspect_damage(cluster_->partition(2, "t"));
   }
+  // The leader's batches do not have the digest of the follower's first segment, so a repair copies the whole log.
+  void compact_differently() {
+    log(2).integrity().note_compacted();
+    const auto first = log(2).segments().begin();
+    first->second->set_digest(1);
+    if (log(2).segments().is_sealed(first)) TestBroker::must(log(2).integrity().record(first));
+  }
   Bytes segment() { return cluster_->disk(2).read_file(segment_path(0), 1000).value(); }
   Result<store::RemoteCopy> read_copy(int64_t offset) {
     return cluster_->at(2).partitions().remote_tier()->read_copy(cluster_->partition(2, "t"),
@@ -212,7 +219,7 @@ TEST_F(TieredRepair, a_compacted_copy_reaches_the_high_watermark_of_a_leader_tha
   log::flip_bits(cluster_->disk(1), segment_path(3), record::batch_header_size, 64);
   log(1).integrity().forget_verified();
   cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
-  log(2).integrity().note_compacted();
+  compact_differently();
   damage({0});
   ASSERT_TRUE(eventually([&] { return is_damaged(1) && is_damaged(2); }));
   on_install([this] { cluster_->cut_off(1); });
@@ -224,7 +231,7 @@ TEST_F(TieredRepair, a_compacted_copy_reaches_the_high_watermark_of_a_leader_tha
 TEST_F(TieredRepair, a_compacted_log_continues_on_the_leader_behind_the_last_remote_batch) {
   for (const uint64_t offset : {1, 2}) {
     offload_with_gap();
-    log(2).integrity().note_compacted();
+    compact_differently();
     damage({offset});
     cluster_->run_for(std::chrono::seconds(10));
     EXPECT_FALSE(is_damaged(2));
@@ -254,7 +261,7 @@ TEST_F(TieredRepair, a_compacted_log_that_ends_inside_the_remote_tier_is_not_rep
   leave_out(2);
   write_segments({"b"});
   ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  log(2).integrity().note_compacted();
+  compact_differently();
   damage({0});
   ASSERT_TRUE(eventually([&] { return is_damaged(2); }));
   on_install([] { ADD_FAILURE() << "a copy is installed"; });

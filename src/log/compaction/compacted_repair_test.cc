@@ -8,6 +8,8 @@
 namespace castellan::log {
 namespace compacted_repair_test {
 
+constexpr auto whole_log = RepairTask::Purpose::repair_whole_log;
+
 // Keys k and a to e in three sealed segments, and z in the active one. The second segment overwrites k.
 struct CompactedPair {
   CompactedPair() {
@@ -34,10 +36,19 @@ TEST(CompactedRepair, takes_the_leaders_log_whichever_of_them_is_compacted) {
       CompactedPair pair;
       (leader_is_compacted ? pair.leader : pair.follower).compact(1);
       pair.follower.damage({damaged});
-      pair.follower.repair_from(pair.leader);
+      pair.follower.repair_from(pair.leader, whole_log);
       pair.expect_same_batches();
     }
   }
+}
+
+TEST(CompactedRepair, replaces_only_the_segment_if_the_leader_has_its_original_batches) {
+  CompactedPair pair;
+  const auto before = pair.follower.read_all(*pair.follower.log);
+  pair.leader.compact(1);
+  pair.follower.damage({3});
+  pair.follower.repair_from(pair.leader);
+  EXPECT_EQ(pair.follower.read_all(*pair.follower.log), before);
 }
 
 TEST(CompactedRepair, copies_the_log_if_the_leader_has_compacted_the_damaged_batch_away) {
@@ -54,7 +65,7 @@ TEST(CompactedRepair, goes_on_to_the_successors_of_the_batches_that_the_leader_h
   pair.leader.roll();
   pair.leader.compact(1);
   pair.follower.damage({3});
-  pair.follower.repair_from(pair.leader);
+  pair.follower.repair_from(pair.leader, whole_log);
   pair.expect_same_batches();
   EXPECT_EQ(pair.follower.log->log_end_offset(), 8);
 }
@@ -66,7 +77,7 @@ TEST(CompactedRepair, takes_the_old_batch_where_the_leader_is_damaged) {
   pair.leader.stop();
   pair.leader.start();
   pair.follower.damage({0, 4});
-  pair.follower.repair_from(pair.leader);
+  pair.follower.repair_from(pair.leader, whole_log);
   EXPECT_EQ(pair.follower.read_all(*pair.follower.log), intact);
 }
 
@@ -76,7 +87,7 @@ TEST(CompactedRepair, leaves_what_both_have_lost_as_damage_and_keeps_its_bytes) 
   pair.leader.stop();
   pair.leader.start();
   pair.follower.damage({0, 3});
-  pair.follower.repair_from(pair.leader);
+  pair.follower.repair_from(pair.leader, whole_log);
   const auto& damage = pair.follower.log->integrity().damaged_ranges();
   ASSERT_EQ(damage.size(), 1U);
   EXPECT_EQ(std::pair(damage[0].first_offset, damage[0].end_offset), std::pair(int64_t{3}, int64_t{4}));
@@ -89,7 +100,7 @@ TEST(CompactedRepair, is_not_installed_after_an_append) {
   pair.follower.damage({1});
   pair.follower.stop();
   pair.follower.start();
-  const auto task = pair.follower.copy_from(pair.leader);
+  const auto task = pair.follower.copy_from(pair.leader, whole_log);
   pair.follower.data("y", "1");
   EXPECT_FALSE(task->is_current(*pair.follower.log));
 }
@@ -105,7 +116,7 @@ TEST(CompactedRepair, an_installation_that_fails_at_any_step_leaves_the_old_log_
       follower.damage({3});
       follower.stop();
       follower.start();
-      const auto task = follower.copy_from(pair.leader);
+      const auto task = follower.copy_from(pair.leader, whole_log);
       follower.stop();
       ASSERT_TRUE(follower.files.open(follower.path(segment_file_name(4, ".log.cleaned")), io::OpenMode::create));
       follower.files.fail_when([=, operations = 0](auto /*operation*/, const std::string& /*path*/) mutable {
@@ -142,7 +153,7 @@ TEST(CompactedRepair, of_a_lost_abort_marker_leaves_its_transaction_aborted) {
   for (const auto suffix : {log_suffix, transaction_index_suffix})
     ASSERT_TRUE(follower.files.remove(follower.path(segment_file_name(1, suffix))));
   follower.start();
-  follower.repair_from(leader);
+  follower.repair_from(leader, whole_log);
   EXPECT_EQ(follower.log->aborted_transactions(0, *follower.log->read(0, 1000, 3, true))->size(), 1U);
 }
 
@@ -155,7 +166,7 @@ TEST(CompactedRepair, corrects_the_start_of_an_epoch) {
     ASSERT_TRUE(offset == 1 || offset == 2 || follower.log->append_as_follower(batch, leader.now));
   }
   follower.damage({0});
-  follower.repair_from(leader);
+  follower.repair_from(leader, whole_log);
   EXPECT_EQ(follower.log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 1}, {4, 4}}));
 }
 

@@ -19,14 +19,14 @@ Result<void> keep_damaged_bytes(io::FileSystem& files, const DamagedRange& range
   return files.replace_file(damaged_bytes_path(range), bytes);
 }
 
-RepairTask::RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, uint64_t max_bytes)
+RepairTask::RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, uint64_t roll_bytes, uint64_t max_bytes)
     : folder_(log.folder().files(), log.folder().directory(), true),
       scope_(scope),
       damage_(log.integrity().damaged_ranges()),
       log_start_offset_(log.segments().start_offset()),
       old_epochs_(log.leader_epochs()),
       sources_(std::move(sources)),
-      copy_(folder_, next_, scope == Scope::log ? log.config().segment_bytes : INT64_MAX, max_bytes) {
+      copy_(folder_, next_, roll_bytes, max_bytes) {
   for (const auto& [id, state] : log.producers().all()) last_offsets_[id] = state.last_offset();
 }
 
@@ -38,16 +38,22 @@ Result<std::unique_ptr<RepairTask>> RepairTask::begin(Log& log, DamagedRange ran
   const auto at = std::ranges::find_if(segments, [&](const auto& one) { return one.second->path() == range.file; });
   if (at == segments.end()) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "{} is not in the log", range.file);
   if (log.log_end_offset() == at->first) return fail(ErrorCode::CORRUPT_MESSAGE, "{} holds no offset", range.file);
-  const Scope scope = purpose == Purpose::repair && log.integrity().was_compacted() ? Scope::log : Scope::segment;
-  if (scope == Scope::log || !segments.is_sealed(at)) TRY_VOID(log.roll(now));
+  if (!segments.is_sealed(at)) TRY_VOID(log.roll(now));
+  const SealedSegment* entry = log.integrity().manifest().find(at->first);
+  const auto digest = entry && purpose == Purpose::repair ? entry->digest : std::nullopt;
+  const bool is_compacted = purpose != Purpose::salvage && log.integrity().was_compacted();
+  const Scope scope = is_compacted && !digest ? Scope::log : Scope::segment;
+  // A gap of unknown size may stand for many segments, which one file could not hold.
+  const bool may_be_many = purpose == Purpose::repair && entry && entry->size == SealedSegment::unknown_size;
+  const uint64_t roll_bytes = scope == Scope::log || may_be_many ? log.config().segment_bytes : INT32_MAX;
+  if (scope == Scope::log) TRY_VOID(log.roll(now));
   std::vector<VerifyTask> sources;
   for (auto source = segments.begin(); segments.is_sealed(source); ++source) {
     if (scope == Scope::log || source == at) sources.push_back(log.integrity().verify_whole(source));
   }
-  std::unique_ptr<RepairTask> task(new RepairTask(log, scope, std::move(sources), max_bytes));
-  const SealedSegment* entry = log.integrity().manifest().find(at->first);
-  const bool restores_bytes = purpose == Purpose::repair && scope == Scope::segment;
-  if (entry && restores_bytes && range.kind == DamagedRange::Kind::headers) task->digest_ = entry->digest;
+  std::unique_ptr<RepairTask> task(new RepairTask(log, scope, std::move(sources), roll_bytes, max_bytes));
+  task->may_widen_ = is_compacted && digest;
+  if (is_compacted || range.kind == DamagedRange::Kind::headers) task->digest_ = digest;
   task->cause_ = std::move(range);
   task->producers_expire_before_ = now.milliseconds - log.config().producer_id_expiration_ms;
   return task;
@@ -76,7 +82,7 @@ Result<void> RepairTask::scan() {
     if (lacks_end && end < source.end_offset && (bad.empty() || bad.back().good_follows))
       damage_.push_back({end, source.end_offset, source.path, source.size, 0, "", DamagedRange::Kind::gap});
   }
-  if (digest_) damage_ = {cause_};
+  if (digest_ && cause_.kind == DamagedRange::Kind::headers) damage_ = {cause_};
   // A copy is written all the same if the disk returns good bytes again, or if the bad ones stand for no offset.
   const auto needs_no_batch = [&](const DamagedRange& range) { return !range.overlaps(log_start_offset_, INT64_MAX); };
   improved_ = damage_.empty() || std::erase_if(damage_, needs_no_batch) > 0;
@@ -231,8 +237,8 @@ Result<void> RepairTask::finish() {
   old_file_.reset();
   // No replica sends a batch before the log start, so the digest stays wrong if such a batch has changed. The size then
   // shows that the other replica has lost none of the later ones.
-  if (digest_)
-    improved_ = copy_.digest() == digest_ || (only_deleted_are_unchecked_ && copy_.size() == sources_.front().size);
+  const bool has_same_size = copy_.size() == sources_.front().size;
+  if (digest_) improved_ = copy_.digest() == digest_ || (!may_widen_ && only_deleted_are_unchecked_ && has_same_size);
   if (!improved_) return {};
   TRY(auto remaining, copy_.finish(end_));
   for (const DamagedRange& old : std::exchange(damage_, std::move(remaining))) {
@@ -246,12 +252,13 @@ Result<void> RepairTask::finish() {
 Result<void> RepairTask::install() {
   if (epochs_.entries() != old_epochs_.entries())
     TRY_VOID(epochs_.write(folder_.files(), folder_.path(leader_epochs_name), true));
-  if (needs_rescan_)
+  const bool swaps = scope_ == Scope::log || copy_.file_count() > 1;
+  if (needs_rescan_ || swaps)
     TRY_VOID(folder_.files().open(folder_.path(segment_file_name(base_offset(), rescan_suffix)), io::OpenMode::create));
   Manifest manifest(folder_);
   TRY(const auto names, folder_.files().list(folder_.directory()));
   TRY_VOID(manifest.load(names));
-  TRY_VOID(scope_ == Scope::log ? copy_.replace_all(names) : copy_.replace_segment());
+  TRY_VOID(swaps ? copy_.replace_all(names) : copy_.replace_segment());
   return manifest.forget(base_offset(), end_);
 }
 

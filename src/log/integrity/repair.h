@@ -26,6 +26,7 @@ class RepairCopy {
   int64_t end_offset() const { return end_offset_; }
   uint32_t digest() const { return digest_; }
   uint64_t size() const { return size_; }  // It is the size of the last file.
+  size_t file_count() const { return bases_.size(); }
   Result<void> check_fits(uint64_t bytes) const;
   // `bytes` are the whole of `batch`.
   Result<void> append(const record::BatchView& batch, BytesView bytes);
@@ -60,7 +61,11 @@ class RepairCopy {
 
 class RepairTask {
  public:
-  enum class Purpose : uint8_t { repair, salvage };  // A salvage has no replica to copy from, and gives offsets up.
+  enum class Purpose : uint8_t {
+    repair,
+    repair_whole_log,  // It follows a task that may_widen(), and has failed.
+    salvage,           // It has no replica to copy from, and gives offsets up.
+  };
 
   // Rolls the active segment if the copy replaces it.
   // A later step fails with RECORD_LIST_TOO_LARGE if the copy needs more than `max_bytes`.
@@ -93,6 +98,8 @@ class RepairTask {
   // The leader epoch of the last batch before wanted(), or -1.
   int32_t last_epoch() const { return last_epoch_; }
   bool improved() const { return improved_; }
+  // The log is compacted, and this task can only restore the original bytes of one segment.
+  bool may_widen() const { return may_widen_; }
   // Offsets behind the end of a segment are missing on the other replica too. They no longer count as damage.
   bool accepted_gap() const { return accepted_gap_; }
   const std::string& file() const { return cause_.file; }
@@ -101,10 +108,11 @@ class RepairTask {
   int64_t end_offset() const { return end_; }
 
  private:
-  // A compacted log is repaired whole. A mix of differently compacted replicas would bring back deleted records.
+  // A compacted log is repaired whole, unless the digest proves the copy of one segment. A mix of differently compacted
+  // replicas would bring back deleted records.
   enum class Scope : uint8_t { segment, log };
 
-  RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, uint64_t max_bytes);
+  RepairTask(Log& log, Scope scope, std::vector<VerifyTask> sources, uint64_t roll_bytes, uint64_t max_bytes);
   const DamagedRange* next_damage() const;
   Result<void> advance();
   Result<void> take_old(int64_t end_offset);
@@ -115,7 +123,7 @@ class RepairTask {
   Scope scope_;
   DamagedRange cause_;
   std::vector<DamagedRange> damage_;
-  std::optional<uint32_t> digest_;  // It is set if the old segment does not have this recorded digest.
+  std::optional<uint32_t> digest_;  // The copy must have this recorded digest.
   int64_t log_start_offset_;
   const LeaderEpochCache old_epochs_;
   LeaderEpochCache epochs_ = old_epochs_;    // It gains the epochs of batches that were unreadable, or compacted away.
@@ -138,6 +146,7 @@ class RepairTask {
   int64_t skipped_ = 0;  // offsets in a row that the other replica could not supply
   int32_t last_epoch_ = epochs_.epoch_for_offset(next_ - 1).value_or(-1);
   int32_t last_header_epoch_ = -1;  // Unlike last_epoch_, it is also known below the log start.
+  bool may_widen_ = false;
   bool improved_ = false;
   bool accepted_gap_ = false;
   bool needs_rescan_ = scope_ == Scope::log;  // A replay has missed what the producers' states need.

@@ -136,5 +136,21 @@ TEST(MixedCopies, a_segment_that_is_restored_after_its_loss_was_accepted_stays) 
   EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
 }
 
+TEST(MixedCopies, a_gap_that_is_larger_than_a_segment_is_repaired_into_several) {
+  Copied follower(false), leader(false);
+  follower.append_up_to(6);
+  const auto backup = follower.back_up();
+  for (Copied* replica : {&follower, &leader}) replica->append_up_to(19);
+  follower.set_segment_bytes(300);
+  follower.restore(backup, true);
+  for (const int64_t base : {8, 12})
+    ASSERT_TRUE(follower.files.remove(follower.path(segment_file_name(base, log_suffix))));
+  follower.start();
+  follower.repair_from(leader);
+  EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
+  EXPECT_EQ(follower.log->segments().count(), 5U);
+  EXPECT_TRUE(follower.log->integrity().damaged_ranges().empty());
+}
+
 }  // namespace mixed_copies_test
 }  // namespace castellan::log

@@ -27,7 +27,10 @@ std::unexpected<Error> no_space_error(const store::Partition& partition, uint64_
 }  // namespace
 
 bool Repairs::start(store::Partition& partition) {
-  if (repairs_.contains(partition.id())) return true;
+  return repairs_.contains(partition.id()) || begin(partition, log::RepairTask::Purpose::repair);
+}
+
+bool Repairs::begin(store::Partition& partition, log::RepairTask::Purpose purpose) {
   const store::RepairProgress& progress = partition.repairs();
   const auto* range = progress.repairable_from(partition.leader(), partition.damage());
   const Now now = context_.now();
@@ -42,13 +45,14 @@ bool Repairs::start(store::Partition& partition) {
       return no_space_error(partition, budget);
     if (partition.log()->has_unsynced_change())
       return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "a compaction or a truncation is not synced yet");
-    return log::RepairTask::begin(*partition.log(), *range, now.wall, log::RepairTask::Purpose::repair, budget);
+    return log::RepairTask::begin(*partition.log(), *range, now.wall, purpose, budget);
   }();
   if (!task) {
     postpone(partition, task.error());
     return false;
   }
-  logging::server.warn("{}; it is repaired from broker {}", text, partition.leader());
+  logging::server.warn("{}; it is repaired from broker {}{}", text, partition.leader(),
+                       purpose == log::RepairTask::Purpose::repair ? "" : ", by a copy of the whole log");
   const auto repair = repairs_[partition.id()] = std::make_shared<Repair>(partition.log_id(), std::move(*task), budget);
   partition.set_repair(repair->task);
   on_worker(repair, &log::RepairTask::scan);
@@ -88,7 +92,12 @@ void Repairs::after_step(const RepairPtr& repair, const Result<void>& result) {
     if (!partitions_.logs().lower_cleaner_checkpoint(*partition, task.base_offset(), stored)) install(repair, {});
     return;
   }
-  if (!result && result.error().code == ErrorCode::RECORD_LIST_TOO_LARGE) {
+  const ErrorCode code = result ? ErrorCode::INVALID_RECORD : result.error().code;
+  // The leader's compacted log may be smaller than this one segment.
+  if (task.may_widen() && (code == ErrorCode::INVALID_RECORD || code == ErrorCode::RECORD_LIST_TOO_LARGE)) {
+    cancel(partition->id());
+    if (begin(*partition, log::RepairTask::Purpose::repair_whole_log)) return;
+  } else if (code == ErrorCode::RECORD_LIST_TOO_LARGE) {
     partition->repairs().exceeded_budget = repair->budget;
     partition->repairs().space_retry_at = context_.now().monotonic + space_retry_interval;
     postpone(*partition, no_space_error(*partition, repair->budget).error());

@@ -42,6 +42,7 @@ class Repairs {
   };
   using RepairPtr = std::shared_ptr<Repair>;
 
+  bool begin(store::Partition& partition, log::RepairTask::Purpose purpose);
   store::Partition* running(const RepairPtr& repair);
   void on_worker(const RepairPtr& repair, std::function<Result<void>(log::RepairTask&)> step);
   void after_step(const RepairPtr& repair, const Result<void>& result);
