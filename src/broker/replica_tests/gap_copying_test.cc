@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/testing/test_cluster.h"
+#include "log/damage_testing.h"
 #include "log/segment.h"
 #include "protocol/wire/messages/fence_broker_record.h"
 #include "protocol/wire/messages/partition_change_record.h"
@@ -191,6 +192,22 @@ TEST(GapCopying, a_fetch_from_a_compaction_gap_does_not_pass_over_a_lost_segment
   cluster.set_metadata_version(16);  // no replica can resign
   cluster.elect("t", 1, {1, 3});
   EXPECT_TRUE(copies(5, 8).error().message.contains("If this broker does not resign, restart it"));
+}
+
+TEST(GapCopying, a_broker_that_could_not_supply_the_offsets_is_asked_again_later) {
+  LoneLeader cluster({1, 2});
+  const Bytes intact = cluster.disk(1).read_file(LoneLeader::segment(6)).value();
+  for (const int32_t broker : {1, 2})
+    cluster.restart(broker, [&] { log::flip_bits(cluster.disk(broker), LoneLeader::segment(6), 30, 1); });
+  cluster.reconnect(2);
+  cluster.run();
+  // The test's brokers keep their registrations over a restart.
+  cluster.restart(1, [&] { TestBroker::must(cluster.disk(1).replace_file(LoneLeader::segment(6), intact)); });
+  cluster.grants = true;
+  cluster.run();
+  ASSERT_FALSE(cluster.partition(2, "t").damage().empty());
+  cluster.run_for(std::chrono::minutes(1));
+  cluster.expect_in_sync_without({});
 }
 
 }  // namespace gap_copying_test

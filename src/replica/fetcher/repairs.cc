@@ -16,6 +16,9 @@ constexpr std::chrono::milliseconds repair_request_backoff{200};
 constexpr int max_failed_repair_requests = 25;
 constexpr int max_postponement_doublings = 6;
 constexpr std::chrono::minutes space_retry_interval{30};
+// It doubles, because each attempt costs a resignation and a copy.
+constexpr std::chrono::minutes first_tried_lifetime{2};
+constexpr int max_tried_lifetime_doublings = 8;
 
 std::unexpected<Error> no_space_error(const store::Partition& partition, uint64_t budget) {
   return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
@@ -202,7 +205,19 @@ void Repairs::install(const RepairPtr& repair, const Result<void>& checkpoint) {
 
 void Repairs::note_tried(store::Partition& partition, int64_t below) {
   const auto* broker = context_.image().cluster.broker(partition.leader());
-  partition.repairs().repair_tried[partition.leader()] = {below, broker ? broker->epoch.value : -1};
+  store::RepairProgress& progress = partition.repairs();
+  progress.repair_tried[partition.leader()] = {below, broker ? broker->epoch.value : -1};
+  if (std::exchange(progress.awaits_expiry, true)) return;
+  const auto lifetime = first_tried_lifetime * (1 << std::min(progress.expiries++, max_tried_lifetime_doublings));
+  context_.deadlines.add(context_.now().monotonic + lifetime, [this, id = partition.id()] {
+    auto* damaged = stopped_ ? nullptr : partitions_.hosted(id);
+    if (!damaged) return;
+    damaged->repairs().awaits_expiry = false;
+    for (auto& [source, tried] : damaged->repairs().repair_tried) tried.is_expired = true;
+    if (damaged->damage().empty()) return;
+    partitions_.update_resignation(*damaged);
+    on_ended(*damaged);
+  });
 }
 
 void Repairs::postpone(store::Partition& partition, const Error& error) {

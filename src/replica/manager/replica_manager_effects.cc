@@ -136,6 +136,7 @@ void ReplicaManager::note_damage(Partition& partition) {
   if (found > noted) {
     context_.metrics.damage_found.add(found - noted);
     partition.repairs().repair_tried.clear();
+    partition.repairs().expiries = 0;
     partition.repairs().repairs_postponed = 0;
   }
   if (found == noted) return;

@@ -17,8 +17,11 @@ struct RepairProgress {
   struct Tried {
     int64_t below = 0;
     int64_t broker_epoch = -1;
+    bool is_expired = false;  // That broker may have been repaired since, so it is asked again.
   };
   std::map<NodeId, Tried> repair_tried;
+  bool awaits_expiry = false;
+  int expiries = 0;  // since the last new damage
   // The lowest log end of each follower in this leader epoch, since this replica has damage. What a follower has behind
   // that offset is a copy of this log.
   std::map<NodeId, int64_t> follower_ends;
@@ -38,7 +41,8 @@ struct RepairProgress {
   }
   // The first damaged range that `source` was not asked for; null when there is none.
   const log::DamagedRange* repairable_from(NodeId source, std::span<const log::DamagedRange> damage) const {
-    const int64_t tried = repair_tried.contains(source) ? repair_tried.at(source).below : INT64_MIN;
+    const auto entry = repair_tried.find(source);
+    const int64_t tried = entry == repair_tried.end() || entry->second.is_expired ? INT64_MIN : entry->second.below;
     const auto found = std::ranges::find_if(damage, [&](const auto& range) { return range.end_offset > tried; });
     return found == damage.end() ? nullptr : &*found;
   }
