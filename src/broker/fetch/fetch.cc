@@ -252,6 +252,13 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     processor.context().lines.complain(fmt::format("{} cannot be read at {}: {}", partition.name(), target.offset, read.error().message));
     return refuse(read.error().code);
   }
+  if (!from_follower) {
+    const auto may_read = store::check_gap_consuming(partition, processor.image().cluster, processor.context().node_id, target.offset, *read, limits.read_committed);
+    if (!may_read) {
+      processor.context().lines.complain(may_read.error().message);
+      return refuse(ErrorCode::KAFKA_STORAGE_ERROR);  // Every client retries after this error.
+    }
+  }
   // An answer holds records of one segment only, and no more will come to this one. Where it has none, the reader would only spin.
   if (read->segment_base_offset >= 0 && log.segments().is_in_earlier_segment(target.offset, limit)) result.at_once = true;
   if (limits.read_committed && read->length > 0) {

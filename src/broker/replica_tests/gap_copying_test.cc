@@ -210,5 +210,45 @@ TEST(GapCopying, a_broker_that_could_not_supply_the_offsets_is_asked_again_later
   cluster.expect_in_sync_without({});
 }
 
+TEST(GapCopying, a_consumer_waits_only_while_another_replica_may_have_the_offsets) {
+  for (const std::string policy : {"delete", "compact"}) {
+    for (const bool all_have_lost_it : {false, true}) {
+      SCOPED_TRACE(fmt::format("{} {}", policy, all_have_lost_it));
+      LoneLeader cluster({1, 2, 3}, {{"cleanup.policy", policy}});
+      const auto consume = [&](int64_t offset) {
+        return cluster.call<wire::FetchResponse>(cluster.leader("t"), fetch("t", 0, offset), 12);
+      };
+      for (const int32_t broker : all_have_lost_it ? std::vector{2, 3} : std::vector{2})
+        cluster.restart(broker, [&] { TestBroker::must(cluster.disk(broker).remove(LoneLeader::segment(6))); });
+      cluster.lose_offsets_6_and_7();
+      cluster.reconnect(2);
+      cluster.run();
+      for (const int64_t offset : {4, 8}) EXPECT_EQ(values_of(consume(offset)).size(), 2U);
+      for (const int64_t offset : {6, 7}) EXPECT_EQ(error_of(consume(offset)), ErrorCode::KAFKA_STORAGE_ERROR);
+      cluster.reconnect(3);
+      cluster.run();
+      EXPECT_EQ(values_of(consume(7)).at(0), all_have_lost_it ? "08" : "07");
+    }
+  }
+}
+
+TEST(GapCopying, a_read_committed_consumer_waits_before_a_lost_abort_marker) {
+  LoneLeader cluster({1, 2});
+  store::ReplicaManager& partitions = cluster.at(1).partitions();
+  Bytes aborted = batch_of({"x"}, {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  TestBroker::must(partitions.append_own(cluster.partition(1, "t"), aborted));
+  cluster.produce(1, "t", "11");
+  ASSERT_EQ(partitions.append_marker(cluster.partition(1, "t"), 7, 0, {.commit = false}, 1).value(), 12);
+  for (const auto* value : {"13", "14"}) cluster.produce(1, "t", value);
+  cluster.restart(1, [&] {
+    for (const auto suffix : {log::log_suffix, log::transaction_index_suffix})
+      TestBroker::must(cluster.disk(1).remove("/data/t-0/" + log::segment_file_name(12, suffix)));
+  });
+  auto request = fetch("t", 0, 10);
+  EXPECT_EQ(error_of(cluster.call<wire::FetchResponse>(1, request, 12)), ErrorCode::NONE);
+  request.isolation_level = 1;
+  EXPECT_EQ(error_of(cluster.call<wire::FetchResponse>(1, request, 12)), ErrorCode::KAFKA_STORAGE_ERROR);
+}
+
 }  // namespace gap_copying_test
 }  // namespace castellan::broker

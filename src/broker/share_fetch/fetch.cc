@@ -6,6 +6,7 @@
 #include "broker/share_fetch/batch_range.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/cold_reads.h"
+#include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::share_fetch {
@@ -137,12 +138,24 @@ class WaitingShareFetch : public store::Waiting {
                                          }});
       if (!target.stretch && target.stretch.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return;  // cold
       if (!target.stretch) continue;
+      if (must_wait_at_gap(**partition, *queue, target.stretch->data)) target.stretch = BatchRange{};
       if (const auto& error = target.stretch->remote_error; error && error->code == ErrorCode::CORRUPT_MESSAGE)
         target.error = Error{error->code, "The partition cannot be read; the broker's log says why."};
       records -= target.stretch->available;
       bytes -= target.stretch->bytes();
     }
     is_full_ = records <= 0;
+  }
+
+  // The group would archive the missing offsets.
+  bool must_wait_at_gap(store::Partition& partition, SharePartitionLeader& queue, const log::FetchData& data) {
+    const int64_t offset = queue.partition()->next_offset().value_or(INT64_MAX);
+    if (data.length == 0 || offset < store::remote_read_end(*partition.log())) return false;
+    store::Context& context = surroundings_.context;
+    const auto may_read = store::check_gap_consuming(partition, context.image().cluster, context.node_id, offset, data,
+                                                     queue.settings().read_committed);
+    if (!may_read) context.lines.complain(may_read.error().message);
+    return !may_read;
   }
 
   void decide() {

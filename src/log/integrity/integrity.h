@@ -19,7 +19,7 @@ struct BatchPlace;
 struct DamagedRange {
   enum class Kind : uint8_t {
     bytes,    // They are no valid batches. A read of these offsets fails.
-    gap,      // The segment lacks its end, or its file is lost. Readers pass over these offsets.
+    gap,      // The segment lacks its end, or its file is lost. A read passes over these offsets.
     headers,  // All batches are valid, but the digest shows a changed offset or epoch in one of them. They are served.
   };
 

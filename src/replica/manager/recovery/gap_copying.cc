@@ -5,6 +5,32 @@
 
 namespace castellan::store {
 
+namespace {
+
+// The reader is at `offset`, and `first_passed` is the first offset of the gap that it lacks.
+bool may_have_gap_offsets(const Partition& partition, const image::Cluster& cluster, NodeId other, int64_t offset,
+                          int64_t first_passed) {
+  const RepairProgress& known = partition.repairs();
+  // The balancer removes a fenced broker by itself, so only an unregistration shows the operator's consent.
+  const bool is_given_up = image::contains(partition.metadata().removing(), other) && cluster.broker(other) == nullptr;
+  const bool ends_before = known.follower_ends.contains(other) && known.follower_ends.at(other) <= offset;
+  return !is_given_up && !ends_before && !known.shared_gaps.contains({other, first_passed});
+}
+
+const char* way_past_gap(const image::Partition& metadata, NodeId other) {
+  return image::contains(metadata.isr(), other)
+             ? "If this broker does not resign, restart it"
+             : "If that broker cannot return, unregister it, and reassign the partition without it";
+}
+
+// The markers in the gap may abort transactions that began before it.
+bool may_hide_aborts(const log::Log& log, const log::DamagedRange& gap) {
+  const auto* entry = log.integrity().manifest().find(log.segments().holding(gap.first_offset)->first);
+  return entry == nullptr || entry->transaction_index_checksum != 0 || entry->size == log::SealedSegment::unknown_size;
+}
+
+}  // namespace
+
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data, bool is_repair) {
   const auto damage = partition.damage();
@@ -22,20 +48,35 @@ Result<void> check_gap_copying(Partition& partition, const image::Cluster& clust
   // The follower with the longest log goes first. It then joins the ISR, and this leader resigns.
   const image::Partition& metadata = partition.metadata();
   for (const NodeId other : metadata.replicas()) {
-    // The balancer removes a fenced broker by itself, so only an unregistration shows the operator's consent.
-    const bool is_given_up = image::contains(metadata.removing(), other) && cluster.broker(other) == nullptr;
-    if (other == follower || other == metadata.leader() || is_given_up) continue;
-    const bool ends_before = known.follower_ends.contains(other) && known.follower_ends.at(other) <= offset;
-    if (ends_before || known.shared_gaps.contains({other, first_passed})) continue;
-    const auto* way_out = image::contains(metadata.isr(), other)
-                              ? "If this broker does not resign, restart it"
-                              : "If that broker cannot return, unregister it, and reassign the partition without it";
+    if (other == follower || other == metadata.leader()) continue;
+    if (!may_have_gap_offsets(partition, cluster, other, offset, first_passed)) continue;
     return fail(ErrorCode::CORRUPT_MESSAGE,
                 "{}. Broker {} does not copy past them, because broker {} may have them. {}", missing, follower, other,
-                way_out);
+                way_past_gap(metadata, other));
   }
   // The follower accepts the gap, and this replica can then accept it from that one.
   if (is_repair) known.repair_tried.erase(follower);
+  return {};
+}
+
+Result<void> check_gap_consuming(const Partition& partition, const image::Cluster& cluster, NodeId self, int64_t offset,
+                                 const log::FetchData& data, bool read_committed) {
+  if (partition.config().unclean_leader_election_enable) return {};
+  const auto& tried = partition.repairs().repair_tried;
+  for (const log::DamagedRange& gap : partition.damage()) {
+    if (!gap.is_gap() || gap.end_offset <= offset) continue;
+    const bool is_passed = gap.first_offset < std::max(offset + 1, data.segment_base_offset);
+    if (!is_passed && !(read_committed && may_hide_aborts(*partition.log(), gap))) continue;
+    const int64_t first = std::max(offset, gap.first_offset);
+    for (const NodeId other : partition.metadata().replicas()) {
+      const bool was_asked = tried.contains(other) && tried.at(other).below >= gap.end_offset;
+      if (other == self || was_asked || !may_have_gap_offsets(partition, cluster, other, first, first)) continue;
+      return fail(ErrorCode::REPLICA_NOT_AVAILABLE,
+                  "{}: offsets {} to {} are missing. Consumers wait, because broker {} may have them. {}",
+                  partition.name(), gap.first_offset, gap.end_offset - 1, other,
+                  way_past_gap(partition.metadata(), other));
+    }
+  }
   return {};
 }
 

@@ -3,7 +3,7 @@
 
 // Whether a follower may copy past offsets that its leader has lost (doc/operations/recovery.md). A follower that has
 // done so does not know of the loss, and later seems to confirm that those offsets never had records. So it waits
-// while another replica may still have them.
+// while another replica may still have them. So does a consumer, which would never come back to those offsets.
 //
 // Any reactor, with the partition locked.
 
@@ -18,5 +18,9 @@ namespace castellan::store {
 // CORRUPT_MESSAGE makes the follower wait, and makes a repair leave the offset as it is.
 Result<void> check_gap_copying(Partition& partition, const image::Cluster& cluster, NodeId follower, int64_t offset,
                                const log::FetchData& data, bool is_repair = false);
+
+// The same for a consumer of broker `self`. The error is REPLICA_NOT_AVAILABLE, which is no error of the disk.
+Result<void> check_gap_consuming(const Partition& partition, const image::Cluster& cluster, NodeId self, int64_t offset,
+                                 const log::FetchData& data, bool read_committed);
 
 }  // namespace castellan::store
