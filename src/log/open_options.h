@@ -38,7 +38,7 @@ struct OpenOptions {
   bool was_compacted = false;
   // This process has had the log open, so no power failure has occurred since.
   bool is_reopened = false;
-  // The log that is reopened had not synced its last truncation. A scan leaves that sync to the next flush.
+  // The last truncation may not be synced. A scan leaves that sync to the next flush.
   bool has_unsynced_truncation = false;
   // The folder is known to have held records.
   bool had_records = false;

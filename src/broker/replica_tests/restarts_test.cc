@@ -115,5 +115,22 @@ TEST(Restarts, a_folder_that_cannot_be_examined_is_not_taken_for_lost) {
   node.stop();
 }
 
+TEST(Restarts, a_truncation_that_a_killed_follower_had_not_synced_is_synced_by_the_next_process) {
+  for (const int64_t offset : {0, 1}) {
+    TestCluster cluster(2);
+    cluster.create_topic("t", {1, 2});
+    for (const auto* value : {"a", "b"}) ASSERT_EQ(cluster.produce(1, "t", value), ErrorCode::NONE);
+    cluster.cut_off(2);
+    log::Log& log = *cluster.partition(2, "t").log();
+    TestBroker::must(log.flush());
+    log.set_high_watermark(0);
+    TestBroker::must(log.truncate_to(offset));
+    TestBroker::must(cluster.disk(2).sync_directory("/"));
+    cluster.restart(2, [] {});
+    cluster.restart(2, [&] { cluster.disk(2).crash(); });
+    EXPECT_EQ(cluster.partition(2, "t").log()->log_end_offset(), offset);
+  }
+}
+
 }  // namespace restarts_test
 }  // namespace castellan::broker

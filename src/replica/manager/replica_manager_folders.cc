@@ -18,6 +18,8 @@ log::OpenOptions ReplicaManager::open_options(const LogDirectories::Directory& d
   if (metadata.replicas().size() <= 1) options.known_end = std::max(options.recovery_point, options.high_watermark);
   options.only_replica = metadata.replicas().size() <= 1;
   options.had_records = directory.state->made(partition.id().topic, partition.index());
+  // The process that ended may have truncated the log in the page cache only.
+  options.has_unsynced_truncation = !options.clean_shutdown && !options.only_replica;
   return options;
 }
 

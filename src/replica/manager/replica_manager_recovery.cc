@@ -213,6 +213,7 @@ void ReplicaManager::resume_serving(Partition& partition) {
   // What flush.messages asks for may not be on disk: it is not committed before it is.
   (void)partition.state().reopen(now.monotonic, log.high_watermark(), log.high_watermark());
   flusher_.flush_if_due(partition);
+  if (log.has_unsynced_change()) flusher_.flush(partition);
   act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));
   start_leader_epoch(partition);
   if (partition.offline()) return;
