@@ -18,7 +18,9 @@ Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string direct
                                        const OpenOptions& options) {
   TRY_VOID(files.make_directories(directory));
   std::unique_ptr<Log> log(new Log(files, std::move(directory), config));
-  TRY_VOID(log->recover(options));
+  const auto recovered = log->recover(options);
+  if (options.sync_failed != nullptr && log->folder().sync_failed()) *options.sync_failed = true;
+  TRY_VOID(recovered);
   log->let_go();
   return log;
 }

@@ -45,6 +45,8 @@ struct OpenOptions {
   // A sync has failed. The page cache may hold bytes that no later sync would write, so all behind the recovery point
   // is written again.
   bool rewrite_unsynced = false;
+  // An open that fails sets this if one of its syncs has failed. On a full disk no mark in the folder may show that.
+  bool* sync_failed = nullptr;
   std::vector<DamagedRange> known_damage;
   // Once it is set, a scan ends with OPERATION_NOT_ATTEMPTED.
   const std::atomic<bool>* cancelled = nullptr;

@@ -132,5 +132,28 @@ TEST(Restarts, a_truncation_that_a_killed_follower_had_not_synced_is_synced_by_t
   }
 }
 
+TEST(Restarts, a_sync_that_fails_inside_an_open_is_remembered_without_a_mark) {
+  TestCluster cluster(1);
+  cluster.create_topic("t", {1});
+  ASSERT_EQ(cluster.produce(1, "t", "a"), ErrorCode::NONE);
+  io::MemoryFileSystem& disk = cluster.disk(1);
+  TestBroker::must(disk.sync_directory("/"));
+  cluster.restart(1, [&] {
+    const auto file = disk.open(first_segment, io::OpenMode::read_write).value();
+    TestBroker::must(file->write_at(*file->size(), as_bytes("a torn tail")));
+    disk.fail_when([](Operation operation, const std::string& path) {
+      const bool fails =
+          (operation == Operation::sync && path == first_segment) || path.ends_with(log::failed_sync_mark);
+      return fails ? std::optional(ENOSPC) : std::nullopt;
+    });
+  });
+  ASSERT_TRUE(cluster.partition(1, "t").offline());
+  disk.fail_when(nullptr);
+  cluster.run_for(std::chrono::seconds(1));
+  TestBroker::must(cluster.partition(1, "t").log()->flush());
+  cluster.restart(1, [&] { disk.crash(); });
+  EXPECT_EQ(cluster.values(1, "t"), std::vector<std::string>{"a"});
+}
+
 }  // namespace restarts_test
 }  // namespace castellan::broker

@@ -53,18 +53,18 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
   const auto options = open_options(directory, partition, metadata);
   // The entry in memory equals the one in the file until the partition has had a log.
   if (partition.log_id().number == 0) partition.raise_stored_log_start(options.log_start_offset);
+  if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
+  partition.reopening()->options = options;
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
-    TRY(opened, log::Log::open(context_.files, directory.state->folder_path(partition.topic_partition()),
-                               log_config_of(partition), options));
+    TRY(opened, open_folder(*partition.reopening(), context_.files,
+                            directory.state->folder_path(partition.topic_partition()), log_config_of(partition)));
     note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
     if (!opened->segments().lacks_indexes()) {
       serve(partition, std::move(opened), directory);
       return {};
     }
   }
-  if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
-  partition.reopening()->options = options;
   if (opened) {
     partition.reopening()->log = std::move(opened);
     partition.reopening()->step = [](Reopening& /*reopening*/) { return true; };  // every recovery rebuilds indexes

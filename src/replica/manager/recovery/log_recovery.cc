@@ -41,6 +41,8 @@ OpenedLog open_folder(Reopening& reopening, io::FileSystem& files, const std::st
     options.only_replica = reopening.options.only_replica;
     options.known_damage = reopening.options.known_damage;
   }
+  options.rewrite_unsynced |= reopening.sync_failed;
+  options.sync_failed = &reopening.sync_failed;
   options.cancelled = &reopening.cancelled;
   return log::Log::open(files, folder, config, options);
 }
