@@ -93,7 +93,7 @@ TEST_P(PlantedStorageFault, is_found_by_a_run_that_is_clean_without_it) {
 }
 
 const Planted planted_storage_faults[] = {
-    {Fault::failed_append_kept, ENOSPC, 4},          {Fault::aborted_entry_dropped, ENOSPC, 6},
+    {Fault::failed_append_kept, ENOSPC, 4},          {Fault::aborted_entry_dropped, ENOSPC, 20},
     {Fault::retention_needs_space, ENOSPC, 2},       {Fault::offline_log_not_reopened, ENOSPC, 1},
     {Fault::offline_replica_not_deleted, ENOSPC, 1}, {Fault::compaction_without_backoff, ENOSPC, 1},
     {Fault::compaction_ends_on_shortage, EMFILE, 5}, {Fault::failed_flush_not_retried, ENOSPC, 3},
