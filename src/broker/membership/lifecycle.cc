@@ -183,6 +183,11 @@ void Lifecycle::begin_unfencing_if_caught_up() {
   if (in_flight_) return;
   const auto* self = broker_.image().cluster.broker(broker_.node_id());
   if (self && self->epoch.value == broker_.context().broker_epoch && !broker_.applying()) {
+    // A controller on an empty volume gives out the epochs of earlier incarnations again.
+    if (self->incarnation_id != incarnation_) {
+      state_ = State::registering;
+      return again_in(retry_most);
+    }
     if (broker_.partitions().take_eligible_in_error()) {
       spdlog::warn("broker {} has lost records since its clean stop: it registers as after a crash, when its session has ended", broker_.node_id());
       return register_as(IncarnationId{broker_.prng().uuid()});

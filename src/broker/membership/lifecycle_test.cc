@@ -95,6 +95,18 @@ TEST(Lifecycle, serves_no_client_until_its_own_metadata_shows_it_as_unfenced) {
   EXPECT_EQ(announcements, 1);
 }
 
+TEST(Lifecycle, registers_again_if_its_epoch_is_that_of_another_incarnation) {
+  TestBroker test;
+  TestBroker::must(test.broker->open_directories());
+  test.broker->start([] {}, [](std::string) {});
+  test.loop.run();
+  test.apply(wire::RegisterBrokerRecord{.broker_id = 1, .incarnation_id = Uuid{9, 9}, .broker_epoch = 10}, 3);
+  test.publish();
+  test.pass(std::chrono::seconds(1));
+  EXPECT_EQ(count(test, registration), 2);
+  EXPECT_FALSE(test.broker->lifecycle().running());
+}
+
 TEST(Lifecycle, registers_its_directories_features_and_a_clean_stop_before) {
   auto disk = std::make_shared<io::MemoryFileSystem>();
   {

@@ -4,9 +4,11 @@
 // How far this replica has acknowledged, in a small file beside meta.properties: doc/internals/formats/acknowledged.md.
 //
 // The metadata log's folder can be lost while the directory id survives (wiped by hand, a damaged middle cut off). Such a replica
-// must not vote as if it had never promised anything, so the promise is remembered outside the folder. It lags,
-// never leads: written after the log's sync, lazily, and without a sync of its own. Absent means "may vote": a fresh cluster, or
+// must not vote as if it had never promised anything, so the promise is remembered outside the folder. It is written
+// after each sync of the log and before the acknowledgement, and is synced within a second. Absent means "may vote": a fresh cluster, or
 // a directory that Apache Kafka wrote.
+//
+// A second file of this format, inside the log's folder, records how far the log is committed.
 //
 // The file has two places of one disk sector each, written in turn and in place: a crash tears the newer one at most.
 // Thread: one at a time.
@@ -30,15 +32,17 @@ struct Acknowledged {
 };
 
 inline constexpr std::string_view acknowledged_name = "castellan.acknowledged";
+inline constexpr std::string_view committed_name = "castellan.committed";
 
 class AcknowledgedFile {
  public:
-  AcknowledgedFile(io::FileSystem& files, const std::string& directory) : files_(files), path_(io::join(directory, acknowledged_name)) {}
+  AcknowledgedFile(io::FileSystem& files, const std::string& directory, std::string_view name = acknowledged_name)
+      : files_(files), path_(io::join(directory, name)) {}
 
   // Nothing when the file is absent. One that holds no whole record is CORRUPT_MESSAGE, named.
   Result<std::optional<Acknowledged>> read();
   Result<void> write(const Acknowledged& acknowledged);
-  // What is in the file, which is there, outlives a power cut from here on.
+  // What is in the file, which is there, outlives a power cut from here on. Any thread.
   Result<void> sync();
   const std::string& path() const { return path_; }
 

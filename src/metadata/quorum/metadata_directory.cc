@@ -36,6 +36,7 @@ class Opening {
     TRY_VOID(read_control_records());
     TRY_VOID(check_damage());
     TRY_VOID(read_promises());
+    TRY_VOID(read_committed());
     say_who_is_missing();
     TRY_VOID(read_bootstrap_records());
     TRY_VOID(remove_leftovers());
@@ -377,6 +378,24 @@ class Opening {
                   result_.folder, end.offset, end.epoch, acknowledged->position.offset, acknowledged->position.epoch,
                   io::join(options_.directory, acknowledged_name));
     }
+    return {};
+  }
+
+  // The file belongs to the log beside it, whichever directory that was copied from.
+  Result<void> read_committed() {
+    AcknowledgedFile file(files_, result_.folder, committed_name);
+    const auto recorded = file.read();
+    if (!recorded) {
+      if (recorded.error().code != ErrorCode::CORRUPT_MESSAGE) return unexpected(recorded.error());
+      notice(Notice::Level::warning, fmt::format("{} is damaged, and is written again. Until then only the latest snapshot counts as committed", file.path()));
+      return files_.remove(file.path());
+    }
+    if (!*recorded) return {};
+    // A power failure may have shortened the log. Other software may have replaced it without updating the file.
+    const raft::LogSummary& summary = result_.recovered.log;
+    const LogPosition committed = (*recorded)->position;
+    const Offset end = std::min(committed.offset, summary.end);
+    if (summary.epochs.epoch_at(end - 1) == committed.epoch) result_.recovered.committed = end;
     return {};
   }
 

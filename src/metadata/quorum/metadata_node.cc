@@ -107,6 +107,7 @@ Result<std::unique_ptr<MetadataNode>> MetadataNode::open(Surroundings surroundin
   auto bootstrap = std::move(directory.bootstrap_records);
   std::unique_ptr<MetadataNode> node(new MetadataNode);
   node->raft_ = std::make_unique<RaftLoop>(surroundings, options, std::move(core), std::move(directory));
+  TRY_VOID(node->raft_->create_position_files());
   node->metadata_ = std::make_unique<MetadataLoop>(surroundings, options, *node->raft_, snapshot, std::move(bootstrap));
   return node;
 }

@@ -32,6 +32,7 @@ RaftLoop::RaftLoop(Surroundings surroundings, const Options& options, raft::Conf
       recovered_(std::move(directory.recovered)),
       standby_patience_(options.standby_patience),
       acknowledged_file_(surroundings_.files, options.directory),
+      committed_file_(surroundings_.files, folder_, committed_name),
       acknowledged_(recovered_.acknowledged) {
   if (!surroundings_.channel) return;
   surroundings_.channel->on_connection([this](const io::Endpoint& peer) { peer_versions_.note_connection({peer.host, peer.port}); });
@@ -133,8 +134,8 @@ MonotonicTime RaftLoop::next_deadline() const {
   // When the time to resign is over only the disk is waited for, and that tells by itself.
   if (stopped_) next = std::min(next, surroundings_.clock.monotonic() < stop_by_ ? stop_by_ : stop_by_ + stop_patience);
   if (committed_untold_) next = std::min(next, next_committed_news_);
-  // Only while there is something to remember: an idle node does nothing.
-  if (!acknowledged_ || core_->log().synced_end != acknowledged_->offset) next = std::min(next, next_acknowledged_);
+  // Only while there is something to sync: an idle node does nothing.
+  if (!acknowledged_is_synced_) next = std::min(next, next_acknowledged_);
   return next;
 }
 
@@ -149,7 +150,7 @@ void RaftLoop::wake() {
   }
   if (time >= next_scrub_) scrub();
   if (time >= next_committed_news_) tell_committed();
-  if (time >= next_acknowledged_) remember_acknowledged();
+  if (time >= next_acknowledged_) sync_acknowledged();
   if (time >= core_->next_deadline()) step(raft::Tick{});
   maybe_finish_stop();
 }
@@ -161,6 +162,7 @@ void RaftLoop::step(raft::Input input) {
 }
 
 void RaftLoop::perform_actions() {
+  record_acknowledged();
   // Performing an action may step the core again (an answer that comes at once), so lists are taken until there is none.
   for (auto actions = core_->take_actions(); !actions.empty(); actions = core_->take_actions()) {
     for (raft::Action& action : actions) {
@@ -238,8 +240,6 @@ void RaftLoop::perform(raft::Action& action) {
       }
       // A piece that was cut in its midst is gone whole: what comes next would not join what was before it.
       if (hole) loop.forget_tail();
-      // What was acknowledged no longer holds: the record is lowered before anything else is promised.
-      if (loop.acknowledged_ && in.end < loop.acknowledged_->offset) loop.remember_acknowledged();
       loop.print(logging::Level::info, fmt::format("metadata log cut to offset {}: the leader's log goes another way from there", in.end));
     }
     void operator()(raft::RestartLog& in) {
@@ -284,6 +284,7 @@ void RaftLoop::perform(raft::Action& action) {
       asked.mapped()(in.error == ErrorCode::NONE ? Result<void>() : Result<void>(unexpected(Error{in.error, in.message})));
     }
     void operator()(raft::Stop& in) { loop.fail_node(in.reason); }
+    void operator()(raft::Warn& in) { loop.print(logging::Level::warn, in.text); }
     void operator()(raft::ShutDownDone&) { loop.stop_by_ = loop.now().monotonic; }
   };
   std::visit(Visitor{*this, action}, action);
@@ -295,6 +296,7 @@ void RaftLoop::committed(Offset end) {
     if (core_->is_leader()) commit_latency_.record(now().monotonic, now().monotonic - uncommitted_.front().at);
   }
   log_->set_high_watermark(end.value);
+  write_position(committed_file_, core_->committed_position());
   committed_untold_ = true;
   if (core_->is_leader() || standby_patience_ == Duration::zero() || now().monotonic >= next_committed_news_) tell_committed();
 }
@@ -342,11 +344,12 @@ void RaftLoop::maybe_finish_stop() {
   const MonotonicTime time = now().monotonic;
   const bool patience_over = time >= stop_by_ + stop_patience;
   // What was written is synced first, unless the disk hangs.
-  if (time < stop_by_ || ((!running_.empty() || writing_acknowledged_) && !patience_over)) return;
+  if (time < stop_by_ || ((!running_.empty() || syncing_acknowledged_) && !patience_over)) return;
   // The last word on how far this log went: if its files are lost, a snapshot from before that does not pass for all there was.
-  if (unremembered() && remembers_at_stop_ && !patience_over) return remember_acknowledged();
+  if (!acknowledged_is_synced_ && !patience_over) return sync_acknowledged();
   shut_down_ = true;
   if (auto closed = log_->close(); !closed) print(logging::Level::error, closed.error().message);
+  if (auto synced = committed_file_.sync(); !synced) print(logging::Level::warn, synced.error().message);
   for (auto& [token, caller] : std::exchange(callers_, {})) caller.reply(fail(ErrorCode::NOT_LEADER_OR_FOLLOWER, "the node is stopping"));
   std::exchange(stopped_, nullptr)();
 }

@@ -72,6 +72,9 @@ class RaftLoop final : public Loop {
   RaftLoop(Surroundings surroundings, const Options& options, raft::Config config, MetadataDirectory directory);
   ~RaftLoop() override;
 
+  // Before post_start. Blocks on the disk, so that the loop need not.
+  Result<void> create_position_files();
+
   void post_start(QuorumListener* listener);
   void post_request(MetadataRequest request, MetadataNode::Reply reply);
   void post_proposal(uint64_t generation, raft::Proposal proposal);
@@ -158,6 +161,26 @@ class RaftLoop final : public Loop {
   void continue_downgrade();
   void roll_after_downgrade();
   void delete_segments_before_downgrade();
+  // --- raft_history.cc
+  struct CompletedFetch {
+    uint64_t request_id = 0;
+    raft::Endpoint peer;
+    int16_t version = 0;
+    raft::LogPosition at;
+    MonotonicTime sent;
+    raft::FetchResponse response;
+  };
+  void on_fetched(CompletedFetch fetch);
+  void fetch_last_batch(CompletedFetch fetch, uint32_t own_crc);
+  void compare_last_batch(CompletedFetch fetch, uint32_t own_crc, const raft::FetchResponse& response);
+  void accept_fetch(CompletedFetch fetch);
+
+  // --- raft_positions.cc. The first two return whether the operation has succeeded.
+  bool write_position(AcknowledgedFile& file, raft::LogPosition position);
+  bool check_position_file(const Result<void>& done);
+  void record_acknowledged();
+  void sync_acknowledged();
+
   // --- raft_scrub.cc
   void scrub();
   void scrub_snapshot();
@@ -167,8 +190,6 @@ class RaftLoop final : public Loop {
   void watch_space(size_t appended_bytes);
   void roll_for_space();
   void remove_deleted_files_now();
-  std::optional<raft::LogPosition> unremembered() const;
-  void remember_acknowledged();
   void note_election();
   void note_own_high_watermark();
   void tell_standing();
@@ -218,10 +239,13 @@ class RaftLoop final : public Loop {
   MonotonicTime next_clean_;
   MonotonicTime next_scrub_;
   MonotonicTime next_acknowledged_;
-  AcknowledgedFile acknowledged_file_;  // used on the workers, by one task at a time
+  MonotonicTime next_position_warning_;
+  AcknowledgedFile acknowledged_file_;
+  AcknowledgedFile committed_file_;
   std::optional<raft::LogPosition> acknowledged_;
-  bool writing_acknowledged_ = false;
-  bool remembers_at_stop_ = true;
+  bool acknowledged_is_synced_ = true;
+  bool syncing_acknowledged_ = false;
+  MonotonicTime same_history_until_{INT64_MIN};  // until then the leader's responses need no comparison
   bool cleaning_ = false;
   struct Scrub {
     bool running = false;

@@ -39,13 +39,14 @@ void RaftLoop::send(raft::Send& action) {
     return answer_later(action.request_id, ErrorCode::UNSUPPORTED_VERSION);
   }
   const bool fetches = std::holds_alternative<raft::FetchRequest>(action.body) || std::holds_alternative<raft::FetchSnapshotRequest>(action.body);
-  auto done = [this, id = action.request_id, key, version = *version, to = action.to, peer, fetches, sent = now().monotonic](Result<Bytes> answer) {
+  const auto* fetch = std::get_if<raft::FetchRequest>(&action.body);
+  const raft::LogPosition at = fetch ? fetch->at : raft::LogPosition{};
+  auto done = [this, id = action.request_id, key, at, version = *version, to = action.to, peer, fetches, sent = now().monotonic](Result<Bytes> answer) {
     if (answer) {
       auto response = raft::decode_response(key, version, *answer);
       if (response && is_of_another_node(*response)) surroundings_.channel->mistrust({peer.host, peer.port});
-      const auto* fetched = response ? std::get_if<raft::FetchResponse>(&*response) : nullptr;
-      if (fetched && fetched->head.error_top == ErrorCode::NONE && fetched->head.error == ErrorCode::NONE && fetched->high_watermark >= 0) {
-        commit_times_.add(Offset{fetched->high_watermark}, sent, now().monotonic);
+      if (auto* fetched = response ? std::get_if<raft::FetchResponse>(&*response) : nullptr) {
+        return on_fetched({.request_id = id, .peer = peer, .version = version, .at = at, .sent = sent, .response = std::move(*fetched)});
       }
       if (response) return step(raft::Response{id, std::move(*response)});
       print(logging::Level::warn, fmt::format("an answer of node {} cannot be read: {}", to, response.error().message));

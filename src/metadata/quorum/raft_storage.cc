@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The raft loop's dealings with the disk: appends and syncs, quorum-state, snapshots, cleaning, and what was acknowledged.
+// The raft loop's dealings with the disk: appends and syncs, quorum-state, snapshots and cleaning.
 
 #include <algorithm>
 
 #include "common/base/planted_fault.h"
 #include "common/base/saturating.h"
 #include "log/quorum_state_file.h"
-#include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/raft_loop.h"
 #include "protocol/record/control.h"
 #include "protocol/record/reader.h"
@@ -345,42 +344,6 @@ void RaftLoop::delete_snapshots_before(Offset start) {
         if (id.end_offset >= start.value) break;
         if (auto deleted = log::delete_snapshot(surroundings_.files, folder_, id); !deleted && !io::is_not_found(deleted.error())) print(logging::Level::warn, deleted.error().message);
       }
-    });
-  });
-}
-
-// What the file is to say and does not; nothing when it is right.
-std::optional<raft::LogPosition> RaftLoop::unremembered() const {
-  // A log that lacks what was acknowledged does not lower the record: it would vote after the next start.
-  if (!core_ || !core_->has_what_it_acknowledged()) return std::nullopt;
-  const raft::LogSummary& summary = core_->log();
-  const Offset synced = summary.synced_end;
-  const Epoch epoch = synced == summary.end ? summary.last_epoch() : summary.epochs.epoch_at(synced - 1).value_or(Epoch{0});
-  const raft::LogPosition position{synced, epoch};
-  if (acknowledged_ == position || !core_config_.can_become_voter || synced.value == 0) return std::nullopt;
-  return position;
-}
-
-void RaftLoop::remember_acknowledged() {
-  next_acknowledged_ = now().monotonic + acknowledged_period;
-  const auto position = unremembered();
-  if (!position || writing_acknowledged_) return;
-  writing_acknowledged_ = true;
-  surroundings_.workers.post([this, position = *position, last = stopped_ != nullptr] {
-    auto written = acknowledged_file_.write({cluster_id_, core_config_.directory, position});
-    if (written && last) written = acknowledged_file_.sync();
-    surroundings_.raft.post([this, position, last, written = std::move(written)] {
-      writing_acknowledged_ = false;
-      if (!written && !io::is_shortage(written.error())) return fail_node(written.error().message);
-      if (written) {
-        acknowledged_ = position;
-      } else {
-        // It has its place on the disk but for the first time: then there may be none.
-        print(logging::Level::warn, fmt::format("{}; tried again in a minute", written.error().message));
-        next_acknowledged_ = now().monotonic + std::chrono::minutes(1);
-        remembers_at_stop_ = !last;
-      }
-      maybe_finish_stop();
     });
   });
 }

@@ -112,7 +112,7 @@ TEST_F(ShortageTest, a_new_controller_without_room_for_what_it_acknowledges_serv
   ASSERT_TRUE(node.run_until_active());
   world.run_for(std::chrono::seconds(5));
   EXPECT_TRUE(node.fatal.empty()) << node.fatal.front();
-  EXPECT_TRUE(told("tried again in a minute"));
+  EXPECT_TRUE(told("it is tried again"));
   files.fail_when(nullptr);
   world.run_for(std::chrono::seconds(60));
   EXPECT_TRUE(files.exists(node.directory + "/" + std::string(acknowledged_name)));

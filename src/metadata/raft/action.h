@@ -129,10 +129,15 @@ struct Stop {
   std::string reason;  // the node cannot go on
 };
 
+// A line for the operator.
+struct Warn {
+  std::string text;
+};
+
 // ShutDown has done what it can.
 struct ShutDownDone {};
 
 using Action = std::variant<SaveElection, Append, Sync, Truncate, RestartLog, Send, Reply, ReplyWithRecords, ReplyWithSnapshot, StoreSnapshotChunk,
-                            DropSnapshotDownload, Committed, LeaderChanged, OwnRecords, ProposalRejected, KRaftVersionAnswer, Stop, ShutDownDone>;
+                            DropSnapshotDownload, Committed, LeaderChanged, OwnRecords, ProposalRejected, KRaftVersionAnswer, Stop, Warn, ShutDownDone>;
 
 }  // namespace castellan::raft

@@ -19,7 +19,8 @@ Core::Core(Config config, Recovered recovered, Now now)
       voters_(std::move(recovered.voters)),
       kraft_version_(std::move(recovered.kraft_version)),
       acknowledged_(recovered.acknowledged),
-      blank_(log_.last() == LogPosition{}) {
+      blank_(log_.last() == LogPosition{}),
+      committed_at_start_(recovered.committed) {
   CHECK(!config_.directory.value.is_zero(), "a replica needs a directory id");
   last_news_ = now.monotonic;
   become_initial(recovered);
@@ -166,6 +167,11 @@ bool Core::may_clean_to(Offset start) const {
 Duration Core::random_election_timeout() {
   const auto timeout = config_.election_timeout.count();
   return Duration(timeout <= 0 ? 0 : timeout + static_cast<int64_t>(random_.below(static_cast<uint64_t>(timeout))));
+}
+
+void Core::warn(std::string text) {
+  std::erase_if(warned_at_, [this](const auto& entry) { return now_.monotonic - entry.second >= std::chrono::minutes(1); });
+  if (warned_at_.emplace(text, now_.monotonic).second) actions_.push_back(Warn{std::move(text)});
 }
 
 void Core::reply(uint64_t token, ResponseBody body) { actions_.push_back(Reply{token, std::move(body), election_saved_after()}); }

@@ -76,7 +76,12 @@ struct Recovered {
   History<int16_t> kraft_version;
   // How far this replica once acknowledged. While the log ends before it the replica does not vote.
   std::optional<LogPosition> acknowledged;
+  // The log is known to be committed up to this offset.
+  Offset committed;
 };
+
+// The reason why a node stops whose leader has another history of the metadata, with the remedies.
+std::string other_history_text(NodeId leader, Epoch epoch, std::string_view evidence);
 
 class Core {
  public:
@@ -99,6 +104,8 @@ class Core {
   ReplicaKey self() const { return {config_.id, config_.directory}; }
   const LogSummary& log() const { return log_; }
   std::optional<Offset> high_watermark() const { return high_watermark_; }
+  // The end of what this replica knows to be committed. Unlike the high watermark, it outlasts elections and restarts.
+  LogPosition committed_position() const;
   // False while this replica lacks what it once acknowledged: what it has now says nothing about that.
   bool has_what_it_acknowledged() const { return !acknowledged_; }
   // The latest, committed or not.
@@ -176,8 +183,14 @@ class Core {
   Duration ranked_wait();
   Duration fetch_timeout_behind(NodeId leader) const;
 
+  // other_history.cc
+  // Stops the node if the response proves that the leader lacks committed records of this replica.
+  bool rejects_history(const FetchResponse& response);
+  void on_earlier_epoch(NodeId from, Epoch epoch);
+  void on_second_leader(const ResponseHead& head);
+
   // later_epoch.cc
-  void on_fetch_ahead(ReplicaKey replica, Epoch epoch);
+  void on_fetch_ahead(const FetchRequest& request);
   void stand_after(Epoch epoch);
 
   // looking_around.cc
@@ -285,6 +298,8 @@ class Core {
   Duration random_election_timeout();
   int64_t election_saved_after() const;
   void stop(std::string reason) { actions_.push_back(Stop{std::move(reason)}); }
+  // The same text is logged once a minute at most.
+  void warn(std::string text);
 
   static constexpr int64_t epoch_leap_max = int64_t{1} << 30;  // an election a second for 34 years
 
@@ -305,6 +320,8 @@ class Core {
   std::map<NodeId, LogPosition> heard_ends_;  // while blank: of the other voters' logs, as they say when they ask for votes or fetch
   std::optional<Offset> high_watermark_;
   Offset published_{-1};  // by Committed
+  Offset committed_at_start_;
+  std::map<std::string, MonotonicTime> warned_at_;
   Connections connections_;
   std::optional<std::pair<Epoch, std::optional<NodeId>>> announced_;
   // The leader of this epoch whose connection ended: elections go fast until there is a leader again.

@@ -138,6 +138,7 @@ class Dialogue {
       }
     }
     if (command.has("acknowledged")) recovered.acknowledged = command.position("acknowledged");
+    recovered.committed = Offset{command.number("committed", 0)};
     unsynced_.clear();
     sent_.clear();
     changes_sent_.clear();

@@ -7,21 +7,32 @@
 // pre-votes, since a majority follows it, and its log is ahead of theirs: that is over when they have answered once.
 //
 // A request of a later epoch alone moves no leader, as with Apache Kafka (which a pre-vote moves instead, whoever asks).
+//
+// Nor does a replica whose log is ahead of the leader's. Either a later leader exists, or this one has lost its history. Its lower epoch
+// is then what keeps that replica from following it.
 
 #include "common/base/check.h"
+#include "common/base/planted_fault.h"
 #include "metadata/raft/core.h"
 
 namespace castellan::raft {
 
-void Core::on_fetch_ahead(ReplicaKey replica, Epoch epoch) {
+void Core::on_fetch_ahead(const FetchRequest& request) {
+  const ReplicaKey replica = request.replica;
   auto* leader = std::get_if<Leader>(&role_);
-  if (!leader || replica.id.value < 0 || !can_be(epoch) || !stands()) return;
-  auto& ahead = leader->ahead;
+  if (!leader || replica.id.value < 0 || !can_be(request.epoch) || !stands()) return;
+  const bool has_later_records = request.at > log_.last() && !planted(Fault::empty_leader_takes_over);
+  auto& ahead = has_later_records ? leader->ahead_with_later_records : leader->ahead;
   const bool is_new = !ahead || now_.monotonic - ahead->last_fetch > 2 * config_.fetch_timeout;
   if (is_new) ahead = Leader::Ahead{.replica = replica, .since = now_.monotonic};
   if (ahead->replica != replica) return;
   ahead->last_fetch = now_.monotonic;
-  if (now_.monotonic - ahead->since >= config_.fetch_timeout) stand_after(epoch);
+  if (now_.monotonic - ahead->since < config_.fetch_timeout) return;
+  if (!has_later_records) return stand_after(request.epoch);
+  ahead.reset();
+  warn(fmt::format("node {} has metadata up to offset {} in epoch {}, which this leader of epoch {} lacks, and does not follow it. If this controller runs on an "
+                   "empty volume or an old copy, stop it and restore its volume. To give up that node's metadata instead, delete its folder __cluster_metadata-0",
+                   replica.id, request.at.offset, request.at.epoch, epoch_));
 }
 
 void Core::stand_after(Epoch epoch) {

@@ -43,6 +43,7 @@ Duration Core::fetch_timeout_behind(NodeId leader) const {
 
 std::optional<NodeId> Core::living_leader() const {
   if (std::holds_alternative<Resigned>(role_)) return std::nullopt;
+  if (const auto* follower = std::get_if<Follower>(&role_); follower && follower->leader_forgot_epoch) return std::nullopt;
   const bool by_name_only = !is_leader() && leader_endpoints().empty();
   if (by_name_only && (lost_leader_ || not_replaced_ == epoch_)) return std::nullopt;
   return leader();

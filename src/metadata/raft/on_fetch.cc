@@ -20,7 +20,7 @@ void Core::on_fetch(uint64_t token, const std::string& listener, const FetchRequ
   if (senseless) return refuse_fetch(token, listener, ErrorCode::INVALID_REQUEST);
   note_log_end(request.replica, request.at);
   if (answer_fetch(token, listener, request, request.max_wait_ms > 0, true)) {
-    if (request.epoch > epoch_) on_fetch_ahead(request.replica, request.epoch);
+    if (request.epoch > epoch_) on_fetch_ahead(request);
     return;
   }
   const auto deadline = now_.monotonic + std::chrono::milliseconds(request.max_wait_ms);
@@ -124,6 +124,7 @@ void Core::on_fetch_response(NodeId from, FetchResponse& response) {
     last_news_ = now_.monotonic;
     put_off_election(fetch_timeout_behind(from.value >= 0 ? from : role.leader.id));
     role.has_fetched = !lost_leader_;
+    if (std::exchange(role.leader_forgot_epoch, false)) announce_leader();
   };
   if (response.diverging) {
     const LogPosition there = *response.diverging;
@@ -131,12 +132,7 @@ void Core::on_fetch_response(NodeId from, FetchResponse& response) {
       connections_.back_off(from, now_.monotonic + retry_backoff());
       return;
     }
-    if (high_watermark_ && there.offset < *high_watermark_) {
-      return stop(fmt::format("leader {} of epoch {} says that this log diverges at {}, below what is committed ({}): the logs contradict each other. If the "
-                              "quorum was recovered from a survivor that had less, this node's metadata log is of the quorum before: of a broker remove its folder, a "
-                              "controller format anew",
-                              *leader(), epoch_, there, *high_watermark_));
-    }
+    if (rejects_history(response)) return;
     Offset target = std::min(there.offset, log_.end);
     if (there.epoch.value > 0) {
       const LogPosition here = log_.end_of(there.epoch);
@@ -160,6 +156,7 @@ void Core::on_fetch_response(NodeId from, FetchResponse& response) {
       connections_.back_off(from, now_.monotonic + retry_backoff());
       return;
     }
+    if (rejects_history(response)) return;
     fetched();
     follower->download = Follower::Download{.id = id};
     return;

@@ -82,6 +82,7 @@ bool Core::on_response_head(NodeId from, const ResponseHead& head) {
   }
   if (head.epoch < epoch_ || !can_be(head.epoch) || head.error == ErrorCode::UNKNOWN_LEADER_EPOCH) {
     // It is behind, and may be so for long: one that resigned goes one epoch ahead, and a majority may not be there to follow.
+    if (head.epoch.value >= 0 && head.epoch < epoch_) on_earlier_epoch(from, head.epoch);
     back_off();
     return false;
   }
@@ -94,6 +95,7 @@ bool Core::on_response_head(NodeId from, const ResponseHead& head) {
   const Epoch epoch_before = epoch_;
   const size_t role_before = role_.index();
   if (!follow_message(head.epoch, head.leader, endpoints)) {
+    if (leads) on_second_leader(head);
     back_off();
     return false;
   }

@@ -143,7 +143,7 @@ void Core::truncate_to(Offset end) {
     log_.epochs.truncate_to(end);
     return;
   }
-  CHECK(!high_watermark_ || end >= *high_watermark_ || planted(Fault::truncates_too_far), "truncation to {} below the high watermark {}", end, *high_watermark_);
+  CHECK(end >= committed_position().offset || planted(Fault::truncates_too_far), "truncation to {} below the committed position {}", end, committed_position());
   log_.truncate_to(end);
   if (sync_running_) sync_running_->end = std::min(sync_running_->end, end);
   if (!planted(Fault::voter_change_survives_truncation)) voters_.truncate_to(end);

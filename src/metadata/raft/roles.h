@@ -59,6 +59,7 @@ struct Follower {
   };
   std::optional<Download> download;
   MonotonicTime rests_until = {};  // without room for a snapshot, and unable to go on without it
+  bool leader_forgot_epoch = false;  // it has responded in an earlier epoch, so it runs on another volume
 };
 
 struct Prospective {
@@ -89,6 +90,7 @@ struct Leader {
     MonotonicTime last_fetch;
   };
   std::optional<Ahead> ahead = {};
+  std::optional<Ahead> ahead_with_later_records = {};
 };
 
 struct Resigned {

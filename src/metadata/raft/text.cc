@@ -146,6 +146,7 @@ std::string to_text(const Action& action) {
                    return fmt::format("kraft-version {} {}{}", in.token, error_name(in.error), in.message.empty() ? "" : ": " + in.message);
                  },
                  [](const Stop& in) { return "stop: " + in.reason; },
+                 [](const Warn& in) { return "warn: " + in.text; },
                  [](const ShutDownDone&) { return std::string("shut-down-done"); }},
       action);
 }

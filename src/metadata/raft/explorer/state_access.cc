@@ -64,6 +64,7 @@ bool StateAccess::settle(Core& core) {
   if (auto* role = std::get_if<Leader>(&core.role_)) {
     role->begin_quorum_epoch_deadline = some_day;
     role->ahead.reset();
+    role->ahead_with_later_records.reset();
     role->progress.check_quorum_start_ = core.now_.monotonic;
     role->progress.heard_from_.clear();
   }
