@@ -285,6 +285,7 @@
 "transactional-id",
 "transactional-id-pattern",
 "transactionalId",
+"truncate-at-damage",
 "type",
 "unavailable-partitions",
 "under-min-isr-partitions",

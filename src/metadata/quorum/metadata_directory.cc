@@ -31,6 +31,7 @@ class Opening {
 
   Result<MetadataDirectory> run() {
     TRY_VOID(find_folder());
+    TRY_VOID(read_acknowledged());
     TRY_VOID(find_snapshots());
     TRY_VOID(open_log());
     TRY_VOID(read_control_records());
@@ -93,6 +94,15 @@ class Opening {
     return log::write_partition_metadata(files_, result_.folder, metadata_topic_id);
   }
 
+  Result<void> read_acknowledged() {
+    // Who never votes promises nothing: an observer without the controller role does not even sync its log.
+    if (!options_.is_controller) return {};
+    TRY(const auto recorded, AcknowledgedFile(files_, options_.directory).read());
+    // One of another cluster or directory id lies there by mistake of whoever copied it.
+    if (recorded && recorded->cluster_id == options_.cluster_id && recorded->directory == options_.self.directory) result_.recovered.acknowledged = recorded->position;
+    return {};
+  }
+
   // Newest first; damaged ones are put aside.
   Result<void> find_snapshots() {
     TRY(auto ids, log::list_snapshots(files_, result_.folder));
@@ -127,7 +137,8 @@ class Opening {
   }
 
   Result<void> open_files() {
-    auto opened = log::Log::open(files_, result_.folder, options_.log, {.now = options_.now});
+    // As a reopened log, it reads all segments and truncates no valid batch. check_damage decides on the holes.
+    auto opened = log::Log::open(files_, result_.folder, options_.log, {.now = options_.now, .is_reopened = true});
     if (!opened) return unexpected(opened.error());
     result_.log = std::move(*opened);
     for (Notice& line : result_.log->folder().take_notices()) result_.notices.push_back(std::move(line));
@@ -154,8 +165,7 @@ class Opening {
   // is started again on them ("Can Applications Recover from fsync Failures?", ATC 2020). So what is not known to have been synced is
   // compared with the disk itself.
   Result<void> read_from_disk_again(Offset covered) {
-    TRY(const auto acknowledged, AcknowledgedFile(files_, options_.directory).read());
-    const int64_t known = acknowledged && acknowledged->directory == options_.self.directory ? acknowledged->position.offset.value : 0;
+    const int64_t known = result_.recovered.acknowledged.value_or(LogPosition{}).offset.value;
     bool differs = false;
     for (const log::SegmentInfo& segment : result_.log->segments().list()) {
       if (segment.end_offset <= known || segment.size == 0) continue;
@@ -266,13 +276,17 @@ class Opening {
       }
       offset = std::max(offset, result_.snapshot->offset);
     }
-    while (offset < recovered.log.end) {
+    while (offset < recovered.log.end && !gap_) {
       auto data = result_.log->read(offset.value, 4 << 20, recovered.log.end.value, true);
       if (!data && data.error().code == ErrorCode::CORRUPT_MESSAGE) break;  // damage: check_damage decides
       if (!data) return unexpected(data.error());
       TRY(const Bytes bytes, data->load());
       const Offset before = offset;
       const auto scanned = raft::scan_batches(bytes, [&](const raft::BatchSummary& batch) {
+        if (batch.base > offset) {
+          note_gap(offset, batch.base);
+          return false;
+        }
         offset = batch.end;
         if (!batch.control) return true;
         if (batch.control->kraft_version) recovered.kraft_version.add(*batch.control->kraft_version_offset, *batch.control->kraft_version);
@@ -282,7 +296,15 @@ class Opening {
       if (!scanned) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: offset {}: {}", result_.folder, offset, scanned.error().message);
       if (offset == before) break;  // cut by damage
     }
+    if (offset < recovered.log.end && !gap_) note_gap(offset, recovered.log.end);
     return {};
+  }
+
+  // The metadata log is never compacted, so missing offsets are damage.
+  void note_gap(Offset first, Offset end) {
+    const auto& known = result_.log->integrity().damaged_ranges();
+    if (std::ranges::any_of(known, [&](const log::DamagedRange& range) { return range.overlaps(first.value, first.value + 1); })) return;
+    gap_ = log::DamagedRange{.first_offset = first.value, .end_offset = end.value, .file = result_.folder, .reason = "these offsets are missing"};
   }
 
   // The log begins behind the damage from now on, where a snapshot ends that has what lies before: nobody is given anything of it.
@@ -305,26 +327,18 @@ class Opening {
   Result<void> check_damage() {
     if (planted(Fault::damage_ignored)) return {};
     const Offset covered = result_.snapshot ? result_.snapshot->offset : Offset{0};
-    const std::vector<log::DamagedRange> damaged = result_.log->integrity().damaged_ranges();  // a copy: cutting the log changes its own
+    std::vector<log::DamagedRange> damaged = result_.log->integrity().damaged_ranges();  // a copy: a truncation changes the log's own
+    if (gap_) damaged.insert(std::ranges::upper_bound(damaged, gap_->first_offset, {}, &log::DamagedRange::first_offset), *gap_);
     for (const log::DamagedRange& range : damaged) {
       if (range.end_offset <= covered.value) {
         TRY_VOID(begin_behind(range));
         continue;
       }
-      if (is_alone()) {
-        return fail(ErrorCode::KAFKA_STORAGE_ERROR,
-                    "{}. No snapshot covers it and no other voter has it, so the metadata after it cannot be trusted. Bring the file back from a backup",
-                    range.text());
-      }
-      // Somebody else has it. What was acknowledged is remembered first, so that this log does not vote as it is then.
-      const LogPosition end = result_.recovered.log.last();
-      AcknowledgedFile file(files_, options_.directory);
-      TRY_VOID(file.write({options_.cluster_id, options_.self.directory, end}));
-      keep_aside(range);
-      TRY(const bool cut, result_.log->truncate_to(std::max(range.first_offset, result_.recovered.log.start.value)));
-      notice(Notice::Level::warning, range.text() + fmt::format("; {} there, to be fetched again from the leader before this node votes", cut ? "cut" : "already cut"));
+      if (!options_.accepts_loss) TRY_VOID(prepare_truncation(range));
+      TRY_VOID(result_.log->truncate_to(std::max(range.first_offset, result_.recovered.log.start.value)));
       // The damage began before the end of the snapshot. A log must not end before its snapshot.
       if (result_.log->log_end_offset() < covered.value) TRY_VOID(result_.log->truncate_fully_and_start_at(covered.value));
+      TRY_VOID(result_.log->flush());
       take_summary();
       result_.recovered.voters.truncate_to(result_.recovered.log.end);
       result_.recovered.kraft_version.truncate_to(result_.recovered.log.end);
@@ -333,7 +347,35 @@ class Opening {
     return {};
   }
 
-  // What is cut is kept for whoever wants to know what happened. The leader has the records, so a copy that fails stops nothing.
+  // Fails if the truncation would give up acknowledged records that no other voter has.
+  Result<void> prepare_truncation(const log::DamagedRange& range) {
+    auto& acknowledged = result_.recovered.acknowledged;
+    // The pages of a write that was not synced reach the disk in any order.
+    const bool is_torn = acknowledged && range.first_offset >= acknowledged->offset.value && !planted(Fault::metadata_hole_taken_for_damage);
+    if (is_torn) {
+      std::erase_if(result_.notices, [&](const Notice& line) { return line.text.starts_with(range.text()); });
+      notice(Notice::Level::warning, fmt::format("{} has a torn write at byte {}, and is truncated to offset {}. This node has acknowledged up to offset {}", range.file,
+                                                 range.position, range.first_offset, acknowledged->offset));
+    } else if (is_alone()) {
+      return fail(ErrorCode::KAFKA_STORAGE_ERROR,
+                  "{}. No snapshot covers it and no other voter has it, so the metadata after it cannot be trusted. Bring the file back from a backup. To give "
+                  "up the metadata from offset {} on, run `castellan quorum recover --config FILE --truncate-at-damage`",
+                  range.text(), range.first_offset);
+    } else {
+      notice(Notice::Level::warning, range.text() + "; truncated there, to be fetched again from the leader before this node votes");
+      if (options_.is_controller) {
+        // The record is on disk first, so that the shorter log never votes.
+        acknowledged = std::max(acknowledged.value_or(LogPosition{}), result_.recovered.log.last());
+        AcknowledgedFile file(files_, options_.directory);
+        TRY_VOID(file.write({options_.cluster_id, options_.self.directory, *acknowledged}));
+        TRY_VOID(file.sync());
+      }
+    }
+    keep_aside(range);
+    return {};
+  }
+
+  // The truncated records are unacknowledged, or the leader has them. So a copy that fails stops nothing.
   void keep_aside(const log::DamagedRange& range) {
     for (const log::SegmentInfo& segment : result_.log->segments().list()) {
       if (segment.end_offset <= range.first_offset) continue;
@@ -357,25 +399,21 @@ class Opening {
       }
       result_.recovered.election = election;
     }
-    // Who never votes promises nothing: an observer without the controller role does not even sync its log.
-    if (!options_.is_controller) return {};
-    TRY(const auto acknowledged, AcknowledgedFile(files_, options_.directory).read());
-    // One of another cluster or directory id lies there by mistake of whoever copied it.
-    if (!acknowledged || acknowledged->cluster_id != options_.cluster_id || acknowledged->directory != options_.self.directory) return {};
-    result_.recovered.acknowledged = acknowledged->position;
+    const auto acknowledged = result_.recovered.acknowledged;
+    if (!acknowledged || options_.accepts_loss) return {};
     const LogPosition end = result_.recovered.log.last();
     // The record is all that is left of it, and may have been written without a sync just before.
-    if (end < acknowledged->position) TRY_VOID(AcknowledgedFile(files_, options_.directory).sync());
-    if (end < acknowledged->position && is_only_voter() && !is_alone()) {
+    if (end < *acknowledged) TRY_VOID(AcknowledgedFile(files_, options_.directory).sync());
+    if (end < *acknowledged && is_only_voter() && !is_alone()) {
       notice(Notice::Level::warning, fmt::format("{}: the metadata log ends at offset {}, but this node has acknowledged up to offset {}. It fetches the rest from the quorum's "
                                                  "leader, and does not vote until then. If it is the only voter, bring the log back from a backup",
-                                                 result_.folder, end.offset, acknowledged->position.offset));
+                                                 result_.folder, end.offset, acknowledged->offset));
     }
-    if (end < acknowledged->position && is_alone()) {
+    if (end < *acknowledged && is_alone()) {
       return fail(ErrorCode::KAFKA_STORAGE_ERROR,
                   "{}: the metadata log ends at offset {} (epoch {}), but this node, the only voter, has acknowledged up to offset {} (epoch {}) as {} "
                   "says. Bring the log back from a backup; to go on with what is left, and lose the rest, remove that file",
-                  result_.folder, end.offset, end.epoch, acknowledged->position.offset, acknowledged->position.epoch,
+                  result_.folder, end.offset, end.epoch, acknowledged->offset, acknowledged->epoch,
                   io::join(options_.directory, acknowledged_name));
     }
     return {};
@@ -395,7 +433,8 @@ class Opening {
     const raft::LogSummary& summary = result_.recovered.log;
     const LogPosition committed = (*recorded)->position;
     const Offset end = std::min(committed.offset, summary.end);
-    if (summary.epochs.epoch_at(end - 1) == committed.epoch) result_.recovered.committed = end;
+    const bool is_shortened = summary.end < committed.offset && summary.last() < committed;
+    if (is_shortened || summary.epochs.epoch_at(end - 1) == committed.epoch) result_.recovered.committed = end;
     return {};
   }
 
@@ -443,6 +482,7 @@ class Opening {
   const DirectoryOptions& options_;
   MetadataDirectory result_;
   std::vector<DamagedSnapshot> damaged_snapshots_;  // newest first
+  std::optional<log::DamagedRange> gap_;            // the first one behind the snapshot
 };
 
 }  // namespace

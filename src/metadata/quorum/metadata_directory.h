@@ -5,6 +5,7 @@
 //
 //   what is found                                      outcome
 //   torn last write                                    cut, one line
+//   a hole behind what was acknowledged                a torn write too: truncated, the segments kept as .damaged
 //   newest snapshot damaged                            an older one and the log where they cover everything, else refused
 //   damage in the log, below the snapshot in use       the log begins behind it, at the end of a snapshot
 //   bytes that are only in memory after a failed sync  forgotten: the disk is what counts
@@ -39,6 +40,8 @@ struct DirectoryOptions {
   bool knows_others = false;  // the configuration names controllers beside this one
   log::LogConfig log;
   WallTime now;
+  // `castellan quorum recover` has the operator's consent, and has kept copies: damage and lost records are no reason to refuse.
+  bool accepts_loss = false;
 };
 
 struct MetadataDirectory {

@@ -232,6 +232,8 @@ void RaftLoop::perform(raft::Action& action) {
       loop.scrub_.position = 0;
       ++loop.scrub_.truncations;
       if (auto cut = loop.log_->truncate_to(in.end.value); !cut) return loop.fail_node(cut.error().message);
+      // Otherwise a power failure could bring old batches back between the pages of the next write.
+      if (auto synced = loop.log_->flush(); !synced) return loop.fail_node(synced.error().message);
       bool hole = false;
       while (!loop.tail_.empty() && loop.tail_.back().end > in.end && !planted(Fault::truncated_tail_served)) {
         hole |= loop.tail_.back().base < in.end;

@@ -39,11 +39,13 @@ std::string voters_text(const raft::VoterSet& voters) {
 // Inside the log's folder: in a data directory every other name would be taken for a partition.
 Result<std::string> keep_copies(io::FileSystem& files, const RecoveryPlan& plan) {
   const Survey& survey = plan.survey;
-  const std::string copies = io::join(survey.folder, fmt::format("before-recovery-{}", plan.epoch));
+  std::string copies = io::join(survey.folder, fmt::format("before-recovery-{}", plan.epoch));
+  // An interrupted attempt may have the only copy of what it has truncated.
+  for (int attempt = 2; files.exists(copies); ++attempt) copies = io::join(survey.folder, fmt::format("before-recovery-{}-{}", plan.epoch, attempt));
   TRY_VOID(files.make_directories(copies));
   std::vector<std::string> paths{io::join(survey.folder, log::quorum_state_name), io::join(survey.folder, log::leader_epochs_name),
                                  AcknowledgedFile(files, survey.directory).path()};
-  if (survey.active_segment) paths.push_back(*survey.active_segment);
+  paths.insert(paths.end(), survey.last_segments.begin(), survey.last_segments.end());
   for (const std::string& path : paths) {
     if (files.exists(path)) TRY_VOID(copy_file(files, path, io::join(copies, io::base_name(path))));
   }
@@ -65,6 +67,11 @@ std::string RecoveryPlan::text() const {
   line("Highest epoch seen", fmt::format("{}", survey.highest_epoch));
   line("New epoch", fmt::format("{}", epoch));
   for (const std::string& remark : survey.remarks) line("Note", remark);
+  for (const std::string& damage : survey.damage) line("Damaged", damage);
+  if (!survey.damage.empty()) {
+    line("Warning", fmt::format("the log is truncated from offset {} to offset {}: all metadata changes in between are lost",
+                                std::max(survey.written_end, survey.end.offset), survey.end.offset));
+  }
   if (survey.lost_acknowledged()) {
     line("Warning", fmt::format("this replica once acknowledged up to offset {} in epoch {}, which its log no longer has: what lies in between is lost",
                                 survey.acknowledged->offset, survey.acknowledged->epoch));
@@ -86,9 +93,10 @@ Result<RecoveryPlan> plan_recovery(const Survey& survey, const RecoveryOptions& 
     return fail(ErrorCode::INVALID_CONFIG, "{} has no directory.id, by which a quorum with kraft.version 1 knows its voters; add the line directory.id=ID, with an id that "
                 "`castellan storage random-uuid` makes", meta);
   }
-  if (!survey.damage.empty()) {
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}. What lies behind cannot be trusted. Recover another survivor, or bring the file back from a backup",
-                fmt::join(survey.damage, "; "));
+  if (survey.lacks_beginning() || (!survey.damage.empty() && !options.truncates_at_damage)) {
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}. What lies behind cannot be trusted. Recover another survivor, or bring the file back from a backup{}",
+                fmt::join(survey.damage, "; "),
+                survey.lacks_beginning() ? "" : fmt::format(". To give up the metadata from offset {} on, add --truncate-at-damage", survey.end.offset));
   }
   if (options.listeners.empty()) return fail(ErrorCode::INVALID_CONFIG, "the configuration names no controller listener");
   for (const auto& [name, endpoint] : options.listeners) {
@@ -114,19 +122,25 @@ Result<std::string> recover(io::FileSystem& files, const RecoveryPlan& plan, Wal
 
   // As the node opens it: what a crash has left undone is done first.
   AcknowledgedFile acknowledged(files, survey.directory);
-  TRY_VOID(files.remove(acknowledged.path()));  // what was promised to the quorum before is not owed to this one
-  TRY_VOID(files.sync_directory(survey.directory));
+  if (!survey.acknowledged) TRY_VOID(files.remove(acknowledged.path()));  // it may be unreadable
   TRY(auto directory, open_metadata_directory(files, {.directory = survey.directory,
                                                       .cluster_id = *survey.meta.cluster_id,
                                                       .self = plan.self.key,
                                                       .is_controller = true,
                                                       .static_voters = plan.voters_before,
                                                       .log = {.retention_bytes = -1, .retention_ms = -1, .max_message_bytes = 8 << 20},
-                                                      .now = now}));
+                                                      .now = now,
+                                                      .accepts_loss = true}));
   const Offset base = directory.recovered.log.end;
   if (base != survey.end.offset) {
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}: the log ends at offset {}, not at {} as was found before", survey.folder, base, survey.end.offset);
   }
+  const auto acknowledge = [&](raft::LogPosition position) -> Result<void> {
+    TRY_VOID(acknowledged.write({*survey.meta.cluster_id, plan.self.key.directory, position}));
+    return acknowledged.sync();
+  };
+  TRY_VOID(acknowledge(survey.end));  // what was promised to the quorum before is not owed to this one
+
   raft::ControlRecords records{.leader_change = raft::LeaderChange{plan.self.key.id, {plan.self.key.id}, {plan.self.key.id}}};
   records.kraft_version = 1;
   records.voters = raft::VoterSet({plan.self});
@@ -138,6 +152,7 @@ Result<std::string> recover(io::FileSystem& files, const RecoveryPlan& plan, Wal
   }
   TRY_VOID(directory.log->append_as_follower(batch, now));
   TRY_VOID(directory.log->flush());
+  TRY_VOID(acknowledge({Offset{directory.log->log_end_offset()}, plan.epoch}));
   TRY_VOID(directory.log->close());
 
   // As the leader of that epoch: nobody else may lead in it, and it does not write in it again (KIP-595).

@@ -27,6 +27,7 @@ struct RecoveryOptions {
   raft::Endpoints listeners;  // of this controller, by upper-case name, as others will reach it
   raft::VoterSet static_voters;
   config::ServerConfigPtr server;  // for the topics' defaults; without it no broker is fenced
+  bool truncates_at_damage = false;
 };
 
 struct RecoveryPlan {
@@ -39,7 +40,7 @@ struct RecoveryPlan {
   std::string text() const;  // lines for the operator
 };
 
-// Refused: another node's directory, no cluster or directory id, damage in the log, an endpoint that nobody could reach.
+// Refused: another node's directory, no cluster or directory id, damage in the log (unless it is to be truncated), an endpoint that nobody could reach.
 Result<RecoveryPlan> plan_recovery(const Survey& survey, const RecoveryOptions& options);
 
 // Answers the folder that holds the copies of what was changed.

@@ -90,7 +90,8 @@ TEST_P(RecoverTest, copies_of_what_was_changed_are_kept) {
     EXPECT_EQ(*files.read_file(*copies + "/" + name), before.at(node.folder + "/" + name)) << name;
   }
   EXPECT_EQ(*files.read_file(*copies + "/" + std::string(acknowledged_name)), before.at(node.directory + "/" + std::string(acknowledged_name)));
-  EXPECT_FALSE(files.exists(node.directory + "/" + std::string(acknowledged_name)));
+  const auto after = *survey_directory(files, node.directory);
+  EXPECT_EQ(after.acknowledged, after.end);
 }
 
 TEST_P(RecoverTest, the_new_epoch_is_above_those_that_only_one_file_has_seen) {
@@ -115,6 +116,36 @@ TEST_P(RecoverTest, damage_is_refused_by_file_and_position) {
   const auto planned = plan();
   ASSERT_FALSE(planned);
   EXPECT_NE(planned.error().message.find(log_file()), std::string::npos) << planned.error().message;
+}
+
+TEST_P(RecoverTest, damage_is_truncated_on_request_and_its_copy_kept) {
+  const uint64_t size = files.read_file(log_file())->size();
+  ASSERT_TRUE((*files.open(log_file(), io::OpenMode::read_write))->write_at(size - 300, Bytes(100, 0)));
+  const Bytes damaged = *files.read_file(log_file());
+  EXPECT_TRUE(plan().error().message.contains("--truncate-at-damage"));
+  auto truncating = options();
+  truncating.truncates_at_damage = true;
+  auto survey = *survey_directory(files, node.directory);
+  const auto planned = plan_recovery(survey, truncating);
+  ASSERT_TRUE(planned) << planned.error().message;
+  EXPECT_TRUE(planned->text().contains("all metadata changes in between are lost")) << planned->text();
+  const auto copies = recover(files, *planned, world.wall());
+  ASSERT_TRUE(copies) << copies.error().message;
+  EXPECT_EQ(*files.read_file(*copies + "/00000000000000000000.log"), damaged);
+  ASSERT_TRUE(node.start());
+  EXPECT_TRUE(node.run_until_active());
+
+  survey.start = Offset{5};
+  EXPECT_FALSE(plan_recovery(survey, truncating)) << "no truncation restores a missing beginning";
+}
+
+TEST_P(RecoverTest, a_hole_that_was_not_acknowledged_needs_no_consent) {
+  const uint64_t size = files.read_file(log_file())->size();
+  ASSERT_TRUE((*files.open(log_file(), io::OpenMode::read_write))->write_at(size - 300, Bytes(100, 0)));
+  ASSERT_TRUE(AcknowledgedFile(files, node.directory).write({node.cluster_id, node.directory_id, survey_directory(files, node.directory)->end}));
+  const auto planned = plan();
+  ASSERT_TRUE(planned) << planned.error().message;
+  EXPECT_TRUE(recover(files, *planned, world.wall()));
 }
 
 TEST_P(RecoverTest, a_torn_last_write_is_cut_and_its_copy_kept) {

@@ -33,8 +33,8 @@ class Surveying {
   Result<Survey> run() {
     TRY_VOID(read_identity());
     TRY_VOID(read_snapshots());
-    TRY_VOID(read_log());
     TRY_VOID(read_promises());
+    TRY_VOID(read_log());
     return std::move(found_);
   }
 
@@ -98,19 +98,28 @@ class Surveying {
     if (bases.front() > covered) found_.damage.push_back(fmt::format("{}: the log begins at offset {}, and no whole snapshot ends there or later", found_.folder, bases.front()));
     int64_t next = bases.front();
     for (size_t i = 0; i < bases.size(); ++i) {
-      const bool last = i + 1 == bases.size();
+      const auto next_base = i + 1 < bases.size() ? std::optional(bases[i + 1]) : std::nullopt;
       if (bases[i] != next && bases[i] > covered) {
-        found_.damage.push_back(fmt::format("{}: offsets {} to {} are missing", found_.folder, next, bases[i] - 1));
+        note_hole(next, fmt::format("{}: offsets {} to {} are missing", found_.folder, next, bases[i] - 1));
       }
-      TRY(next, read_segment(bases[i], last, covered));
+      TRY(next, read_segment(bases[i], next_base, covered));
     }
     return read_epochs();
   }
 
+  // The first hole decides, by the rule of metadata_directory.h.
+  void note_hole(int64_t offset, const std::string& what) {
+    const bool is_torn = found_.damage.empty() && found_.acknowledged && offset >= found_.acknowledged->offset.value;
+    if (is_torn) found_.remarks.push_back(what + "; a torn write that was not acknowledged, to be truncated");
+    else found_.damage.push_back(what);
+    has_hole_ = true;
+  }
+
   // Where the segment ends.
-  Result<int64_t> read_segment(int64_t base, bool last, int64_t covered) {
+  Result<int64_t> read_segment(int64_t base, std::optional<int64_t> next_base, int64_t covered) {
     const std::string path = io::join(found_.folder, fmt::format("{:020}{}", base, segment_suffix));
-    if (last) found_.active_segment = path;
+    if (!has_hole_) found_.last_segments.clear();
+    found_.last_segments.push_back(path);
     TRY(const auto file, files_.open(path, io::OpenMode::read_only));
     TRY(const uint64_t size, file->size());
     log::SegmentScanner scanner(*file, 0, size, base, base, INT64_MAX, log::ScanDepth::checksums);
@@ -121,6 +130,12 @@ class Surveying {
       const Epoch epoch{batch->leader_epoch()};
       saw(epoch);
       if (end.value <= covered) continue;  // the snapshot says it
+      found_.written_end = end;
+      if (batch->base_offset() > found_.end.offset.value) {
+        const bool is_explained = has_hole_ || found_.lacks_beginning() || (!scanner.bad().empty() && scanner.bad().back().end == scanner.position());
+        if (!is_explained) note_hole(found_.end.offset.value, fmt::format("{}: offsets {} to {} are missing", path, found_.end.offset, batch->base_offset() - 1));
+        continue;
+      }
       found_.end = std::max(found_.end, {end, epoch});
       if (!batch->is_control()) continue;
       TRY(const auto control, raft::decode_control_batch(*batch));
@@ -128,12 +143,12 @@ class Surveying {
     }
     for (const log::BadBytes& bad : scanner.bad()) {
       const std::string what = fmt::format("{}: bytes {} to {} are damaged ({})", path, bad.position, bad.end, bad.reason);
-      if (last && !bad.good_follows) {
+      if (!next_base && !bad.good_follows) {
         found_.remarks.push_back(fmt::format("{}: a torn last write of {} bytes, to be cut", path, bad.end - bad.position));
-      } else if (bad.good_follows && bad.resumed_offset <= covered) {
+      } else if ((bad.good_follows ? bad.resumed_offset : *next_base) <= covered) {
         found_.remarks.push_back(what + "; a snapshot covers it");
       } else {
-        found_.damage.push_back(what);
+        note_hole(bad.next_offset, what);
       }
     }
     return scanner.next_offset();
@@ -169,6 +184,7 @@ class Surveying {
 
   io::FileSystem& files_;
   Survey found_;
+  bool has_hole_ = false;
 };
 
 }  // namespace

@@ -27,7 +27,7 @@ struct Survey {
   std::string folder;  // DIRECTORY/__cluster_metadata-0
   log::MetaProperties meta;
   Offset start;
-  raft::LogPosition end;                        // of the log, or of the snapshot that goes on from it
+  raft::LogPosition end;                        // of the log before its first hole, or of the snapshot that goes on from it
   std::optional<raft::SnapshotId> snapshot;     // the newest whole one
   Epoch highest_epoch;                          // that anything in the directory names
   std::optional<raft::ElectionState> election;  // quorum-state
@@ -36,8 +36,11 @@ struct Survey {
   raft::VoterSet voters;               // of the log; empty with kraft.version 0
   std::vector<std::string> remarks;    // torn tail, a damaged snapshot that is not needed
   std::vector<std::string> damage;     // by file and position: the records behind it cannot be trusted
-  std::optional<std::string> active_segment;  // path of the last segment's file
+  std::vector<std::string> last_segments;  // the paths of the segment in which `end` lies, and of all later ones
+  Offset written_end;                      // of the last valid batch, also behind a hole
 
+  // No snapshot has the records before the log's start.
+  bool lacks_beginning() const { return start > snapshot.value_or(raft::SnapshotId{}).offset; }
   // Ends before what this replica once acknowledged.
   bool lost_acknowledged() const { return acknowledged && end < *acknowledged; }
 };

@@ -52,6 +52,7 @@ CommandLine quorum_command_line() {
                              {"--unregister", "", Kind::flag, false, 0, "Unregister the controller as well."}})},
            {"recover", "Make a stopped controller the only voter of a quorum that has lost its majority for ever",
             {{"--config", "-c", Kind::value, true, 0, "The controller's configuration. Its controller address becomes the quorum's only one."},
+             {"--truncate-at-damage", "", Kind::flag, false, 0, "Give up the metadata from the first damaged record on. Copies of the files are kept."},
              {"--dry-run", "", Kind::flag, false, 1, "Print what would be done, but do not do it."},
              {"--yes", "", Kind::flag, false, 1, "Do it."}}},
            {"compare", "Say which of some stopped controllers has the longest log", {}, "DIR", "The metadata log directory of a stopped controller."}}};
@@ -198,7 +199,7 @@ int run_quorum(std::span<const std::string> arguments, Environment& environment)
   if (parsed.command == "compare") return end_with(compare_directories(parsed.positionals, environment), environment);
   if (parsed.command == "recover") {
     const auto mode = parsed.has("--yes") ? RecoverMode::yes : parsed.has("--dry-run") ? RecoverMode::dry_run : RecoverMode::show;
-    return end_with(recover_quorum(*parsed.value("--config"), mode, environment), environment);
+    return end_with(recover_quorum(*parsed.value("--config"), mode, parsed.has("--truncate-at-damage"), environment), environment);
   }
   if (!parsed.has("--bootstrap-server") && !parsed.has("--bootstrap-controller"))
     return end_with(1, "kafka-metadata-quorum: error: one of the arguments --bootstrap-server --bootstrap-controller is required\n", environment);

@@ -61,7 +61,7 @@ std::vector<io::Endpoint> quorum_addresses(const config::ServerConfig& server, c
 
 }  // namespace
 
-Result<std::string> recover_quorum(const std::string& config_file, RecoverMode mode, Environment& environment) {
+Result<std::string> recover_quorum(const std::string& config_file, RecoverMode mode, bool truncates_at_damage, Environment& environment) {
   TRY(const auto server, read_config(config_file, environment.files));
   // All of the node's directories: it must be down as a whole.
   std::vector<std::unique_ptr<io::FileLock>> locks;
@@ -76,7 +76,7 @@ Result<std::string> recover_quorum(const std::string& config_file, RecoverMode m
   }
   TRY(const auto survey, quorum::survey_directory(environment.files, server.metadata_log_dir));
   TRY(const auto plan, quorum::plan_recovery(survey, {.node = server.node_id, .listeners = controller_endpoints(server), .static_voters = static_voters(server),
-                                                      .server = std::make_shared<const config::ServerConfig>(server)}));
+                                                      .server = std::make_shared<const config::ServerConfig>(server), .truncates_at_damage = truncates_at_damage}));
   if (const auto leader = find_reachable_leader(quorum_addresses(server, plan.voters_before))) {
     return fail(ErrorCode::INVALID_REQUEST,
                 "node {} at {}:{} leads the quorum: nothing is to be recovered. Voters are changed through it with add-controller and remove-controller; a quorum that "
