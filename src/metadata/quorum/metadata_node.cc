@@ -57,6 +57,16 @@ raft::Config core_config(const Options& options) {
   return config;
 }
 
+void warn_of_local_address(const raft::Config& config, const Options& options) {
+  const auto is_local = [](const raft::Endpoint& address) { return address.host == "localhost" || address.host == "127.0.0.1" || address.host == "::1"; };
+  const auto configured = config.static_voters.endpoint(config.id, config.default_listener);
+  const auto advertised = config.listeners.find(config.default_listener);
+  if (config.static_voters.size() < 2 || !configured || is_local(*configured) || advertised == config.listeners.end() || !is_local(advertised->second)) return;
+  options.print(logging::Level::warn, fmt::format("the listener {0} is advertised at {1}, which other machines cannot reach. controller.quorum.voters has the host {2} "
+                                                  "for this node: use that for {0} in advertised.listeners",
+                                                  config.default_listener, advertised->second.host, configured->host));
+}
+
 Result<void> check_rights(const security::Rights& rights, const MetadataRequest& request) {
   using enum security::AclOperation;
   switch (const auto api = static_cast<wire::ApiKey>(request.api_key)) {
@@ -90,6 +100,7 @@ log::LogConfig log_config(const config::ServerConfig& server) {
 Result<std::unique_ptr<MetadataNode>> MetadataNode::open(Surroundings surroundings, Options options) {
   const config::ServerConfig& server = *options.config;
   raft::Config core = core_config(options);
+  warn_of_local_address(core, options);
   TRY(auto directory, open_metadata_directory(surroundings.files, {.directory = options.directory,
                                                                    .cluster_id = options.cluster_id,
                                                                    .self = {core.id, core.directory},

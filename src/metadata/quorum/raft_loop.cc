@@ -183,8 +183,8 @@ void RaftLoop::perform_actions() {
 void RaftLoop::tell_leader_endpoint() {
   const auto* follower = std::get_if<raft::Follower>(&core_->role());
   if (failed_ || !follower || told_leader_ != follower->leader.id) return;
-  const auto found = follower->leader.endpoints.find(core_config_.default_listener);
-  if (found != follower->leader.endpoints.end() && found->second != told_leader_endpoint_) leader_changed({.epoch = core_->epoch(), .leader = told_leader_});
+  const auto address = core_->leader_address();
+  if (address && address != told_leader_endpoint_) leader_changed({.epoch = core_->epoch(), .leader = told_leader_});
 }
 
 void RaftLoop::note_election() {
@@ -316,18 +316,13 @@ void RaftLoop::leader_changed(const raft::LeaderChanged& action) {
   tell_committed();
   QuorumListener::LeaderNews news{.epoch = action.epoch,
                                   .leader = action.leader,
-                                  .leader_endpoint = {},
+                                  .leader_endpoint = action.leader ? core_->leader_address() : std::nullopt,
                                   .is_self = action.is_self,
                                   .epoch_end = action.epoch_end,
                                   .generation = generation_,
                                   .kraft_version = core_->kraft_version(),
                                   .voters = {}};
   for (const auto& [id, voter] : core_->voters()) news.voters.push_back(id);
-  // The leader's own word comes before the voter set's, which a new observer does not have yet.
-  if (const auto* follower = std::get_if<raft::Follower>(&core_->role())) {
-    const auto found = follower->leader.endpoints.find(core_config_.default_listener);
-    if (found != follower->leader.endpoints.end()) news.leader_endpoint = found->second;
-  }
   if (action.leader && !news.leader_endpoint) news.leader_endpoint = core_->voters().endpoint(*action.leader, core_config_.default_listener);
   told_leader_ = news.leader;
   told_leader_endpoint_ = news.leader_endpoint;

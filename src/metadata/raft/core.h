@@ -97,6 +97,8 @@ class Core {
   Epoch epoch() const { return epoch_; }
   // Of this epoch, as this replica knows it, also when it is gone.
   std::optional<NodeId> leader() const;
+  // As follower: the address at which this replica contacts its leader.
+  std::optional<Endpoint> leader_address() const;
   bool is_leader() const { return std::holds_alternative<Leader>(role_); }
   // Began with an empty log and has not caught up with a leader yet: it has no vote that a majority could rest on.
   bool is_blank() const { return blank_; }
@@ -232,7 +234,11 @@ class Core {
   // KIP-595: what a message that names an epoch and perhaps a leader makes of this replica. False: the message contradicts
   // what is known, and was ignored.
   bool follow_message(Epoch epoch, NodeId leader, Endpoints endpoints);
+
+  // leader_address.cc
   void learn_leader_address(const Endpoints& named, bool by_itself);
+  void alternate_leader_address();
+  void note_leader_reached(NodeId from);
 
   // polling.cc: what time brings
   void poll();
@@ -327,6 +333,7 @@ class Core {
   // The leader of this epoch whose connection ended: elections go fast until there is a leader again.
   std::optional<std::pair<Epoch, NodeId>> lost_leader_;
   MonotonicTime lost_leader_until_;
+  int unreached_leaders_ = 0;  // in a row: taken for lost before any fetch from them succeeded
   std::optional<Epoch> ended_epoch_;     // the last one that its leader ended by itself
   std::optional<Epoch> not_replaced_;  // its leader was taken for lost, and nobody followed it in time
   MonotonicTime last_news_;                         // of an epoch, of a leader, or by it

@@ -10,9 +10,11 @@
 // A false alarm disturbs nobody: the others refuse the pre-vote, and the leader's own word brings it back. After a fetch timeout without
 // success the usual timers hold again, so that a voter without a majority rests; and a leader that only this voter cannot reach, because its
 // connections are refused, is taken for lost once in its epoch, until it has answered again.
+// After several leaders in a row that this replica never reached, a refusal points to a wrong address, and only the fetch timeout counts.
 
 #include <algorithm>
 
+#include "common/base/address_text.h"
 #include "metadata/raft/core.h"
 
 namespace castellan::raft {
@@ -22,6 +24,7 @@ constexpr auto rank_step = std::chrono::milliseconds(4);
 constexpr auto jitter = std::chrono::microseconds(2000);
 // Between two voters whose fetches of a silent leader run out together.
 constexpr auto silence_step = std::chrono::milliseconds(30);
+constexpr int unreached_leaders_max = 2;
 
 }  // namespace
 
@@ -76,8 +79,16 @@ void Core::on_peer_lost(NodeId node) {
   if (node != leader) {
     // It may have been asked by its address, as a bootstrap server.
     const auto asked = asked_.find(node);
-    const auto address = follower->leader.endpoints.find(config_.default_listener);
-    if (node.value >= 0 || asked == asked_.end() || address == follower->leader.endpoints.end() || asked->second != address->second) return;
+    if (node.value >= 0 || asked == asked_.end() || asked->second != leader_address()) return;
+  }
+  if (!follower->has_reached_leader) {
+    if (unreached_leaders_ == unreached_leaders_max) {
+      const Endpoint address = leader_address().value_or(Endpoint{});
+      return warn(fmt::format("leader {} is not at {}, and this node could not fetch from the leaders before it either. Check the {} address in "
+                              "advertised.listeners on the controllers",
+                              leader, address_text(address.host, address.port), config_.default_listener));
+    }
+    ++unreached_leaders_;
   }
   note_lost_leader(leader);
   follower->has_fetched = false;  // grants pre-votes from now on

@@ -124,6 +124,7 @@ void Core::on_fetch_response(NodeId from, FetchResponse& response) {
     last_news_ = now_.monotonic;
     put_off_election(fetch_timeout_behind(from.value >= 0 ? from : role.leader.id));
     role.has_fetched = !lost_leader_;
+    note_leader_reached(from);
     if (std::exchange(role.leader_forgot_epoch, false)) announce_leader();
   };
   if (response.diverging) {

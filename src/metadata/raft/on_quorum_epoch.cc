@@ -31,8 +31,7 @@ void Core::on_begin_quorum_epoch(uint64_t token, const std::string& listener, co
   // It speaks, so it is not silent: it may count on this replica, which asked others while it could not be reached.
   if (const auto* follower = std::get_if<Follower>(&role_); follower && request.epoch == epoch_ && follower->leader.id == request.leader) {
     learn_leader_address(request.leader_endpoints, true);
-    const auto address = follower->leader.endpoints.find(config_.default_listener);
-    if (address != follower->leader.endpoints.end()) silent_until_.erase(address->second);
+    if (const auto address = leader_address()) silent_until_.erase(*address);
   }
   response.head = response_head(listener, error);
   reply(token, response);

@@ -137,14 +137,15 @@ void Core::poll_follower() {
   if (connections_.any_in_flight()) return;
 
   const NodeId leader = role.leader.id;
-  const auto found = role.leader.endpoints.find(config_.default_listener);
-  if (found == role.leader.endpoints.end() || connections_.backing_off(leader, now_.monotonic) || is_silent(found->second)) return fetch_from_bootstrap();
+  alternate_leader_address();
+  const auto address = leader_address();
+  if (!address || connections_.backing_off(leader, now_.monotonic) || is_silent(*address)) return fetch_from_bootstrap();
   if (role.download) {
-    send(leader, found->second,
+    send(leader, *address,
          FetchSnapshotRequest{own_head(), epoch_, self(), role.download->id, role.download->position, config_.fetch_snapshot_max_bytes});
     return;
   }
-  fetch_from(leader, found->second);
+  fetch_from(leader, *address);
 }
 
 void Core::fetch_from(NodeId peer, Endpoint address) {

@@ -60,6 +60,10 @@ struct Follower {
   std::optional<Download> download;
   MonotonicTime rests_until = {};  // without room for a snapshot, and unable to go on without it
   bool leader_forgot_epoch = false;  // it has responded in an earlier epoch, so it runs on another volume
+  // A static voter has a configured and an advertised address (leader_address.cc).
+  bool uses_advertised_address = false;
+  bool has_tried_address = false;
+  bool has_reached_leader = false;
 };
 
 struct Prospective {

@@ -244,16 +244,4 @@ bool Core::follow_message(Epoch epoch, NodeId named, Endpoints endpoints) {
   return true;
 }
 
-// The leader of the voters' entry may have moved, or have no address there for the listener that this replica uses. Its own word on where it is
-// counts; another's is better than none.
-void Core::learn_leader_address(const Endpoints& named, bool by_itself) {
-  auto* follower = std::get_if<Follower>(&role_);
-  const auto address = named.find(config_.default_listener);
-  if (!follower || address == named.end()) return;
-  const auto [known, is_first] = follower->leader.endpoints.try_emplace(address->first, address->second);
-  if (!is_first && (!by_itself || known->second == address->second)) return;
-  known->second = address->second;
-  connections_.forget(follower->leader.id);
-}
-
 }  // namespace castellan::raft

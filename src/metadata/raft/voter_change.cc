@@ -274,11 +274,11 @@ void Core::maybe_change_own_voter_entry() {
   if (own_change_ && now_.monotonic >= own_change_->deadline) own_change_.reset();
   if (own_change_ || now_.monotonic < role.update_voter_deadline) return;
   role.update_voter_deadline = now_.monotonic + 2 * config_.fetch_timeout;
-  const auto found = role.leader.endpoints.find(config_.default_listener);
-  if (found == role.leader.endpoints.end() || shutting_down_ || connections_.backing_off(role.leader.id, now_.monotonic)) return;
+  const auto address = leader_address();
+  if (!address || shutting_down_ || connections_.backing_off(role.leader.id, now_.monotonic)) return;
   const auto tell = [&](RequestBody body) {
     own_change_ = OwnChange{.leader = role.leader.id, .deadline = now_.monotonic + config_.request_timeout};
-    own_change_->request_id = send_beside(role.leader.id, found->second, std::move(body));
+    own_change_->request_id = send_beside(role.leader.id, *address, std::move(body));
   };
   const Voter own{self(), config_.listeners, kraft_versions};
   if (is_voter()) {

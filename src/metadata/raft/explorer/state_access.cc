@@ -50,6 +50,7 @@ bool StateAccess::settle(Core& core) {
   }
   core.random_ = Prng(0);
   core.lost_leader_until_ = some_day;
+  core.unreached_leaders_ = 0;
   core.asked_.clear();
   core.silent_until_.clear();
   core.announced_.reset();
