@@ -207,11 +207,18 @@ void RaftLoop::note_own_high_watermark() {
 }
 
 void RaftLoop::tell_standing() {
-  if (!core_config_.can_become_voter || failed_) return;
+  if (failed_) return;
   const VoterStanding standing = standing_in(core_->voters(), core_->self());
   if (standing == standing_) return;
-  const std::string text = standing_text(std::exchange(standing_, standing), standing, core_->voters(), core_->self());
-  if (!text.empty()) print(logging::Level::warn, text);
+  const VoterStanding before = std::exchange(standing_, standing);
+  if (core_config_.can_become_voter) {
+    const std::string text = standing_text(before, standing, core_->voters(), core_->self());
+    if (!text.empty()) print(logging::Level::warn, text);
+  } else if (standing == VoterStanding::voter) {
+    print(logging::Level::warn, fmt::format("node {0} is a voter, but process.roles lacks the controller role, so it takes part in no election. Restore the role, or run "
+                                            "kafka-metadata-quorum.sh remove-controller --controller-id {0} --controller-directory-id {1}",
+                                            core_config_.id, core_config_.directory));
+  }
 }
 
 // True when the action is kept until its SaveElection or Sync is done.

@@ -97,6 +97,8 @@ const VoterSet& Core::voters() const {
 }
 
 bool Core::may_lead() const {
+  // Without the controller role it has no listener that the others could fetch from.
+  if (!config_.can_become_voter) return false;
   if (is_voter()) return true;
   if (planted(Fault::removed_leader_gives_up)) return false;
   const auto latest = voters_.last();

@@ -100,7 +100,7 @@ void Core::become_initial(const Recovered& recovered) {
     role_ = Unattached{.leader = std::nullopt, .voted = stored.voted, .election_deadline = election_deadline};
   }
   // The only voter has nobody to wait for: poll makes it leader at once, in a new epoch unless it was standing in this one.
-  const bool alone = is_voter() && voters().is_only_voter(self()) && may_vote();
+  const bool alone = may_lead() && voters().is_only_voter(self()) && may_vote();
   if (alone && !std::holds_alternative<Candidate>(role_)) {
     role_ = Prospective{.leader = std::nullopt, .voted = std::nullopt, .tally = Tally(voters(), self()), .election_deadline = election_deadline};
   }
