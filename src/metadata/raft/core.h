@@ -249,10 +249,14 @@ class Core {
   void poll_leader();
   void poll_resigned();
   void fetch_from(NodeId peer, Endpoint address);
-  void maybe_change_own_voter_entry();
   uint64_t send(NodeId peer, Endpoint address, RequestBody body, bool fresh_connection = false);
   // Beside what is on its way to that peer already.
   uint64_t send_beside(NodeId peer, Endpoint address, RequestBody body, bool fresh_connection = false);
+
+  // own_voter_entry.cc
+  void maybe_change_own_voter_entry();
+  void ask_about_own_entry(RequestBody body);
+  void remove_predecessor_if_silent(const DescribeQuorumResponse& response);
 
   // voter_change.cc
   struct VoterChange {

@@ -123,6 +123,12 @@ inline ResponseBody answer_of(const Command& command, Epoch now, Offset end) {
     return body;
   }
   if (kind == "api-versions") return ApiVersionsResponse{ErrorCode::NONE, command.says("only-0") ? VersionRange{0, 0} : kraft_versions};
+  if (kind == "describe") {
+    constexpr int64_t leader_time = 500'000;
+    const int64_t last_fetch = command.has("silent") ? leader_time - command.number("silent", 0) : -1;
+    return DescribeQuorumResponse{.head = head,
+                                  .voters = {{.key = key_of(command, "leader"), .last_fetch_ms = leader_time}, {.key = key_of(command, "voter"), .last_fetch_ms = last_fetch}}};
+  }
   if (kind == "change") return VoterChangeResponse{head, ""};
   if (kind == "none") {
     return NoResponse{command.says("unsupported") ? ErrorCode::UNSUPPORTED_VERSION

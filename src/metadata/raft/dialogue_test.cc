@@ -149,7 +149,7 @@ class Dialogue {
 
   void answer(const Command& command) {
     const NodeId from{static_cast<int32_t>(command.number("from", 0))};
-    const bool change = command.words.at(0) == "change" || command.says("to-change");
+    const bool change = command.words.at(0) == "change" || command.words.at(0) == "describe" || command.says("to-change");
     const std::vector<uint64_t>& sent = (change ? changes_sent_ : sent_)[from];
     const size_t back = command.says("late") ? 2 : 1;
     ASSERT_GE(sent.size(), back) << "nothing was sent to " << from.value;
@@ -172,7 +172,7 @@ class Dialogue {
       if (const auto* sync = std::get_if<Sync>(&action)) unsynced_.push_back(sync->id);
       if (const auto* send = std::get_if<Send>(&action)) {
         const bool change = std::holds_alternative<UpdateVoterRequest>(send->body) || std::holds_alternative<AddVoterRequest>(send->body) ||
-                            std::holds_alternative<RemoveVoterRequest>(send->body);
+                            std::holds_alternative<RemoveVoterRequest>(send->body) || std::holds_alternative<DescribeQuorumRequest>(send->body);
         (change ? changes_sent_ : sent_)[send->to].push_back(send->request_id);
       }
       if (const auto* append = std::get_if<Append>(&action)) note_control_records(append->batches);

@@ -16,6 +16,7 @@ void Core::on_response(Response& response) {
       std::get<Follower>(role_).update_voter_done = true;  // a leader too old for UpdateRaftVoter is not told again
     }
     if (const auto* answer = std::get_if<VoterChangeResponse>(&response.body)) on_voter_change_response(leader, *answer);
+    if (const auto* described = std::get_if<DescribeQuorumResponse>(&response.body)) remove_predecessor_if_silent(*described);
     return;
   }
   const auto from = connections_.answered(response.request_id);

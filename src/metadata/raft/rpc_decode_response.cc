@@ -9,6 +9,7 @@
 #include "protocol/wire/messages/add_raft_voter_response.h"
 #include "protocol/wire/messages/api_versions_response.h"
 #include "protocol/wire/messages/begin_quorum_epoch_response.h"
+#include "protocol/wire/messages/describe_quorum_response.h"
 #include "protocol/wire/messages/end_quorum_epoch_response.h"
 #include "protocol/wire/messages/fetch_response.h"
 #include "protocol/wire/messages/fetch_snapshot_response.h"
@@ -135,6 +136,23 @@ Result<ResponseBody> from_update(int16_t version, BytesView body) {
   return out;
 }
 
+// A replica needs only the voters.
+Result<ResponseBody> from_describe(int16_t version, BytesView body) {
+  wire::Reader reader(body);
+  TRY(const auto in, wire::decode_as<wire::DescribeQuorumResponse>(version, reader));
+  DescribeQuorumResponse out;
+  out.head.error_top = static_cast<ErrorCode>(in.error_code);
+  if (in.topics.size() != 1 || in.topics[0].partitions.size() != 1) return out;
+  const auto& partition = in.topics[0].partitions[0];
+  out.head.error = static_cast<ErrorCode>(partition.error_code);
+  out.head.leader = NodeId{partition.leader_id};
+  out.head.epoch = Epoch{partition.leader_epoch};
+  for (const auto& voter : partition.current_voters) {
+    out.voters.push_back({{NodeId{voter.replica_id}, DirectoryId{voter.replica_directory_id}}, voter.log_end_offset, voter.last_fetch_timestamp, voter.last_caught_up_timestamp});
+  }
+  return out;
+}
+
 Result<ResponseBody> from_api_versions(int16_t version, BytesView body) {
   wire::Reader reader(body);
   TRY(const auto in, wire::decode_as<wire::ApiVersionsResponse>(version, reader));
@@ -154,6 +172,7 @@ Result<ResponseBody> decode_response(int16_t api_key, int16_t version, BytesView
     case ApiKey::END_QUORUM_EPOCH: return from_simple<EndQuorumEpochResponse, wire::EndQuorumEpochResponse>(version, body);
     case ApiKey::FETCH: return from_fetch(version, body);
     case ApiKey::FETCH_SNAPSHOT: return from_fetch_snapshot(version, body);
+    case ApiKey::DESCRIBE_QUORUM: return from_describe(version, body);
     case ApiKey::ADD_RAFT_VOTER: return from_change<wire::AddRaftVoterResponse>(version, body);
     case ApiKey::REMOVE_RAFT_VOTER: return from_change<wire::RemoveRaftVoterResponse>(version, body);
     case ApiKey::UPDATE_RAFT_VOTER: return from_update(version, body);

@@ -9,6 +9,7 @@
 #include "protocol/wire/messages/add_raft_voter_request.h"
 #include "protocol/wire/messages/api_versions_request.h"
 #include "protocol/wire/messages/begin_quorum_epoch_request.h"
+#include "protocol/wire/messages/describe_quorum_request.h"
 #include "protocol/wire/messages/end_quorum_epoch_request.h"
 #include "protocol/wire/messages/fetch_request.h"
 #include "protocol/wire/messages/fetch_snapshot_request.h"
@@ -167,7 +168,13 @@ Result<Bytes> encode_request(const RequestBody& request, int16_t version) {
     Result<Bytes> operator()(const EndQuorumEpochRequest& in) { return wire::encode_to_bytes(to_wire(in), version); }
     Result<Bytes> operator()(const FetchRequest& in) { return wire::encode_to_bytes(to_wire(in, version), version); }
     Result<Bytes> operator()(const FetchSnapshotRequest& in) { return wire::encode_to_bytes(to_wire(in), version); }
-    Result<Bytes> operator()(const DescribeQuorumRequest&) { return fail(ErrorCode::INVALID_REQUEST, "replicas do not ask DescribeQuorum"); }
+    Result<Bytes> operator()(const DescribeQuorumRequest&) {
+      wire::DescribeQuorumRequest out;
+      auto& topic = out.topics.emplace_back();
+      topic.topic_name = metadata_topic_name;
+      topic.partitions.emplace_back();
+      return wire::encode_to_bytes(out, version);
+    }
     Result<Bytes> operator()(const AddVoterRequest& in) { return wire::encode_to_bytes(to_wire(in), version); }
     Result<Bytes> operator()(const RemoveVoterRequest& in) { return wire::encode_to_bytes(to_wire(in), version); }
     Result<Bytes> operator()(const UpdateVoterRequest& in) { return wire::encode_to_bytes(to_wire(in), version); }

@@ -268,45 +268,4 @@ void Core::check_voter_change() {
   if (!is_voter() && settled_voters() && !planted(Fault::removed_leader_stays)) leader->resign_requested = true;
 }
 
-// A follower tells the leader of its own listeners when the voter set has others.
-void Core::maybe_change_own_voter_entry() {
-  auto& role = std::get<Follower>(role_);
-  if (own_change_ && now_.monotonic >= own_change_->deadline) own_change_.reset();
-  if (own_change_ || now_.monotonic < role.update_voter_deadline) return;
-  role.update_voter_deadline = now_.monotonic + 2 * config_.fetch_timeout;
-  const auto address = leader_address();
-  if (!address || shutting_down_ || connections_.backing_off(role.leader.id, now_.monotonic)) return;
-  const auto tell = [&](RequestBody body) {
-    own_change_ = OwnChange{.leader = role.leader.id, .deadline = now_.monotonic + config_.request_timeout};
-    own_change_->request_id = send_beside(role.leader.id, *address, std::move(body));
-  };
-  const Voter own{self(), config_.listeners, kraft_versions};
-  if (is_voter()) {
-    const bool differs = kraft_version() >= 1 ? *voters().find(config_.id) != own : !role.update_voter_done;
-    if (differs && !planted(Fault::own_address_not_told)) tell(UpdateVoterRequest{own_head(), epoch_, own});
-    return;
-  }
-  if (!config_.can_become_voter || !config_.auto_join || kraft_version() < 1) return;
-  if (const Voter* old = voters().find(config_.id)) {
-    tell(RemoveVoterRequest{own_head(), old->key});
-  } else {
-    tell(AddVoterRequest{own_head(), own, false});
-  }
-}
-
-void Core::on_voter_change_response(NodeId from, const VoterChangeResponse& response) {
-  if (response.head.epoch > epoch_ || response.head.leader.value >= 0) {
-    ResponseHead head = response.head;
-    head.error_top = ErrorCode::NONE;
-    on_response_head(from, head);
-  }
-  auto* role = std::get_if<Follower>(&role_);
-  if (!role || role->leader.id != from) return;
-  const ErrorCode error = response.head.error_top;
-  if (error == ErrorCode::NONE || error == ErrorCode::UNSUPPORTED_VERSION) {
-    role->update_voter_done = true;
-    put_off_election(config_.fetch_timeout);
-  }
-}
-
 }  // namespace castellan::raft
