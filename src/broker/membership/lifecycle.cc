@@ -11,6 +11,7 @@
 #include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
+#include "protocol/wire/min_isr_report.h"
 
 namespace castellan::broker {
 
@@ -84,6 +85,9 @@ void Lifecycle::heartbeat() {
   const auto reports = state_ == State::catching_up ? std::vector<wire::LogReport>{} : log_reporter_.take();
   request.unknown_tagged_fields.push_back(wire::encode_log_reports(reports));
   load_reporter_.add_report(request.unknown_tagged_fields);
+  if (!broker_.image().features.elr_enabled()) {
+    request.unknown_tagged_fields.push_back(wire::encode_min_isr_report(broker_.static_server().values.integer("min.insync.replicas")));
+  }
   // A starting broker stays fenced until its last report, so that it leads its partitions when it is ready.
   request.want_fence = state_ == State::catching_up || (!was_ready_ && state_ == State::unfencing && log_reporter_.has_unsent());
   request.want_shut_down = state_ == State::leaving;

@@ -14,6 +14,7 @@
 #include "metadata/controller/unclean_recovery.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
 #include "protocol/wire/messages/broker_heartbeat_response.h"
+#include "protocol/wire/min_isr_report.h"
 
 namespace castellan::controller {
 
@@ -40,6 +41,8 @@ class HeartbeatHandler {
         context_.balancer->on_heartbeat(context_.image, broker_, request_.unknown_tagged_fields);
     heartbeats_.touch_session(broker_.id, broker_.epoch, context_.now.monotonic);
     heartbeats_.has_read(broker_, Offset(request_.current_metadata_offset));
+    if (const auto min_isr = wire::decode_min_isr_report(request_.unknown_tagged_fields))
+      heartbeats_.note_static_min_isr(broker_, *min_isr);
     if (context_.changes->has_downgrade() || context_.changes->has_change_of(broker_.id))
       return {.reply = Reply::of(response_)};
     ControllerResult result = begin_due_change();

@@ -136,7 +136,7 @@ Result<FeatureChange> update_all(const Context& context, const std::vector<Updat
   }
   FeatureChange change;
   std::set<NodeId> departed;
-  if (enables_elr) append_elr_safety_records(context, change.levels);
+  if (enables_elr) change.report = append_elr_safety_records(context, change.levels);
   for (const Update& update : updates) TRY_VOID(update_feature(context, update, proposed, validate_only, change.levels, departed));
 
   TRY(const MetadataVersion target, MetadataVersion::from_level(proposed.at(std::string(image::metadata_version_feature))));
@@ -194,23 +194,6 @@ ControllerResult begin_feature_change(const Context& context, FeatureChange chan
 }
 
 }  // namespace
-
-void append_elr_safety_records(const Context& context, MetadataRecords& records) {
-  constexpr config::IntegerKey key = "min.insync.replicas";
-  const auto put = [&](const std::string& broker, std::optional<std::string> value) {
-    wire::ConfigRecord record;
-    record.resource_type = static_cast<int8_t>(config::ResourceType::BROKER);
-    record.resource_name = broker;
-    record.name = key;
-    record.value = std::move(value);
-    add(records, std::move(record));
-  };
-  if (!context.image.configs.of_cluster().contains(key)) put("", std::to_string(context.settings.server->values.integer(key)));
-  for (const auto& [resource, settings] : context.image.configs.resources) {
-    const bool is_one_broker = resource.type == static_cast<int8_t>(config::ResourceType::BROKER) && !resource.name.empty();
-    if (is_one_broker && settings.map->contains(key)) put(resource.name, std::nullopt);
-  }
-}
 
 ControllerResult update_features(const Context& context, const wire::UpdateFeaturesRequest& request, int16_t version) {
   // A change in progress has begun by the rules of the present levels.

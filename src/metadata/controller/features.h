@@ -18,6 +18,7 @@ namespace castellan::controller {
 ControllerResult update_features(const Context& context, const wire::UpdateFeaturesRequest& request, int16_t version);
 
 // What ELR needs before it is switched on: min.insync.replicas set for the whole cluster and for no broker.
-void append_elr_safety_records(const Context& context, MetadataRecords& records);
+// Returns lines for the operator about the brokers whose value changes, or may change.
+std::vector<std::string> append_elr_safety_records(const Context& context, MetadataRecords& records);
 
 }  // namespace castellan::controller
