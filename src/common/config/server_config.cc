@@ -184,6 +184,10 @@ Result<ServerConfig> ServerConfig::parse(const ConfigMap& input) {
   if (auto broker_id = input.find("broker.id"); broker_id != input.end() && !input.contains("node.id")) {
     server.given["node.id"] = readable["node.id"] = broker_id->second;
   }
+  if (!input.contains("process.roles") && input.contains("zookeeper.connect")) {
+    return fail(ErrorCode::INVALID_CONFIG, "Missing required configuration \"process.roles\" which has no default value. zookeeper.connect is set, but Castellan has no "
+                                           "ZooKeeper mode. Finish the migration to KRaft with Apache Kafka 3.9 first.");
+  }
   for (std::string_view key : {"process.roles", "node.id", "controller.listener.names"}) {
     if (!readable.contains(key)) return fail(ErrorCode::INVALID_CONFIG, "Missing required configuration \"{}\" which has no default value.", key);
   }

@@ -9,6 +9,7 @@
 #include "log/written_batches.h"
 #include "metadata/image/image.h"
 #include "system/io/posix/posix_file_system.h"
+#include "metadata/quorum/zookeeper_migration.h"
 #include "server/node/listeners/broker_listener.h"
 #include "server/node/listeners/client_limits.h"
 #include "server/node/listeners/controller_listener.h"
@@ -81,6 +82,7 @@ std::vector<config::Listener> Server::advertised(const std::vector<config::Liste
 
 Result<void> Server::open() {
   TRY_VOID(config_->check_supported());
+  TRY_VOID(quorum::check_no_zookeeper_migration(*files_, *config_));
   std::vector<std::string> warnings = config_->warnings;
   remote_files_ = io::make_posix_file_system();
   TRY(remote_storage_, open_remote_storage(*config_, *remote_files_, warnings));
