@@ -280,8 +280,11 @@ ControllerResult register_controller(const Context& context, const wire::Control
 ControllerResult unregister_controller(const Context& context, const wire::UnregisterControllerRequest& request) {
   using Response = wire::UnregisterControllerResponse;
   const NodeId id(request.controller_id);
-  if (std::ranges::find(context.voters, id) != context.voters.end()) {
-    return refused_with_message<Response>({ErrorCode::INVALID_REQUEST, fmt::format("Controller {} is a voter of the quorum; remove it from the voters first.", id)});
+  const bool is_self = id == context.settings.node_id;
+  if (is_self || (std::ranges::find(context.voters, id) != context.voters.end() && context.may_be_fetching(id))) {
+    // A voter that has just stopped counts as fetching for one more fetch timeout.
+    if (!is_self && context.postponed_for < context.settings.server->milliseconds("controller.quorum.fetch.timeout.ms") * 5 / 4) return {.is_postponed = true};
+    return refused_with_message<Response>({ErrorCode::INVALID_REQUEST, fmt::format("Controller {} is a voter of the quorum, and is running. Stop it, or remove it from the voters first.", id)});
   }
   if (!context.metadata_version().controller_unregistration_supported()) {
     return refused_with_message<Response>({ErrorCode::UNSUPPORTED_VERSION, "The current MetadataVersion is too old to support controller unregistration."});

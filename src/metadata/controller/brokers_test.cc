@@ -390,6 +390,9 @@ TEST(Controllers, RegisterAndUnregister) {
   leave.controller_id = 100;
   EXPECT_EQ(cluster.call<wire::UnregisterControllerResponse>(leave).error_code, number(ErrorCode::INVALID_REQUEST)) << "a voter";
   leave.controller_id = 101;
+  cluster.voters.push_back(NodeId{101});
+  EXPECT_EQ(cluster.call<wire::UnregisterControllerResponse>(leave).error_code, number(ErrorCode::INVALID_REQUEST)) << "a voter that fetches";
+  cluster.is_fetching = [](NodeId) { return false; };
   EXPECT_EQ(cluster.call<wire::UnregisterControllerResponse>(leave).error_code, 0);
   EXPECT_EQ(cluster.call<wire::UnregisterControllerResponse>(leave).error_code, number(ErrorCode::CONTROLLER_ID_NOT_REGISTERED));
   TestCluster old({{"metadata.version", 14}});

@@ -76,7 +76,7 @@ struct Context {
   int16_t kraft_version = 0;
   // Changes kraft.version, which lives in control records; the quorum does it. Not there: cannot be changed now.
   const std::function<Result<void>(int16_t level, bool validate_only)>* change_kraft_version = nullptr;
-  // Whether a node that is no voter may still fetch the metadata log; the quorum knows it. Not there: it may.
+  // Whether a node may still fetch the metadata log; the quorum knows it. Not there: it may.
   const std::function<bool(NodeId)>* is_fetching = nullptr;
 
   // What this request may still change of topics; none: without limit.

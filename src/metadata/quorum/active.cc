@@ -124,12 +124,12 @@ void MetadataLoop::decide(WorkPtr work) {
   bool needs_fetchers = false;
   const std::function<bool(NodeId)> is_fetching = [&](NodeId node) {
     needs_fetchers = !work->fetchers;
-    return needs_fetchers || !work->fetchers->is_complete || work->fetchers->ids.contains(node);
+    return needs_fetchers || work->fetchers->may_include(node);
   };
   context.is_fetching = &is_fetching;
   auto result = controller_->handle(work->decoded, context);
-  if (result.is_postponed) return postpone(std::move(work));
   if (needs_fetchers) return ask_quorum_for_fetchers(std::move(work));
+  if (result.is_postponed) return postpone(std::move(work));
   if (metrics_ && work->received != MonotonicTime{}) metrics_->decided(work->request.api_key, begun - work->received, now().monotonic - begun);
   if (wanted && (wanted->second || !result.records.empty())) return ask_quorum_to_upgrade(std::move(work), wanted->first, wanted->second);
   log_decision(*work, base.tip(), result);
@@ -159,6 +159,7 @@ void MetadataLoop::set_answer(Work& work, const controller::Reply& reply) {
 }
 
 void MetadataLoop::postpone(WorkPtr work) {
+  work->fetchers.reset();
   postponed_.push_back(std::move(work));
   retry_postponed_ = std::min(retry_postponed_, now().monotonic + postponed_retry_interval);
 }

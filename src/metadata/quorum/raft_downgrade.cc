@@ -38,6 +38,11 @@ void RaftLoop::post_list_fetchers(std::function<void(Fetchers)> done) {
     for (const auto& [id, last] : last_fetches_) {
       if (time - last <= fetcher_timeout()) fetchers.ids.insert(id);
     }
+    for (const auto& [id, voter] : core_->voters()) {
+      const auto last = last_fetches_.find(id);
+      const MonotonicTime since = last == last_fetches_.end() ? leads_since_ : std::max(leads_since_, last->second);
+      if (id != core_config_.id && time - since > core_config_.fetch_timeout) fetchers.silent_voters.insert(id);
+    }
     done(std::move(fetchers));
   });
 }

@@ -65,6 +65,9 @@ class QuorumListener {
 struct Fetchers {
   bool is_complete = false;  // it has led for so long that every running replica has found it
   std::set<NodeId> ids;
+  std::set<NodeId> silent_voters;  // for a fetch timeout. The leader contacts the voters, so they need no time to find it.
+
+  bool may_include(NodeId node) const { return !silent_voters.contains(node) && (!is_complete || ids.contains(node)); }
 };
 
 class RaftLoop final : public Loop {
