@@ -209,10 +209,13 @@ int Lifecycle::kafka_state() const {
     case State::idle:
       return 0;
     case State::registering:
-      return 1;
     case State::catching_up:
-    case State::unfencing:
-      return 2;
+    case State::unfencing: {
+      // KIP-631 has no way back from RUNNING. RECOVERY begins when the broker has caught up with the metadata.
+      if (was_ready_) return 3;
+      const auto* self = broker_.image().cluster.broker(broker_.node_id());
+      return self && self->epoch.value == broker_.context().broker_epoch ? 2 : 1;
+    }
     case State::running:
       return 3;
     case State::leaving:

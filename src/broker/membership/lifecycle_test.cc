@@ -71,6 +71,31 @@ TEST(Lifecycle, says_what_is_missing_until_it_is_unfenced) {
   EXPECT_EQ(test.broker->not_ready_because(), "the broker has stopped");
 }
 
+TEST(Lifecycle, its_state_is_starting_until_it_has_caught_up_and_stays_running_when_it_is_fenced) {
+  TestBroker test;
+  bool is_fenced = true;
+  const auto good = test.controller.on_call;
+  test.controller.on_call = [&](const io::ControllerRequest& request) {
+    return request.api_key == heartbeat ? encoded(wire::BrokerHeartbeatResponse{.is_fenced = is_fenced}, request) : good(request);
+  };
+  const auto state = [&] {
+    test.pass(std::chrono::seconds(3));
+    return test.broker->lifecycle().kafka_state();
+  };
+  TestBroker::must(test.broker->open_directories());
+  test.broker->start([] {}, [](std::string) {});
+  test.loop.run();
+  EXPECT_EQ(state(), 1);
+  test.apply(wire::RegisterBrokerRecord{.broker_id = 1, .incarnation_id = test.broker->options().incarnation.value, .broker_epoch = 10}, 3);
+  test.publish();
+  EXPECT_EQ(state(), 2);
+  is_fenced = false;
+  EXPECT_EQ(state(), 3);
+  is_fenced = true;
+  EXPECT_EQ(state(), 3);
+  EXPECT_TRUE(test.broker->lifecycle().fenced());
+}
+
 TEST(Lifecycle, serves_no_client_until_its_own_metadata_shows_it_as_unfenced) {
   TestBroker test;
   TestBroker::must(test.broker->open_directories());
