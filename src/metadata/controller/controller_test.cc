@@ -208,7 +208,9 @@ TEST(ClientQuotas, RefusalsAreInvalidRequests) {
   EXPECT_EQ(cluster.set({{"planet", "x"}}, "producer_byte_rate", 1), invalid);
   EXPECT_EQ(cluster.set({{"user", ""}}, "producer_byte_rate", 1), invalid);
   EXPECT_EQ(cluster.set({{"user", "a"}, {"ip", "::1"}}, "producer_byte_rate", 1), invalid);
-  EXPECT_EQ(cluster.set({{"ip", "not an ip"}}, "connection_creation_rate", 1), invalid);
+  for (const char* address : {"not an ip", "10.0.0.300", "host.invalid", "[::1]"}) {
+    EXPECT_EQ(cluster.set({{"ip", address}}, "connection_creation_rate", 1), invalid) << address;
+  }
   EXPECT_EQ(cluster.set({{"ip", "::1"}}, "producer_byte_rate", 1), invalid);
   EXPECT_EQ(cluster.set({{"user", "a"}}, "no_such_rate", 1), invalid);
   EXPECT_EQ(cluster.set({{"user", "a"}}, "producer_byte_rate", 0), invalid);

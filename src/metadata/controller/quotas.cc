@@ -7,6 +7,7 @@
 #include <cmath>
 #include <set>
 
+#include "common/config/addresses.h"
 #include "protocol/wire/messages/alter_client_quotas_request.h"
 #include "protocol/wire/messages/alter_client_quotas_response.h"
 
@@ -27,13 +28,6 @@ constexpr QuotaKey quota_keys[] = {
     {"controller_mutation_rate", 0, false},               {"connection_creation_rate", 2147483647.0, true},
 };
 
-// Letters that a host name or an address may have; nothing is looked up here.
-bool could_be_host(std::string_view name) {
-  return std::ranges::all_of(name, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == ':' || c == '_' || c == '%' || c == '[' || c == ']';
-  });
-}
-
 Result<void> check_entity(const image::QuotaEntity& entity) {
   if (entity.empty()) return fail(ErrorCode::INVALID_REQUEST, "Invalid empty client quota entity");
   for (const auto& [type, name] : entity) {
@@ -43,11 +37,14 @@ Result<void> check_entity(const image::QuotaEntity& entity) {
   const auto ip = entity.find("ip");
   if (ip == entity.end()) return {};
   if (entity.size() > 1) return fail(ErrorCode::INVALID_REQUEST, "Invalid quota entity combination, IP entity should not be combined with User or ClientId");
-  if (ip->second && !could_be_host(*ip->second)) return fail(ErrorCode::INVALID_REQUEST, "{} is not a valid IP or resolvable host.", *ip->second);
   return {};
 }
 
 Result<void> check_value(const image::QuotaEntity& entity, const std::string& name, double value) {
+  // Brokers resolve no names, so such a quota would never apply. One that is already stored can still be removed.
+  if (const auto ip = entity.find("ip"); ip != entity.end() && ip->second && !config::is_ipv4(*ip->second) && !config::is_ipv6(*ip->second)) {
+    return fail(ErrorCode::INVALID_REQUEST, "{:.250} is not a valid IP address. Give a numeric IPv4 or IPv6 address, without brackets.", *ip->second);
+  }
   const auto* key = std::ranges::find_if(quota_keys, [&](const QuotaKey& each) { return each.name == name && each.for_ip == entity.contains("ip"); });
   if (key == std::end(quota_keys)) return fail(ErrorCode::INVALID_REQUEST, "Invalid configuration key {}", name);
   if (!std::isfinite(value)) return fail(ErrorCode::INVALID_REQUEST, "Quota {} must be a number", name);
