@@ -117,6 +117,7 @@ TEST(UpdateFeatures, GoUpAndDown) {
   EXPECT_TRUE(cluster.update("metadata.version", 33, 1, false, 2).results.empty());
   const auto lossy = cluster.update("metadata.version", 31, 2);
   EXPECT_EQ(lossy.error_code, number(ErrorCode::INVALID_UPDATE_VERSION));
+  EXPECT_TRUE(lossy.error_message->ends_with(". No feature was changed."));
   EXPECT_TRUE(lossy.error_message->starts_with("Unsupported metadata.version downgrade from 33 to 31. Refusing to perform the requested downgrade because it might delete metadata information."));
   EXPECT_EQ(cluster.update("group.version", 1).error_code, 0);
   EXPECT_EQ(cluster.update("group.version", 0).error_code, number(ErrorCode::INVALID_UPDATE_VERSION)) << "needs a downgrade type";

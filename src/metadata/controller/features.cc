@@ -209,7 +209,7 @@ ControllerResult update_features(const Context& context, const wire::UpdateFeatu
   auto change = update_all(context, updates, request.validate_only);
   if (!change) {
     response.error_code = number(change.error().code);
-    response.error_message = change.error().message;
+    response.error_message = change.error().message + " No feature was changed.";
     return {.reply = Reply::of(std::move(response)), .notes = {fmt::format("Features are not updated: {}", change.error().message)}};
   }
   // The protocol has no other field for it. Clients of Apache Kafka ignore the message of a success.
