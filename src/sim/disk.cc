@@ -3,7 +3,24 @@
 
 #include "sim/disk.h"
 
+#include "common/base/check.h"
+
 namespace castellan::sim {
+
+namespace {
+
+Result<void> copy_directory(const io::FileSystem& from, io::FileSystem& to, const std::string& directory) {
+  TRY_VOID(to.make_directories(directory));
+  TRY_VOID(to.sync_directory(io::parent(directory)));
+  TRY(const auto entries, from.list(directory));
+  for (const auto& entry : entries) {
+    const std::string path = io::join(directory, entry.name);
+    TRY_VOID(entry.is_directory ? copy_directory(from, to, path) : to.replace_file(path, from.read_file(path).value()));
+  }
+  return {};
+}
+
+}  // namespace
 
 // A .log file of the metadata log.
 class Disk::SegmentFile final : public io::File {
@@ -45,8 +62,15 @@ Result<void> Disk::rename(const std::string& from, const std::string& to) {
   return {};
 }
 
+std::unique_ptr<Disk> Disk::copy(const std::string& directory) const {
+  auto backup = std::make_unique<Disk>();
+  CHECK(copy_directory(memory_, backup->memory_, directory).has_value());
+  return backup;
+}
+
 void Disk::crash(Prng* random, const std::string& folder) {
-  memory_.crash(random);
+  // The pages are small, as the writes are. A line of castellan.acknowledged fits into one, as it fits into a sector.
+  memory_.crash(random, 128);
   log_.reload(memory_, folder);
 }
 

@@ -20,6 +20,8 @@ class Disk final : public io::FileSystem {
   const LogMirror& log() const { return log_; }
   // A file took this name: a snapshot became whole.
   void on_renamed(std::function<void(const std::string& to)> told) { renamed_ = std::move(told); }
+  // A backup of `directory`, on a disk of its own.
+  std::unique_ptr<Disk> copy(const std::string& directory) const;
   // Power fails; then the log is what is found.
   void crash(Prng* random, const std::string& folder);
 

@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "metadata/quorum/recover.h"
+#include "sim/other_history.h"
 
 namespace castellan::sim {
 namespace {
@@ -116,15 +117,12 @@ int64_t recover_quorum(World& world) {
     world.report.violate("lost majority", "the quorum cannot be recovered: {}", done.error().message);
     return 0;
   }
-  for (const auto& node : world.nodes) {
-    // A broker that has applied what is given up starts over; the others run on.
-    if (node->core() && node->seen().committed.value > world.committed.end()) {
-      node->kill();
-      node->replace_disk();
-    }
-    world.start_node(*node);
-  }
-  return committed_before - world.committed.end();
+  for (const auto& node : world.nodes) world.start_in_any_order(*node);
+  const int64_t given_up = committed_before - world.committed.end();
+  Node& broker = *world.nodes.back();
+  if (!broker.setup().controller && broker.core()->committed_position().offset.value > world.committed.end())
+    restart_with_lost_records(world, broker);
+  return given_up;
 }
 
 }  // namespace castellan::sim

@@ -119,7 +119,7 @@ void Node::format_folder() {
     const auto voters_record = raft::voters_to_wire(raft::VoterSet(voters));
     const bool dynamic = !setup_.static_voters;
     // A replica that joins later is formatted without voters (--no-initial-controllers).
-    const bool first = dynamic && disks_ == 1 && std::ranges::find(setup_.voters, setup_.id) != setup_.voters.end();
+    const bool first = dynamic && directory_id_ == directory_of(setup_.id, 1) && std::ranges::find(setup_.voters, setup_.id) != setup_.voters.end();
     TRY_VOID(writer->append(log::snapshot_header_batch(id, 0, dynamic ? &version : nullptr, first ? &voters_record : nullptr, 0)));
     int64_t offset = 1 + dynamic + first;
     record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 0});
@@ -233,6 +233,17 @@ void Node::replace_disk() {
   if (trace_) trace_("node {} gets another disk", setup_.id);
   new_disk();
   format_folder();
+}
+
+Node::Volume Node::mount(Volume volume) {
+  if (trace_) trace_("node {} gets another volume", setup_.id);
+  return {std::exchange(disk_, std::move(volume.disk)), std::exchange(directory_id_, volume.directory_id)};
+}
+
+Node::Volume Node::mount_empty_volume() {
+  Volume before = mount({std::make_unique<Disk>(), directory_of(setup_.id, 1)});
+  format_folder();
+  return before;
 }
 
 void Node::wipe_log() {

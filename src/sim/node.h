@@ -53,6 +53,14 @@ class Node final : public Host {
   void set_sync_time(Duration longest);
   // Another disk, formatted, with a directory id of its own. The node is down.
   void replace_disk();
+  struct Volume {
+    std::unique_ptr<Disk> disk;
+    DirectoryId directory_id;
+  };
+  Volume copy_volume() const { return {disk_->copy(directory), directory_id_}; }
+  // Both return the volume that was mounted. The empty one is formatted as on the first day. The node is down.
+  Volume mount(Volume volume);
+  Volume mount_empty_volume();
   // Another address from the next start on. The node is down.
   void move();
   // controller.quorum.bootstrap.servers takes the place of controller.quorum.voters. The node is down.

@@ -40,7 +40,12 @@ bool may_find(Fault fault, uint64_t seed) {
   const cluster::Plan plan = cluster::make_plan(seed, {}, 3);
   const cluster::Plan tiered = cluster::make_tiered_plan(seed, {});
   const bool shortage = plan.has(full_disk) || plan.has(descriptor_limit);
+  const Plan quorum = make_plan(seed, Profile::brief, {});
   switch (fault) {
+    case Fault::epoch_not_saved: return quorum.has(Trouble::ambush) && quorum.voters > 2;
+    case Fault::failed_sync_ignored:
+    case Fault::lost_pages_believed: return quorum.has(Trouble::disk_error) && quorum.fails_single_syncs;
+    case Fault::metadata_hole_taken_for_damage: return quorum.has(Trouble::power) && quorum.tears_large_writes;
     case Fault::failed_append_kept: return plan.has(full_disk) && plan.index_interval_bytes == 1 && plan.high_rate;
     case Fault::aborted_entry_dropped: return shortage && plan.transactions && plan.ending == Ending::stop;
     case Fault::retention_needs_space: return plan.has(full_disk) && plan.retention_ms >= 0 && plan.segment_bytes <= 2048;

@@ -11,6 +11,7 @@
 #include "sim/guarded.h"
 #include "sim/level_operator.h"
 #include "sim/lost_majority.h"
+#include "sim/other_history.h"
 #include "sim/replicas/replica_run.h"
 #include "sim/storm.h"
 
@@ -45,6 +46,7 @@ struct Run {
   }
 
   void calm() {
+    Volumes old_copies = world.plan.wrong_volumes == Plan::WrongVolumes::old_copies ? copy_controller_volumes(world) : Volumes();
     demand("no controller is active", [&] { return world.active() != nullptr; });
     clients.begin(20 * world.plan.clients, milliseconds(20 * world.plan.fetch_timeout_ms));
     demand("a client is not answered", [&] { return clients.done_by_the_slowest() >= 3; });
@@ -60,6 +62,13 @@ struct Run {
     look_for_files_of_other_levels();
     if (world.report.clean()) stay_calm();
     // The model in spec/ knows no operator who gives records up.
+    if (world.report.clean() && world.plan.wrong_volumes != Plan::WrongVolumes::none && !world.model_trace) {
+      run_on_wrong_volumes(world, std::move(old_copies));
+      clients.begin(20 * world.plan.clients, milliseconds(20 * world.plan.fetch_timeout_ms));
+      demand("a client gets no response when the volumes are back", [&] { return clients.done_by_the_slowest() >= 3; });
+      all_catch_up();
+      compare_images();
+    }
     if (world.report.clean() && world.plan.loses_majority && !world.model_trace) lose_the_majority();
   }
 

@@ -198,7 +198,20 @@ void Storm::set_ambush(Prng& random) {
   ambush_ = ambush;
 }
 
+// Only a write of several batches can leave a valid one behind a hole.
+void Storm::tear_large_write(Node& node) {
+  const LogMirror& log = node.disk().log();
+  const LogEntry* first_unsynced = log.at(log.durable_end());
+  if (!first_unsynced || first_unsynced->end == log.end() || !node.setup().controller || !world_.random.chance(0.7)) return;
+  world_.schedule.after(Duration(1), [this, &node] {
+    if (healed_ || !node.running()) return;
+    node.crash(&world_.random);
+    start_later(node, world_.random);
+  });
+}
+
 void Storm::spring(Node& node, World::Moment moment) {
+  if (!healed_ && world_.plan.tears_large_writes && world_.plan.has(Trouble::power)) tear_large_write(node);
   if (!ambush_ || healed_) return;
   const bool now = moment == World::Moment::snapshot || (moment == World::Moment::later_epoch && ambush_->at_later_epoch);
   if (!now && --ambush_->countdown > 0) return;
@@ -224,7 +237,9 @@ void Storm::fail_disk(Node& node, bool full, Prng& random) {
   if (world_.trace) world_.trace("node {}: the disk {}", node.id(), full ? "is full" : "fails");
   using Operation = io::MemoryFileSystem::Operation;
   const bool reads_too = random.chance(0.3);
-  node.disk().memory().fail_when([left = random.between(0, 12), full, reads_too](Operation operation, const std::string&) mutable -> std::optional<int> {
+  const bool once = !full && world_.plan.fails_single_syncs;
+  node.disk().memory().fail_when([left = random.between(0, 12), full, reads_too, once](Operation operation, const std::string& path) mutable -> std::optional<int> {
+    if (once) return operation == Operation::sync && path.ends_with(".log") && std::exchange(left, -1) >= 0 ? std::optional(EIO) : std::nullopt;
     if (operation == Operation::read && !reads_too) return std::nullopt;
     if (operation == Operation::open || operation == Operation::list || operation == Operation::lock) return std::nullopt;
     if (full) return operation == Operation::write || operation == Operation::make_directory ? std::optional(ENOSPC) : std::nullopt;

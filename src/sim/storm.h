@@ -40,6 +40,7 @@ class Storm {
   void partition(Prng& random, bool one_way);
   void set_ambush(Prng& random);
   void spring(Node& node, World::Moment moment);
+  void tear_large_write(Node& node);
   void fail_disk(Node& node, bool full, Prng& random);
   void upgrade();
   void replace(Node& node, Prng& random);

@@ -49,6 +49,10 @@ Plan make_plan(uint64_t seed, Profile profile, Troubles without) {
   plan.two_listeners = later.chance(0.2) && !plan.static_voters;
   plan.loses_majority = later.chance(0.2);
   plan.weight[static_cast<size_t>(Trouble::levels)] = later.chance(0.4) ? 1 : 0;
+  if (later.chance(0.5) && plan.observers > 0) plan.wrong_volumes = later.chance(0.5) ? Plan::WrongVolumes::empty : Plan::WrongVolumes::old_copies;
+  if (later.chance(0.25)) plan.start_spread_ms = later.between(1, 5000);
+  plan.tears_large_writes = later.chance(0.15);
+  plan.fails_single_syncs = later.chance(0.3);
   plan.steps = static_cast<int>(profile == Profile::brief ? random.between(4, 14) : random.between(15, 60));
   plan.step_ms = random.between(20, 700);
   plan.requests = static_cast<int>(profile == Profile::brief ? random.between(20, 80) : random.between(100, 500));

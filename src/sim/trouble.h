@@ -75,6 +75,11 @@ struct Plan {
   bool short_sessions = false;                 // of brokers
   bool auto_join = false;                      // controllers ask to become voters by themselves
   bool loses_majority = false;                 // in the end, for ever (lost_majority.h)
+  enum class WrongVolumes : uint8_t { none, empty, old_copies };
+  WrongVolumes wrong_volumes = WrongVolumes::none;  // of the controllers, for a while (other_history.h)
+  int64_t start_spread_ms = 0;                 // the operator starts the nodes within this time, in any order
+  bool tears_large_writes = false;             // the power often fails while several batches are not synced
+  bool fails_single_syncs = false;             // a disk error hits one sync of the log, and the disk then works again
 
   bool has(Trouble trouble) const { return weight[static_cast<size_t>(trouble)] > 0; }
   int64_t fetch_timeout_of(int node) const;

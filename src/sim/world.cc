@@ -66,12 +66,16 @@ World::World(uint64_t seed, const Plan& the_plan, Sink sink)
     }
     nodes.push_back(std::make_unique<Node>(schedule, network, random, trace, own));
     nodes.back()->on_snapshot([this](Node& node, const std::string& path) {
+      if (in_other_history.contains(node.id())) return;
       snapshots.appeared(node.id(), node.disk().memory(), path);
       if (moment_ && node.running()) moment_(node, Moment::snapshot);
     });
   }
   states_.resize(nodes.size());
-  network.set_witness([this](const Network::Passing& message) { votes.passes(message, node(message.response ? message.to : message.from).key()); });
+  network.set_witness([this](const Network::Passing& message) {
+    const Node& sender = node(message.response ? message.to : message.from);
+    if (!in_other_history.contains(sender.id())) votes.passes(message, sender.key());
+  });
 }
 
 World::~World() = default;
@@ -79,8 +83,15 @@ World::~World() = default;
 void World::start() {
   for (auto& node : nodes) {
     node->format();
-    start_node(*node);
+    start_in_any_order(*node);
   }
+}
+
+void World::start_in_any_order(Node& node) {
+  if (plan.start_spread_ms == 0) return start_node(node);
+  schedule.after(std::chrono::milliseconds(random.between(0, plan.start_spread_ms)), [this, &node, life = node.life()] {
+    if (node.life() == life) start_node(node);
+  });
 }
 
 void World::cut_off(const Node& node) {
@@ -132,6 +143,7 @@ void World::on_fatal(Node& node) {
 }
 
 void World::look_at(Node& node) {
+  if (const auto own = in_other_history.find(node.id()); own != in_other_history.end()) return own->second(node);
   if (!node.fatal().empty()) return on_fatal(node);
   if (!node.core()) return;
   Seen seen = node.seen();
@@ -143,6 +155,9 @@ void World::look_at(Node& node) {
     state.high_watermark = Offset{-1};
     state.role = no_role;
     state.invariants = {};
+    if (!seen.core.has_what_was_promised() && !has_lost_log_.contains(node.key())) {
+      report.violate("start", "node {} does not vote, although its disk has all that it has synced", node.id());
+    }
   }
   seen.was_leader = state.role == leader_role && state.epoch == seen.core.epoch();
   if (schedule.last_lane() == node.metadata_lane()) {
@@ -227,6 +242,7 @@ Node* World::active() {
 
 void World::loses_log(const Node& node) {
   const LogMirror& log = node.disk().log();
+  has_lost_log_.insert(node.key());
   lost_logs_[node.id()].push_back({node.key(), log});
   if (const LogEntry* last = log.at(log.durable_end() - 1)) lost_ends_[node.key()] = {Offset{last->end}, Epoch{last->epoch}};
 }

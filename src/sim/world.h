@@ -46,6 +46,8 @@ class World {
   bool run_until(const std::function<bool()>& done, Duration patience);
 
   void start_node(Node& node);
+  // Within the plan's start_spread_ms.
+  void start_in_any_order(Node& node);
   // From all other nodes, both ways; clients still reach it.
   void cut_off(const Node& node);
   // What a node does when its disk fails under it is to stop; that is no fault then.
@@ -87,6 +89,8 @@ class World {
   VoterHistory voter_history;
   Snapshots snapshots;
   ModelTrace* model_trace = nullptr;  // told of all that replicas show
+  // The checkers know one history of the metadata. A node that meets another one has a checker of its own instead (other_history.h).
+  std::map<int, std::function<void(Node&)>> in_other_history;
   CheckQuorum check_quorum;
   Levels levels;
 
@@ -106,6 +110,7 @@ class World {
   bool has_durably(const raft::Voter& voter, const LogEntry& entry);
 
   std::vector<State> states_;
+  std::set<raft::ReplicaKey> has_lost_log_;
   std::map<int, bool> failure_expected_;
   std::map<int, std::vector<std::pair<raft::ReplicaKey, LogMirror>>> lost_logs_;
   std::map<raft::ReplicaKey, raft::LogPosition> lost_ends_;  // of those logs, until the replica has as much again

@@ -110,6 +110,8 @@ class Core {
   LogPosition committed_position() const;
   // False while this replica lacks what it once acknowledged: what it has now says nothing about that.
   bool has_what_it_acknowledged() const { return !acknowledged_; }
+  // The same, but also for records that are not synced yet.
+  bool has_what_was_promised() const;
   // The latest, committed or not.
   const VoterSet& voters() const;
   int16_t kraft_version() const;
@@ -295,7 +297,6 @@ class Core {
   std::optional<Endpoint> address_of(NodeId voter) const;
   bool is_up_to_date(LogPosition candidate) const;
   bool may_vote() const { return has_what_was_promised() && (!blank_ || log_.end.value == 0); }
-  bool has_what_was_promised() const;
   // A blank replica helps the first leader of a new cluster, and a log that is not behind any other voter's: whatever a majority with this
   // replica in it once committed, one of the others has.
   bool may_vote_for(LogPosition candidate) const;

@@ -43,7 +43,9 @@ void LogMirror::synced(int64_t segment_base) {
 
 void LogMirror::reload(const io::FileSystem& files, const std::string& folder) {
   std::map<int64_t, Result<Bytes>> segments;
+  int64_t snapshot_end = 0;
   for (const auto& entry : files.list(folder).value_or(std::vector<io::DirectoryEntry>{})) {
+    if (entry.name.ends_with(".checkpoint")) snapshot_end = std::max<int64_t>(snapshot_end, std::stoll(entry.name));
     if (entry.name.ends_with(".log")) segments.emplace(std::stoll(entry.name), files.read_file(io::join(folder, entry.name), uint64_t{1} << 30));
   }
   // A disk whose reads fail still has its records.
@@ -51,21 +53,28 @@ void LogMirror::reload(const io::FileSystem& files, const std::string& folder) {
   restart_at(0);
   for (const auto& [base, bytes] : segments) {
     if (entries_.empty()) start_ = base;
-    take_good(*bytes);
+    if (!take_good(*bytes, snapshot_end)) break;
   }
   durable_end_ = end();
 }
 
-// A log that was opened has damage only before its beginning.
-void LogMirror::take_good(BytesView bytes) {
-  while (bytes.size() >= record::batch_header_size) {
+// The log begins behind a hole that a snapshot covers, and ends before any other.
+bool LogMirror::take_good(BytesView bytes, int64_t snapshot_end) {
+  for (bool is_behind_hole = false; bytes.size() >= record::batch_header_size;) {
     const record::BatchView batch(bytes);
-    if (batch.size() > bytes.size()) return;
-    const BytesView own = bytes.first(batch.size());
-    if (record::check_batch(own)) wrote(own);
-    else restart_at(batch.next_offset());
+    if (batch.magic() != record::current_magic || batch.size() > bytes.size() || !record::check_batch(bytes.first(batch.size())) || batch.base_offset() < end()) {
+      is_behind_hole = true;
+      bytes = bytes.subspan(1);
+      continue;
+    }
+    if (std::exchange(is_behind_hole, false) || batch.base_offset() > end()) {
+      if (batch.base_offset() > snapshot_end) return false;
+      restart_at(batch.base_offset());
+    }
+    wrote(bytes.first(batch.size()));
     bytes = bytes.subspan(batch.size());
   }
+  return true;
 }
 
 std::span<const LogEntry> LogMirror::take_durable() {

@@ -46,7 +46,8 @@ class LogMirror {
   std::span<const LogEntry> take_durable();
 
  private:
-  void take_good(BytesView bytes);
+  // False if the log ends within these bytes.
+  bool take_good(BytesView bytes, int64_t snapshot_end);
   std::span<const LogEntry> take(size_t& seen, size_t until) {
     const size_t from = std::exchange(seen, std::max(seen, until));
     return std::span(entries_).subspan(from, seen - from);

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// An operator confronts the broker with another history of the metadata. The broker must keep what it knows to be
+// committed, and must not continue it with records of the other history. What goes wrong is a violation in the report.
+
+#pragma once
+
+#include "sim/world.h"
+
+namespace castellan::sim {
+
+using Volumes = std::map<int, Node::Volume>;  // by node id
+
+Volumes copy_controller_volumes(World& world);
+
+// In a calm world with a broker. The controllers run for a while on `old_copies`, or on empty volumes if there are
+// none. Then they get their own volumes back, and the broker must catch up.
+void run_on_wrong_volumes(World& world, Volumes old_copies);
+
+// The quorum was just recovered without records that the broker has applied. The operator restarts the broker a few
+// times, and only then deletes its metadata.
+void restart_with_lost_records(World& world, Node& broker);
+
+}  // namespace castellan::sim
