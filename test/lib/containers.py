@@ -21,6 +21,7 @@ from pathlib import Path
 
 from lib.node import wait_until
 from lib.paths import ROOT, castellan_binary, need_program, sanitized, skip
+from lib.privileges import Privilege, need
 from lib.secure import run
 
 # ROOT HOST rw|ro COMMAND... A root with an empty /usr uses this machine's.
@@ -38,9 +39,7 @@ def need_containers():
         skip("a sanitizer's reports cannot leave a container")
     for program in ("unshare", "nsenter", "chroot", "ip", "busybox", "nc.openbsd", "pgrep"):
         need_program(program)
-    links = "ip link add hub type bridge && ip link add one type veth peer name other"
-    if subprocess.run(["unshare", "-nupf", "--mount-proc", "sh", "-c", links], capture_output=True).returncode:
-        skip("needs the right to make namespaces, and bridges in them")
+    need(Privilege.CONTAINERS)
 
 
 def build(kind, folder, **variables):
@@ -112,7 +111,10 @@ class Container:
 
     def entering(self, *command):
         """The words that run a command in the running container."""
-        return ["nsenter", "-t", str(self.first_process()), "-m", "-u", "-p", "-n", *self.inside, *command]
+        root = (
+            f"--root=/proc/{self.process.pid}/root"  # Without it, nsenter would leave a chroot that the tests run in.
+        )
+        return ["nsenter", "-t", str(self.first_process()), root, "-m", "-u", "-p", "-n", *self.inside, *command]
 
     def execute(self, *command):
         """As docker exec: the exit code, and what it printed."""

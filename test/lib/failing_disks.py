@@ -8,17 +8,15 @@ import subprocess
 from lib import wire
 from lib.cluster import Writer
 from lib.node import wait_until
-from lib.paths import skip
+from lib.privileges import Privilege, need
 
 RECORDS = 100
 
 
 def mount_small_disk(test, folder, megabytes):
     folder.mkdir(parents=True)
-    command = ["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "castellan-test", folder]
-    run = subprocess.run(command, capture_output=True, text=True)
-    if run.returncode:
-        skip(f"needs the right to mount: {run.stderr.strip()[:100]}")
+    need(Privilege.MOUNT)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "castellan-test", folder], check=True)
     test.addCleanup(subprocess.run, ["umount", "-l", folder], capture_output=True)
 
 

@@ -26,7 +26,8 @@ from pathlib import Path
 
 from lib import conda, secure
 from lib.node import wait_until
-from lib.paths import ROOT, skip
+from lib.paths import ROOT
+from lib.privileges import Privilege, need
 
 CHART = ROOT / "packaging/helm/castellan"
 ADDRESS = "192.0.2.1"  # of the bridge
@@ -58,6 +59,7 @@ class ApiError(Exception):
 class ControlPlane(contextlib.ExitStack):
     def __init__(self):
         super().__init__()
+        need(Privilege.NETWORK_NAMESPACE, Privilege.CONTAINERS)
         self.programs = programs()
         self.token = secrets.token_hex()
         self.local = threading.local()
@@ -75,7 +77,7 @@ class ControlPlane(contextlib.ExitStack):
         libc = ctypes.CDLL(None, use_errno=True)
         outside = self.enter_context(open("/proc/thread-self/ns/net"))  # noqa: SIM115
         if libc.unshare(CLONE_NEWNET) != 0:
-            skip("needs the right to make a network namespace")
+            raise OSError("cannot make a network namespace")
         self.callback(libc.setns, outside.fileno(), CLONE_NEWNET)
         commands = (
             f"link set lo up\nlink add hub up address 02:00:00:00:00:01 type bridge\naddress add {ADDRESS}/24 dev hub"

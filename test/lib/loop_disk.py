@@ -23,6 +23,7 @@ import tempfile
 from pathlib import Path
 
 from lib.paths import skip
+from lib.privileges import Privilege, need
 
 SHUTDOWN_IOCTL = 0x8004587D  # EXT4_IOC_SHUTDOWN, which is also XFS_IOC_GOINGDOWN
 NO_LOG_FLUSH = 2
@@ -38,6 +39,7 @@ def _run(*command):
 
 class LoopDisk:
     def __init__(self, mount_point, megabytes=128, file_system="ext4"):
+        need(Privilege.LOOP_DEVICE)
         self.path, self.megabytes, self.file_system = Path(mount_point), megabytes, file_system
         self._mkfs = shutil.which(f"mkfs.{file_system}", path=f"{os.environ['PATH']}:/usr/sbin:/sbin")
         if not self._mkfs:
@@ -50,7 +52,7 @@ class LoopDisk:
             self.replace()
         except OSError as error:
             self.close()
-            skip(f"needs the right to mount a loop device: {str(error)[:100]}")
+            skip(f"needs to mount {file_system}: {str(error)[:100]}")
 
     @classmethod
     def under(cls, node, **options):

@@ -12,6 +12,7 @@ from pathlib import Path
 from lib import conda
 from lib.node import wait_until
 from lib.paths import need_program
+from lib.privileges import Privilege, need
 from lib.tiered import BUCKET, KEY_ID, REGION, SECRET
 
 PORT = 9000
@@ -67,6 +68,7 @@ def minio(binaries: Path, folder: Path) -> Server:
 
 
 def seaweedfs(binaries: Path, folder: Path) -> Server:
+    need(Privilege.MOUNT_NAMESPACE)
     identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
     (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
     options = [
@@ -76,4 +78,4 @@ def seaweedfs(binaries: Path, folder: Path) -> Server:
     ]
     # It makes sockets with fixed names in /tmp, so it gets its own. The program itself may be below /tmp.
     script = 'exec 3< "$0" && mount --bind . /tmp && cd /tmp && exec /proc/self/fd/3 server "$@"'
-    return Server(folder, [need_program("unshare"), "--mount", "sh", "-c", script, binaries / "weed", *options], {})
+    return Server(folder, ["unshare", "--mount", "sh", "-c", script, binaries / "weed", *options], {})

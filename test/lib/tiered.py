@@ -16,7 +16,8 @@ from unittest import mock
 
 from lib import wire
 from lib.node import Node, wait_until
-from lib.paths import need_program, skip
+from lib.paths import need_program
+from lib.privileges import Privilege, need
 
 CLONE_NEWNET = 0x40000000
 STORAGE = "rsm.config.storage."
@@ -32,6 +33,7 @@ Records = list[tuple[int, bytes | None, bytes]]
 @contextlib.contextmanager
 def only_loopback() -> Iterator[None]:
     """It applies to this thread, and to the threads and processes that it starts."""
+    need(Privilege.NETWORK_NAMESPACE)
     ip = need_program("ip")
     libc = ctypes.CDLL(None)
     kept = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
@@ -40,7 +42,7 @@ def only_loopback() -> Iterator[None]:
     own["AWS_SHARED_CREDENTIALS_FILE"] = own["AWS_CONFIG_FILE"]
     with open("/proc/thread-self/ns/net") as outside, mock.patch.dict(os.environ, kept | own, clear=True):
         if libc.unshare(CLONE_NEWNET) != 0:
-            skip("needs the right to make a network namespace")
+            raise OSError("cannot make a network namespace")
         try:
             subprocess.run([ip, "link", "set", "lo", "up"], check=True)
             yield

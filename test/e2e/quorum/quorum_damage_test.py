@@ -15,6 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib.node import wait_until  # noqa: E402
 from lib.paths import need_program, skip, system_under_test  # noqa: E402
+from lib.privileges import Privilege, need  # noqa: E402
 from lib.quorum import Quorum  # noqa: E402
 
 TOPICS = 20
@@ -170,9 +171,8 @@ class QuorumDisks(unittest.TestCase):
 
     def mount(self, folder, megabytes):
         folder.mkdir(parents=True)
-        run = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "castellan-test", folder], capture_output=True, text=True)
-        if run.returncode:
-            skip(f"needs the right to mount: {run.stderr.strip()[:100]}")
+        need(Privilege.MOUNT)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "castellan-test", folder], check=True)
         self.addCleanup(lambda: subprocess.run(["umount", "-l", folder], capture_output=True))
 
     def remount(self, folder, option):
@@ -243,9 +243,8 @@ class QuorumDisks(unittest.TestCase):
         return quorum
 
     def attach(self, controller):
-        run = subprocess.run(["mount", "-o", "loop", controller.folder / "disk", controller.data], capture_output=True, text=True)
-        if run.returncode:
-            skip(f"needs the right to mount, and loop devices: {run.stderr.strip()[:100]}")
+        need(Privilege.LOOP_DEVICE)
+        subprocess.run(["mount", "-o", "loop", controller.folder / "disk", controller.data], check=True)
 
     def turns_read_only(self, quorum, controller):
         """From one moment to the next, with every file open. The node ends and says why, the others go on, and nothing is lost."""

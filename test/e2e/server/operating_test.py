@@ -11,6 +11,7 @@ from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary, need_program
 from lib.ports import free_ports
+from lib.privileges import Privilege, in_own_network, need
 from lib.secure import PASSWORD, PLAIN
 from lib.secured_cluster import by_password, secure_controller
 
@@ -135,10 +136,8 @@ class AddressFamilies(unittest.TestCase):
             node.properties["listeners"] = f"{listeners},CONTROLLER://127.0.0.1:{node.controller_port}"
             node.properties["listener.security.protocol.map"] += ",SIX:PLAINTEXT"
             node.format()
-            alone = ["unshare", "-n", "sh", "-c", 'ip link set lo up && exec "$@"', "-"]
-            if subprocess.run([*alone, "grep", "-q", "lo", "/proc/net/if_inet6"], capture_output=True).returncode:
-                self.skipTest("needs the right to make a network namespace, and IPv6")
-            node.start(wait=False, prefix=[*alone, "env", f"KAFKA_OPTS={options}"])
+            need(Privilege.IPV6)
+            node.start(wait=False, prefix=[*in_own_network(), "env", f"KAFKA_OPTS={options}"])
             wait_until(lambda: "Kafka Server started" in node.log_text(), 30, node.log_tail)
             probe = ["nsenter", "-n", "-t", str(node.process.pid), "bash", "-c", ": < /dev/tcp/$0/9092"]
             return [

@@ -12,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import wire  # noqa: E402
 from lib.node import Node, wait_until  # noqa: E402
 from lib.paths import skip, system_under_test  # noqa: E402
+from lib.privileges import Privilege, need  # noqa: E402
 
 KAFKA_STORAGE_ERROR = 56
 
@@ -24,15 +25,12 @@ def setUpModule():
 class Disks(unittest.TestCase):
     def mount(self, folder, megabytes):
         folder.mkdir(parents=True)
-        run = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "castellan-test", folder], capture_output=True, text=True)
-        if run.returncode:
-            skip(f"needs the right to mount: {run.stderr.strip()[:100]}")
+        need(Privilege.MOUNT)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "castellan-test", folder], check=True)
         self.addCleanup(lambda: subprocess.run(["umount", "-l", folder], capture_output=True))
 
     def read_only(self, folder, on):
-        run = subprocess.run(["mount", "-o", "remount,ro" if on else "remount,rw", folder], capture_output=True, text=True)
-        if run.returncode:
-            skip(f"needs the right to mount: {run.stderr.strip()[:100]}")
+        subprocess.run(["mount", "-o", "remount,ro" if on else "remount,rw", folder], check=True)
 
     def node(self, **options):
         node = Node(start=False, **options)

@@ -4,11 +4,9 @@
 that the set-up reproduces."""
 
 import fcntl
-import os
 import re
 import shutil
 import socket
-import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -17,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import secure
 from lib.doctor import OTHER_CLUSTER_ID, DoctorCase, doctor, format_node
 from lib.node import CLUSTER_ID
-from lib.paths import skip
+from lib.privileges import Privilege, in_own_network, need, without_privileges
 from lib.quorum import Broker
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
@@ -116,9 +114,7 @@ class Listeners(DoctorCase):
         self.assert_finds(node, "warning advertised-address", "listens only on 127.0.0.1")
 
     def test_a_loopback_address_is_advertised_to_other_machines(self):
-        isolated = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "-"]
-        if subprocess.run([*isolated, "true"], capture_output=True).returncode:
-            skip("needs the right to make a network namespace")
+        isolated = in_own_network()
         node = self.node()
         node.properties["controller.quorum.bootstrap.servers"] += ",192.0.2.77:9093"
         self.assert_finds(node, "error advertised-address", "loopback", also=["peer-unreachable"], prefix=isolated)
@@ -139,10 +135,8 @@ class Directories(DoctorCase):
     def in_small_file_system(self, node, options):
         """The words that run a command with the node's directory on a tmpfs."""
         script = 'cp -a "$0" "$0.copy" && mount -t tmpfs -o "$1" none "$0" && cp -a "$0.copy/." "$0"'
-        prefix = ["unshare", "--mount", "sh", "-c", f'{script} && shift && exec "$@"', node.data, options]
-        if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode:
-            skip("needs the right to mount")
-        return prefix
+        need(Privilege.MOUNT_NAMESPACE)
+        return ["unshare", "--mount", "sh", "-c", f'{script} && shift && exec "$@"', node.data, options]
 
     def test_not_formatted(self):
         """https://github.com/kafka-dev/kafka/issues/107"""
@@ -225,8 +219,7 @@ class Directories(DoctorCase):
         node = self.node()
         node.data.chmod(0o555)
         self.addCleanup(node.data.chmod, 0o755)
-        without_privileges = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
-        self.assert_finds(node, "error permissions", node.data, "chown", prefix=without_privileges)
+        self.assert_finds(node, "error permissions", node.data, "chown", prefix=without_privileges())
 
     def test_a_full_disk(self):
         node = self.node()

@@ -13,11 +13,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from e2e.tools import doctor_cluster_test as peers
 from lib import secure
 from lib.doctor import doctor, format_node
-from lib.paths import skip
+from lib.hosts import with_hosts
 from lib.ports import free_ports
+from lib.privileges import Privilege, in_own_network, need, without_privileges
 from lib.transactions import GROUP, node_of
-
-WITHOUT_PRIVILEGES = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
 
 
 class Peers(peers.WithPeers):
@@ -82,20 +81,19 @@ class Files(peers.WithPeers):
         node = self.stopped_node()
         segment = node.data / f"orders-0/{0:020}.log"
         segment.chmod(0o444)
-        self.assert_finds(node, "error permissions", segment, "chown", prefix=WITHOUT_PRIVILEGES)
+        self.assert_finds(node, "error permissions", segment, "chown", prefix=without_privileges())
 
     def test_nothing_is_concluded_from_metadata_that_cannot_be_read(self):
         node = self.stopped_node()
         node.properties["offsets.topic.replication.factor"] = "3"
         segment = node.data / f"__cluster_metadata-0/{0:020}.log"
         segment.chmod(0)
-        findings = self.findings(node, prefix=WITHOUT_PRIVILEGES)
+        findings = self.findings(node, prefix=without_privileges())
         self.assertEqual([finding["check"] for finding in findings], ["permissions", "incomplete"], findings)
         self.assertIn(str(segment), findings[1]["problem"])
 
     def node_of_another_user(self):
-        if os.geteuid() != 0:
-            skip("needs root, to change the owner of files")
+        need(Privilege.CHANGE_OWNER)
         node = self.stopped_node()
         for path in node.data, *node.data.rglob("*"):
             os.chown(path, 1000, 1000)
@@ -159,16 +157,12 @@ class Pitfalls(peers.WithPeers):
         self.assert_finds(node, "warning temporary-directory", data)
 
     def test_the_name_of_a_listener_between_nodes_resolves_to_loopback(self):
-        if os.geteuid() != 0:
-            skip("needs root, for a hosts file and a network of its own")
         node = self.node()
         for key in "listeners", "advertised.listeners":
             node.properties[key] = node.properties[key].replace("127.0.0.1", "kafka-1")
         node.properties[peers.SERVERS] = "kafka-2:9093"
-        hosts = node.folder / "hosts"
-        hosts.write_text("127.0.0.1 localhost\n127.0.1.1 kafka-1\n192.0.2.2 kafka-2\n")
-        script = f'ip link set lo up && mount --bind {hosts} /etc/hosts && exec "$@"'
-        prefix = ["unshare", "--mount", "--net", "sh", "-c", script, "sh"]
+        hosts = "127.0.0.1 localhost\n127.0.1.1 kafka-1\n192.0.2.2 kafka-2\n"
+        prefix = [*in_own_network(), *with_hosts(node.folder, hosts)]
         expected = "error loopback-listener", "kafka-1", "kafka-2"
         self.assert_finds(node, *expected, also=["peer-unreachable"], prefix=prefix)
 

@@ -18,6 +18,7 @@ from lib.kerberos import MODULE, REALM, SERVICE, Realm, jaas  # noqa: E402
 from lib.messages import ask  # noqa: E402
 from lib.node import Node, produce_by, wait_until  # noqa: E402
 from lib.paths import castellan_binary, need_program, skip  # noqa: E402
+from lib.privileges import Privilege, need  # noqa: E402
 from lib.secure import OAUTH, listen  # noqa: E402
 from lib.secured_cluster import by_login, by_password, mutual_tls, secure, start  # noqa: E402
 
@@ -135,8 +136,7 @@ class Kerberos(unittest.TestCase):
         (self.realm.folder / "parts/all.conf").write_text("".join(f"  {line}\n" for line in lines))
         (self.realm.folder / "indented").write_text(f"\tincludedir {self.realm.folder}/parts\n")
         read_only = ["unshare", "-m", "sh", "-c", 'mount -t tmpfs -o ro none /var/tmp && exec "$@"', "-"]
-        if run(*read_only, "true").returncode:
-            skip("needs the right to mount")
+        need(Privilege.MOUNT_NAMESPACE)
         with Node("castellan", SERVICE_NAME, start=False) as node:
             line = jaas(SERVICE, self.service_keytab)
             self.address = (
