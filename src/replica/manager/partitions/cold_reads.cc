@@ -3,6 +3,7 @@
 
 #include "replica/manager/partitions/cold_reads.h"
 
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -58,7 +59,11 @@ std::optional<bool> ask_cachestat(int fd, uint64_t position, uint64_t length) {
 bool byte_is_cached(int fd, uint64_t position) {
   uint8_t byte = 0;
   const iovec to{&byte, 1};
-  return ::preadv2(fd, &to, 1, static_cast<off_t>(position), RWF_NOWAIT) >= 0 || errno != EAGAIN;
+  const ssize_t count = ::preadv2(fd, &to, 1, static_cast<off_t>(position), RWF_NOWAIT);
+  if (count != 0) return count > 0 || errno != EAGAIN;
+  // Linux 5.9 and 5.10 may return 0 in place of EAGAIN.
+  struct stat status {};
+  return ::fstat(fd, &status) != 0 || position >= static_cast<uint64_t>(status.st_size);
 }
 
 }  // namespace

@@ -68,8 +68,9 @@ class PosixFile final : public File {
       const iovec to{buffer.data() + done, buffer.size() - done};
       const ssize_t count = ::preadv2(fd_.get(), &to, 1, static_cast<off_t>(position + done), may_wait ? 0 : RWF_NOWAIT);
       if (count < 0 && errno == EINTR) continue;
-      if (count < 0 && !may_wait) {
-        if (errno == EAGAIN) {
+      if (count <= 0 && !may_wait) {
+        // Linux 5.9 and 5.10 may return 0 in place of EAGAIN. Only a read that may wait proves the end of the file.
+        if (count == 0 ? position + done < size().value_or(0) : errno == EAGAIN) {
           if (auto missing = CachedReads::miss(*this, position + done, to.iov_len)) return unexpected(std::move(*missing));
         }
         may_wait = true;  // also where the file system does not know RWF_NOWAIT
