@@ -190,6 +190,10 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
   for (const size_t cost_before = cost_;; ++inspection_.records) {
     if (cost_ - cost_before > budget) return Progress::more;
     TRY(const size_t next_size, reader_->next_size());
+    // MESSAGE_TOO_LARGE would make the Java producer split the batch and retry.
+    if (batch.compression() != Compression::none && next_size > static_cast<size_t>(rules_.max_decompressed_bytes))
+      return fail(ErrorCode::INVALID_RECORD, "record {} has {} bytes after decompression, which exceeds the configured maximum record size of {} (max.decompressed.message.bytes)",
+                  inspection_.records, next_size, rules_.max_decompressed_bytes);
     needed_cost_ = cost_ + record_cost + next_size * byte_cost;
     if (needed_cost_ > cost_limit_) return Progress::over_limit;
     if (is_limited && next_size * byte_cost > max_step_cost) return Progress::large_record;
@@ -198,10 +202,6 @@ Result<ProduceValidator::Progress> ProduceValidator::inspect(size_t budget) {
     if (!more) break;
     if (inspection_.errors.size() >= errors_limit) return Progress::done;
     const int32_t index = inspection_.records;
-    const int64_t size = std::max(record.key_size, 0) + int64_t{std::max(record.value_size, 0)};
-    if (size > rules_.max_decompressed_bytes)
-      return fail(ErrorCode::MESSAGE_TOO_LARGE, "record {} has {} bytes when it is decompressed, max.decompressed.message.bytes allows {}", index, size,
-                  rules_.max_decompressed_bytes);
     inspection_.decompressed += static_cast<int64_t>(next_size) + 8;
     if (inspection_.decompressed > decompressed_limit)
       return fail(ErrorCode::MESSAGE_TOO_LARGE, "the records are more than {} bytes when they are decompressed", decompressed_limit);

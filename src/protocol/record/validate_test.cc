@@ -58,8 +58,20 @@ TEST(Validate, a_record_that_is_larger_than_allowed_when_it_is_decompressed_is_r
   BatchBuilder builder({.compression = Compression::gzip});
   builder.append(now.milliseconds, std::nullopt, as_bytes(std::string(1000, 'x')));
   Bytes batch = builder.finish();
-  EXPECT_EQ(validate_produce(batch, {.max_decompressed_bytes = 999}, now).error().error.code, ErrorCode::MESSAGE_TOO_LARGE);
-  EXPECT_TRUE(validate_produce(batch, {.max_decompressed_bytes = 1000}, now).has_value());
+  // The record's other fields take 7 bytes.
+  EXPECT_EQ(validate_produce(batch, {.max_decompressed_bytes = 1006}, now).error().error.code, ErrorCode::INVALID_RECORD);
+  EXPECT_TRUE(validate_produce(batch, {.max_decompressed_bytes = 1007}, now).has_value());
+}
+
+TEST(Validate, the_limit_of_a_decompressed_record_includes_headers_and_applies_only_to_compressed_batches) {
+  const Bytes large(5000);
+  const Header headers[] = {{"name", BytesView(large)}};
+  for (const Compression codec : {Compression::none, Compression::gzip, Compression::snappy, Compression::lz4, Compression::zstd}) {
+    BatchBuilder builder({.compression = codec});
+    builder.append(now.milliseconds, std::nullopt, as_bytes("v"), headers);
+    Bytes batch = builder.finish();
+    EXPECT_EQ(validate_produce(batch, {.max_decompressed_bytes = 1000}, now).has_value(), codec == Compression::none);
+  }
 }
 
 TEST(Validate, the_shape_of_the_request) {
