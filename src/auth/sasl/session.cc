@@ -7,6 +7,7 @@
 
 #include "common/base/words.h"
 #include "protocol/wire/header.h"
+#include "protocol/wire/messages/api_versions_response.h"
 #include "protocol/wire/messages/sasl_authenticate_request.h"
 #include "protocol/wire/messages/sasl_authenticate_response.h"
 #include "protocol/wire/messages/sasl_handshake_request.h"
@@ -22,6 +23,16 @@ template <class Response>
 Bytes response_frame(const wire::RequestStart& start, const Response& response) {
   const auto frame = wire::encode_response(start, response);
   return frame ? frame->to_bytes() : Bytes();
+}
+
+// Responds to a request of the login that comes out of order. Other requests get no response.
+Bytes illegal_state_response(const wire::RequestStart& start) {
+  constexpr auto code = static_cast<int16_t>(ErrorCode::ILLEGAL_SASL_STATE);
+  switch (start.api->key) {
+    case ApiKey::API_VERSIONS: return response_frame(start, wire::ApiVersionsResponse{.error_code = code});
+    case ApiKey::SASL_HANDSHAKE: return response_frame(start, wire::SaslHandshakeResponse{.error_code = code});
+    default: return {};
+  }
 }
 
 class Session final : public io::Authenticator {
@@ -62,7 +73,8 @@ class Session final : public io::Authenticator {
     if (!start) return fail(login_failed, "what it sent is no request, and no SASL handshake");
     if (exchange_) {
       if (start->api->key == ApiKey::SASL_AUTHENTICATE) return authenticate(*start, reader);
-      return fail(login_failed, "Unexpected Kafka request of type {} during SASL authentication", start->api->name);
+      return Step{illegal_state_response(*start),
+                  fmt::format("Unexpected Kafka request of type {} during SASL authentication", start->api->name)};
     }
     if (start->api->key == ApiKey::SASL_HANDSHAKE && (!first_mechanism_ || may_log_in_again(clock_.monotonic())))
       return shake_hands(*start, reader);

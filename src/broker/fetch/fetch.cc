@@ -148,7 +148,7 @@ Result<void> check_first_checksum(log::Log& log, const log::FetchData& data) {
 }
 
 PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
-  if (target.denied || target.topic.empty()) {
+  if (target.denied || has_unknown_id(target, limits)) {
     result.at_once = true;
     return not_found(target.index, target.denied ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : ErrorCode::UNKNOWN_TOPIC_ID);
   }

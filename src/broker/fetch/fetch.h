@@ -72,8 +72,10 @@ FetchTarget target_of(Processor& processor, const partition::FetchContext& conte
 // Looks the partitions up, for the functions below.
 void locate(Processor& processor, std::span<FetchTarget> targets);
 
+// Before version 13 a request has names, and an empty one is an ordinary unknown topic.
+inline bool has_unknown_id(const FetchTarget& target, const FetchLimits& limits) { return limits.version >= 13 && target.topic.empty(); }
 // Sets FetchTarget::denied. Each read needs it, because a right may be lost while a fetch waits.
-void check_rights(const security::Rights& rights, bool as_follower, std::span<FetchTarget> targets);
+void check_rights(const security::Rights& rights, const FetchLimits& limits, std::span<FetchTarget> targets);
 
 partition::FollowerFetch follower_fetch_of(const FetchTarget& target, const FetchLimits& limits);
 

@@ -40,12 +40,15 @@ void locate(Processor& processor, std::span<FetchTarget> targets) {
   }
 }
 
-void check_rights(const security::Rights& rights, bool as_follower, std::span<FetchTarget> targets) {
+void check_rights(const security::Rights& rights, const FetchLimits& limits, std::span<FetchTarget> targets) {
+  const bool as_follower = limits.replica_id >= 0;
   const FetchTarget* last = nullptr;
   for (FetchTarget& target : targets) {
     if (last && (as_follower || last->topic == target.topic)) target.denied = last->denied;
     else if (as_follower) target.denied = !rights.allow(AclOperation::CLUSTER_ACTION);
-    else target.denied = !target.topic.empty() && !rights.allow(AclOperation::READ, Resource::topic(target.topic));
+    else
+      target.denied =
+          !has_unknown_id(target, limits) && !rights.allow(AclOperation::READ, Resource::topic(target.topic));
     last = &target;
   }
 }

@@ -4,6 +4,8 @@
 // AlterReplicaLogDirs: partitions of this broker are to lie in another log directory. The response says that the move
 // has begun.
 
+#include <climits>
+
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_request.h"
@@ -16,15 +18,19 @@ namespace castellan::broker {
 namespace {
 
 ErrorCode move_partition(Broker& broker, const std::string& topic, int32_t index, const std::string& path) {
+  if (log::folder_name({topic, index}, log::FolderKind::future, Uuid{}).size() > NAME_MAX)
+    return ErrorCode::INVALID_TOPIC_EXCEPTION;
   const auto* named = broker.partitions().directories().named_by_client(path);
   if (!named) return ErrorCode::LOG_DIR_NOT_FOUND;
   const std::string& directory = named->path;
   if (auto* partition = broker.partitions().find(topic, index).partition)
     return broker.moves().begin(*partition, directory);
-  // A reassignment asks before the replica is here. Were it made elsewhere, it would be copied twice.
-  if (!broker.image().topics.partition(topic, index)) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  if (!named->online()) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (broker.partitions().directories().is_cordoned(*named)) return ErrorCode::INVALID_REPLICA_ASSIGNMENT;
+  // The request may precede the reassignment or the topic's creation. The replica is then created in that directory.
   broker.partitions().logs().prefer_directory({topic, index}, directory);
-  return ErrorCode::REPLICA_NOT_AVAILABLE;
+  return broker.image().topics.partition(topic, index) ? ErrorCode::REPLICA_NOT_AVAILABLE
+                                                       : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 }  // namespace

@@ -123,7 +123,7 @@ class WaitingFetch : public store::Waiting {
 
   bool lacks_rights() {
     if (!processor_.has_authorizer()) return false;
-    check_rights(processor_.rights(*request_), limits_.replica_id >= 0, targets_);
+    check_rights(processor_.rights(*request_), limits_, targets_);
     return std::ranges::any_of(targets_, &FetchTarget::denied);
   }
 
@@ -132,7 +132,7 @@ class WaitingFetch : public store::Waiting {
     nothing_new_.reset();
     sizes_.clear();
     if (!std::exchange(just_located_, false)) locate(processor_, targets_);
-    if (processor_.has_authorizer()) check_rights(processor_.rights(*request_), limits_.replica_id >= 0, targets_);
+    if (processor_.has_authorizer()) check_rights(processor_.rights(*request_), limits_, targets_);
     auto result = read_targets(processor_, targets_, limits_);
     if (!result.cold.empty() && last_missed_.again(result.cold.front())) {
       FetchLimits waiting = limits_;

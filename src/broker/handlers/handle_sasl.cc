@@ -31,6 +31,7 @@ void handle_sasl_authenticate(Broker&, RequestPtr request, wire::SaslAuthenticat
 void handle_streams_group_topology_description_update(Broker&, RequestPtr request, wire::StreamsGroupTopologyDescriptionUpdateRequest&) {
   wire::StreamsGroupTopologyDescriptionUpdateResponse response;
   response.error_code = static_cast<int16_t>(ErrorCode::UNSUPPORTED_VERSION);
+  response.error_message = "This broker does not store topology descriptions: that needs a Java plugin. The streams group works without one.";
   reply(*request, response);
 }
 

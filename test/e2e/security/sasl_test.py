@@ -2,6 +2,7 @@
 # Castellan authors
 """Listeners with SASL: PLAIN, SCRAM and delegation tokens, JAAS and providers, logging in again, and strangers."""
 
+import functools
 import base64
 import os
 import pwd
@@ -185,11 +186,14 @@ class SaslTest(SecuredNodeTest):
 
     def test_a_stranger_gets_the_versions_once_and_nothing_else(self):
         silent = self.connect()
-        for begin in (wire.Connection.api_versions, lambda one: secure.shake_hands(one, "PLAIN")):
-            for wish in (wire.Connection.api_versions, wire.Connection.metadata):
-                connection = self.connect()
-                begin(connection)
-                self.assertRaises(OSError, wish, connection)
+        versions, metadata = wire.Connection.api_versions, wire.Connection.metadata
+        handshake = functools.partial(secure.shake_hands, mechanism="PLAIN")
+        for begin, wish in (versions, versions), (versions, metadata), (handshake, metadata):
+            connection = self.connect()
+            begin(connection)
+            self.assertRaises(OSError, wish, connection)
+        handshake(connection := self.connect())
+        self.assertRaisesRegex(ValueError, "error 34", versions, connection)  # ILLEGAL_SASL_STATE
         self.assertRaises(OSError, secure.say, self.connect(), f"\0alice\0{PASSWORD}")
         self.connect().send_raw(struct.pack(">i", 524289))
         self.logged("sasl.server.max.receive.size")
