@@ -6,7 +6,7 @@ import unittest
 
 from lib import acls, secure, wire
 from lib.messages import ask
-from lib.node import Node
+from lib.node import Node, wait_until
 
 UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC, TOPIC_AUTHORIZATION_FAILED = 3, 17, 29
 ILLEGAL_SASL_STATE, UNSUPPORTED_VERSION, INVALID_REPLICA_ASSIGNMENT, UNKNOWN_TOPIC_ID = 34, 35, 39, 100
@@ -63,6 +63,17 @@ class UnusualRequests(unittest.TestCase):
             acls.grant(connection, "deny read topic *")
             self.assertEqual(fetch_error(connection, 12), TOPIC_AUTHORIZATION_FAILED)
             self.assertEqual(fetch_error(connection, 13), UNKNOWN_TOPIC_ID)
+
+    def test_a_member_that_joins_before_the_share_state_exists_is_asked_to_return_soon(self):
+        topics = [self.node.create_topic("jobs")]
+
+        def join():
+            ask(self.connection, "FindCoordinator", 3, Key="s")
+            fields = {"GroupId": "s", "MemberId": "m", "SubscribedTopicNames": topics}
+            response = ask(self.connection, "ShareGroupHeartbeat", 1, **fields)
+            return response["ErrorCode"] == 0 and response
+
+        self.assertEqual(wait_until(join, 30, "the member joins")["HeartbeatIntervalMs"], 100)
 
     def test_the_refusal_of_a_topology_description_has_a_message(self):
         response = ask(self.connection, "StreamsGroupTopologyDescriptionUpdate", 0, GroupId="g", MemberId="m")

@@ -65,9 +65,13 @@ int64_t assignment_wait_ms(const Edit& edit) {
   return std::max<int64_t>(edit.setting(edit.protocol().assignment_interval_ms) - age, 0);
 }
 
-bool waits_for_share_state(const ModernGroup& group) {
-  for (const auto& [id, topic] : group.shared_topics)
-    if (topic.initialized.empty() && group.is_subscribed_to(topic.name)) return true;
+bool waits_for_share_state(const Edit& edit) {
+  if (edit.group().type != GroupType::SHARE) return false;
+  for (const auto& [name, subscribers] : edit.group().index.topics) {
+    // The heartbeat that subscribes to a topic gets its response before that topic is in shared_topics.
+    const SharedTopic* topic = edit.group().shared_topics.find(edit.metadata.topic_id(name));
+    if (edit.metadata.partition_count(name) > 0 && (topic == nullptr || topic->initialized.empty())) return true;
+  }
   return false;
 }
 
@@ -185,10 +189,10 @@ int32_t heartbeat_interval_ms(const Edit& edit, const MemberHeartbeat& beat, con
   const int64_t soon = std::max<int64_t>(100, static_cast<int64_t>(group.members.size()));
   const bool waits_for_member = group.member(beat.member_id)->progress.state == MemberState::UNRELEASED;
   int64_t wanted = configured;
-  if (beat.joins()) {
+  if (beat.joins() && !waits_for_share_state(edit)) {
     // A join gives a client its normal heartbeat interval, unless it is new to a group that has to make room for it.
     if (waits_for_member && before.progress == CurrentAssignment{}) wanted = soon;
-  } else if (waits_for_member || waits_for_share_state(group)) {
+  } else if (waits_for_member || waits_for_share_state(edit)) {
     wanted = soon;
   } else if (group.header.epoch > group.assignment_epoch) {
     wanted = std::max(soon, assignment_wait_ms(edit));
