@@ -3,11 +3,7 @@
 
 #include "client/connection.h"
 
-#include <fcntl.h>
-#include <netdb.h>
-#include <netinet/tcp.h>
 #include <poll.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -15,6 +11,7 @@
 #include "protocol/wire/header.h"
 #include "protocol/wire/messages/api_versions_request.h"
 #include "protocol/wire/messages/api_versions_response.h"
+#include "system/io/posix/dialer.h"
 
 namespace castellan::client {
 
@@ -24,17 +21,37 @@ constexpr int16_t api_versions_version = 3;
 constexpr uint32_t response_bytes_max = 100 << 20;
 constexpr uint32_t tls_alert = 0x1503;  // the first two bytes of one
 
+Result<int> wait_for_socket(io::Dialer& dialer, const std::string& name, Deadline deadline) {
+  for (;;) {
+    const auto now = std::chrono::steady_clock::now();
+    const auto socket = dialer.advance(now);
+    if (!socket) return fail(ErrorCode::NETWORK_EXCEPTION, "cannot connect to {}: {}", name, socket.error().message);
+    if (*socket) return **socket;
+    const auto wait = std::min(deadline.left(), std::chrono::ceil<std::chrono::milliseconds>(dialer.deadline() - now));
+    pollfd entry{.fd = dialer.socket(), .events = POLLOUT, .revents = 0};
+    if (::poll(&entry, 1, static_cast<int>(wait.count())) <= 0 && deadline.over()) return fail(ErrorCode::REQUEST_TIMED_OUT, "no answer from {} in time", name);
+  }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Connection>> Connection::open(const io::Endpoint& to, std::string client_id, Deadline deadline,
                                                      const io::ClientTransportFactory& make_transport) {
-  std::unique_ptr<Connection> connection(new Connection(to, std::move(client_id)));
-  TRY_VOID(connection->connect(deadline));
-  const int socket = connection->socket_;
-  connection->transport_ = make_transport ? make_transport(socket, to.host) : std::make_unique<io::PlainTransport>(socket);
-  TRY_VOID(connection->shake_hands(deadline));
-  TRY_VOID(connection->learn_versions(deadline));
-  return connection;
+  auto addresses = io::resolve_host(to.host);
+  if (!addresses) return fail(ErrorCode::INVALID_CONFIG, "cannot resolve {}: {}", to.host, addresses.error().message);
+  io::Dialer dialer(std::move(*addresses), to.port);
+  std::optional<Error> set_up_error;  // It says more than the refusal of a later address.
+  for (;;) {
+    std::unique_ptr<Connection> connection(new Connection(to, client_id));
+    const auto socket = wait_for_socket(dialer, connection->name(), deadline);
+    if (!socket) return unexpected(set_up_error.value_or(socket.error()));
+    connection->socket_ = *socket;
+    // An address may accept connections without serving them, so the other addresses keep half of the time.
+    const auto ready = connection->set_up(dialer.other_addresses() > 0 ? Deadline::in(deadline.left() / 2) : deadline, make_transport);
+    if (ready) return connection;
+    if (ready.error().code != ErrorCode::NETWORK_EXCEPTION && ready.error().code != ErrorCode::REQUEST_TIMED_OUT) return unexpected(ready.error());
+    set_up_error = ready.error();
+  }
 }
 
 Connection::~Connection() {
@@ -42,33 +59,10 @@ Connection::~Connection() {
   if (socket_ >= 0) ::close(socket_);
 }
 
-Result<void> Connection::connect(Deadline deadline) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = ::getaddrinfo(to_.host.c_str(), std::to_string(to_.port).c_str(), &hints, &found); error != 0) {
-    return fail(ErrorCode::INVALID_CONFIG, "cannot resolve {}: {}", to_.host, ::gai_strerror(error));
-  }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, ::freeaddrinfo);
-  std::string why = "no address";
-  for (const addrinfo* address = found; address; address = address->ai_next) {
-    socket_ = ::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (socket_ < 0) continue;
-    int error = ::connect(socket_, address->ai_addr, address->ai_addrlen) == 0 ? 0 : errno;
-    if (error == EINPROGRESS) {
-      if (auto ready = wait_for(POLLOUT, deadline); !ready) return ready;
-      socklen_t size = sizeof error;
-      ::getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error, &size);
-    }
-    if (error == 0) {
-      const int on = 1;
-      ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-      return {};
-    }
-    why = std::strerror(error);
-    ::close(std::exchange(socket_, -1));
-  }
-  return fail(ErrorCode::NETWORK_EXCEPTION, "cannot connect to {}: {}", name(), why);
+Result<void> Connection::set_up(Deadline deadline, const io::ClientTransportFactory& make_transport) {
+  transport_ = make_transport ? make_transport(socket_, to_.host) : std::make_unique<io::PlainTransport>(socket_);
+  TRY_VOID(shake_hands(deadline));
+  return learn_versions(deadline);
 }
 
 Result<void> Connection::wait_for(short events, Deadline deadline) {

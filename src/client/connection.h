@@ -74,7 +74,7 @@ class Connection {
   Connection(io::Endpoint to, std::string client_id) : to_(std::move(to)), client_id_(std::move(client_id)) {}
   Result<Bytes> ask_keeping_body(const wire::MessageInfo& request_info, const void* request, const wire::MessageInfo& response_info, void* response,
                                  int16_t version_min, Deadline deadline, int16_t version_max);
-  Result<void> connect(Deadline deadline);
+  Result<void> set_up(Deadline deadline, const io::ClientTransportFactory& make_transport);
   Result<void> shake_hands(Deadline deadline);
   // Waits for what a step of the transport wants; an error when the step says that the connection is over.
   Result<void> follow(io::Transport::Step step, Deadline deadline);

@@ -43,37 +43,33 @@ void Link::throttle(int32_t milliseconds) {
 }
 
 void Link::connect() {
-  auto addresses = resolve(to_);
+  auto addresses = io::resolve_host(to_.host);
   if (!addresses) return break_off(ErrorCode::NETWORK_EXCEPTION, addresses.error().message);
-  untried_ = std::move(*addresses);
-  try_next_address({});
+  // The JVM prefers IPv4.
+  std::ranges::stable_partition(*addresses, [](const std::string& address) { return !address.contains(':'); });
+  // An address may accept connections without serving them, so each failure moves the start.
+  std::ranges::rotate(*addresses, addresses->begin() + failures_in_a_row_ % std::ssize(*addresses));
+  const ClientSettings& settings = network_.settings();
+  dialer_.emplace(std::move(*addresses), to_.port,
+                  io::SocketBufferSizes{.send = settings.send_buffer, .receive = settings.receive_buffer});
+  state_ = State::connecting;
+  setup_deadline_ = monotonic_now() + settings.connect_timeout;
+  dial();
 }
 
-void Link::try_next_address(std::string why) {
-  close_socket();
-  while (!untried_.empty()) {
-    const auto socket = begin_connecting(untried_.front(), network_.settings());
-    untried_.erase(untried_.begin());
-    if (socket) {
-      socket_ = *socket;
-      state_ = State::connecting;
-      wants_write_ = true;
-      setup_deadline_ = monotonic_now() + network_.settings().connect_timeout;
-      return;
-    }
-    why = socket.error().message;
-  }
-  break_off(ErrorCode::NETWORK_EXCEPTION, why);
+void Link::dial() {
+  const auto socket = dialer_->advance(std::chrono::steady_clock::now());
+  if (!socket) return break_off(ErrorCode::NETWORK_EXCEPTION, socket.error().message);
+  if (!*socket) return;
+  socket_ = **socket;
+  const auto& make = network_.settings().make_transport;
+  transport_ = make ? make(socket_, to_.host) : std::make_unique<io::PlainTransport>(socket_);
+  state_ = State::shaking_hands;
+  ++network_.traffic().connections;
+  shake_hands();
 }
 
 void Link::shake_hands() {
-  if (!transport_) {
-    if (const auto done = connected(socket_); !done) return try_next_address(done.error().message);
-    const auto& make = network_.settings().make_transport;
-    transport_ = make ? make(socket_, to_.host) : std::make_unique<io::PlainTransport>(socket_);
-    state_ = State::shaking_hands;
-    ++network_.traffic().connections;
-  }
   if (moved(transport_->handshake())) learn_versions();
 }
 
@@ -112,6 +108,10 @@ void Link::send(const wire::MessageInfo& info, const void* request, int16_t vers
 pollfd Link::before_waiting() {
   if (!wants_write_) write();
   if (state_ == State::connecting || state_ == State::shaking_hands) network_.wake_at(setup_deadline_);
+  if (state_ == State::connecting) {
+    network_.wake_at(MonotonicTime{} + dialer_->deadline().time_since_epoch());
+    return {.fd = dialer_->socket(), .events = POLLOUT};
+  }
   if (!calls_.empty()) network_.wake_at(calls_.front().deadline);
   return {.fd = socket_, .events = static_cast<short>(wants_write_ ? POLLIN | POLLOUT : POLLIN)};
 }
@@ -119,8 +119,10 @@ pollfd Link::before_waiting() {
 void Link::after_waiting(short events) {
   if (events != 0) wants_write_ = false;
   if (state_ == State::connecting || state_ == State::shaking_hands) {
-    if (events != 0) return shake_hands();
-    if (network_.now() >= setup_deadline_) try_next_address("no answer within socket.connection.setup.timeout.ms");
+    if (events == 0 && network_.now() >= setup_deadline_)
+      break_off(ErrorCode::NETWORK_EXCEPTION, "no answer within socket.connection.setup.timeout.ms");
+    else if (state_ == State::connecting) dial();
+    else if (events != 0) shake_hands();
   } else if ((events & ~POLLOUT) != 0) {
     read();
   } else if (events == 0 && !calls_.empty() && network_.now() >= calls_.front().deadline) {
@@ -225,6 +227,7 @@ void Link::break_off(ErrorCode code, std::string_view why) {
 void Link::close_socket() {
   if (transport_) transport_->say_goodbye();
   transport_.reset();
+  dialer_.reset();
   if (socket_ >= 0) ::close(std::exchange(socket_, -1));
   state_ = State::closed;
   wants_write_ = false;

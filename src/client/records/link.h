@@ -18,11 +18,12 @@
 #include <deque>
 
 #include "client/records/frame_reader.h"
-#include "client/records/socket.h"
+#include "client/records/settings.h"
 #include "common/base/time.h"
 #include "protocol/wire/api.h"
 #include "protocol/wire/node_api_versions.h"
 #include "protocol/wire/output_chain.h"
+#include "system/io/posix/dialer.h"
 
 namespace castellan::client::records {
 
@@ -91,7 +92,7 @@ class Link {
   void ask_message(const wire::MessageInfo& info, const void* request, const Asking& how, OnReply on_reply);
   void send(const wire::MessageInfo& info, const void* request, int16_t version, const Asking& how, OnReply on_reply);
   void connect();
-  void try_next_address(std::string why);
+  void dial();
   void shake_hands();
   void learn_versions();
   void write();
@@ -105,7 +106,7 @@ class Link {
   Network& network_;
   io::Endpoint to_;
   State state_ = State::closed;
-  std::vector<SocketAddress> untried_;
+  std::optional<io::Dialer> dialer_;
   int socket_ = -1;
   std::unique_ptr<io::Transport> transport_;
   bool wants_write_ = false;

@@ -8,9 +8,9 @@
 #include "auth/java_compat/providers.h"
 #include "client/endpoint.h"
 #include "client/records/property_reader.h"
-#include "client/records/socket.h"
 #include "client/security.h"
 #include "common/base/upper_case.h"
+#include "system/io/posix/dialer.h"
 
 namespace castellan::client::records {
 
@@ -25,7 +25,7 @@ std::vector<io::Endpoint> read_bootstrap(PropertyReader& read) {
   for (const std::string& url : read.list("bootstrap.servers")) {
     const auto endpoint = parse_endpoint(url);
     if (!endpoint) read.refuse("Invalid url in bootstrap.servers: " + url);
-    if (endpoint && (resolve_later || resolve(*endpoint))) endpoints.push_back(*endpoint);
+    if (endpoint && (resolve_later || io::resolve_host(endpoint->host))) endpoints.push_back(*endpoint);
   }
   if (endpoints.empty()) read.refuse("No resolvable bootstrap urls given in bootstrap.servers");
   return endpoints;

@@ -14,22 +14,8 @@ namespace castellan::net {
 
 namespace asio = boost::asio;
 
-namespace {
-
-void ask_system(asio::io_context& io, const std::string& host, TcpChannelOptions::Resolved done) {
-  auto resolver = std::make_shared<asio::ip::tcp::resolver>(io);
-  resolver->async_resolve(host, "", [resolver, done = std::move(done)](const boost::system::error_code& error, const asio::ip::tcp::resolver::results_type& found) {
-    if (error) return done(fail(ErrorCode::NETWORK_EXCEPTION, "{}", error.message()));
-    std::vector<std::string> addresses;
-    for (const auto& entry : found) addresses.push_back(entry.endpoint().address().to_string());
-    done(std::move(addresses));
-  });
-}
-
-}  // namespace
-
 TcpChannel::Core::Core(Reactor& reactor, TcpChannelOptions given) : reactor(reactor), io(reactor.core().io), options(std::move(given)) {
-  if (!options.resolve) options.resolve = [this](const std::string& host, TcpChannelOptions::Resolved done) { ask_system(io, host, std::move(done)); };
+  if (!options.resolve) options.resolve = [this](const std::string& host, TcpChannelOptions::Resolved done) { resolver.resolve(host, std::move(done)); };
 }
 
 void TcpChannel::Core::look_up(Peer& peer) {
@@ -37,7 +23,7 @@ void TcpChannel::Core::look_up(Peer& peer) {
   boost::system::error_code not_numeric;
   if (const auto address = asio::ip::make_address(peer.endpoint.host, not_numeric); !not_numeric) {
     peer.outdated = false;
-    peer.addresses = {{address, peer.endpoint.port}};
+    peer.addresses = {address.to_string()};
     return;
   }
   peer.looking_up = true;
@@ -48,8 +34,7 @@ void TcpChannel::Core::look_up(Peer& peer) {
     if (found && found->empty()) found = fail(ErrorCode::NETWORK_EXCEPTION, "the name has no address");
     if (found) {
       peer.outdated = false;
-      peer.addresses.clear();
-      for (const std::string& address : *found) peer.addresses.emplace_back(asio::ip::make_address(address), peer.endpoint.port);
+      peer.addresses = std::move(*found);
     } else {
       error = std::move(found.error());  // the addresses known before, if there are any, still count
     }
@@ -127,6 +112,7 @@ void TcpChannel::Core::keep_only(const io::Endpoint* to) {
 
 void TcpChannel::Core::close() {
   closed = true;
+  resolver.close();
   keep_only(nullptr);
 }
 

@@ -12,9 +12,11 @@
 #include <map>
 
 #include "common/base/address_text.h"
+#include "system/net/async_dialer.h"
 #include "system/net/buffer.h"
 #include "system/net/distance.h"
 #include "system/net/reactor_core.h"
+#include "system/net/resolver.h"
 #include "system/net/tcp_channel.h"
 #include "system/io/transport.h"
 #include "protocol/wire/api.h"
@@ -40,7 +42,10 @@ using LinkPtr = std::shared_ptr<Link>;
 // What is known of one endpoint.
 struct Peer {
   io::Endpoint endpoint;
-  std::vector<boost::asio::ip::tcp::endpoint> addresses;  // as last looked up; empty: not yet
+  std::vector<std::string> addresses;  // as last looked up; empty: not yet
+  // The next connection starts at the address of the last one, or behind it if that address did not respond.
+  std::string last_address;
+  bool last_address_failed = false;
   bool outdated = true;     // a connection has ended since, or was not made: the node may have moved
   bool looking_up = false;
   Distance distance;
@@ -68,6 +73,7 @@ struct TcpChannel::Core : std::enable_shared_from_this<TcpChannel::Core> {
   Reactor& reactor;
   boost::asio::io_context& io;
   TcpChannelOptions options;
+  Resolver resolver{reactor};
   std::map<io::Endpoint, std::unique_ptr<Peer>> peers;
   std::function<void(const io::Endpoint&)> on_connection;
   int32_t last_correlation_id = 0;
@@ -97,7 +103,9 @@ class Link : public std::enable_shared_from_this<Link> {
   void connect();
   bool leads_to_known_address() const;
   void end_moved();
+  void on_dialed(const Result<int>& socket);
   void connected();
+  void remember_address(bool failed);
   void greet();
   void greeted(io::Transport::Outcome outcome);
   // Says now and then why the node does not talk to us: those who ask it only try again.
@@ -129,10 +137,12 @@ class Link : public std::enable_shared_from_this<Link> {
   bool suspicious_ = false;  // connecting after another connection has ended
   bool awaits_address_ = false;
   bool aside_ = false;  // a greeter has its transport
+  bool has_responded_ = false;
   bool served_ = false;
   bool watched_ = false;  // TcpChannelOptions::watched
   Clock::time_point connecting_since_;
-  boost::asio::ip::tcp::endpoint address_;  // once connected
+  std::shared_ptr<AsyncDialer> dialer_;  // until connected
+  std::string address_;  // once connected
   CallPtr call_;
   std::unique_ptr<io::Transport> transport_;  // once connected
   Bytes out_;             // on its way while writing_

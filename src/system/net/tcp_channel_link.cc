@@ -3,7 +3,8 @@
 
 // One connection of a channel, from the address to the end.
 
-#include <boost/asio/connect.hpp>
+#include <unistd.h>
+
 #include <boost/asio/post.hpp>
 
 #include "system/net/frame_buffer.h"
@@ -24,6 +25,13 @@ constexpr uint32_t tls_alert = 0x1503;
 constexpr size_t kept_bytes_max = 64 << 10;
 constexpr Duration look_up_patience = std::chrono::seconds(1);
 constexpr Duration overdue_patience = std::chrono::milliseconds(100);
+
+std::vector<std::string> addresses_in_turn(const Peer& peer) {
+  std::vector<std::string> addresses = peer.addresses;
+  if (const auto last = std::ranges::find(addresses, peer.last_address); last != addresses.end())
+    std::rotate(addresses.begin(), last + (peer.last_address_failed ? 1 : 0), addresses.end());
+  return addresses;
+}
 
 }  // namespace
 
@@ -50,13 +58,26 @@ void Link::connect() {
     arm(std::min(state_ == State::connecting ? call_->deadline : Clock::time_point::max(), Clock::now() + patience));
   }
   if (awaits_address_) return;
-  connecting_since_ = Clock::now();
-  asio::async_connect(socket_, peer_.addresses, [self = shared_from_this()](const error_code& error, const tcp::endpoint& address) {
-    if (self->state_ == State::closed) return;
-    if (error) return self->connect_failed(error.message(), error == asio::error::connection_refused ? Failure::refused : Failure::other);
-    self->address_ = address;
-    self->connected();
-  });
+  dialer_ = std::make_shared<AsyncDialer>(channel_->io, addresses_in_turn(peer_), peer_.endpoint.port,
+                                          [this](const Result<int>& socket) { shared_from_this()->on_dialed(socket); });
+  dialer_->start();
+}
+
+void Link::on_dialed(const Result<int>& socket) {
+  if (!socket) return connect_failed(socket.error().message, socket.error().code == ErrorCode::BROKER_NOT_AVAILABLE ? Failure::refused : Failure::other);
+  address_ = dialer_->address();
+  connecting_since_ = std::exchange(dialer_, nullptr)->attempt_start();
+  error_code error;
+  socket_.assign(address_.contains(':') ? tcp::v6() : tcp::v4(), *socket, error);
+  if (!error) return connected();
+  ::close(*socket);
+  connect_failed(error.message(), Failure::other);
+}
+
+void Link::remember_address(bool failed) {
+  if (awaits_address_) return;
+  peer_.last_address = dialer_ ? dialer_->address() : address_;
+  peer_.last_address_failed = failed;
 }
 
 bool Link::leads_to_known_address() const {
@@ -79,9 +100,8 @@ void Link::connected() {
     return connect();
   }
   peer_.distance.connected_in(Clock::now() - connecting_since_);
+  remember_address(false);
   error_code ignored;
-  socket_.set_option(tcp::no_delay(true), ignored);
-  socket_.set_option(asio::socket_base::keep_alive(true), ignored);
   socket_.non_blocking(true, ignored);
   const auto& make = channel_->options.make_transport;
   transport_ = make ? make(socket_.native_handle(), peer_.endpoint.host) : std::make_unique<io::PlainTransport>(socket_.native_handle());
@@ -104,6 +124,7 @@ void Link::ready() {
 }
 
 void Link::connect_failed(const std::string& why, Failure failure) {
+  remember_address(true);
   peer_.addresses.clear();
   peer_.outdated = true;
   if (failure == Failure::refused) peer_.rebuffs = 0;
@@ -137,10 +158,13 @@ void Link::on_time() {
   switch (state_) {
     case State::connecting:
     case State::checking:
+      if (awaits_address_) warn("its name was not resolved in time. Check the name server");
+      else if (dialer_ && !suspicious_) warn(fmt::format("the connection to {} timed out. Check the address and the firewall", dialer_->address()));
       return connect_failed("no answer in time", Failure::timed_out);
     case State::busy:
       // A process that stood still finds the answer beside the alarm: it came in time, and says more than that the time is over.
       if (error_code ignored; !std::exchange(overdue_, true) && socket_.available(ignored) > 0) return arm(Clock::now() + overdue_patience);
+      remember_address(true);
       return end({ErrorCode::REQUEST_TIMED_OUT, fmt::format("{} was not answered by {} in time", call_->api->name, name())});
     case State::idle:
     case State::closed:
@@ -220,6 +244,7 @@ void Link::on_read(size_t bytes) {
   const auto correlation_id = wire::read_response_header(*call_->api, call_->version, reader);
   if (!correlation_id || *correlation_id != call_->correlation_id || in_.size() > frame_length_bytes + length) return strange("what is not the answer");
   Bytes body(reader.rest().begin(), reader.rest().end());
+  has_responded_ = true;
   served_ |= call_->api->key != wire::ApiKey::API_VERSIONS;
   if (served_) peer_.rebuffs = 0;
   // Large answers are rare: their memory is not kept.
@@ -239,6 +264,7 @@ void Link::on_end(const std::string& why) {
   auto call = was_busy ? std::move(call_) : nullptr;
   peer_.lost_connection = !was_busy;
   if (was_busy) note_rebuff();
+  if (was_busy && !has_responded_) remember_address(true);
   auto self = shared_from_this();
   end({ErrorCode::NETWORK_EXCEPTION, fmt::format("the connection to {} has ended: {}", name(), why)});
   if (!call || channel_->closed) return;
@@ -254,6 +280,7 @@ void Link::end(const Error& error) {
   if (watched_ && !channel_->closed) channel_->options.post(channel_->options.watched.on_end);
   state_ = State::closed;
   timer_.cancel();
+  dialer_.reset();
   close_socket();
   peer_.links.remove(self);
   if (call_) channel_->finish(std::move(call_), unexpected(error));

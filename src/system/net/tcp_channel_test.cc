@@ -14,6 +14,7 @@
 
 #include "system/net/listener.h"
 #include "system/net/masked_transport.h"
+#include "system/net/test_port.h"
 
 namespace castellan::net {
 namespace tcp_channel_test {
@@ -251,6 +252,30 @@ TEST_F(NamedPeerTest, a_name_server_that_fails_costs_nothing_where_an_address_is
 TEST_F(NamedPeerTest, a_name_without_an_address_is_an_error) {
   in_loop([&] { addresses_ = std::vector<std::string>{}; });
   EXPECT_EQ(text(ask().get()), "NETWORK_EXCEPTION");
+}
+
+TEST_F(NamedPeerTest, an_address_that_drops_connections_is_passed_within_one_request) {
+  const TestPort silent(TestPort::drops, "127.0.0.3", endpoint_.port);
+  in_loop([&] { addresses_ = std::vector<std::string>{"127.0.0.3", "127.0.0.1"}; });
+  EXPECT_EQ(text(ask().get()), "yes");
+  // The check after a lost connection has no time for the silent address.
+  in_loop([&] { sink_.handler = [](Request request) { request.close({}); }; });
+  EXPECT_EQ(text(ask().get()), "NETWORK_EXCEPTION");
+}
+
+TEST_F(NamedPeerTest, the_request_after_a_timeout_starts_at_the_next_address) {
+  const TestPort hung(TestPort::accepts, "127.0.0.3", endpoint_.port);
+  in_loop([&] { addresses_ = std::vector<std::string>{"127.0.0.3", "127.0.0.1"}; });
+  EXPECT_EQ(text(ask(500ms).get()), "REQUEST_TIMED_OUT");
+  EXPECT_EQ(text(ask().get()), "yes");
+}
+
+TEST_F(NamedPeerTest, an_address_that_closes_each_connection_is_passed) {
+  in_loop([&] {
+    addresses_ = std::vector<std::string>{"127.0.0.1", "127.0.0.2"};
+    sink_.handler = [](Request request) { request.close({}); };
+  });
+  EXPECT_EQ(ask_until("other"), "other");
 }
 
 TEST_F(NamedPeerTest, each_new_connection_is_told) {

@@ -3,40 +3,17 @@
 
 #include "system/net/tcp_connector.h"
 
-#include <arpa/inet.h>
 #include <gtest/gtest.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <future>
 #include <thread>
+
+#include "system/net/test_port.h"
 
 namespace castellan::net {
 namespace tcp_connector_test {
 
 using namespace std::chrono_literals;
-
-// A socket on a free port of 127.0.0.1 that nobody accepts from.
-class Port {
- public:
-  explicit Port(std::optional<int> backlog) : socket_(::socket(AF_INET, SOCK_STREAM, 0)) {
-    sockaddr_in address{
-        .sin_family = AF_INET, .sin_port = 0, .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
-    socklen_t size = sizeof address;
-    EXPECT_EQ(::bind(socket_, reinterpret_cast<sockaddr*>(&address), size), 0);
-    EXPECT_EQ(::getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size), 0);
-    if (backlog) {
-      EXPECT_EQ(::listen(socket_, *backlog), 0);
-    }
-    number = ntohs(address.sin_port);
-  }
-  ~Port() { ::close(socket_); }
-  uint16_t number = 0;
-
- private:
-  int socket_;
-};
 
 class TcpConnectorTest : public testing::Test {
  protected:
@@ -52,13 +29,16 @@ class TcpConnectorTest : public testing::Test {
   }
 
   Reactor reactor_;
-  TcpConnector connector_{reactor_};
+  TcpConnector connector_{reactor_, [](const std::string& host) -> Resolver::Addresses {
+                            if (host == "unknown.test") return fail(ErrorCode::NETWORK_EXCEPTION, "no such name");
+                            return std::vector<std::string>{"127.0.0.3", "127.0.0.2", "127.0.0.1"};
+                          }};
   std::thread thread_{[this] { reactor_.run(); }};
 };
 
 TEST_F(TcpConnectorTest, an_open_port_accepts_and_says_where) {
-  const Port port(5);
-  for (const char* host : {"127.0.0.1", "localhost"}) {
+  const TestPort port(TestPort::accepts);
+  for (const char* host : {"127.0.0.1", "three.test"}) {
     const auto where = attempt(host, port.number);
     ASSERT_TRUE(where) << where.error().message;
     EXPECT_EQ(*where, (io::Endpoint{"127.0.0.1", port.number}));
@@ -66,7 +46,7 @@ TEST_F(TcpConnectorTest, an_open_port_accepts_and_says_where) {
 }
 
 TEST_F(TcpConnectorTest, a_port_without_a_listener_refuses) {
-  const Port port(std::nullopt);
+  const TestPort port(TestPort::refuses);
   const auto where = attempt("127.0.0.1", port.number);
   ASSERT_FALSE(where);
   EXPECT_EQ(where.error().code, ErrorCode::BROKER_NOT_AVAILABLE);
@@ -74,12 +54,34 @@ TEST_F(TcpConnectorTest, a_port_without_a_listener_refuses) {
 }
 
 TEST_F(TcpConnectorTest, silence_is_no_refusal) {
-  const Port port(0);
-  Result<io::Endpoint> where = io::Endpoint{};
-  // Nobody accepts, so its queue is full soon, and the kernel drops what comes then.
-  for (int i = 0; i < 10 && where; ++i) where = attempt("127.0.0.1", port.number, 100ms);
+  const TestPort port(TestPort::drops);
+  const auto where = attempt("127.0.0.1", port.number, 100ms);
   ASSERT_FALSE(where);
   EXPECT_EQ(where.error().code, ErrorCode::REQUEST_TIMED_OUT);
+}
+
+TEST_F(TcpConnectorTest, a_silent_address_is_followed_by_the_next_one) {
+  const TestPort port(TestPort::accepts), silent(TestPort::drops, "127.0.0.3", port.number);
+  EXPECT_EQ(attempt("three.test", port.number).value().host, "127.0.0.1");
+}
+
+TEST_F(TcpConnectorTest, a_name_refuses_only_if_all_its_addresses_do) {
+  const TestPort port(TestPort::refuses);
+  EXPECT_EQ(attempt("three.test", port.number).error().code, ErrorCode::BROKER_NOT_AVAILABLE);
+  const TestPort silent(TestPort::drops, "127.0.0.3", port.number);
+  EXPECT_EQ(attempt("three.test", port.number, 400ms).error().code, ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(attempt("unknown.test", port.number).error().code, ErrorCode::NETWORK_EXCEPTION);
+}
+
+TEST(Dialer, doubles_the_time_of_each_silent_address_in_each_round) {
+  const TestPort first(TestPort::drops), second(TestPort::drops, "127.0.0.2", first.number);
+  io::Dialer dialer({"127.0.0.1", "no address", "127.0.0.2"}, first.number);
+  std::string turns;
+  for (io::Dialer::Time now; now.time_since_epoch() < 2s; now = dialer.deadline()) {
+    ASSERT_EQ(dialer.advance(now).value(), std::nullopt);
+    turns += fmt::format("{}:{} ", dialer.address().back(), (dialer.deadline() - now) / 1ms);
+  }
+  EXPECT_EQ(turns, "1:300 2:300 1:600 2:600 1:1200 ");
 }
 
 }  // namespace tcp_connector_test

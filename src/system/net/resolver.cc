@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "system/net/resolver.h"
+
+#include <pthread.h>
+
+#include <system_error>
+#include <thread>
+
+namespace castellan::net {
+
+Resolver::Resolver(Reactor& reactor, Lookup lookup, size_t max_threads)
+    : reactor_(reactor), lookup_(std::move(lookup)), max_threads_(max_threads) {
+  owner_->resolver = this;
+}
+
+void Resolver::resolve(const std::string& host, Done done) {
+  if (owner_->resolver == nullptr) return;
+  if (!callbacks_.contains(host)) queued_.push_back(host);
+  callbacks_[host].push_back(std::move(done));
+  start_queued();
+}
+
+void Resolver::close() {
+  const auto dropped = std::exchange(callbacks_, {});
+  queued_.clear();
+  const std::scoped_lock lock(owner_->mutex);
+  owner_->resolver = nullptr;
+}
+
+void Resolver::start_queued() {
+  for (; !queued_.empty() && callbacks_.size() - queued_.size() < max_threads_; queued_.pop_front()) {
+    try {
+      std::thread([owner = owner_, lookup = lookup_, host = queued_.front()] {
+        ::pthread_setname_np(::pthread_self(), "resolver");
+        post_result(owner, host, lookup(host));
+      }).detach();
+    } catch (const std::system_error& error) {
+      post_result(owner_, queued_.front(),
+                  fail(ErrorCode::NETWORK_EXCEPTION, "cannot start a thread to resolve the name: {}", error.what()));
+    }
+  }
+}
+
+void Resolver::post_result(const std::shared_ptr<Owner>& owner, const std::string& host, Addresses addresses) {
+  const std::scoped_lock lock(owner->mutex);
+  if (owner->resolver == nullptr) return;
+  owner->resolver->reactor_.post([owner, host, addresses = std::move(addresses)] {
+    if (owner->resolver != nullptr) owner->resolver->finish(host, addresses);
+  });
+}
+
+void Resolver::finish(const std::string& host, const Addresses& addresses) {
+  const auto finished = callbacks_.extract(host);
+  start_queued();
+  for (const Done& done : finished.mapped()) done(addresses);
+}
+
+}  // namespace castellan::net
