@@ -99,7 +99,7 @@ bool ActiveController::end_local_call(const CallPtr& call) {
 void ActiveController::ask_remote(CallPtr call, const io::Endpoint& leader) {
   const auto& request = call->request;
   if (!call->of_client()) {
-    channel_.send(leader, request.api_key, request.api_version, request.body, limits_.own_timeout,
+    versions_.send(leader, request.api_key, request.api_version, request.body, limits_.own_timeout,
                   [this, call, leader](Result<Bytes>&& body) mutable {
                     if (body && call->request.after_metadata) return wait_for_image(std::move(call), std::move(*body), leader);
                     on_answer(std::move(call), std::move(body));
@@ -117,7 +117,7 @@ void ActiveController::ask_remote(CallPtr call, const io::Endpoint& leader) {
 void ActiveController::wait_for_image(CallPtr call, Bytes body, const io::Endpoint& leader) {
   auto question = wire::encode_to_bytes(describe_quorum(), describe_quorum_version);
   CHECK(question.has_value(), "{}", question ? "" : question.error().message);
-  channel_.send(leader, wire::DescribeQuorumRequest::info().key, describe_quorum_version, std::move(*question), image_patience,
+  versions_.send(leader, wire::DescribeQuorumRequest::info().key, describe_quorum_version, std::move(*question), image_patience,
                 [this, call = std::move(call), body = std::move(body)](const Result<Bytes>& answer) mutable {
                   const auto committed = answer ? high_watermark_in(*answer) : std::nullopt;
                   if (!committed || *committed - 1 <= image_last_) return on_answer(std::move(call), std::move(body));

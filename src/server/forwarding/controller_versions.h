@@ -2,7 +2,8 @@
 // Castellan authors
 
 // Which versions of each API the active controller serves, where that is another node. What a broker only sends on for
-// its clients, it offers in versions that both know; so a cluster may be upgraded brokers first.
+// its clients, it offers in versions that both know; so a cluster may be upgraded brokers first. The broker's own
+// requests are converted to a version that the controller serves.
 //
 // Thread: the broker's reactor.
 
@@ -26,6 +27,10 @@ class ControllerVersions {
   void on_leader(Epoch epoch, std::optional<io::Endpoint> leader);
   // Those of `own` that it serves too: it may be none. All while it is not known.
   wire::VersionRange both(int16_t api_key, wire::VersionRange own) const;
+  // Sends a request in `version`, or in the latest earlier one that the node serves. The response has `version` in both
+  // cases. Unknown versions are requested first. Errors: those of the channel, and UNSUPPORTED_VERSION.
+  void send(const io::Endpoint& to, int16_t api_key, int16_t version, Bytes body, Duration timeout,
+            io::Channel::Callback done);
 
   void tick(MonotonicTime now);
   MonotonicTime next_deadline() const { return ask_again_; }

@@ -7,6 +7,9 @@
 
 #include "protocol/wire/codec.h"
 #include "protocol/wire/messages/api_versions_response.h"
+#include "protocol/wire/messages/describe_quorum_request.h"
+#include "protocol/wire/messages/describe_quorum_response.h"
+#include "system/io/test_channel.h"
 
 namespace castellan::node {
 namespace controller_versions_test {
@@ -71,6 +74,51 @@ TEST_F(ControllerVersionsTest, are_asked_for_again_after_a_failure) {
   channel_.respond(serves_create_topics(0, 4));
   EXPECT_EQ(versions_.both(create_topics, own_), (wire::VersionRange{2, 4}));
   EXPECT_EQ(versions_.next_deadline(), MonotonicTime::never());
+}
+
+class NegotiationTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    versions_.on_leader(Epoch{1}, leader_);
+    channel_.complete(fail(ErrorCode::REQUEST_TIMED_OUT, "silence"));
+    send();
+  }
+  void send() {
+    versions_.send(leader_, key_, 2, *wire::encode_to_bytes(wire::DescribeQuorumRequest{}, 2), std::chrono::seconds(1),
+                   [this](Result<Bytes> body) { response_ = std::move(body); });
+  }
+
+  const io::Endpoint leader_{"older", 1};
+  const int16_t key_ = wire::DescribeQuorumRequest::info().key;
+  FakeClock clock_;
+  io::RecordingChannel channel_;
+  ControllerVersions versions_{channel_, clock_};
+  Result<Bytes> response_;
+};
+
+TEST_F(NegotiationTest, a_request_has_the_controllers_version_and_its_response_the_callers) {
+  channel_.offer(key_, {0, 1});
+  EXPECT_EQ(channel_.in_flight.at(0).version, 1);
+  channel_.respond(wire::DescribeQuorumResponse{.error_code = 7});
+  EXPECT_EQ(wire::decode_exactly<wire::DescribeQuorumResponse>(2, response_.value()).value().error_code, 7);
+  send();
+  EXPECT_EQ(channel_.in_flight.at(0).api_key, key_);
+  channel_.complete(Bytes{1});
+  EXPECT_FALSE(response_);
+}
+
+TEST_F(NegotiationTest, a_missing_api_is_named_with_the_controller) {
+  channel_.offer(create_topics, {0, 1});
+  ASSERT_FALSE(response_);
+  EXPECT_EQ(response_.error().code, ErrorCode::UNSUPPORTED_VERSION);
+  EXPECT_TRUE(response_.error().message.contains("older:1 cannot take")) << response_.error().message;
+  EXPECT_TRUE(channel_.in_flight.empty());
+}
+
+TEST_F(NegotiationTest, a_failed_request_for_the_versions_keeps_its_code) {
+  channel_.complete(fail(ErrorCode::BROKER_NOT_AVAILABLE, "refused"));
+  ASSERT_FALSE(response_);
+  EXPECT_EQ(response_.error().code, ErrorCode::BROKER_NOT_AVAILABLE);
 }
 
 }  // namespace controller_versions_test
