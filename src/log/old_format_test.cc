@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "log/compaction/cleaner.h"
 #include "log/log_testing.h"
 #include "protocol/record/old_format_testing.h"
 
@@ -124,22 +123,6 @@ TEST_F(OldFormatTest, a_torn_one_at_the_end_is_cut) {
   auto log = bench_.open();
   EXPECT_EQ(log->log_end_offset(), 7);
   EXPECT_EQ(bench_.append(*log, 1).first_offset, 7);
-}
-
-TEST_F(OldFormatTest, is_not_compacted_and_says_why) {
-  bench_.config.cleanup_compact = true;
-  bench_.config.segment_bytes = 12'000;
-  auto log = bench_.open();
-  for (int i = 0; i < 100; ++i) bench_.append(*log, 2);
-  log->set_high_watermark(log->log_end_offset());
-  auto candidate = log->cleaner().candidate(std::nullopt, WallTime{100'000});
-  ASSERT_TRUE(candidate.has_value());
-  auto task = log->cleaner().begin(*candidate, WallTime{100'000});
-  ASSERT_TRUE(task.has_value());
-  OffsetMap map(1 << 20);
-  const auto result = (*task)->run(map);
-  ASSERT_FALSE(result.has_value());
-  EXPECT_NE(result.error().message.find("old format"), std::string::npos);
 }
 
 }  // namespace old_format_test

@@ -9,6 +9,7 @@
 #include "protocol/record/control.h"
 #include "protocol/record/old_format.h"
 #include "protocol/record/reader.h"
+#include "protocol/record/up_convert.h"
 
 namespace castellan::log {
 
@@ -65,11 +66,35 @@ Result<void> CleanTask::between_batches() const {
   return {};
 }
 
-Result<void> CleanTask::check_format(const Source& source, const SegmentScanner& scanner, const record::BatchView& batch) {
-  if (!record::is_old(batch)) return {};
-  return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a message of the old format {} at byte {}: such a log is kept as it is, not compacted", source.path, batch.magic(),
-              scanner.position());
-}
+// Reads the checked batches of a source. A message of format 0 or 1 becomes a batch, so compaction writes only format 2 (KIP-724).
+class CleanTask::SourceReader {
+ public:
+  explicit SourceReader(const Source& source)
+      : source_(source), scanner_(*source.file, 0, source.size, source.base_offset, source.base_offset, source.end_offset, ScanDepth::checksums) {}
+
+  // The batch is valid until the next call.
+  Result<std::optional<record::BatchView>> next() {
+    TRY(const auto batch, scanner_.next());
+    if (!scanner_.bad().empty())
+      return fail(ErrorCode::CORRUPT_MESSAGE, "{} is damaged at byte {}: {}; it is not compacted", source_.path, scanner_.bad().front().position,
+                  scanner_.bad().front().reason);
+    if (!batch) return batch;
+    const int64_t min_offset = std::exchange(next_offset_, batch->next_offset());
+    if (!record::is_old(*batch)) return batch;
+    Bytes message(batch->size());  // The scanner returns only its header.
+    TRY_VOID(source_.file->read_at(scanner_.position(), message));
+    auto converted = record::up_convert(message, min_offset);
+    if (!converted) return unexpected(converted.error().with_context(fmt::format("{} cannot be compacted at byte {}", source_.path, scanner_.position())));
+    converted_ = std::move(*converted);
+    return record::BatchView(converted_);
+  }
+
+ private:
+  const Source& source_;
+  SegmentScanner scanner_;
+  int64_t next_offset_ = source_.base_offset;
+  Bytes converted_;
+};
 
 Result<void> CleanTask::run(OffsetMap& map, const std::atomic<bool>* cancelled, Pace pace) {
   cancelled_ = cancelled;
@@ -107,15 +132,11 @@ Result<void> CleanTask::build_map(OffsetMap& map) {
   if (first == sources_.end()) return {};
   Transactions transactions(aborted_, first->base_offset);
   for (const Source& source : std::span(first, sources_.end())) {
-    SegmentScanner scanner(*source.file, 0, source.size, source.base_offset, source.base_offset, source.end_offset, ScanDepth::checksums);
+    SourceReader batches(source);
     for (;;) {
       TRY_VOID(between_batches());
-      TRY(const auto batch, scanner.next());
-      if (!scanner.bad().empty())
-        return fail(ErrorCode::CORRUPT_MESSAGE, "{} is damaged at byte {}: {}; it is not compacted", source.path, scanner.bad().front().position,
-                    scanner.bad().front().reason);
+      TRY(const auto batch, batches.next());
       if (!batch) break;
-      TRY_VOID(check_format(source, scanner, *batch));
       mapped_bytes_ += batch->size();
       TRY(const bool discards, transactions.discards(*batch, nullptr));
       if (!discards && !batch->is_control()) {
@@ -166,15 +187,11 @@ Result<void> CleanTask::clean_group(Group& group, const OffsetMap& map, Transact
   group.cleaned.push_back(std::move(first));
   std::vector<AbortedTransaction> aborted;
   for (const Source& source : group.sources) {
-    SegmentScanner scanner(*source.file, 0, source.size, source.base_offset, source.base_offset, source.end_offset, ScanDepth::checksums);
+    SourceReader batches(source);
     for (;;) {
       TRY_VOID(between_batches());
-      TRY(const auto batch, scanner.next());
-      if (!scanner.bad().empty())
-        return fail(ErrorCode::CORRUPT_MESSAGE, "{} is damaged at byte {}: {}; it is not compacted", source.path, scanner.bad().front().position,
-                    scanner.bad().front().reason);
+      TRY(const auto batch, batches.next());
       if (!batch) break;
-      TRY_VOID(check_format(source, scanner, *batch));
       stats_.bytes_read += batch->size();
       const size_t aborted_before = aborted.size();
       TRY(const bool discards, transactions.discards(*batch, &aborted));

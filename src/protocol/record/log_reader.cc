@@ -3,6 +3,9 @@
 
 #include "protocol/record/log_reader.h"
 
+#define XXH_INLINE_ALL  // no library to link
+#include <xxhash.h>
+
 #include "protocol/record/old_format.h"
 
 namespace castellan::record {
@@ -56,6 +59,17 @@ Result<Message> parse(BytesView bytes) {
   return message;
 }
 
+// In format 0, the checksum of an LZ4 frame's header was computed over the wrong bytes (KIP-57). The message's own checksum covers that header.
+Bytes with_standard_lz4_header(BytesView frame) {
+  constexpr size_t flags_at = 4;
+  constexpr uint8_t has_content_size = 0x08;
+  Bytes corrected = to_bytes(frame);
+  if (frame.size() <= flags_at) return corrected;
+  const size_t checked = frame[flags_at] & has_content_size ? 10 : 2;
+  if (frame.size() > flags_at + checked) corrected[flags_at + checked] = static_cast<uint8_t>(XXH32(&frame[flags_at], checked, 0) >> 8);
+  return corrected;
+}
+
 }  // namespace
 
 // Inner messages of format 0 have offsets of their own; those of format 1 count from 0, and the last one has the outer offset (KIP-31).
@@ -68,7 +82,8 @@ Result<void> OldMessageReader::open() {
   const int8_t magic = outer.header().magic();
   if (!outer.value) return corrupt("the compressed message at offset {} has no value", outer.header().base_offset());
   if (outer.header().codec_number() > static_cast<int>(Compression::lz4)) return corrupt("a message of format {} cannot have codec {}", magic, outer.header().codec_number());
-  TRY(inner_, decompress(outer.header().compression(), *outer.value, inner_limit_));
+  const Bytes corrected = magic == 0 && outer.header().compression() == Compression::lz4 ? with_standard_lz4_header(*outer.value) : Bytes();
+  TRY(inner_, decompress(outer.header().compression(), corrected.empty() ? *outer.value : BytesView(corrected), inner_limit_));
   int64_t last_offset = -1;
   for (left_ = inner_; !left_.empty();) {
     TRY(const size_t size, size_of(left_));
