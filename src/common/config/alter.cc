@@ -11,6 +11,7 @@
 #include "common/config/remote_storage_checks.h"
 #include "common/config/security_settings.h"
 #include "common/config/server_checks.h"
+#include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 #include "common/config/topic_config.h"
 
@@ -76,17 +77,26 @@ Result<void> check_sizes(const ConfigMap& before, const ConfigMap& after) {
   return {};
 }
 
+// Only these are validated. A setting that an older release has stored must not block a change of another one.
+ConfigMap changed_settings(const ConfigMap& before, ConfigMap after) {
+  std::erase_if(after, [&](const auto& setting) { return before.contains(setting.first) && before.at(setting.first) == setting.second; });
+  return after;
+}
+
 // The topic's values over the broker's, for rules that span several keys.
 int64_t topic_integer(const ConfigMap& after, const ServerConfig& server, std::string_view name) {
-  if (auto found = after.find(name); found != after.end()) return std::get<int64_t>(*parse_value(*find_key(Scope::topic, name), found->second));
+  if (auto found = after.find(name); found != after.end()) {
+    if (const auto value = parse_stored_value(*find_key(Scope::topic, name), found->second)) return std::get<int64_t>(*value);
+  }
   return std::get<int64_t>(broker_value_for_topic(server, name));
 }
 
 Result<void> validate_topic(const ConfigMap& before, const ConfigMap& after, const ServerConfig& server) {
-  for (const auto& [name, value] : after) {
+  const ConfigMap changed = changed_settings(before, after);
+  for (const auto& [name, value] : changed) {
     if (!find_key(Scope::topic, name)) return fail(ErrorCode::INVALID_CONFIG, "Unknown topic config name: {}", name);
   }
-  for (const auto& [name, text] : after) {
+  for (const auto& [name, text] : changed) {
     if (auto value = parse_value(*find_key(Scope::topic, name), text); !value) return unexpected(value.error());
   }
   int64_t lag_min = topic_integer(after, server, "min.compaction.lag.ms");
@@ -200,7 +210,8 @@ Result<void> refuse_unchangeable(const ConfigMap& before, const ConfigMap& after
 
 Result<void> validate_broker_settings(const Resource& resource, const ConfigMap& after, const ServerConfig& file, const ConfigMap& cluster, const ConfigMap& own_settings) {
   std::vector<std::string_view> read_only, per_broker;
-  for (const auto& [name, value] : after) {
+  const ConfigMap changed = changed_settings(resource.name.empty() ? cluster : own_settings, after);
+  for (const auto& [name, value] : changed) {
     auto synonyms = broker_synonyms(name);
     const Key* own = find_key(Scope::broker, name);
     const Key* key = own ? own : find_key(Scope::broker, synonyms.back());
@@ -214,7 +225,7 @@ Result<void> validate_broker_settings(const Resource& resource, const ConfigMap&
     }
   }
   if (!read_only.empty()) return fail(ErrorCode::INVALID_REQUEST, "Cannot update these configs dynamically: [{}]", fmt::join(read_only, ", "));
-  for (const auto& [name, text] : after) {
+  for (const auto& [name, text] : changed) {
     const Key* key = find_key(Scope::broker, name);
     if (!key) key = find_key(Scope::broker, broker_synonyms(name).back());  // behind a listener's prefix
     if (!key) continue;  // somebody's own key

@@ -3,6 +3,7 @@
 
 #include "common/config/describe.h"
 
+#include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 #include "common/config/topic_config.h"
 
@@ -20,7 +21,7 @@ const Key* broker_key(std::string_view name) {
 // A controller asked itself keeps any text for running nodes; they ignore what the key's type cannot hold.
 bool can_hold(std::string_view name, const std::string& text) {
   const Key* key = find_key(Scope::broker, name);
-  return !key || parse_value(*key, text).has_value();
+  return !key || parse_stored_value(*key, text).has_value();
 }
 
 bool is_described(std::string_view dynamic_key) { return dynamic_key.starts_with("listener.name.") || changes_at_run_time(dynamic_key); }

@@ -5,6 +5,7 @@
 
 #include "common/base/upper_case.h"
 #include "common/config/server_checks.h"
+#include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 
 namespace castellan::config {
@@ -233,11 +234,12 @@ ServerConfig ServerConfig::with_dynamic(const ConfigMap& cluster, const ConfigMa
         effective.warnings.push_back(fmt::format("dynamic setting left out: {} cannot be changed while this node runs; set it in server.properties", name));
         continue;
       }
-      auto value = parse_value(*key, text);
+      auto value = parse_stored_value(*key, text);
       if (!value) {
         effective.warnings.push_back(fmt::format("dynamic setting left out: {}", value.error().message));
         continue;
       }
+      if (const auto warning = stored_value_warning(*key, text)) effective.warnings.push_back(fmt::format("dynamic setting {}. Change it with kafka-configs.sh", *warning));
       if (!of_listener) effective.values.set(AnyKey::named(key->name), std::move(*value));
       else if (sizes_listener(key->name) || key->name == "sasl.enabled.mechanisms") effective.given.insert_or_assign(name, *value_text(*value));
     }

@@ -4,6 +4,7 @@
 #include "common/config/topic_config.h"
 
 #include "common/base/check.h"
+#include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 
 namespace castellan::config {
@@ -28,7 +29,7 @@ class Effective {
   Value value(TopicKey<> name) const {
     const Key* key = &keys_of(Scope::topic)[name.index()];
     if (auto found = overrides_.find(name); found != overrides_.end()) {
-      if (auto parsed = parse_value(*key, found->second)) return std::move(*parsed);
+      if (auto parsed = parse_stored_value(*key, found->second)) return std::move(*parsed);
     }
     return broker_value_for_topic(server_, name);
   }

@@ -6,6 +6,7 @@
 #include "replica/manager/replica_manager.h"
 
 #include "common/config/alter.h"
+#include "common/config/stored_value.h"
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
@@ -199,6 +200,10 @@ void ReplicaManager::apply_config(Partition& partition) {
     // The controller cannot check a broker's default. The cleaner would drop the markers of remote transactions.
     if (last_config_.config.remote.is_enabled) last_config_.config.compact = false;
     if (partition.topic() == remote_log_metadata_topic) protect_catalog(last_config_.config, settings);
+    if (last_config_.config != partition.config()) {
+      for (const std::string& warning : config::topic_setting_warnings(settings))
+        logging::server.warn("topic {}: {}. Change or delete it with kafka-configs.sh", partition.topic(), warning);
+    }
   }
   const auto traits = [&config = partition.config(), &partition] {
     return std::tuple(config.compact, partition.syncs_appends(), config.remote.is_enabled, config.remote.copies(),

@@ -21,6 +21,7 @@ namespace {
 using client::admin::Admin;
 
 // ConfigSource on the wire.
+constexpr int8_t source_dynamic_topic = 1;
 constexpr int8_t source_dynamic_broker = 2;
 constexpr int8_t source_dynamic_default = 3;
 constexpr int16_t metadata_version_of_kafka_4_0 = 25;
@@ -93,8 +94,9 @@ void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::
   for (const auto& setting : *described) {
     if (setting.config_source == client::admin::source_default) continue;
     if (setting.value) settings[setting.name] = *setting.value;
-    if (setting.config_source == source_dynamic_broker || setting.config_source == source_dynamic_default)
-      check_dynamic_setting(setting.name, name, report);
+    if (setting.config_source != source_dynamic_broker && setting.config_source != source_dynamic_default) continue;
+    check_dynamic_setting(setting.name, name, report);
+    if (setting.value) check_stored_broker_value(setting.name, *setting.value, name, report);
   }
   check_compatibility(settings, !admin.options().controllers, name, report);
   if (!is_enabled(settings, "remote.log.storage.system.enable")) untiered_brokers.push_back(std::to_string(node.id));
@@ -120,6 +122,14 @@ void check_partitions(const client::admin::Topics& topics, Report& report) {
   }
 }
 
+config::ConfigMap topic_overrides(const std::vector<client::admin::Setting>& described) {
+  config::ConfigMap settings;
+  for (const auto& setting : described) {
+    if (setting.config_source == source_dynamic_topic && setting.value) settings[setting.name] = *setting.value;
+  }
+  return settings;
+}
+
 void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& throttled,
                   const std::vector<std::string>& untiered_brokers, Report& report) {
   const auto topics = all_topics(admin);
@@ -135,14 +145,17 @@ void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& thrott
     return setting.name == "remote.storage.enable" && words::lower_case(setting.value.value_or("")) == "true";
   };
   std::vector<std::string> tiered;
+  StoredTopicSettings stored;
   for (size_t i = 0; i < described.size(); ++i) {
     if (!described[i]) {
       report_incomplete("The settings of some topics", described[i].error(), admin, report);
       continue;
     }
+    stored.add(topics->names[i], topic_overrides(*described[i]));
     if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
     if (std::ranges::any_of(*described[i], is_balancers_throttle)) throttled.push_back("topic " + topics->names[i]);
   }
+  stored.report_to(report);
   report_tiered_topics(tiered, untiered_brokers, report);
   if (topics->by_name.contains(std::string(catalog::metadata_topic))) check_remote_metadata_settings(admin, report);
 }

@@ -11,6 +11,7 @@
 #include "common/base/words.h"
 #include "common/config/remote_storage_checks.h"
 #include "common/config/security_settings.h"
+#include "common/config/stored_value.h"
 #include "common/config/synonyms.h"
 
 namespace castellan::cli::doctor {
@@ -22,6 +23,8 @@ constexpr std::string_view keys_without_effect[] = {
 
 constexpr std::string_view policy_keys[] = {"create.topic.policy.class.name", "alter.config.policy.class.name",
                                             "client.quota.callback.class"};
+
+constexpr std::string_view stored_setting_remedy = "Change or delete the setting with kafka-configs.sh --alter";
 
 // Null if the name is not that of a key, with or without the prefixes of a listener and a mechanism.
 const config::Key* key_behind_prefixes(std::string_view name) {
@@ -124,6 +127,21 @@ void check_dynamic_setting(std::string_view key, std::string_view where, Report&
                      : "Put the setting in server.properties, or give it a listener's prefix. Then delete it");
 }
 
+void check_stored_broker_value(std::string_view name, std::string_view text, std::string_view where, Report& report) {
+  const config::Key* key = key_behind_prefixes(name);
+  if (const auto warning = key != nullptr ? config::stored_value_warning(*key, text) : std::nullopt)
+    report.warning("stored-setting", fmt::format("{}: {}", where, *warning), stored_setting_remedy);
+}
+
+void StoredTopicSettings::add(const std::string& topic, const config::ConfigMap& settings) {
+  for (const std::string& warning : config::topic_setting_warnings(settings)) topics_[warning].push_back(topic);
+}
+
+void StoredTopicSettings::report_to(Report& report) const {
+  for (const auto& [warning, topics] : topics_)
+    report.warning("stored-setting", fmt::format("{} for these topics: {}", warning, some_of(topics)), stored_setting_remedy);
+}
+
 void report_tiered_topics(const std::vector<std::string>& topics, const std::vector<std::string>& brokers,
                           Report& report) {
   if (topics.empty() || brokers.empty()) return;
@@ -136,13 +154,19 @@ void report_tiered_topics(const std::vector<std::string>& topics, const std::vec
 
 void check_stored_settings(const image::Image& image, const config::ServerConfig& server, Report& report) {
   for (const auto* settings : {&image.configs.of_cluster(), &image.configs.of_broker(server.node_id)}) {
-    for (const auto& [key, value] : *settings) check_dynamic_setting(key, "the cluster's metadata", report);
+    for (const auto& [key, value] : *settings) {
+      check_dynamic_setting(key, "the cluster's metadata", report);
+      check_stored_broker_value(key, value, "the cluster's metadata", report);
+    }
     check_compatibility(*settings, true, "the cluster's metadata", report);
   }
   std::vector<std::string> tiered;
+  StoredTopicSettings stored;
   for (const auto& [name, id] : image.topics.ids) {
+    stored.add(name, image.configs.of_topic(name));
     if (is_enabled(image.configs.of_topic(name), "remote.storage.enable")) tiered.push_back(name);
   }
+  stored.report_to(report);
   if (!is_enabled(server.given, "remote.log.storage.system.enable"))
     report_tiered_topics(tiered, {std::to_string(server.node_id.value)}, report);
 }

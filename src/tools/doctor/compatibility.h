@@ -30,4 +30,17 @@ bool is_enabled(const config::ConfigMap& settings, std::string_view key);
 // "a, b, c and 7 more".
 std::string some_of(const std::vector<std::string>& names);
 
+// Reports a dynamic broker setting whose value only an older release accepts.
+void check_stored_broker_value(std::string_view name, std::string_view text, std::string_view where, Report& report);
+
+// Collects the topic settings that only an older release accepts. Topics with the same setting share one finding.
+class StoredTopicSettings {
+ public:
+  void add(const std::string& topic, const config::ConfigMap& settings);
+  void report_to(Report& report) const;
+
+ private:
+  std::map<std::string, std::vector<std::string>> topics_;  // By warning.
+};
+
 }  // namespace castellan::cli::doctor
