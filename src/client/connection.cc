@@ -80,9 +80,9 @@ Result<void> Connection::follow(io::Transport::Step step, Deadline deadline) {
   if (step.outcome == moved) return {};
   // A listener that wants a login answers the first request, for its versions, and closes at the second.
   const std::string_view hint = last_correlation_id_ <= 2 ? "; is security.protocol right?" : "";
-  if (step.outcome == ended) return fail(ErrorCode::NETWORK_EXCEPTION, "{} closed the connection{}", name(), hint);
+  if (step.outcome == ended) return fail(ErrorCode::NETWORK_EXCEPTION, Cause::connection_closed, "{} closed the connection{}", name(), hint);
   // With TLS 1.3 a client hears only after its handshake that its certificate is refused.
-  if (step.outcome == failed) return fail(ErrorCode::SASL_AUTHENTICATION_FAILED, "{} ({})", transport_->error(), name());
+  if (step.outcome == failed) return fail(ErrorCode::SASL_AUTHENTICATION_FAILED, transport_->cause(), "{} ({})", transport_->error(), name());
   return wait_for(step.outcome == wants_read ? POLLIN : POLLOUT, deadline);
 }
 

@@ -15,7 +15,8 @@ std::unexpected<Error> formatted_mistake(fmt::string_view format, fmt::format_ar
 
 std::string exception_class_of(const Error& error) {
   // The protocol has no code for a failure of TLS, so it comes with that of a refused login.
-  if (error.code == ErrorCode::SASL_AUTHENTICATION_FAILED && error.message.contains("SSL handshake failed"))
+  if (error.code == ErrorCode::SASL_AUTHENTICATION_FAILED &&
+      (error.cause == Cause::tls_handshake || error.cause == Cause::certificate_purpose))
     return "org.apache.kafka.common.errors.SslAuthenticationException";
   return client::exception_class(error.code);
 }

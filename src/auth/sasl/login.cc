@@ -56,7 +56,9 @@ class LoginTransport final : public io::Transport {
 
  private:
   Step of_inner(Step step) {
-    if (step.outcome == Outcome::failed) error_ = inner_->error();
+    if (step.outcome != Outcome::failed) return step;
+    error_ = inner_->error();
+    cause_ = inner_->cause();
     return step;
   }
 

@@ -180,6 +180,8 @@ class TlsTransport final : public io::Transport {
       refusal_ = text + "; the keystore has no certificate of an authority that the server trusts";
     error_ =
         fmt::format("{}: {}", has_read_ ? "TLS failed" : "SSL handshake failed", refusal_.empty() ? text : refusal_);
+    const bool has_wrong_purpose = SSL_get_verify_result(ssl_.get()) == X509_V_ERR_INVALID_PURPOSE;
+    if (!has_read_) cause_ = has_wrong_purpose ? Cause::certificate_purpose : Cause::tls_handshake;
     flush();  // the alert
     return end_.emplace(Outcome::failed);
   }
@@ -251,7 +253,7 @@ Result<void> try_handshake(const ContextPtr& client, const ContextPtr& server) {
     const Outcome outcome = ends[turn].handshake().outcome;
     done_in_a_row = outcome == Outcome::moved ? done_in_a_row + 1 : 0;
     if (outcome == Outcome::failed || outcome == Outcome::ended)
-      result = fail(ErrorCode::INVALID_CONFIG, "{}", ends[turn].error());
+      result = fail(ErrorCode::INVALID_CONFIG, ends[turn].cause(), "{}", ends[turn].error());
   }
   for (const int socket : sockets) ::close(socket);
   return result;

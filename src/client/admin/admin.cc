@@ -149,7 +149,7 @@ Result<Connection*> Admin::connection_for(const Route& route, Deadline deadline)
   auto connection = connection_to(responder_.address, deadline);
   if (connection) return connection;
   const Error& error = connection.error();
-  return fail(error.code == ErrorCode::INVALID_CONFIG ? ErrorCode::NETWORK_EXCEPTION : error.code,
+  return fail(error.code == ErrorCode::INVALID_CONFIG ? ErrorCode::NETWORK_EXCEPTION : error.code, error.cause,
               "{}; that is the address that node {} advertises", error.message, responder_.id);
 }
 
@@ -182,7 +182,7 @@ Result<void> Admin::ask_message(std::string_view call, const Route& route, const
 Result<void> Admin::pause(std::string_view call, const Error& why, Deadline deadline) {
   if (deadline.left() <= 2 * retry_backoff) {  // an attempt without time would hide the reason
     trouble_ = why.message;
-    return fail(ErrorCode::REQUEST_TIMED_OUT, "Timed out waiting for a node assignment. Call: {}", call);
+    return fail(ErrorCode::REQUEST_TIMED_OUT, why.cause, "Timed out waiting for a node assignment. Call: {}", call);
   }
   options_.waiting(why, deadline);
   std::this_thread::sleep_for(retry_backoff);

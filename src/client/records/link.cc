@@ -202,7 +202,7 @@ bool Link::moved(io::Transport::Step step) {
   } else if (step.outcome == Outcome::failed) {
     const std::string why = transport_->error();
     // With TLS 1.3 a client hears only after its handshake that its certificate is refused.
-    if (state_ != State::open) network_.end({ErrorCode::SASL_AUTHENTICATION_FAILED, why});
+    if (state_ != State::open) network_.end({ErrorCode::SASL_AUTHENTICATION_FAILED, why, transport_->cause()});
     break_off(ErrorCode::NETWORK_EXCEPTION, why);
   }
   return step.outcome == Outcome::moved;

@@ -17,6 +17,8 @@ namespace {
 
 #define REQUIRE(condition, ...) \
   if (!(condition)) return fail(ErrorCode::INVALID_CONFIG, __VA_ARGS__)
+#define REQUIRE_RULE(rule, condition, ...) \
+  if (!(condition)) return violates(Rule::rule, __VA_ARGS__)
 
 Result<void> check_logs(const ServerConfig& server) {
   const Values& v = server.values;
@@ -51,16 +53,16 @@ std::string shown_voters(const ServerConfig& server) {
   return fmt::format("Set({})", fmt::join(ids, ", "));
 }
 
-Result<void> check_broker_only(const ServerConfig& server) {
-  REQUIRE(!server.static_voters.contains(server.node_id),
+Checked<> check_broker_only(const ServerConfig& server) {
+  REQUIRE_RULE(broker_is_no_voter, !server.static_voters.contains(server.node_id),
           "If process.roles contains just the 'broker' role, the node id {} must not be included in the set of voters controller.quorum.voters={}",
           server.node_id, shown_voters(server));
-  REQUIRE(!server.controller_listener_names.empty(), "controller.listener.names must contain at least one value when running KRaft with just the broker role");
-  REQUIRE(server.controller_listeners.empty(),
+  REQUIRE_RULE(controller_listeners, !server.controller_listener_names.empty(), "controller.listener.names must contain at least one value when running KRaft with just the broker role");
+  REQUIRE_RULE(controller_listeners, server.controller_listeners.empty(),
           "controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role");
   for (std::string name : server.controller_listener_names) {
     for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-    REQUIRE(server.protocol_of_listener.contains(name),
+    REQUIRE_RULE(listener_has_protocol, server.protocol_of_listener.contains(name),
             "Controller listener with name {} defined in controller.listener.names not found in listener.security.protocol.map  (an explicit security mapping for each "
             "controller listener is required if listener.security.protocol.map is non-empty, or if there are security protocols other than PLAINTEXT in use)", name);
   }
@@ -69,23 +71,23 @@ Result<void> check_broker_only(const ServerConfig& server) {
   return {};
 }
 
-Result<void> check_controller(const ServerConfig& server) {
+Checked<> check_controller(const ServerConfig& server) {
   if (!server.is_broker) {
-    REQUIRE(server.advertised_controller_listeners.size() == server.listeners.size(),
+    REQUIRE_RULE(controller_listeners, server.advertised_controller_listeners.size() == server.listeners.size(),
             "The listeners config must only contain KRaft controller listeners from controller.listener.names when process.roles=controller");
     if (!server.values.is_null("inter.broker.listener.name")) {
       const auto& names = server.controller_listener_names;
-      REQUIRE(std::find(names.begin(), names.end(), server.inter_broker_listener_name) == names.end(),
+      REQUIRE_RULE(controller_listeners, std::find(names.begin(), names.end(), server.inter_broker_listener_name) == names.end(),
               "controller.listener.names must not contain an explicitly set inter.broker.listener.name configuration value when process.roles=controller");
     }
   }
-  REQUIRE(server.static_voters.empty() || server.static_voters.contains(server.node_id),
+  REQUIRE_RULE(controller_is_voter, server.static_voters.empty() || server.static_voters.contains(server.node_id),
           "If process.roles contains the 'controller' role, the node id {} must be included in the set of voters controller.quorum.voters={}",
           server.node_id, shown_voters(server));
-  REQUIRE(!server.advertised_controller_listeners.empty(),
+  REQUIRE_RULE(controller_listeners, !server.advertised_controller_listeners.empty(),
           "controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role");
   for (const std::string& name : server.controller_listener_names) {
-    REQUIRE(std::any_of(server.listeners.begin(), server.listeners.end(), [&](const Listener& listener) { return listener.name == name; }),
+    REQUIRE_RULE(controller_listeners, std::any_of(server.listeners.begin(), server.listeners.end(), [&](const Listener& listener) { return listener.name == name; }),
             "controller.listener.names must only contain values appearing in the 'listeners' configuration when running the KRaft controller role");
   }
   return {};
@@ -97,15 +99,15 @@ std::vector<std::string> names_of(const std::vector<Listener>& listeners) {
   return names;
 }
 
-Result<void> check_broker(const ServerConfig& server) {
+Checked<> check_broker(const ServerConfig& server) {
   auto advertised = names_of(server.advertised_broker_listeners);
   auto all = names_of(server.listeners);
   auto has = [](const std::vector<std::string>& names, std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); };
-  REQUIRE(!advertised.empty(), "There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?");
-  REQUIRE(has(advertised, server.inter_broker_listener_name),
+  REQUIRE_RULE(controller_listeners, !advertised.empty(), "There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?");
+  REQUIRE_RULE(inter_broker_listener_is_advertised, has(advertised, server.inter_broker_listener_name),
           "inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are {}",
           fmt::join(advertised, ","));
-  REQUIRE(std::all_of(advertised.begin(), advertised.end(), [&](const std::string& name) { return has(all, name); }),
+  REQUIRE_RULE(advertised_listener_is_bound, std::all_of(advertised.begin(), advertised.end(), [&](const std::string& name) { return has(all, name); }),
           "advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found {}. The valid options based on the current "
           "configuration are {}", fmt::join(advertised, ","), fmt::join(all, ","));
   if (server.values.is_null("cordoned.log.dirs")) return {};
@@ -120,11 +122,11 @@ Result<void> check_broker(const ServerConfig& server) {
   return {};
 }
 
-Result<void> check_network(const ServerConfig& server) {
+Checked<> check_network(const ServerConfig& server) {
   const Values& v = server.values;
   for (const auto* listeners : {&server.advertised_broker_listeners, &server.advertised_controller_listeners}) {
     for (const Listener& listener : *listeners) {
-      REQUIRE(listener.host != "0.0.0.0", "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.");
+      REQUIRE_RULE(advertised_host_is_routable, listener.host != "0.0.0.0", "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.");
     }
   }
   if (server.inter_broker_protocol == SecurityProtocol::SASL_PLAINTEXT || server.inter_broker_protocol == SecurityProtocol::SASL_SSL) {
@@ -147,7 +149,7 @@ Result<void> check_network(const ServerConfig& server) {
   names.insert(names.end(), server.controller_listener_names.begin(), server.controller_listener_names.end());
   if (!v.is_null("early.start.listeners")) {
     for (const std::string& name : v.list("early.start.listeners")) {
-      REQUIRE(std::find(names.begin(), names.end(), name) != names.end(),
+      REQUIRE_RULE(listener_references, std::find(names.begin(), names.end(), name) != names.end(),
               "early.start.listeners contains listener {}, but this is not contained in listeners or controller.listener.names", name);
     }
   }
@@ -207,10 +209,10 @@ Result<std::map<std::string, int64_t>> connection_limits(const Values& values) {
   return limits;
 }
 
-Result<void> check_server(const ServerConfig& server) {
+Checked<> check_server(const ServerConfig& server) {
   TRY_VOID(check_logs(server));
   TRY_VOID(check_replication(server.values));
-  REQUIRE(!server.static_voters.empty() || !server.bootstrap_servers.empty(),
+  REQUIRE_RULE(quorum_is_named, !server.static_voters.empty() || !server.bootstrap_servers.empty(),
           "If using process.roles, either controller.quorum.bootstrap.servers must contain the set of bootstrap controllers or controller.quorum.voters must contain "
           "a parseable set of controllers.");
   if (!server.is_controller) {
@@ -223,7 +225,8 @@ Result<void> check_server(const ServerConfig& server) {
   }
   TRY_VOID(check_network(server));
   TRY_VOID(http_address(server.values));
-  return check_groups(server.values);
+  TRY_VOID(check_groups(server.values));
+  return {};
 }
 
 Result<void> ServerConfig::check_supported() const {
@@ -249,13 +252,16 @@ Result<void> ServerConfig::check_supported() const {
 
 constexpr std::string_view leader_selector = "org.apache.kafka.common.replica.LeaderSelector";  // what holds without the key
 
-void warn_about_keys(ServerConfig& server) {
-  auto warn = [&](std::string text) { server.warnings.push_back(std::move(text)); };
+std::vector<Warning> warnings_about(const ServerConfig& server, const ConfigMap& input) {
+  using enum Warning::Kind;
+  std::vector<Warning> warnings;
+  auto warn = [&](std::string text, Warning::Kind kind = Warning::Kind::other) { warnings.push_back({kind, std::move(text)}); };
+  if (input.contains("broker.id")) warn(fmt::format("broker.id is deprecated: use node.id{}", input.contains("node.id") ? " alone" : ""));
   for (const auto& [name, value] : server.given) {
     if (find_key(Scope::broker, name)) continue;
     if (starts_with_any(name, {"listener.name.", "config.providers."}) || is_remote_plugin_key(server.given, name)) continue;
     if (name == "super.users" || name == "allow.everyone.if.no.acl.found") continue;
-    warn(fmt::format("unknown configuration key '{}': it is ignored", loggable_key(name)));
+    warn(fmt::format("unknown configuration key '{}': it is ignored", loggable_key(name)), unknown_key);
   }
   for (const Key& key : keys_of(Scope::broker)) {
     auto given = server.given.find(key.name);
@@ -268,22 +274,23 @@ void warn_about_keys(ServerConfig& server) {
   int64_t session = server.values.integer("broker.session.timeout.ms");
   if (heartbeat * 2 > session) {
     warn(fmt::format("broker.heartbeat.interval.ms ({} ms) must be less than or equal to half of the broker.session.timeout.ms ({} ms): brokers may lose their lease",
-                     heartbeat, session));
+                     heartbeat, session), short_session);
   }
   if (server.given.contains("group.coordinator.rebalance.protocols")) {
     warn("group.coordinator.rebalance.protocols is deprecated: the features group.version, streams.version and share.version decide");
   }
   for (std::string_view name : {"metric.reporters", "kafka.metrics.reporters", "replica.selector.class"}) {
     if (name == "replica.selector.class" && (server.selects_replicas_by_rack() || server.given_text(name) == leader_selector)) continue;
-    if (differs_from_default(server, *find_key(Scope::broker, name))) warn(fmt::format("{} names Java classes, which cannot be run here: it is ignored", name));
+    if (differs_from_default(server, *find_key(Scope::broker, name))) warn(fmt::format("{} names Java classes, which cannot be run here: it is ignored", name), ignored_class);
   }
-  if (server.is_controller) return;
+  if (server.is_controller) return warnings;
   if (server.controller_listener_names.size() > 1) {
     warn(fmt::format("controller.listener.names has multiple entries; only the first will be used since process.roles=broker: {}", server.controller_listener_names.front()));
   }
   for (std::string_view name : {"create.topic.policy.class.name", "alter.config.policy.class.name", "num.partitions", "default.replication.factor"}) {
     if (server.given.contains(name)) warn(fmt::format("{} is defined in the broker role. It should be defined in the controller role.", name));
   }
+  return warnings;
 }
 
 }  // namespace castellan::config

@@ -6,17 +6,14 @@
 
 #pragma once
 
-#include "common/config/server_config.h"
+#include "common/config/violation.h"
 
 namespace castellan::config {
 
 // INVALID_CONFIG for the first rule that does not hold.
-Result<void> check_server(const ServerConfig& server);
+Checked<> check_server(const ServerConfig& server);
 
 // max.connections.per.ip.overrides: how many connections each of the addresses may have.
 Result<std::map<std::string, int64_t>> connection_limits(const Values& values);
-
-// Adds a warning for each key that is unknown, deprecated, given to the wrong role, or doubtful in its combination.
-void warn_about_keys(ServerConfig& server);
 
 }  // namespace castellan::config

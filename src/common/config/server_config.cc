@@ -64,25 +64,25 @@ Result<void> check_ports(const std::vector<Listener>& listeners, std::string_vie
   return {};
 }
 
-Result<std::vector<Listener>> read_listeners(const ServerConfig& server, ListKey key, bool distinct_ports) {
+Checked<std::vector<Listener>> read_listeners(const ServerConfig& server, ListKey key, bool distinct_ports) {
   const auto& texts = server.values.list(key);
   std::string shown = fmt::format("[{}]", fmt::join(texts, ", "));
-  auto wrap = [&](const Error& error) { return fail(ErrorCode::INVALID_CONFIG, "Error creating broker listeners from '{}' in {}: {}", shown, key, error.message); };
+  auto wrap = [&](Rule rule, const Error& error) { return violates(rule, "Error creating broker listeners from '{}' in {}: {}", shown, key, error.message); };
   std::vector<Listener> listeners;
   for (const std::string& text : texts) {
     auto parsed = parse_listener_text(text);
-    if (!parsed) return wrap(parsed.error());
+    if (!parsed) return wrap(Rule::listener_syntax, parsed.error());
     auto protocol = server.protocol_of_listener.find(parsed->name);
     if (protocol == server.protocol_of_listener.end()) {
-      return wrap(Error{ErrorCode::INVALID_CONFIG, fmt::format("No security protocol defined for listener {}: add it to {}", parsed->name, map_key)});
+      return wrap(Rule::listener_has_protocol, Error{ErrorCode::INVALID_CONFIG, fmt::format("No security protocol defined for listener {}: add it to {}", parsed->name, map_key)});
     }
     for (const Listener& other : listeners) {
-      if (other.name == parsed->name) return wrap(Error{ErrorCode::INVALID_CONFIG, "Each listener must have a different name, listeners: " + shown});
+      if (other.name == parsed->name) return wrap(Rule::distinct_listener_names, Error{ErrorCode::INVALID_CONFIG, "Each listener must have a different name, listeners: " + shown});
     }
     listeners.push_back({.name = parsed->name, .host = parsed->host, .port = parsed->port, .protocol = protocol->second});
   }
   if (distinct_ports) {
-    if (auto checked = check_ports(listeners, shown); !checked) return wrap(checked.error());
+    if (auto checked = check_ports(listeners, shown); !checked) return wrap(Rule::distinct_listener_ports, checked.error());
   }
   return listeners;
 }
@@ -119,8 +119,8 @@ void read_advertised_controller_listeners(ServerConfig& server, const std::vecto
   }
 }
 
-Result<void> read_all_listeners(ServerConfig& server) {
-  TRY_VOID(read_protocol_map(server));
+Checked<> read_all_listeners(ServerConfig& server) {
+  if (const auto read = read_protocol_map(server); !read) return violates(Rule::listener_has_protocol, "{}", read.error().message);
   TRY(server.listeners, read_listeners(server, "listeners", true));
   for (const Listener& listener : server.listeners) {
     (is_controller_listener(server, listener) ? server.controller_listeners : server.broker_listeners).push_back(listener);
@@ -137,15 +137,15 @@ Result<void> read_all_listeners(ServerConfig& server) {
   return {};
 }
 
-Result<void> read_inter_broker_listener(ServerConfig& server) {
+Checked<> read_inter_broker_listener(ServerConfig& server) {
   if (auto name = server.values.text_or_null("inter.broker.listener.name")) {
     if (server.given.contains("security.inter.broker.protocol")) {
-      return fail(ErrorCode::INVALID_CONFIG, "Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.");
+      return violates(Rule::listener_references, "Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.");
     }
     server.inter_broker_listener_name = upper_case(*name);
     auto found = server.protocol_of_listener.find(server.inter_broker_listener_name);
     if (found == server.protocol_of_listener.end()) {
-      return fail(ErrorCode::INVALID_CONFIG, "Listener with name {} defined in inter.broker.listener.name not found in {}.", server.inter_broker_listener_name, map_key);
+      return violates(Rule::inter_broker_listener_has_protocol, "Listener with name {} defined in inter.broker.listener.name not found in {}.", server.inter_broker_listener_name, map_key);
     }
     server.inter_broker_protocol = found->second;
     return {};
@@ -157,7 +157,6 @@ Result<void> read_inter_broker_listener(ServerConfig& server) {
 
 // node.id and its old name broker.id fill each other in.
 Result<void> read_node_id(ServerConfig& server) {
-  bool has_node_id = server.given.contains("node.id");
   bool has_broker_id = server.given.contains("broker.id");
   if (!has_broker_id) {
     server.given["broker.id"] = server.given["node.id"];
@@ -167,7 +166,6 @@ Result<void> read_node_id(ServerConfig& server) {
   if (server.values.integer("broker.id") != server.node_id.value) {
     return fail(ErrorCode::INVALID_CONFIG, "`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, please use `node.id` instead.");
   }
-  if (has_broker_id) server.warnings.push_back(fmt::format("broker.id is deprecated: use node.id{}", has_node_id ? " alone" : ""));
   return {};
 }
 
@@ -179,6 +177,11 @@ std::string_view security_protocol_name(SecurityProtocol protocol) {
 }
 
 Result<ServerConfig> ServerConfig::parse(const ConfigMap& input) {
+  TRY(ServerConfig server, parse_server_config(input));
+  return server;
+}
+
+Checked<ServerConfig> parse_server_config(const ConfigMap& input) {
   ServerConfig server;
   server.given = input;
   ConfigMap readable = input;
@@ -190,7 +193,8 @@ Result<ServerConfig> ServerConfig::parse(const ConfigMap& input) {
                                            "ZooKeeper mode. Finish the migration to KRaft with Apache Kafka 3.9 first.");
   }
   for (std::string_view key : {"process.roles", "node.id", "controller.listener.names"}) {
-    if (!readable.contains(key)) return fail(ErrorCode::INVALID_CONFIG, "Missing required configuration \"{}\" which has no default value.", key);
+    const Rule rule = key == "controller.listener.names" ? Rule::controller_listeners : Rule::other;
+    if (!readable.contains(key)) return violates(rule, "Missing required configuration \"{}\" which has no default value.", key);
   }
   TRY(server.values, Values::parse(Scope::broker, readable));
   TRY_VOID(read_node_id(server));
@@ -205,7 +209,7 @@ Result<ServerConfig> ServerConfig::parse(const ConfigMap& input) {
   server.log_dirs = server.values.is_null("log.dirs") ? server.values.list("log.dir") : server.values.list("log.dirs");
   if (!server.log_dirs.empty()) server.metadata_log_dir = server.values.text_or_null("metadata.log.dir").value_or(server.log_dirs.front());
   TRY_VOID(check_server(server));
-  warn_about_keys(server);
+  for (Warning& warning : warnings_about(server, input)) server.warnings.push_back(std::move(warning.text));
   return server;
 }
 

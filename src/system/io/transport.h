@@ -27,6 +27,7 @@
 #include <string>
 
 #include "common/base/principal.h"
+#include "common/base/result.h"
 
 namespace castellan::io {
 
@@ -63,9 +64,11 @@ class Transport {
   virtual void say_goodbye() {}
 
   const std::string& error() const { return error_; }
+  Cause cause() const { return cause_; }
 
  protected:
   std::string error_;
+  Cause cause_ = Cause::unspecified;
 };
 
 // Makes the transport of an accepted socket, which does not block.

@@ -146,7 +146,8 @@ Result<void> Mover::start(const std::vector<balance::Move>& wave) {
     }
     const Error& error = refused.at(key);
     // Only a running broker shows its cordon.
-    const char* advice = error.message.contains("cordoned") ? " If that broker is down, drain it too." : "";
+    const char* advice =
+        error.code == ErrorCode::INVALID_REPLICA_ASSIGNMENT ? " If that broker is down, drain it too." : "";
     session_.say_once(fmt::format("The controller refuses to move {}: {}{}", key.text(), error.message, advice));
     schedule_->on_abandoned(move);
     own_.erase(key);

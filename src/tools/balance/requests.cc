@@ -25,7 +25,7 @@ bool is_deleted(int16_t code) { return code == static_cast<int16_t>(ErrorCode::U
 
 Result<void> outcome_for(std::string_view name, int16_t code, const std::optional<std::string>& message) {
   const auto result = outcome(code, message);
-  return result ? result : fail(result.error().code, "{}: {}", name, result.error().message);
+  return result ? result : unexpected(result.error().with_context(name));
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ Result<std::vector<LogDir>> describe_log_dirs(Admin& admin, int32_t broker, cons
   // It makes one attempt. A broker that has just failed must not hold the command up for a minute.
   const auto response = admin.ask<wire::DescribeLogDirsResponse>("describeLogDirs", Route::node_once(broker), request);
   const std::string name = fmt::format("broker {}", broker);
-  if (!response) return fail(response.error().code, "{}: {}", name, response.error().message);
+  if (!response) return unexpected(response.error().with_context(name));
   TRY_VOID(outcome_for(name, response->error_code, std::nullopt));
   std::vector<LogDir> directories;
   for (const auto& result : response->results) {
@@ -140,7 +140,7 @@ Result<void> alter_broker_settings(Admin& admin, int32_t broker, const balance::
   std::vector<SettingChange> list;
   for (const auto& [key, value] : changes) list.push_back({key, value});
   const auto altered = alter_configs(admin, ResourceType::BROKER, std::to_string(broker), list);
-  return altered ? altered : fail(altered.error().code, "broker {}: {}", broker, altered.error().message);
+  return altered ? altered : unexpected(altered.error().with_context(fmt::format("broker {}", broker)));
 }
 
 Result<std::map<Partition, Error>> alter_reassignments(Admin& admin, const ReassignmentTargets& targets,

@@ -189,7 +189,7 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
   if (!nodes) {
     const std::string reason(admin.trouble().empty() ? nodes.error().message : admin.trouble());
     return report.error("cluster-unreachable", fmt::format("The cluster does not respond: {}", reason),
-                        reason.contains("closed the connection")
+                        nodes.error().cause == Cause::connection_closed
                             ? "A listener does that when it expects TLS or a SASL login. Set its security.protocol, "
                               "and for SASL also sasl.mechanism and sasl.jaas.config, in the file of --command-config"
                             : "Check the address, and the security settings in --command-config");

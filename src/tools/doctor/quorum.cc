@@ -134,7 +134,7 @@ class QuorumChecks {
       report_.error("peer-authentication",
                     fmt::format("TLS or SASL with the controller {} fails: {}", peer, error.message),
                     "Use the same security protocol on both sides, and check the certificates and the credentials");
-    } else if (error.code == ErrorCode::MISMATCHED_ENDPOINT_TYPE || error.message.contains("closed the connection")) {
+    } else if (error.code == ErrorCode::MISMATCHED_ENDPOINT_TYPE || error.cause == Cause::connection_closed) {
       report_.error("peer-protocol", fmt::format("The controller's address or protocol is wrong: {}", error.message),
                     "Use the port of the controller's listener, and give that listener the same protocol in "
                     "listener.security.protocol.map on every node");

@@ -109,7 +109,7 @@ class ListenerChecks {
       report_.error("tls",
                     fmt::format("Listener {}: two nodes with this keystore and truststore refuse each other: {}", name_,
                                 tried.error().message),
-                    tried.error().message.contains("certificate purpose")
+                    tried.error().cause == Cause::certificate_purpose
                         ? "Nodes are both servers and clients. Issue certificates whose extended key usage has "
                           "serverAuth and clientAuth"
                         : "Add the CA of the nodes' certificates to the truststore, and use valid certificates");

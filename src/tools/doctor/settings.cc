@@ -9,6 +9,7 @@
 #include "common/base/words.h"
 #include "common/config/loggable_key.h"
 #include "common/config/remote_storage_checks.h"
+#include "common/config/violation.h"
 #include "tools/directory_spelling.h"
 #include "tools/doctor/checks.h"
 #include "tools/doctor/compatibility.h"
@@ -16,41 +17,45 @@
 namespace castellan::cli::doctor {
 namespace {
 
-// The server's messages keep Apache Kafka's wording, which often lacks a remedy. The first matching row applies.
-struct KnownError {
-  std::string_view in_message;
+struct ConfigAdvice {
   std::string_view check;
   std::string_view remedy;
 };
-constexpr KnownError known_errors[] = {
-    {"nonroutable", "listener",
-     "Keep 0.0.0.0 in listeners, and set advertised.listeners to a name that clients and other nodes can reach"},
-    {"inter.broker.listener.name must be", "listener",
-     "Set inter.broker.listener.name to one of the listeners that the message names"},
-    {"defined in inter.broker.listener.name", "listener",
-     "Set inter.broker.listener.name to a name in listeners. A name that is no protocol also needs an entry in "
-     "listener.security.protocol.map"},
-    {"different name", "listener", "List each name once. For a second address, add a listener with another name"},
-    {"listener.security.protocol.map", "listener",
-     "Give every listener, including the controller's, an entry NAME:PROTOCOL in listener.security.protocol.map"},
-    {"different port", "listener", "Give each entry of listeners its own port"},
-    {"subset of the ones", "listener", "Add the missing listener to listeners, or remove it from advertised.listeners"},
-    {"must not be included in the set of voters", "node-id",
-     "Give this broker a node.id that no controller has, or add the controller role to process.roles"},
-    {"must be included in the set of voters", "node-id",
-     "Add this node to controller.quorum.voters on every node, or correct node.id"},
-    {"either controller.quorum.bootstrap.servers", "quorum-settings",
-     "Set controller.quorum.bootstrap.servers to the HOST:PORT of each controller"},
-    {"controller.listener.names", "listener",
-     "Set controller.listener.names on every node. List that listener in listeners on controllers only"},
-    {"listener", "listener", "Write each listener as NAME://HOST:PORT, and separate the listeners with commas"},
-    {"", "invalid-setting", "Correct the setting. doc/reference/configuration.md describes every key"},
-};
 
-void report_config_error(const std::string& file, const Error& error, Report& report) {
-  const auto* known = std::ranges::find_if(
-      known_errors, [&](const KnownError& entry) { return error.message.contains(entry.in_message); });
-  report.error(known->check, fmt::format("{}: {}", file, error.message), known->remedy);
+// The server's messages keep Apache Kafka's wording, which often lacks a remedy.
+ConfigAdvice advice_for(config::Rule rule) {
+  using enum config::Rule;
+  switch (rule) {
+    case advertised_host_is_routable: return {"listener",
+     "Keep 0.0.0.0 in listeners, and set advertised.listeners to a name that clients and other nodes can reach"};
+    case inter_broker_listener_is_advertised: return {"listener",
+     "Set inter.broker.listener.name to one of the listeners that the message names"};
+    case inter_broker_listener_has_protocol: return {"listener",
+     "Set inter.broker.listener.name to a name in listeners. A name that is no protocol also needs an entry in "
+     "listener.security.protocol.map"};
+    case distinct_listener_names: return {"listener", "List each name once. For a second address, add a listener with another name"};
+    case listener_has_protocol: return {"listener",
+     "Give every listener, including the controller's, an entry NAME:PROTOCOL in listener.security.protocol.map"};
+    case distinct_listener_ports: return {"listener", "Give each entry of listeners its own port"};
+    case advertised_listener_is_bound: return {"listener", "Add the missing listener to listeners, or remove it from advertised.listeners"};
+    case broker_is_no_voter: return {"node-id",
+     "Give this broker a node.id that no controller has, or add the controller role to process.roles"};
+    case controller_is_voter: return {"node-id",
+     "Add this node to controller.quorum.voters on every node, or correct node.id"};
+    case quorum_is_named: return {"quorum-settings",
+     "Set controller.quorum.bootstrap.servers to the HOST:PORT of each controller"};
+    case controller_listeners: return {"listener",
+     "Set controller.listener.names on every node. List that listener in listeners on controllers only"};
+    case listener_syntax: return {"listener", "Write each listener as NAME://HOST:PORT, and separate the listeners with commas"};
+    case listener_references: return {"listener", "Correct or remove a key that the message names"};
+    case other: break;
+  }
+  return {"invalid-setting", "Correct the setting. doc/reference/configuration.md describes every key"};
+}
+
+void report_config_error(const std::string& file, const config::Violation& violation, Report& report) {
+  const ConfigAdvice advice = advice_for(violation.rule);
+  report.error(advice.check, fmt::format("{}: {}", file, violation.message), advice.remedy);
 }
 
 size_t edit_distance(std::string_view from, std::string_view to) {
@@ -144,10 +149,11 @@ void check_shadowed_keys(const std::string& file, const config::ServerConfig& se
 }
 
 // Those of the server's own warnings that no other check covers.
-void report_server_warnings(const std::string& file, const config::ServerConfig& server, Report& report) {
-  for (const std::string& warning : server.warnings) {
-    if (warning.starts_with("unknown configuration key") || warning.contains("names Java classes")) continue;
-    report.add(warning.contains("lease") ? Severity::warning : Severity::note, "doubtful-setting",
+void report_server_warnings(const std::string& file, const std::vector<config::Warning>& warnings, Report& report) {
+  using enum config::Warning::Kind;
+  for (const auto& [kind, warning] : warnings) {
+    if (kind == unknown_key || kind == ignored_class) continue;
+    report.add(kind == short_session ? Severity::warning : Severity::note, "doubtful-setting",
                fmt::format("{}: {}", file, warning), "Change or remove the setting. The node starts with it");
   }
 }
@@ -180,14 +186,14 @@ std::optional<config::ServerConfig> check_settings(const ServerArguments& argume
     return std::nullopt;
   }
   if (!check_each_key(file, settings, report)) return std::nullopt;
-  auto server = config::ServerConfig::parse(settings);
+  auto server = config::parse_server_config(settings);
   if (!server) {
     report_config_error(file, server.error(), report);
     return std::nullopt;
   }
   if (const auto supported = server->check_supported(); !supported)
     report_config_error(file, supported.error(), report);
-  report_server_warnings(file, *server, report);
+  report_server_warnings(file, config::warnings_about(*server, settings), report);
   check_shadowed_keys(file, *server, report);
   settle_directory_names(*server, files);
   return std::move(*server);

@@ -57,7 +57,7 @@ std::string message_of(const Error& error) {
 std::string describe(const Error& error) {
   if (error.code == ErrorCode::INVALID_CONFIG)
     return "org.apache.kafka.common.config.ConfigException: " + config::mask_secrets(error.message);
-  return exception_text({error.code, message_of(error)});
+  return exception_text({error.code, message_of(error), error.cause});
 }
 
 }  // namespace castellan::cli::records
