@@ -19,6 +19,9 @@ void ProducedBatch::refuse(ErrorCode error, std::optional<std::string> message) 
 
 void ProduceState::respond(Processor& processor) {
   RefusedBatches& refused = processor.broker().refused_batches();
+  const auto has_failed = [](const ProducedBatch& batch) { return batch.sequenced && batch.response.error_code != 0; };
+  if (std::ranges::any_of(batches, has_failed) && refused.must_close(request->connection()))
+    return request->close("the broker has refused too many batches to keep those of this connection in order");
   for (const ProducedBatch& batch : batches) {
     const auto error = static_cast<ErrorCode>(batch.response.error_code);
     if (batch.sequenced && (error != ErrorCode::NONE || !refused.empty()))

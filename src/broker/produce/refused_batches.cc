@@ -42,6 +42,7 @@ ErrorCode RefusedBatches::check(const SequencedBatch& batch, std::optional<Logge
                                 MonotonicTime now) const {
   if (logged && log_can_judge(batch, *logged)) return ErrorCode::NONE;
   const std::scoped_lock lock(mutex_);
+  if (has_lost_entry(batch.connection)) return ErrorCode::REQUEST_TIMED_OUT;
   const auto found = by_key_.find(batch.key);
   if (found == by_key_.end()) return ErrorCode::NONE;
   const Entry& entry = *found->second;
@@ -57,10 +58,32 @@ void RefusedBatches::on_response(const SequencedBatch& batch, ErrorCode error, M
   if (!refused && empty()) return;
   const std::scoped_lock lock(mutex_);
   while (!entries_.empty() && now >= entries_.front().used_at + expiration) erase(entries_.begin());
+  if (now >= last_dropped_at_ + expiration) {
+    to_close_.clear();
+    close_all_below_ = 0;
+  }
   if (refused) on_refused(batch, error, now);
   else on_decided(batch, now);
-  if (entries_.size() > capacity_) erase(entries_.begin());
-  empty_.store(entries_.empty(), std::memory_order_release);
+  if (entries_.size() > capacity_) drop_oldest(now);
+  empty_.store(entries_.empty() && to_close_.empty(), std::memory_order_release);
+}
+
+bool RefusedBatches::must_close(uint64_t connection) const {
+  if (empty()) return false;
+  const std::scoped_lock lock(mutex_);
+  return has_lost_entry(connection);
+}
+
+bool RefusedBatches::has_lost_entry(uint64_t connection) const {
+  return connection < close_all_below_ || to_close_.contains(connection);
+}
+
+void RefusedBatches::drop_oldest(MonotonicTime now) {
+  to_close_.insert(entries_.front().latest.connection);
+  if (to_close_.size() > capacity_)
+    close_all_below_ = std::max(close_all_below_, to_close_.extract(to_close_.begin()).value() + 1);
+  last_dropped_at_ = now;
+  erase(entries_.begin());
 }
 
 void RefusedBatches::on_refused(const SequencedBatch& batch, ErrorCode error, MonotonicTime now) {

@@ -17,6 +17,9 @@
 // The entries belong to the broker, not to a partition: a refusal can precede the partition's creation here, and must
 // outlast a reopened log and a change of leader. They are not stored, because no request survives a restart.
 //
+// The number of entries is limited. When one is dropped, its connection may still carry later batches. They are
+// refused, and the connection is closed. The client then sends its unacknowledged batches again, in order.
+//
 // Pure. Owner: Broker. Any reactor.
 #pragma once
 
@@ -25,6 +28,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 
 #include "common/base/error_code.h"
 #include "common/base/time.h"
@@ -71,6 +75,8 @@ class RefusedBatches {
   ErrorCode check(const SequencedBatch& batch, std::optional<LoggedSequence> logged, MonotonicTime now) const;
   // Takes the final result of each batch, before the next request of its connection is read.
   void on_response(const SequencedBatch& batch, ErrorCode error, MonotonicTime now);
+  // True if an entry of this connection was dropped. The caller closes the connection in place of a response.
+  bool must_close(uint64_t connection) const;
 
  private:
   // The sequences from first_sequence to last_sequence were refused, and have not returned.
@@ -86,12 +92,18 @@ class RefusedBatches {
 
   void on_refused(const SequencedBatch& batch, ErrorCode error, MonotonicTime now);
   void on_decided(const SequencedBatch& batch, MonotonicTime now);
+  void drop_oldest(MonotonicTime now);
+  bool has_lost_entry(uint64_t connection) const;
   void erase(Entries::iterator entry);
 
   const size_t capacity_;
   mutable std::mutex mutex_;
   Entries entries_;  // by used_at
   std::map<SequencedBatch::Key, Entries::iterator> by_key_;
+  // The connections that have lost an entry. Beyond the capacity, a bound replaces the lowest numbers.
+  std::set<uint64_t> to_close_;
+  uint64_t close_all_below_ = 0;
+  MonotonicTime last_dropped_at_;
   std::atomic<bool> empty_ = true;
 };
 

@@ -118,15 +118,20 @@ TEST_F(RefusedBatchesTest, sequences_wrap) {
 
 TEST_F(RefusedBatchesTest, entries_are_limited_in_number_and_age) {
   const auto of = [](int64_t producer, int32_t sequence) {
-    SequencedBatch batch = at(sequence);
+    SequencedBatch batch = at(sequence, 0, static_cast<uint64_t>(producer));
     batch.key.producer_id = producer;
     return batch;
   };
   for (const int64_t producer : {1, 2, 3, 1, 4}) send(of(producer, 0), storage);
-  EXPECT_EQ(send(of(2, 10)), none);
+  EXPECT_NE(refused_.check(of(2, 10), logged_, now_), none);
+  EXPECT_TRUE(refused_.must_close(2));
+  EXPECT_FALSE(refused_.must_close(1));
   EXPECT_EQ(send(of(1, 10)), storage);
+  for (int64_t producer = 10; producer < 20; ++producer) send(of(producer, 0), storage);
+  for (const uint64_t connection : {1, 2, 3, 4, 10, 16}) EXPECT_TRUE(refused_.must_close(connection)) << connection;
+  EXPECT_FALSE(refused_.must_close(17));
   now_ = now_ + RefusedBatches::expiration;
-  send(of(5, 0));
+  send(of(20, 0));
   EXPECT_TRUE(refused_.empty());
 }
 

@@ -75,6 +75,19 @@ class UnusualRequests(unittest.TestCase):
 
         self.assertEqual(wait_until(join, 30, "the member joins")["HeartbeatIntervalMs"], 100)
 
+    def test_no_batch_overtakes_a_refused_one_that_the_broker_had_to_forget(self):
+        producer, other = self.node.producer_id(), self.node.producer_id()
+        first, second = (wire.record_batch([(None, b"v")], *producer, base_sequence=number) for number in (0, 1))
+        self.assertEqual(self.connection.produce("ordered", 0, first)[0], UNKNOWN_TOPIC_OR_PARTITION)
+        batch = wire.record_batch([(None, b"v")], *other, base_sequence=0)
+        with self.node.connect(timeout=60) as connection:
+            partitions = [{"Index": index, "Records": batch} for index in range(1000)]
+            for number in range(100):
+                ask(connection, "Produce", 3, Acks=1, TopicData=[{"Name": f"no-{number}", "PartitionData": partitions}])
+        self.node.create_topic("ordered")
+        self.assertRaises(OSError, self.connection.produce, "ordered", 0, second)
+        self.assertEqual([self.node.produce("ordered", 0, batch) for batch in (first, second)], [0, 1])
+
     def test_the_refusal_of_a_topology_description_has_a_message(self):
         response = ask(self.connection, "StreamsGroupTopologyDescriptionUpdate", 0, GroupId="g", MemberId="m")
         self.assertEqual(response["ErrorCode"], UNSUPPORTED_VERSION)
