@@ -10,6 +10,7 @@ from pathlib import Path
 from lib.paths import INTEROP, need_program, skip
 
 VERSION = "4.4.0"
+OLDEST_VERSION = "3.7.2"  # from which a cluster can migrate
 ARTIFACTS = {"kafka": ["kafka_2.13", "kafka-tools"], "applications": ["kafka-streams", "connect-runtime"]}
 TOO_LARGE = "<exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>"  # stores lie in memory here
 LOG4J = ("org.apache.logging.log4j", "log4j-slf4j-impl", "2.25.3")

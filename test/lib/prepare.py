@@ -14,7 +14,7 @@ from lib import clients, kubernetes, maven, object_stores
 def prepare():
     older = os.environ.get("OLDER_KAFKA", "4.0.0").split(",")
     steps = [
-        *((maven.libraries, release) for release in (maven.VERSION, *older)),
+        *((maven.libraries, release) for release in (maven.VERSION, *older, maven.OLDEST_VERSION)),
         (maven.libraries, maven.VERSION, "applications"),
         *((clients.client, name) for name in clients.NAMES),
         (kubernetes.programs,),

@@ -21,10 +21,10 @@ def name_with_hash(stem, negative):
             return name
 
 
-def _producers(stack, nodes, stem, count):
+def _producers(stack, nodes, stem, count, protocols=(OLD, NEW)):
     """Each four have both protocols with both signs."""
     return [
-        stack.enter_context(Producer(nodes, name_with_hash(f"{stem}-{i}", i // 2 % 2), (OLD, NEW)[i % 2]))
+        stack.enter_context(Producer(nodes, name_with_hash(f"{stem}-{i}", i // 2 % 2), protocols[i % len(protocols)]))
         for i in range(count)
     ]
 
@@ -62,10 +62,10 @@ class Traffic(contextlib.ExitStack):
     and a consumer at the end of each partition. Every outcome is known, since each request is repeated until answered.
     """
 
-    def __init__(self, nodes, topic, partitions, producers, pause=0):
+    def __init__(self, nodes, topic, partitions, producers, pause=0, protocols=(OLD, NEW)):
         super().__init__()
         self.nodes, self.topic, self.pause = nodes, topic, pause
-        self.producers = _producers(self, nodes, topic, producers)
+        self.producers = _producers(self, nodes, topic, producers, protocols)
         self.consumers = [self.enter_context(Consumer(nodes, topic, index)) for index in range(partitions)]
         self.committed = collections.defaultdict(list)  # (producer, partition): keys
         self.ends = {producer: [] for producer in self.producers}

@@ -17,6 +17,7 @@ from lib.messages import ask
 from lib.node import wait_until
 
 GROUP, TRANSACTION = 0, 1  # kinds of coordinators; a place is (one of these, id) or (topic, partition)
+OLDEST = {"Produce": 10, "TxnOffsetCommit": 3, "EndTxn": 3}  # Apache Kafka 3.7
 OLD = {"Produce": 11, "TxnOffsetCommit": 4, "EndTxn": 4}
 NEW = {"Produce": 12, "TxnOffsetCommit": 5, "EndTxn": 5}  # transaction version 2
 PASSING = {3, 5, 6, 7, 14, 15, 16, 19, 20, 51, 78, 88}
@@ -118,7 +119,7 @@ class Producer(Client):
 
     def write(self, topic, partition, *keys, add=True):
         place = topic, partition
-        if add and self.protocol is OLD:
+        if add and self.protocol is not NEW:
             fields = {**self.identity, "Topics": [{"Name": topic, "Partitions": [partition]}]}
             self._ask_coordinator("AddPartitionsToTxn", 3, **{f"V3AndBelow{key}": fields[key] for key in fields})
         stamp = self.identity["ProducerId"], self.identity["ProducerEpoch"], self.sequences[place]
@@ -128,7 +129,7 @@ class Producer(Client):
         self.sequences[place] += len(keys)
 
     def send_offset(self, group, topic, offset):
-        if self.protocol is OLD:
+        if self.protocol is not NEW:
             self._ask_coordinator("AddOffsetsToTxn", 3, GroupId=group)
         fields = {"GroupId": group, "Topics": [{"Name": topic, "Partitions": [{"CommittedOffset": offset}]}]}
         self.call((GROUP, group), "TxnOffsetCommit", self.protocol["TxnOffsetCommit"], **self.identity, **fields)

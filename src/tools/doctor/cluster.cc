@@ -24,7 +24,7 @@ using client::admin::Admin;
 constexpr int8_t source_dynamic_topic = 1;
 constexpr int8_t source_dynamic_broker = 2;
 constexpr int8_t source_dynamic_default = 3;
-constexpr int16_t metadata_version_of_kafka_4_0 = 25;
+constexpr int16_t metadata_version_of_kafka_3_7 = 19;
 constexpr int64_t silent_voter_ms = 10'000;
 
 void report_incomplete(std::string_view what, const Error& error, const Admin& admin, Report& report) {
@@ -37,12 +37,20 @@ void report_incomplete(std::string_view what, const Error& error, const Admin& a
 void check_versions(const wire::ApiVersionsResponse& versions, const std::string& node, Report& report) {
   using Supported = wire::ApiVersionsResponse::SupportedFeatureKey;
   const auto own = std::ranges::find(versions.supported_features, image::metadata_version_feature, &Supported::name);
-  if (own == versions.supported_features.end() || own->max_version < metadata_version_of_kafka_4_0) {
-    report.error("kafka-version", fmt::format("{} uses ZooKeeper or runs a release before Apache Kafka 4.0", node),
-                 "Migrate the cluster to KRaft, and upgrade it to Apache Kafka 4.0 or later");
+  if (own == versions.supported_features.end()) {
+    report.error("kafka-version", fmt::format("{} uses ZooKeeper", node),
+                 "Migrate the cluster to KRaft with Apache Kafka 3.9, and finish that migration");
+  } else if (own->max_version < metadata_version_of_kafka_3_7) {
+    report.error("kafka-version", fmt::format("{} runs a release before Apache Kafka 3.7", node),
+                 "Upgrade it to Apache Kafka 3.7 or later");
   }
   const image::SupportedFeatures supported = image::supported_features(false);
   for (const auto& feature : versions.finalized_features) {
+    if (feature.name == image::metadata_version_feature &&
+        feature.max_version_level < image::MetadataVersion::level_min) {
+      report.error("feature-level", "The cluster's metadata.version is older than 3.3-IV3, which Castellan needs",
+                   "Raise it with Apache Kafka's kafka-features.sh upgrade --metadata 3.3");
+    }
     const auto range = supported.find(feature.name);
     if (feature.max_version_level <= (range == supported.end() ? 0 : range->second.max)) continue;
     report.error("feature-level",

@@ -111,6 +111,11 @@ std::vector<std::string> check_compatibility(const config::ConfigMap& settings, 
                  "Copy the records that you need to other topics and disable tiered storage, or keep this broker on "
                  "Apache Kafka");
   }
+  if (const std::string key = "zookeeper.metadata.migration.enable"; is_enabled(settings, key)) {
+    report.error("zookeeper", fmt::format("{}: {}=true, so the migration from ZooKeeper is not finished", where, key),
+                 "Finish it with Apache Kafka 3.9, which includes a restart of each controller without this setting");
+    refused.push_back(key);
+  }
   if (!ignored.empty()) {
     report.note("ignored-setting", fmt::format("{}: Castellan ignores {}", where, some_of(ignored)),
                 "No change is needed. These settings only affect Apache Kafka");
@@ -139,7 +144,8 @@ void StoredTopicSettings::add(const std::string& topic, const config::ConfigMap&
 
 void StoredTopicSettings::report_to(Report& report) const {
   for (const auto& [warning, topics] : topics_)
-    report.warning("stored-setting", fmt::format("{} for these topics: {}", warning, some_of(topics)), stored_setting_remedy);
+    report.warning("stored-setting", fmt::format("{} for these topics: {}", warning, some_of(topics)),
+                   stored_setting_remedy);
 }
 
 void report_tiered_topics(const std::vector<std::string>& topics, const std::vector<std::string>& brokers,

@@ -26,27 +26,38 @@ struct ConfigAdvice {
 ConfigAdvice advice_for(config::Rule rule) {
   using enum config::Rule;
   switch (rule) {
-    case advertised_host_is_routable: return {"listener",
-     "Keep 0.0.0.0 in listeners, and set advertised.listeners to a name that clients and other nodes can reach"};
-    case inter_broker_listener_is_advertised: return {"listener",
-     "Set inter.broker.listener.name to one of the listeners that the message names"};
-    case inter_broker_listener_has_protocol: return {"listener",
-     "Set inter.broker.listener.name to a name in listeners. A name that is no protocol also needs an entry in "
-     "listener.security.protocol.map"};
-    case distinct_listener_names: return {"listener", "List each name once. For a second address, add a listener with another name"};
-    case listener_has_protocol: return {"listener",
-     "Give every listener, including the controller's, an entry NAME:PROTOCOL in listener.security.protocol.map"};
+    case advertised_host_is_routable:
+      return {
+          "listener",
+          "Keep 0.0.0.0 in listeners, and set advertised.listeners to a name that clients and other nodes can reach"};
+    case inter_broker_listener_is_advertised:
+      return {"listener", "Set inter.broker.listener.name to one of the listeners that the message names"};
+    case inter_broker_listener_has_protocol:
+      return {
+          "listener",
+          "Set inter.broker.listener.name to a name in listeners. A name that is no protocol also needs an entry in "
+          "listener.security.protocol.map"};
+    case distinct_listener_names:
+      return {"listener", "List each name once. For a second address, add a listener with another name"};
+    case listener_has_protocol:
+      return {
+          "listener",
+          "Give every listener, including the controller's, an entry NAME:PROTOCOL in listener.security.protocol.map"};
     case distinct_listener_ports: return {"listener", "Give each entry of listeners its own port"};
-    case advertised_listener_is_bound: return {"listener", "Add the missing listener to listeners, or remove it from advertised.listeners"};
-    case broker_is_no_voter: return {"node-id",
-     "Give this broker a node.id that no controller has, or add the controller role to process.roles"};
-    case controller_is_voter: return {"node-id",
-     "Add this node to controller.quorum.voters on every node, or correct node.id"};
-    case quorum_is_named: return {"quorum-settings",
-     "Set controller.quorum.bootstrap.servers to the HOST:PORT of each controller"};
-    case controller_listeners: return {"listener",
-     "Set controller.listener.names on every node. List that listener in listeners on controllers only"};
-    case listener_syntax: return {"listener", "Write each listener as NAME://HOST:PORT, and separate the listeners with commas"};
+    case advertised_listener_is_bound:
+      return {"listener", "Add the missing listener to listeners, or remove it from advertised.listeners"};
+    case broker_is_no_voter:
+      return {"node-id",
+              "Give this broker a node.id that no controller has, or add the controller role to process.roles"};
+    case controller_is_voter:
+      return {"node-id", "Add this node to controller.quorum.voters on every node, or correct node.id"};
+    case quorum_is_named:
+      return {"quorum-settings", "Set controller.quorum.bootstrap.servers to the HOST:PORT of each controller"};
+    case controller_listeners:
+      return {"listener",
+              "Set controller.listener.names on every node. List that listener in listeners on controllers only"};
+    case listener_syntax:
+      return {"listener", "Write each listener as NAME://HOST:PORT, and separate the listeners with commas"};
     case listener_references: return {"listener", "Correct or remove a key that the message names"};
     case other: break;
   }
@@ -182,7 +193,7 @@ std::optional<config::ServerConfig> check_settings(const ServerArguments& argume
     settings.erase(key);
   if (!has_roles && settings.contains("zookeeper.connect")) {
     report.error("zookeeper", fmt::format("{}: this broker uses ZooKeeper. Castellan supports only KRaft", file),
-                 "Migrate the cluster to KRaft with Apache Kafka 3.9, and upgrade it to 4.0 or later");
+                 "Migrate the cluster to KRaft with Apache Kafka 3.9, and finish that migration");
     return std::nullopt;
   }
   if (!check_each_key(file, settings, report)) return std::nullopt;

@@ -229,6 +229,10 @@ class Broken(WithPeers):
         format_node(node, "--standalone", "--release-version", "4.5-IV0")
         self.assert_finds(["--bootstrap-server", node.start().bootstrap], "error feature-level", "metadata.version")
 
+    def test_an_unfinished_migration_from_zookeeper(self):
+        node = self.node({"zookeeper.metadata.migration.enable": "true"})
+        self.assert_finds(node, "error zookeeper", "not finished", "Apache Kafka 3.9")
+
     def test_a_cluster_with_zookeeper(self):
         server = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), BrokerWithZooKeeper))
         threading.Thread(target=server.serve_forever, args=[0.01]).start()

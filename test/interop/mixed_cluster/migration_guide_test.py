@@ -2,7 +2,7 @@
 # Castellan authors
 """The commands of doc/operations/migrate.md move three Apache Kafka nodes to Castellan under load, and one back.
 
-conversion_test.py covers crashes, transactions, groups and the whole way back.
+conversion_test.py covers crashes, transactions, groups and the whole way back. older_migration_test.py covers 3.x.
 """
 
 import contextlib
@@ -35,13 +35,13 @@ def blocks_by_heading():
     return {heading: found for heading, found in blocks.items() if found}
 
 
-class MigrationGuide(unittest.TestCase):
-    def setUp(self):
+class GuideCase(unittest.TestCase):
+    def install(self, cluster):
         self.blocks, self.used = blocks_by_heading(), set()
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         install = [ROOT / "scripts/install-tree", self.folder / "castellan", castellan_binary()]
         subprocess.run(install, check=True, stdout=subprocess.DEVNULL, timeout=300)
-        self.cluster = self.enterContext(Cluster(["kafka"] * 3))
+        self.cluster = cluster
         # Maven has Apache Kafka's jars, but not its scripts.
         script = self.folder / "kafka/bin/kafka-server-start.sh"
         script.parent.mkdir(parents=True)
@@ -94,10 +94,18 @@ class MigrationGuide(unittest.TestCase):
         replication = self.shell(self.block("3. Verify"), node)
         self.assertTrue(any(map(self.sees_full_isr, self.cluster.nodes)), "the guide's loop ended too early")
         self.assertRegex(replication, rf"(?m)^{node.node_id}\s.*(Leader|Follower)")
-        self.assertEqual(Path(f"/proc/{node.process.pid}/exe").resolve().name, "java" if kind == "kafka" else kind)
+        self.assertEqual(Path(f"/proc/{node.process.pid}/exe").resolve().name, kind if kind == "castellan" else "java")
         self.writer.wait_for_next()
 
+    def nodes_in_order(self):
+        status = self.shell(self.block("Choose the order"), self.cluster.nodes[0])
+        leader = int(re.search(r"LeaderId:\s+(\d+)", status)[1])
+        return sorted(self.cluster.nodes, key=lambda node: node.node_id == leader)
+
+
+class MigrationGuide(GuideCase):
     def test_its_commands_migrate_a_cluster_and_go_back(self):
+        self.install(self.enterContext(Cluster(["kafka"] * 3)))
         cluster, first = self.cluster, self.cluster.nodes[0]
         cluster.create("orders")
         self.writer = Writer(cluster, "orders", pause=0.2).start()
@@ -105,9 +113,8 @@ class MigrationGuide(unittest.TestCase):
         self.assertEqual(self.findings(first), [""] * 3)
         self.assert_checks_find_obstacles(first)
         self.assertIn("metadata.version", self.shell(self.block("Check the cluster", 1), first))
-        leader = int(re.search(r"LeaderId:\s+(\d+)", self.shell(self.block("Choose the order"), first))[1])
 
-        for node in sorted(cluster.nodes, key=lambda node: node.node_id == leader):
+        for node in self.nodes_in_order():
             self.replace(node, "castellan", "2. Start Castellan")
         self.shell(self.block("Finish"), first)
         self.replace(first, "kafka", "Going back")
