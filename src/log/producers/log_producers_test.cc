@@ -57,6 +57,28 @@ TEST_F(LogTest, what_a_producer_sends_again_after_a_clean_stop_is_there_once) {
   EXPECT_FALSE(bench_.append(*log, 1, batch(8, 7)).duplicate);
 }
 
+TEST_F(LogTest, a_transactional_batch_is_a_duplicate_only_within_the_open_transaction) {
+  auto log = bench_.open();
+  const auto batch = [](int32_t sequence) { return record::BatchOptions{.producer_id = 9, .producer_epoch = 1, .base_sequence = sequence, .transactional = true}; };
+  bench_.append(*log, 2, batch(0));
+  EXPECT_TRUE(bench_.append(*log, 2, batch(0)).duplicate);
+  Bytes marker = record::end_transaction_batch(1000, 9, 1, {.commit = false, .coordinator_epoch = 1});
+  ASSERT_TRUE(log->append_as_leader(marker, 0, WallTime{1000}, AppendOrigin::coordinator));
+  const auto is_refused = [&] {
+    const auto result = bench_.try_append(*log, 2, batch(0));
+    return !result && result.error().code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER;
+  };
+  EXPECT_TRUE(is_refused());
+  bench_.append(*log, 2, batch(2));
+  bench_.append(*log, 2, batch(4));
+  EXPECT_TRUE(is_refused()) << "in the next transaction";
+  ASSERT_TRUE(log->close().has_value());
+  bench_.options = {.clean_shutdown = true, .recovery_point = log->log_end_offset(), .high_watermark = log->log_end_offset(), .now = WallTime{7000}};
+  log = bench_.open();
+  EXPECT_TRUE(is_refused()) << "with the history that is read from the log";
+  EXPECT_TRUE(bench_.append(*log, 2, batch(2)).duplicate);
+}
+
 TEST_F(LogTest, any_timestamp_of_a_client_has_an_age) {
   for (const auto& [timestamp, other] : {std::pair(INT64_MIN, INT64_MAX - 1), std::pair(INT64_MAX - 1, INT64_MIN)}) {
     auto log = bench_.open();

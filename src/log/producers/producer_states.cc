@@ -34,8 +34,12 @@ const ProducerState* ProducerStates::find(int64_t producer_id) const {
 std::optional<BatchMetadata> ProducerStates::duplicate_of(const record::BatchView& batch) const {
   const ProducerState* state = find(batch.producer_id());
   if (!state || state->epoch != batch.producer_epoch()) return std::nullopt;
-  for (const BatchMetadata& kept : state->batches)
-    if (kept.first_sequence() == batch.base_sequence() && kept.last_sequence == batch.last_sequence()) return kept;
+  for (const BatchMetadata& kept : state->batches) {
+    if (kept.first_sequence() != batch.base_sequence() || kept.last_sequence != batch.last_sequence()) continue;
+    // librdkafka drops an unacknowledged batch at an abort, and gives its sequence numbers to the next transaction's records.
+    const int64_t open_from = state->current_transaction_first_offset;
+    if (!batch.is_transactional() || (open_from >= 0 && kept.last_offset >= open_from) || planted(Fault::duplicate_across_marker)) return kept;
+  }
   return std::nullopt;
 }
 
