@@ -105,10 +105,10 @@ class Producer(Client):
         self.name, self.protocol = name, protocol
         self.start_anew()
 
-    def start_anew(self):
+    def start_anew(self, timeout_ms=900000):
         """As the next process with this id does: what is open is aborted."""
         self.identity = {"TransactionalId": self.name}
-        self._take_epoch(self._ask_coordinator("InitProducerId", 4, TransactionTimeoutMs=900000))
+        self._take_epoch(self._ask_coordinator("InitProducerId", 4, TransactionTimeoutMs=timeout_ms))
 
     def _take_epoch(self, answer):
         self.identity.update(ProducerId=answer["ProducerId"], ProducerEpoch=answer["ProducerEpoch"])

@@ -3,11 +3,31 @@
 
 #include "coordinator/service/transactions.h"
 
+#include "common/config/log_word.h"
 #include "common/logging/logger.h"
 #include "replica/manager/context.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::coordinator {
+
+namespace {
+
+bool is_final_refusal(ErrorCode error) {
+  return error == ErrorCode::INVALID_TXN_STATE || error == ErrorCode::PRODUCER_FENCED ||
+         error == ErrorCode::INVALID_PRODUCER_ID_MAPPING;
+}
+
+std::string refused_end_text(const std::string& id, const transaction::End& end, ErrorCode error,
+                             const transaction::Transaction* known) {
+  const std::string state = known ? fmt::format("its state is {} with producer {} in epoch {}", name_of(known->state),
+                                                known->producer.id, known->producer.epoch)
+                                  : "the id is unknown";
+  return fmt::format("EndTxn ({}) of transactional id {} from producer {} in epoch {} is refused with {}: {}",
+                     end.commit ? "commit" : "abort", config::log_word(id), end.producer.id, end.producer.epoch,
+                     error_name(error), state);
+}
+
+}  // namespace
 
 Transactions::Transactions(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
                            NextProducerId next_producer_id)
@@ -35,6 +55,15 @@ void Transactions::configure() {
 
 void Transactions::handle(std::string id, transaction::Command command, Reply reply) {
   if (id.empty()) return reply({ErrorCode::INVALID_REQUEST});
+  if (const auto* end = std::get_if<transaction::End>(&command)) {
+    reply = [this, id, end = *end, reply = std::move(reply)](const transaction::Outcome& outcome) {
+      if (is_final_refusal(outcome.error)) {
+        const transaction::Shard* shard = shards_.active(partition_for(id));
+        context_.lines.warn(refused_end_text(id, end, outcome.error, shard ? shard->committed(id) : nullptr));
+      }
+      reply(outcome);
+    };
+  }
   waiting_.emplace(++last_token_, std::move(reply));
   ask({last_token_, std::move(id), std::move(command)});
 }

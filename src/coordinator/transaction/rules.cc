@@ -127,8 +127,12 @@ Decision decide_on(const Transaction& known, const End& end, const Circumstances
     return refuse(is_next ? ErrorCode::CONCURRENT_TRANSACTIONS : ErrorCode::INVALID_PRODUCER_ID_MAPPING);
   }
   const bool has_ended = known.state != State::EMPTY && known.state != State::ONGOING;
-  if (bumps && has_ended && (was_replaced || end.producer.epoch + 1 == known.producer.epoch))
+  if (bumps && has_ended && (was_replaced || end.producer.epoch + 1 == known.producer.epoch)) {
+    // The coordinator has aborted it, as after a timeout. Clients recover from this error (KAFKA-20785).
+    if (end.commit && !known.commits() && !planted(Fault::repeated_end_unchecked))
+      return refuse(ErrorCode::PRODUCER_FENCED);
     return repeat_end(known, end.commit, known.producer);
+  }
   if (end.producer.epoch != known.producer.epoch && !planted(Fault::ended_in_any_epoch))
     return refuse(ErrorCode::PRODUCER_FENCED);
   if (known.state == State::ONGOING) return prepare(known, end.commit, end.version, given);

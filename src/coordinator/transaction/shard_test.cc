@@ -208,8 +208,8 @@ TEST(TransactionRules, EndByStateEpochAndVersion) {
   // later
   const std::tuple<State, std::string, std::string> table[] = {
       {State::EMPTY, "ffssff", "ffs+ff"},           {State::ONGOING, "ff++ff", "ff++ff"},
-      {State::PREPARE_COMMIT, "ffcsff", "csccff"},  {State::PREPARE_ABORT, "ffscff", "scccff"},
-      {State::COMPLETE_COMMIT, "ff.sff", ".ss+ff"}, {State::COMPLETE_ABORT, "ffs.ff", "s.s+ff"}};
+      {State::PREPARE_COMMIT, "ffcsff", "csccff"},  {State::PREPARE_ABORT, "ffscff", "fcccff"},
+      {State::COMPLETE_COMMIT, "ff.sff", ".ss+ff"}, {State::COMPLETE_ABORT, "ffs.ff", "f.s+ff"}};
   const std::map<ErrorCode, char> letters{
       {NONE, '.'}, {INVALID_TXN_STATE, 's'}, {PRODUCER_FENCED, 'f'}, {CONCURRENT_TRANSACTIONS, 'c'}};
   for (const auto& [state, old_protocol, new_protocol] : table) {
