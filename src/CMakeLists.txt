@@ -84,6 +84,7 @@ castellan_library(node COLD LINK spdlog::spdlog Threads::Threads)
 add_custom_target(castellan_commit BYPRODUCTS ${GENERATED}/build_commit.cc COMMENT "Reading the commit" VERBATIM
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${GENERATED}/build_commit.cc -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
+castellan_library(leadership)
 castellan_library(sim EXCLUDE main.cc command_line.cc
   APART cluster workloads tiered)
 castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json

@@ -85,6 +85,7 @@ void Lifecycle::heartbeat() {
   const auto reports = state_ == State::catching_up ? std::vector<wire::LogReport>{} : log_reporter_.take();
   request.unknown_tagged_fields.push_back(wire::encode_log_reports(reports));
   load_reporter_.add_report(request.unknown_tagged_fields);
+  if (!reports.empty()) request.unknown_tagged_fields.push_back(wire::encode_log_histories(reports));
   if (!broker_.image().features.elr_enabled()) {
     request.unknown_tagged_fields.push_back(wire::encode_min_isr_report(broker_.static_server().values.integer("min.insync.replicas")));
   }

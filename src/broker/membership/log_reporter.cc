@@ -6,29 +6,22 @@
 #include "broker/broker.h"
 #include "metadata/image/image.h"
 #include "replica/manager/replica_manager.h"
+#include "replica/state/eligibility.h"
 
 namespace castellan::broker {
 
 namespace {
 
-// An epoch without records does not count: the log may have lost them.
-wire::LogEnd end_of_log(const log::Log& log) {
-  wire::LogEnd end{.offset = log.log_end_offset()};
-  if (log.log_start_offset() >= end.offset) return end;
-  for (const log::EpochEntry& entry : log.leader_epochs().entries()) {
-    if (entry.start_offset >= end.offset) break;
-    end.last_epoch = entry.epoch;
-    end.last_epoch_start = entry.start_offset;
-  }
-  return end;
-}
-
-wire::LogCondition condition_of_log(const store::Partition& partition) {
-  using enum wire::LogCondition;
-  const bool has_records = !partition.offline() && partition.log()->log_end_offset() > 0;
-  if (partition.replica().folder() != store::Replica::Folder::present && !has_records) return replaced;
-  if (partition.offline()) return offline;
-  return partition.damage().empty() ? intact : damaged;
+std::optional<partition::LogOutline> outline_of_log(const store::Partition& hosted) {
+  if (hosted.offline()) return std::nullopt;
+  const log::Log& log = *hosted.log();
+  partition::LogOutline outline{.start = log.log_start_offset(),
+                                .high_watermark = log.high_watermark(),
+                                .end = log.log_end_offset(),
+                                .is_damaged = !hosted.damage().empty()};
+  for (const log::EpochEntry& entry : log.leader_epochs().entries())
+    outline.epochs.push_back({entry.epoch, entry.start_offset});
+  return outline;
 }
 
 }  // namespace
@@ -70,10 +63,9 @@ std::vector<wire::LogReport> LogReporter::take() {
 void LogReporter::add_report(const TopicIdPartition& id, std::vector<wire::LogReport>& reports) {
   const store::Partition* partition = broker_.partitions().hosted(id);
   if (!partition || partition->leader() != no_node) return;
-  reports.push_back({.partition = id,
-                     .leader_epoch = partition->leader_epoch(),
-                     .condition = condition_of_log(*partition),
-                     .end = partition->offline() ? wire::LogEnd{} : end_of_log(*partition->log())});
+  wire::LogReport& report = reports.emplace_back(report_log(partition->replica(), outline_of_log(*partition)));
+  report.partition = id;
+  report.leader_epoch = partition->leader_epoch();
 }
 
 }  // namespace castellan::broker

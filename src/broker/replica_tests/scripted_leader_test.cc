@@ -138,6 +138,24 @@ TEST_F(ScriptedLeader, an_unhealthy_follower_asks_for_a_full_response_after_a_fl
   EXPECT_EQ(decoded(take_request()).session_epoch, 0);
 }
 
+TEST_F(ScriptedLeader, a_follower_that_has_lost_records_does_not_trust_the_high_watermark_of_a_new_leader) {
+  const auto outdated = take_request();
+  auto log = replica().set_offline(store::Replica::Closed{}, "a sync has failed");
+  replica().step(store::Replica::RecordsLost{});
+  replica().set_log(test_.clock.monotonic(), std::move(log), replica().directory());
+  change({.leader = 2});
+  test_.publish();
+  take_request();
+  respond(outdated, std::nullopt);
+  respond(take_request(), records("b", 1, 0));
+  ASSERT_EQ(replica().log()->log_end_offset(), 2);
+  EXPECT_TRUE(replica().replica().is_incomplete());
+  const auto next = take_request();
+  EXPECT_EQ(decoded(next).session_epoch, 0);
+  respond(next, Data{.records = wire::Records::empty()});
+  EXPECT_FALSE(replica().replica().is_incomplete());
+}
+
 // The controller elects by the directory that it knew before, so it needs a second report.
 TEST_F(ScriptedLeader, a_broker_that_skips_the_image_with_its_lost_directory_reports_the_directory_again) {
   const auto reports = [this] {

@@ -21,7 +21,7 @@ class LogComparison {
   explicit LogComparison(const Comparison& input) : input_(input) {
     for (const Candidate& candidate : input.candidates) {
       if (candidate.id == input.last_leader) last_leader_ = &candidate;
-      if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.end.last_epoch);
+      if (candidate.state == reported) highest_epoch_ = std::max(highest_epoch_, candidate.log.end.last_epoch);
     }
   }
 
@@ -32,21 +32,23 @@ class LogComparison {
   }
 
  private:
-  // The last leader had every committed record, so its report is needed unless its disk was replaced.
+  // The last leader had every committed record. Without its log, any other replica may have the only copy.
   Verdict decide_safely() const {
-    const bool has_witness = last_leader_ && last_leader_->state == reported;
-    if (last_leader_ && !has_witness && last_leader_->state != replaced) return {Action::wait, last_leader_->id};
-    // Any replica may have been the last leader.
-    if (const Candidate* unknown = first({pending, absent, silent}); unknown && !last_leader_ && !first({replaced}))
-      return {Action::wait, unknown->id};
+    if (last_leader_ && last_leader_->state != reported && last_leader_->state != replaced)
+      return {Action::wait, last_leader_->id};
     const Candidate* best =
         best_of([](const Candidate& each) { return each.state == reported || each.state == replaced; });
-    if (!has_witness && (!best || !has_records(*best))) {
-      // An empty log proves nothing then, so it wins only when no other replica can have records.
-      if (const Candidate* unknown = first({pending, absent})) return {Action::wait, unknown->id};
-      const auto silent_count = std::ranges::count(input_.candidates, silent, &Candidate::state);
-      if (silent_count > 1) return {Action::wait, first({silent})->id};
-      if (silent_count == 1) best = first({silent});
+    if (!has_last_leaders_log()) {
+      const bool times_out = planted(Fault::timeout_without_last_leader) && best && has_records(*best);
+      if (const Candidate* unknown = first({pending, absent}); unknown && !times_out)
+        return {Action::wait, unknown->id};
+      if (const Candidate* unknown = first({silent})) {
+        if (!last_leader_ && !first({replaced})) return {Action::wait, unknown->id};  // It may have led last.
+        if (!best || !has_records(*best)) {
+          if (std::ranges::count(input_.candidates, silent, &Candidate::state) > 1) return {Action::wait, unknown->id};
+          best = unknown;
+        }
+      }
     }
     if (!best) return {};
     if (!best->is_electable) return {Action::wait, best->id};
@@ -54,6 +56,10 @@ class LogComparison {
       return {Action::wait_until_timeout, late->id};
     if (const Candidate* away = first({absent}); away && input_.waited < input_.timeout)
       return {Action::wait_until_timeout, away->id};
+    for (const Candidate& other : input_.candidates) {
+      if (has_records(other) && !is_proven_to_cover(*best, records_to_keep(other)))
+        return {Action::wait_for_operator, other.id};
+    }
     return {Action::elect, best->id};
   }
 
@@ -71,15 +77,36 @@ class LogComparison {
   }
 
   static bool has_records(const Candidate& candidate) {
-    return candidate.state == reported && candidate.end.offset > 0;
+    return candidate.state == reported && candidate.log.end.offset > 0;
   }
 
-  // A leader commits records of earlier epochs without writing one of its own. A former leader can therefore hold
-  // uncommitted records of a higher epoch, at offsets where the last leader has committed ones.
+  bool has_last_leaders_log() const {
+    return last_leader_ && last_leader_->state == reported && !last_leader_->log.history.is_incomplete;
+  }
+
+  Coverage coverage(const Candidate& candidate, const LogPrefix& prefix) const {
+    const int32_t epoch = candidate.log.end.last_epoch;
+    // Only the last leader wrote in the previous epoch, and it had all committed records of the earlier ones.
+    if (epoch == input_.leader_epoch - 1 && epoch > prefix.last_epoch) return Coverage::covers;
+    return candidate.log.coverage_of(prefix);
+  }
+
+  // A report without a history may get its proof from another replica's.
+  bool is_proven_to_cover(const Candidate& candidate, const LogPrefix& prefix) const {
+    return std::ranges::any_of(input_.candidates, [&](const Candidate& link) {
+      return coverage(candidate, link.log.whole()) == Coverage::covers && coverage(link, prefix) == Coverage::covers;
+    });
+  }
+
+  // Beyond the last leader's log, a record can be committed only if that replica had not synced it. Such records stop
+  // an election only where a high watermark shows that they are committed.
+  LogPrefix records_to_keep(const Candidate& candidate) const {
+    if (!has_last_leaders_log() || &candidate == last_leader_) return candidate.log.whole();
+    return coverage(candidate, last_leader_->log.whole()) == Coverage::covers ? candidate.log.committed() : LogPrefix{};
+  }
+
   bool diverges_from_last_leader(const Candidate& candidate) const {
-    if (!last_leader_ || last_leader_->state != reported || last_leader_->end.last_epoch < 0) return false;
-    return candidate.end.last_epoch > last_leader_->end.last_epoch &&
-           candidate.end.last_epoch_start < last_leader_->end.offset;
+    return last_leader_ && coverage(candidate, last_leader_->log.whole()) == Coverage::contradicts;
   }
 
   // A higher rank wins.
@@ -88,8 +115,8 @@ class LogComparison {
     Tier tier = candidate.state == replaced ? no_folder : candidate.state == reported ? empty : unknown;
     if (has_records(candidate)) tier = diverges_from_last_leader(candidate) ? divergent : records;
     // Retention has deleted all records of a log that has an end offset and no epoch. Only its offset counts.
-    const int32_t epoch = candidate.end.last_epoch < 0 ? highest_epoch_ : candidate.end.last_epoch;
-    return std::tuple(tier, epoch, candidate.end.offset, candidate.is_electable, !candidate.is_damaged,
+    const int32_t epoch = candidate.log.end.last_epoch < 0 ? highest_epoch_ : candidate.log.end.last_epoch;
+    return std::tuple(tier, epoch, candidate.log.end.offset, candidate.is_electable, !candidate.is_damaged,
                       &candidate == last_leader_);
   }
 

@@ -15,7 +15,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
-#include "protocol/wire/log_reports.h"
+#include "metadata/controller/reported_log.h"
 
 namespace castellan::controller {
 
@@ -26,12 +26,12 @@ struct Candidate {
     pending,   // its broker sends heartbeats, and has not reported this log yet
     silent,    // its broker cannot report: it is Apache Kafka's, or an earlier release
     replaced,  // it has lost its folder, as on a new disk
-    reported,  // `end` says where its log ends
+    reported,  // `log` is its report
   };
 
   NodeId id;
   State state = State::absent;
-  wire::LogEnd end;
+  ReportedLog log;
   bool is_damaged = false;
   bool is_electable = false;  // its broker is unfenced, and its directory is online
 };
@@ -45,13 +45,19 @@ enum class RecoveryMode : uint8_t {
 struct Comparison {
   std::vector<Candidate> candidates;  // in the order of the replicas
   NodeId last_leader = no_node;       // no_node if it is not known
+  int32_t leader_epoch = -1;          // the present one, which has no leader
   RecoveryMode mode = RecoveryMode::safe;
   Duration waited{};   // for how long the verdict has been wait_until_timeout
   Duration timeout{};  // castellan.unclean.recovery.timeout.ms
 };
 
 struct Verdict {
-  enum class Action : uint8_t { elect, wait_until_timeout, wait };
+  enum class Action : uint8_t {
+    elect,
+    wait_until_timeout,
+    wait,
+    wait_for_operator,  // `broker` may have committed records that the best log lacks
+  };
 
   Action action = Action::wait;
   NodeId broker = no_node;  // the new leader, or one of the replicas to wait for

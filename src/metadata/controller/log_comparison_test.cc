@@ -11,8 +11,19 @@ namespace log_comparison_test {
 using enum RecoveryMode;
 using State = Candidate::State;
 
-Candidate log(int32_t epoch, int64_t end, int64_t epoch_start = 0) {
-  return {.state = State::reported, .end = {epoch, epoch_start, end}, .is_electable = true};
+// Without `earlier`, a log that starts its last epoch above 0 is the report of a broker that sends no history.
+Candidate log(int32_t epoch, int64_t end, int64_t epoch_start = 0, std::vector<wire::EpochStart> earlier = {}) {
+  return {.state = State::reported,
+          .log = {{epoch, epoch_start, end}, {.earlier_epochs = std::move(earlier)}},
+          .is_electable = true};
+}
+Candidate committed(int64_t high_watermark, Candidate candidate) {
+  candidate.log.history.high_watermark = high_watermark;
+  return candidate;
+}
+Candidate incomplete(Candidate candidate) {
+  candidate.log.history.is_incomplete = true;
+  return candidate;
 }
 Candidate fenced(Candidate candidate) {
   candidate.is_electable = false;
@@ -30,6 +41,7 @@ const Candidate replaced{.state = State::replaced, .is_electable = true};
 
 Verdict elect(int32_t id) { return {Verdict::Action::elect, NodeId{id}}; }
 Verdict wait(int32_t id) { return {Verdict::Action::wait, NodeId{id}}; }
+Verdict manual(int32_t id) { return {Verdict::Action::wait_for_operator, NodeId{id}}; }
 Verdict timed(int32_t id) { return {Verdict::Action::wait_until_timeout, NodeId{id}}; }
 
 constexpr int32_t none = -1;
@@ -47,14 +59,14 @@ struct Case {
 // clang-format off
 const Case cases[] = {
   {"the longest log wins",               safe, {log(4, 90), log(4, 100), log(4, 80)},       3, 0, elect(2)},
-  {"a later epoch beats a longer log",   safe, {log(3, 200), log(4, 90, 80), log(3, 80)},   3, 0, elect(2)},
+  {"a later epoch beats a longer log",   safe, {log(3, 200), log(4, 90, 80, {{3, 0}}), log(3, 80)}, 3, 0, elect(2)},
   {"the last leader wins a tie",         safe, {log(4, 90), log(4, 90), log(4, 90)},        3, 0, elect(3)},
   {"the preferred replica comes next",   safe, {log(4, 90), log(4, 90), replaced},          3, 0, elect(1)},
   {"an intact log wins a tie",           safe, {log(4, 90), damaged(log(4, 90))},           2, 0, elect(1)},
   {"an unfenced broker wins a tie",      safe, {log(4, 90), fenced(log(4, 90))},            2, 0, elect(1)},
   {"a damaged log beats a shorter one",  safe, {log(4, 80), damaged(log(4, 90))},           1, 0, elect(2)},
   {"a divergent former leader loses",    safe, {log(5, 130, 100), log(4, 120)},             2, 0, elect(2)},
-  {"a later epoch may extend the log",   safe, {log(5, 130, 120), log(4, 120)},             2, 0, elect(1)},
+  {"a later epoch may extend the log",   safe, {log(5, 130, 120, {{4, 0}}), log(4, 120)},   2, 0, elect(1)},
   {"retention has emptied the best log", safe, {log(3, 50), log(-1, 100), log(4, 90)},      1, 0, elect(2)},
   {"retention has emptied a stale log",  safe, {log(-1, 50), log(4, 90)},                   1, 0, elect(2)},
   {"an only replica does not wait",      safe, {log(4, 90)},                                1, 0, elect(1)},
@@ -74,11 +86,22 @@ const Case cases[] = {
   {"a new disk loses",                   safe, {log(0, 1), empty, replaced},                3, 0, elect(1)},
   {"a new disk loses to an unused log",  safe, {replaced, empty, replaced},                 3, 0, elect(2)},
   {"a new disk is not awaited",          safe, {log(4, 90), fenced(replaced)},              2, 0, elect(1)},
-  {"others are, beside a new disk",      safe, {log(4, 90), absent, replaced},              3, 29, timed(2)},
-  {"but only until the timeout",         safe, {log(4, 90), absent, replaced},              3, 30, elect(1)},
+  {"others are, beside a new disk",      safe, {log(4, 90), absent, replaced},              3, forever, wait(2)},
+  {"and beside a log with a known loss", safe, {log(4, 90), absent, incomplete(log(4, 9))}, 3, forever, wait(2)},
   {"a new disk never wins by a timeout", safe, {absent, replaced, replaced},                3, forever, wait(1)},
   {"nor does an empty log beside it",    safe, {absent, empty, replaced},                   3, forever, wait(1)},
   {"all disks are new",                  safe, {replaced, replaced, replaced},              3, 0, elect(3)},
+
+  {"a divergence before the last epoch", safe, {log(6, 40, 30, {{4, 0}, {5, 10}}), log(4, 20)},            2, 0, elect(2)},
+  {"a contradiction without a judge",    safe, {log(5, 30, 10), log(4, 20), replaced},                     3, 0, manual(2)},
+  {"a commit of the later epoch ends it", safe, {committed(11, log(5, 15, 10)), log(4, 20), replaced},     3, 0, elect(1)},
+  {"so does the last leader's epoch",    safe, {log(9, 15, 10), log(4, 20), replaced},                     3, 0, elect(1)},
+  {"and an operator",                    forced, {log(5, 30, 10), log(4, 20), replaced},                   3, 0, elect(1)},
+  {"a stale log below the watermark",    safe, {committed(50, log(5, 60, 50)), log(2, 20), replaced},      3, 0, elect(1)},
+  {"a commit beyond the last leader",    safe, {log(5, 30, 10, {{4, 0}}), committed(20, log(4, 20)), log(4, 5)}, 3, 0, manual(2)},
+  {"an abandoned commit does not count", safe, {committed(90, log(4, 90)), log(5, 30, 10)},                2, 0, elect(2)},
+  {"no history, no proof",               safe, {log(6, 40, 30), log(4, 20)},                               2, 0, manual(2)},
+  {"another report has the proof",       safe, {log(6, 40, 30), log(4, 20), log(6, 35, 30, {{4, 0}})},     2, 0, elect(1)},
 
   {"a silent last leader is elected",    safe, {log(4, 90), absent, silent},                3, 0, elect(3)},
   {"when it is unfenced",                safe, {log(4, 90), log(4, 90), fenced(silent)},    3, forever, wait(3)},
@@ -109,6 +132,7 @@ TEST(LogComparison, follows_its_table) {
   for (const Case& each : cases) {
     Comparison comparison{.candidates = each.replicas,
                           .last_leader = NodeId{each.last_leader},
+                          .leader_epoch = 10,
                           .mode = each.mode,
                           .waited = std::chrono::seconds(each.waited_seconds),
                           .timeout = std::chrono::seconds(30)};

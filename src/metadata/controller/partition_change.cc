@@ -60,6 +60,7 @@ class Change {
   // give away.
   void complete_reassignment() {
     if (target_.removing.empty() && target_.adding.empty()) return;
+    if (has_no_complete_replica(now_)) return;  // A replica that would be removed may have the only copy.
     const NodeIds isr = without(target_.isr, target_.removing);
     const NodeIds replicas = without(target_.replicas, target_.removing);
     if (isr.empty() || replicas.empty() || !has_all(isr, target_.adding)) return;

@@ -21,8 +21,20 @@ std::string candidate_text(const Candidate& candidate) {
     case Candidate::State::replaced: return "has lost its folder";
     case Candidate::State::reported: break;
   }
-  return fmt::format("ends at offset {} in epoch {}{}", candidate.end.offset, candidate.end.last_epoch,
+  return fmt::format("ends at offset {} in epoch {}{}{}", candidate.log.end.offset, candidate.log.end.last_epoch,
+                     candidate.log.history.is_incomplete ? " and has lost records" : "",
                      candidate.is_damaged ? " and is damaged" : "");
+}
+
+std::string verdict_text(const Verdict& verdict) {
+  switch (verdict.action) {
+    case Verdict::Action::elect: return fmt::format("elects broker {}", verdict.broker);
+    case Verdict::Action::wait_until_timeout: return fmt::format("waits for broker {} until a timeout", verdict.broker);
+    case Verdict::Action::wait: return fmt::format("waits for broker {}", verdict.broker);
+    case Verdict::Action::wait_for_operator: break;
+  }
+  return fmt::format("waits for an operator, because broker {} may have committed records that the best log lacks",
+                     verdict.broker);
 }
 
 NodeId last_leader_of(const PartitionState& partition) {
@@ -89,14 +101,20 @@ Candidate UncleanRecovery::candidate(const Context& context, const Leaderless& k
   if (log.condition == wire::LogCondition::offline) return {.id = id, .state = absent};
   // The broker is about to assign the replica to its directory, or to report that this has failed.
   if (!is_in_online_directory(*broker, partition)) return {.id = id, .state = absent};
-  return {.id = id, .state = reported, .end = log.end, .is_damaged = log.condition == wire::LogCondition::damaged};
+  return {.id = id,
+          .state = reported,
+          .log = {log.end, log.history},
+          .is_damaged = log.condition == wire::LogCondition::damaged};
 }
 
 NodeId UncleanRecovery::choose_leader(const Context& context, const image::Topic& topic, const PartitionKey& key,
                                       const PartitionState& partition, const PartitionRules& rules, RecoveryMode mode) {
   Leaderless& known = partitions_[key];
-  Comparison comparison{
-      .last_leader = last_leader_of(partition), .mode = mode, .waited = known.waited, .timeout = timeout_};
+  Comparison comparison{.last_leader = last_leader_of(partition),
+                        .leader_epoch = partition.leader_epoch.value,
+                        .mode = mode,
+                        .waited = known.waited,
+                        .timeout = timeout_};
   for (const NodeId id : partition.replicas) {
     Candidate& added = comparison.candidates.emplace_back(candidate(context, known, partition, id));
     added.is_electable = added.state != Candidate::State::absent && rules.acceptable_leader(id);
@@ -120,14 +138,17 @@ void UncleanRecovery::note(std::string_view topic, int32_t index, const Comparis
     ++omitted_notes_;
     return;
   }
-  std::string text = fmt::format("Unclean recovery of {}-{} {} broker {}{}", topic, index,
-                                 elects ? "elects" : "waits for", verdict.broker,
-                                 elects_empty                                            ? ", which has no records"
-                                 : verdict.action == Verdict::Action::wait_until_timeout ? " until a timeout"
-                                                                                         : "");
+  std::string text = fmt::format("Unclean recovery of {}-{} {}{}", topic, index, verdict_text(verdict),
+                                 elects_empty ? ", which has no records" : "");
   const char* separator = ":";
   for (const Candidate& each : comparison.candidates)
     text += fmt::format("{} replica {} {}", std::exchange(separator, ";"), each.id, candidate_text(each));
+  if (verdict.action == Verdict::Action::wait || verdict.action == Verdict::Action::wait_for_operator) {
+    text += fmt::format(
+        ". To continue without the records that only broker {} has, run kafka-leader-election.sh "
+        "--election-type unclean --topic {} --partition {}",
+        verdict.broker, topic, index);
+  }
   notes_.push_back(std::move(text));
 }
 

@@ -4,6 +4,7 @@
 #include "metadata/controller/unclean_recovery.h"
 
 #include "metadata/controller/test_cluster.h"
+#include "protocol/wire/messages/alter_partition_reassignments_request.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_request.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
 #include "protocol/wire/messages/elect_leaders_request.h"
@@ -113,16 +114,55 @@ TEST_P(UncleanRecoveryTest, a_last_leader_that_stopped_cleanly_needs_no_comparis
   EXPECT_EQ(cluster_.partition("t").recovery(), image::LeaderRecoveryState::RECOVERED);
 }
 
-TEST_P(UncleanRecoveryTest, a_new_disk_with_the_old_directory_id_waits_for_a_replica_with_records) {
+TEST_P(UncleanRecoveryTest, a_new_disk_with_the_old_directory_id_waits_for_every_other_replica) {
   stop_all();
   start_with(3, new_disk);
   pass(600s, {3});
   EXPECT_EQ(leader(), -1);
   start_with(1, 90);
+  EXPECT_TRUE(cluster_.last.notes.back().ends_with("--election-type unclean --topic t --partition 0"));
+  pass(600s, {1, 3});
+  EXPECT_EQ(leader(), -1);
+  start_with(2, 100);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, a_reassignment_removes_no_replica_before_the_comparison) {
+  stop_all();
+  start_with(3, new_disk);
+  wire::AlterPartitionReassignmentsRequest request;
+  request.topics.push_back({.name = "t", .partitions = {{.replicas = Ids{3}}}});
+  cluster_.begin(request);
+  EXPECT_EQ(ids(cluster_.partition("t").removing()), (Ids{1, 2}));
+  start_with(1, 90);
+  start_with(2, 100);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_P(UncleanRecoveryTest, the_timeout_begins_with_the_last_leaders_report) {
+  stop_all();
+  start_with(1, 90);
+  pass(600s, {1});
+  start_with(3, 80);
   pass(29s, {1, 3});
-  EXPECT_EQ(leader(), -1) << "the wait for broker 2 has only begun with the first log that could win";
+  EXPECT_EQ(leader(), -1);
   pass(1s, {1, 3});
   EXPECT_EQ(leader(), 1);
+}
+
+TEST_P(UncleanRecoveryTest, logs_that_contradict_each_other_wait_for_an_operator_without_the_last_leaders) {
+  stop_all();
+  start_with(3, new_disk);
+  start_with(1, 90);
+  restart(2);
+  wire::LogReport divergent = report_of(100);
+  divergent.end = {.last_epoch = 1, .last_epoch_start = 80, .offset = 100};
+  send(2, {divergent});
+  EXPECT_TRUE(cluster_.last.notes.back().contains("waits for an operator, because broker 1 may have committed"));
+  pass(600s, {1, 2, 3});
+  EXPECT_EQ(leader(), -1);
+  EXPECT_FALSE(force_is_postponed(0s));
+  EXPECT_EQ(leader(), 2);
 }
 
 TEST_P(UncleanRecoveryTest, an_empty_replica_is_elected_and_counted_when_all_disks_are_new) {

@@ -5,10 +5,29 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 
 namespace castellan::wire {
+
+namespace {
+
+bool read_log_history(Reader& reader, LogReport& report) {
+  LogHistory& history = report.history;
+  int8_t is_incomplete = 0;
+  int8_t count = 0;
+  if (!reader.get(is_incomplete) || !reader.get(history.high_watermark) || !reader.get(count) || count < 0)
+    return false;
+  history.is_incomplete = is_incomplete != 0;
+  history.earlier_epochs.resize(static_cast<uint8_t>(count));
+  for (EpochStart& start : history.earlier_epochs) {
+    if (!reader.get(start.epoch) || !reader.get(start.offset)) return false;
+  }
+  return history.high_watermark >= 0 && history.high_watermark <= report.end.offset;
+}
+
+}  // namespace
 
 RawTaggedField encode_log_reports(std::span<const LogReport> reports) {
   Writer writer;
@@ -22,6 +41,21 @@ RawTaggedField encode_log_reports(std::span<const LogReport> reports) {
     writer.put(report.end.offset);
   }
   return {.tag = log_reports_tag, .bytes = writer.take_bytes()};
+}
+
+RawTaggedField encode_log_histories(std::span<const LogReport> reports) {
+  Writer writer;
+  for (const LogReport& report : reports) {
+    CHECK(report.history.earlier_epochs.size() <= LogHistory::max_epochs);
+    writer.put(static_cast<int8_t>(report.history.is_incomplete));
+    writer.put(report.history.high_watermark);
+    writer.put(static_cast<int8_t>(report.history.earlier_epochs.size()));
+    for (const EpochStart& start : report.history.earlier_epochs) {
+      writer.put(start.epoch);
+      writer.put(start.offset);
+    }
+  }
+  return {.tag = log_histories_tag, .bytes = writer.take_bytes()};
 }
 
 Result<std::optional<std::vector<LogReport>>> decode_log_reports(std::span<const RawTaggedField> fields) {
@@ -38,6 +72,13 @@ Result<std::optional<std::vector<LogReport>>> decode_log_reports(std::span<const
     if (!is_whole || condition < 0 || condition > static_cast<int8_t>(LogCondition::replaced) || report.end.offset < 0)
       return fail(ErrorCode::INVALID_REQUEST, "log report {} in tag {} is malformed", reports.size(), log_reports_tag);
     report.condition = static_cast<LogCondition>(condition);
+  }
+  const auto histories = std::ranges::find(fields, log_histories_tag, &RawTaggedField::tag);
+  if (histories == fields.end()) return reports;
+  Reader reader(histories->bytes);
+  for (size_t i = 0; i < reports.size(); ++i) {
+    if (!read_log_history(reader, reports[i]))
+      return fail(ErrorCode::INVALID_REQUEST, "log history {} in tag {} is malformed", i + 1, log_histories_tag);
   }
   return reports;
 }

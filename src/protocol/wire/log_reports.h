@@ -19,8 +19,10 @@
 
 namespace castellan::wire {
 
-// This number is on the wire. It is far from Apache Kafka's tags, and from those of its forks, which start at 10,000.
+// These numbers are on the wire. They are far from Apache Kafka's tags, and from those of its forks, from 10,000 on.
 inline constexpr uint32_t log_reports_tag = 17228;
+// Release 1.0 reads entries of a fixed size in the first field, so the histories have their own.
+inline constexpr uint32_t log_histories_tag = 17230;
 
 // These numbers are on the wire.
 enum class LogCondition : int8_t {
@@ -38,17 +40,38 @@ struct LogEnd {
   friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };
 
+struct EpochStart {
+  int32_t epoch = -1;
+  int64_t offset = 0;
+
+  friend bool operator==(const EpochStart&, const EpochStart&) = default;
+};
+
+// Shows whether a log contains another one. The default claims nothing, and stands for a broker that sends none.
+struct LogHistory {
+  static constexpr size_t max_epochs = 100;
+
+  bool is_incomplete = false;  // The broker knows that this replica has lost records.
+  int64_t high_watermark = 0;
+  // The epochs before the last one, in order, from that of the last committed record on. The oldest may be missing.
+  std::vector<EpochStart> earlier_epochs;
+
+  friend bool operator==(const LogHistory&, const LogHistory&) = default;
+};
+
 struct LogReport {
   TopicIdPartition partition;
   int32_t leader_epoch = -1;  // the partition has no leader in this epoch, so the log does not change in it
   LogCondition condition = LogCondition::intact;
   LogEnd end;
+  LogHistory history;
 
   friend bool operator==(const LogReport&, const LogReport&) = default;
 };
 
 RawTaggedField encode_log_reports(std::span<const LogReport> reports);
-// Returns nothing if the field is absent, and INVALID_REQUEST if it is malformed.
+RawTaggedField encode_log_histories(std::span<const LogReport> reports);
+// Returns nothing without the field of the reports, and INVALID_REQUEST if either field is malformed.
 Result<std::optional<std::vector<LogReport>>> decode_log_reports(std::span<const RawTaggedField> fields);
 
 }  // namespace castellan::wire

@@ -38,5 +38,28 @@ TEST(LogReports, a_malformed_field_is_refused) {
     EXPECT_EQ(decode_log_reports({&field, 1}).error().code, ErrorCode::INVALID_REQUEST);
 }
 
+TEST(LogReports, histories_have_their_own_field) {
+  std::vector reports{sample};
+  reports[0].history = {.is_incomplete = true, .high_watermark = 3, .earlier_epochs = {{2, 1}}};
+  const std::vector fields{encode_log_reports(reports), encode_log_histories(reports)};
+  EXPECT_EQ(fields[0].bytes, encode_log_reports({&sample, 1}).bytes);
+  EXPECT_EQ(to_hex(fields[1].bytes), "01 00 00 00 00 00 00 00 03 01 00 00 00 02 00 00 00 00 00 00 00 01");
+  EXPECT_EQ(decode_log_reports(fields).value(), reports);
+}
+
+TEST(LogReports, a_malformed_history_is_refused) {
+  constexpr size_t count_at = 9;
+  std::vector histories(5, encode_log_histories({&sample, 1}));
+  histories[0].bytes.clear();
+  histories[1].bytes[count_at] = 1;
+  histories[2].bytes[count_at] = 0x80;
+  histories[3].bytes[1] = 0x80;  // a negative high watermark
+  histories[4].bytes[1] = 1;     // one above the log end
+  for (const RawTaggedField& history : histories) {
+    const std::vector fields{encode_log_reports({&sample, 1}), history};
+    EXPECT_EQ(decode_log_reports(fields).error().code, ErrorCode::INVALID_REQUEST);
+  }
+}
+
 }  // namespace log_reports_test
 }  // namespace castellan::wire

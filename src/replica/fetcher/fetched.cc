@@ -150,8 +150,12 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     partitions_.flusher().flush_copy(partition);
   partitions_.after_fetch(partition, data.high_watermark);
   TRY_VOID(advance_log_start(partition, data.log_start_offset));
-  if (appended && log.log_end_offset() >= data.high_watermark)
-    partitions_.on_caught_up(partition, !data.records.view.empty());
+  if (!appended || log.log_end_offset() < data.high_watermark) return appended;
+  // A new leader's high watermark can be below committed records of earlier epochs.
+  const bool may_lack_committed = partition.replica().is_incomplete() && !data.records.view.empty() &&
+                                  position_of(partition).last_fetched_epoch < partition.leader_epoch();
+  if (may_lack_committed) force_response_if_unhealthy(partition);
+  else partitions_.on_caught_up(partition, !data.records.view.empty());
   return appended;
 }
 

@@ -237,10 +237,6 @@ class ReplicaManager {
   void report(Partition& partition, DirectoryId directory);
   // Offsets that were on disk at the last stop, and are not.
   void note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end);
-  // The controller would elect this replica without comparing the logs.
-  bool is_eligible(const image::Partition& metadata) const;
-  // Another replica has all that is committed, and the controller does not count on this one.
-  bool others_have_it(const image::Partition& metadata) const;
   // As soon as that is so. True when it has a log now.
   bool make_lost_folder(Partition& partition, const image::Partition& metadata);
   // By its topic's settings.

@@ -6,6 +6,7 @@
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
+#include "replica/manager/partitions/eligibility_of.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
@@ -32,6 +33,10 @@ void ReplicaManager::place(Partition& partition, LogDirectories::Directory& dire
 
 void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
   place(partition, directory);
+  const auto synced = directory.state->recovery_points.find(partition.topic_partition());
+  if (!all_opened_ && partition.replica().folder() == Replica::Folder::present &&
+      synced != directory.state->recovery_points.end() && log->log_end_offset() < synced->second)
+    partition.step(Replica::FolderMissing{Replica::Folder::shortened});
   if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
@@ -115,16 +120,20 @@ Result<void> ReplicaManager::try_open_or_create(Partition& partition, const imag
   TRY(const auto found, logs_.find_folder(partition, assigned));
   if (found.directory) return open(partition, *found.directory, metadata);
   if (!found.refusal.empty()) return refused(found.refusal);
+  const auto eligibility = eligibility_of(context_.node_id, metadata);
+  const auto note_missing = [&](const partition::MissingFolder& missing) {
+    partition.step(Replica::FolderMissing{missing.outcome});
+    eligible_in_error_ |= missing.registers_as_crashed;
+  };
   for (auto& directory : directories().all()) {
     if (!directory->online()) continue;
     const bool made = directory->state->made(partition.id().topic, partition.index());
     // Only the checkpoints record a folder that Apache Kafka made, by its name.
-    if (!all_opened_ && (made || is_eligible(metadata)))
+    if (!all_opened_ && (made || eligibility.counts_as_complete()))
       note_loss(partition, metadata, 0, open_options(*directory, partition, metadata).recovery_point);
-    if (!made || others_have_it(metadata)) continue;
-    partition.step(Replica::FolderMissing{Replica::Folder::lost});
-    // Whatever the checkpoints say: as long as it is eligible it cannot come back.
-    eligible_in_error_ |= metadata.replicas().size() > 1 && is_eligible(metadata);
+    const auto missing = decide_missing_folder(eligibility, made);
+    if (missing.outcome != Replica::Folder::lost) continue;
+    note_missing(missing);
     const auto* way_out = metadata.replicas().size() > 1
                               ? "It is copied again when another replica leads, which may take an unclean election"
                               : "To go on without its records make the folder by hand and restart, or delete the topic";
@@ -132,9 +141,7 @@ Result<void> ReplicaManager::try_open_or_create(Partition& partition, const imag
   }
   auto [directory, refusal] = logs_.choose_directory(partition, assigned, old);
   if (!directory) return refused(std::move(refusal));
-  if (old)
-    partition.step(
-        Replica::FolderMissing{metadata.leader() == no_node ? Replica::Folder::deferred : Replica::Folder::recreated});
+  if (old) note_missing(decide_missing_folder(eligibility, false));
   if (partition.replica().folder() != Replica::Folder::deferred) return create(partition, *directory);
   place(partition, *directory);
   partition.set_reopening(nullptr);

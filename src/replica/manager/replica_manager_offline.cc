@@ -13,6 +13,7 @@
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
+#include "replica/manager/partitions/eligibility_of.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/change_queue.h"
 
@@ -139,27 +140,11 @@ void ReplicaManager::note_loss(const Partition& partition, const image::Partitio
   logging::server.error(
       "{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
       partition.name(), from, end - 1);
-  eligible_in_error_ |= is_eligible(metadata);
-}
-
-bool ReplicaManager::is_eligible(const image::Partition& metadata) const {
-  // Without the ELR feature, a leaderless partition keeps such a replica in its ISR.
-  const bool isr_counts = metadata.leader() == no_node && metadata.recovery() == image::LeaderRecoveryState::RECOVERED;
-  return image::contains(metadata.elr(), context_.node_id) ||
-         (isr_counts && image::contains(metadata.isr(), context_.node_id));
-}
-
-bool ReplicaManager::others_have_it(const image::Partition& metadata) const {
-  return !metadata.isr().empty() && !image::contains(metadata.isr(), context_.node_id) &&
-         !image::contains(metadata.elr(), context_.node_id);
+  eligible_in_error_ |= eligibility_of(context_.node_id, metadata).counts_as_complete();
 }
 
 bool ReplicaManager::make_lost_folder(Partition& partition, const image::Partition& metadata) {
-  const bool has_leader = metadata.leader() != no_node;
-  const bool is_due = partition.replica().folder() == Replica::Folder::deferred
-                          ? has_leader
-                          : partition.replica().folder() == Replica::Folder::lost && others_have_it(metadata);
-  if (!is_due) return false;
+  if (!is_folder_due(eligibility_of(context_.node_id, metadata), partition.replica().folder())) return false;
   partition.step(Replica::FolderMissing{Replica::Folder::recreated});
   open_or_create(partition, metadata, true);
   if (partition.offline()) return false;

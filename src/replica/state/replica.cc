@@ -70,7 +70,9 @@ ReplicaActions Replica::step(const Event& event) {
         if (recovery_point_ticket_ <= stored.up_to_ticket) recovery_point_ticket_ = 0;
       },
 
-      [&](const InSync&) { folder_ = folder_ == Folder::recreated ? Folder::present : folder_; },
+      [&](const InSync&) {
+        if (folder_ == Folder::recreated || folder_ == Folder::shortened) folder_ = Folder::present;
+      },
       [&](const MatchedLeader& matched) { matched_epoch_ = matched.leader_epoch; },
   };
   std::visit(handlers, event);

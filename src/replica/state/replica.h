@@ -84,6 +84,8 @@ class Replica {
     deferred,
     // It was made again, and the replica has not been in the ISR since.
     recreated,
+    // Its log ends below the recovery point, and the replica has not been in the ISR since.
+    shortened,
   };
 
   // --- events that change the phase
@@ -134,7 +136,7 @@ class Replica {
   };
 
   // --- events of replication
-  struct InSync {};       // the metadata has it in the ISR
+  struct InSync {};       // the metadata has a leader, and has it in the ISR
   struct MatchedLeader {  // a fetch has shown that its log does not diverge
     int32_t leader_epoch = -1;
   };
@@ -153,6 +155,9 @@ class Replica {
   bool is_healthy() const { return !cannot_write_ && !is_incomplete_; }
   // The controller was notified, or is about to be, that its directory is lost.
   bool has_resigned() const { return last_report_.as_lost; }
+
+  // It is known to lack records that it has acknowledged.
+  bool has_lost_records() const { return is_incomplete_ || folder_ != Folder::present; }
 
   Folder folder() const { return folder_; }
   bool is_sealed() const { return is_sealed_; }

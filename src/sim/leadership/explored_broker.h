@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A broker of an explored world. Its disk is a model. Its decisions are the server's: PartitionState, Replica,
+// eligibility.h and the truncation by leader epochs. This class connects them as store::ReplicaManager does.
+//
+// A value. One thread.
+
+#pragma once
+
+#include "log/leader_epochs.h"
+#include "replica/state/eligibility.h"
+#include "sim/leadership/explored_controller.h"
+
+namespace castellan::leadership {
+
+// The leader epoch of each record. An offset and an epoch identify a record.
+using Records = std::vector<int32_t>;
+
+// What outlives a process.
+struct Disk {
+  DirectoryId directory;
+  Records records;
+  int64_t high_watermark = 0;  // the checkpoint
+  bool has_folder = false;
+  bool remembers_folder = false;
+  bool is_clean = false;  // It has the marker of a clean shutdown.
+};
+
+// What a running broker keeps of its replica.
+struct HostedReplica {
+  partition::PartitionState state;
+  partition::Replica replica;
+};
+
+// A step of the world takes longer than this, so a follower is caught up only while it has the whole log.
+inline constexpr std::chrono::seconds replica_lag_max{30};
+
+// The arguments of each step of a broker.
+struct Moment {
+  ExploredController& controller;
+  MonotonicTime now;
+};
+
+class ExploredBroker {
+ public:
+  explicit ExploredBroker(NodeId broker_id) : id(broker_id) {}
+
+  // It registers and opens its replica. Its next `follow_metadata` unfences it.
+  void start(const Moment& moment);
+  void stop(bool is_clean, bool keeps_high_watermark);
+  // It applies the controller's image, and sends what follows from that.
+  void follow_metadata(const Moment& moment);
+
+  bool is_serving() const { return hosted && disk.has_folder; }
+  void append(const Moment& moment);
+  void remove_lagging_followers(const Moment& moment);
+  // One request and its response, which truncates the log or brings one record.
+  void fetch(const Moment& moment, ExploredBroker& leader);
+
+  NodeId id;
+  Disk disk;
+  std::optional<HostedReplica> hosted;
+  bool is_running = true;
+  bool sends_heartbeats = true;                // It has found the active controller.
+  std::optional<wire::LogReport> last_report;  // which that controller still counts
+
+ private:
+  int64_t log_end() const { return std::ssize(disk.records); }
+  log::LeaderEpochCache epochs() const;
+  void open(const Moment& moment);
+  void assign(const Moment& moment, DirectoryId directory);
+  void review(const Moment& moment);
+  void heartbeat(const Moment& moment);
+  void carry_out(const Moment& moment, const partition::Effects& effects);
+};
+
+}  // namespace castellan::leadership

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The active controller of an explored world, with one topic of one partition. It runs the server's handlers, and
+// commits their records at once. Its clock stands still, so a session ends only by `fence`.
+//
+// A value: a copy is an independent controller. One thread.
+
+#pragma once
+
+#include "metadata/controller/heartbeats.h"
+#include "metadata/controller/unclean_recovery.h"
+#include "replica/state/partition_state.h"
+
+namespace castellan::leadership {
+
+inline constexpr int32_t min_insync_replicas = 2;
+
+class ExploredController {
+ public:
+  explicit ExploredController(bool has_elr);
+
+  const image::Partition& partition() const;
+  const image::BrokerRegistration& broker(NodeId id) const { return *image_.cluster.broker(id); }
+  Offset last_offset() const { return image_.last_offset; }
+
+  // Brokers 1, 2 and 3 are the replicas.
+  void create_topic(const std::vector<DirectoryId>& directories);
+  void register_broker(NodeId id, DirectoryId directory, bool is_clean);
+  void heartbeat(NodeId id, std::optional<wire::LogReport> report);
+  void fence(NodeId id);
+  void assign(NodeId id, DirectoryId directory);
+  ErrorCode alter_partition(NodeId leader, const partition::AlterPartition& change);
+  // Nothing cancels the reassignment.
+  void reassign(std::optional<std::vector<int32_t>> replicas);
+  // The longest timeout of the comparison passes.
+  void pass_timeout();
+  void fail_over();
+
+ private:
+  controller::Context context();
+  controller::Reply commit(controller::ControllerResult result);
+
+  image::Image image_;
+  controller::Heartbeats heartbeats_{std::chrono::seconds(1)};
+  controller::UncleanRecovery recovery_{controller::UncleanRecovery::check_interval};
+};
+
+}  // namespace castellan::leadership

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/leadership/explorer.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "common/base/planted_fault.h"
+
+namespace castellan::leadership {
+namespace explorer_test {
+
+struct Search {
+  const char* name;
+  Bounds bounds;
+};
+
+const Bounds disks{{.lost_disks = 1, .full_disks = 1}};
+const Bounds stale_replica{
+    .budget = {.records = 1, .lost_disks = 1}, .has_clean_stops = false, .keeps_high_watermarks = false};
+const Bounds histories{
+    .budget = {.records = 3}, .starts_with_record = false, .has_clean_stops = false, .keeps_high_watermarks = false};
+
+const Search short_searches[] = {
+    {"disks", disks},
+    {"disks_without_elr", {.budget = disks.budget, .has_elr = false}},
+    {"power", {{.lost_records = 2, .unnoticed_crashes = 1}}},
+    {"failover", {{.lost_disks = 1, .failovers = 1}}},
+    {"reassignment", {{.reassignments = 1}}},
+};
+
+const Search long_searches[] = {
+    {"stale_replica", stale_replica},
+    {"histories", histories},
+    {"histories_and_disks", {.budget = {.records = 2, .lost_disks = 1}, .starts_with_record = false}},
+    {"histories_and_power", {.budget = {.records = 2, .lost_records = 1}, .starts_with_record = false}},
+    {"power_and_disks", {{.lost_records = 1, .lost_disks = 2, .unnoticed_crashes = 1}}},
+    {"reassignment_and_disks", {{.lost_disks = 1, .reassignments = 1}}},
+    {"reassignment_without_elr", {.budget = {.lost_disks = 1, .reassignments = 1}, .has_elr = false}},
+};
+
+std::vector<Search> searches() {
+  std::vector<Search> all(std::begin(short_searches), std::end(short_searches));
+  if (std::getenv("FULL")) std::ranges::copy(long_searches, std::back_inserter(all));
+  return all;
+}
+
+class Leadership : public testing::TestWithParam<Search> {};
+
+TEST_P(Leadership, keeps_its_promises_in_every_state) {
+  const Exploration result = explore(GetParam().bounds);
+  fmt::print("{}: {} states\n", GetParam().name, result.states);
+  EXPECT_EQ(result.violation, "") << result.trace;
+  EXPECT_GT(result.states, 1000U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Explorer, Leadership, testing::ValuesIn(searches()),
+                         [](const auto& info) { return info.param.name; });
+
+void expect_found(Fault planted_fault, const Bounds& bounds, std::string_view promise) {
+  const ScopedFault fault(planted_fault);
+  const Exploration result = explore(bounds);
+  fmt::print("{} after {} states:\n{}", result.violation, result.states, result.trace);
+  EXPECT_TRUE(result.violation.contains(promise));
+}
+
+TEST(LeadershipExplorer, finds_a_resigned_replica_that_stays_eligible_without_its_disk) {
+  expect_found(Fault::lost_folder_stays_eligible, disks, "lacks a committed record");
+}
+
+TEST(LeadershipExplorer, finds_a_comparison_that_sees_only_the_last_epoch) {
+  expect_found(Fault::only_last_epoch_compared, histories, "the comparison elects");
+}
+
+TEST(LeadershipExplorer, finds_a_timeout_without_the_last_leaders_log) {
+  expect_found(Fault::timeout_without_last_leader, stale_replica, "the comparison elects");
+}
+
+}  // namespace explorer_test
+}  // namespace castellan::leadership

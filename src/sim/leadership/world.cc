@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/leadership/world.h"
+
+namespace castellan::leadership {
+
+using enum Event::Kind;
+
+namespace {
+
+constexpr int replication_factor = 3;
+constexpr int32_t spare_broker = replication_factor + 1;
+
+}  // namespace
+
+bool Budget::includes(const Budget& other) const {
+  return records >= other.records && lost_records >= other.lost_records && lost_disks >= other.lost_disks &&
+         full_disks >= other.full_disks && reassignments >= other.reassignments && failovers >= other.failovers &&
+         unnoticed_crashes >= other.unnoticed_crashes;
+}
+
+World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr) {
+  std::vector<DirectoryId> directories;
+  for (int32_t id = 1; id <= (bounds.budget.reassignments > 0 ? spare_broker : replication_factor); ++id) {
+    ExploredBroker& added = brokers_.emplace_back(NodeId{id});
+    added.disk.directory = DirectoryId{Uuid{static_cast<uint64_t>(id), 0}};
+    controller_.register_broker(added.id, added.disk.directory, false);
+    controller_.heartbeat(added.id, std::nullopt);
+    if (id != spare_broker) directories.push_back(added.disk.directory);
+  }
+  controller_.create_topic(directories);
+  settle();
+  if (!bounds.starts_with_record) return;
+  brokers_.front().append({controller_, now_});
+  // The followers get the record, confirm it, and learn the high watermark.
+  for (const int32_t follower : {2, 3, 2, 3, 2}) step({fetch, NodeId{follower}});
+  CHECK(committed_.size() == 1);
+}
+
+std::vector<Event> World::possible_events() const {
+  std::vector<Event> events;
+  for (const ExploredBroker& each : brokers_) add_events_of(each, events);
+  if (controller_.partition().is_reassigning()) events.push_back({cancel_reassignment});
+  if (controller_.partition().leader() != no_node) return events;
+  events.push_back({timeout});
+  // The controller keeps nothing in memory about a partition with a leader.
+  if (bounds_.budget.failovers > 0) events.push_back({fail_over});
+  return events;
+}
+
+void World::add_events_of(const ExploredBroker& each, std::vector<Event>& events) const {
+  const auto add_if = [&](bool is_possible, Event::Kind kind) {
+    if (is_possible) events.push_back({kind, each.id});
+  };
+  const Budget& budget = bounds_.budget;
+  const image::Partition& partition = controller_.partition();
+  const bool is_replica = image::contains(partition.replicas(), each.id);
+  if (!is_replica) return;
+  add_if(budget.reassignments > 0 && !image::contains(partition.replicas(), NodeId{spare_broker}), move_replica);
+  add_if(budget.reassignments > 0 && std::ssize(partition.replicas()) > min_insync_replicas, drop_replica);
+  if (!each.is_running) {
+    add_if(true, start);
+    add_if(!controller_.broker(each.id).fenced, fence);
+    add_if(budget.lost_records > 0 && !each.disk.is_clean && !each.disk.records.empty(), lose_record);
+    for (const auto kind : {replace_disk, remove_disk, delete_folder})
+      add_if(budget.lost_disks > 0 && each.disk.has_folder, kind);
+    return;
+  }
+  add_if(bounds_.has_clean_stops, stop);
+  add_if(true, crash);
+  add_if(budget.unnoticed_crashes > 0, unnoticed_crash);
+  add_if(!each.sends_heartbeats, find_controller);
+  if (!each.is_serving()) return;
+  const bool is_full = each.hosted->replica.cannot_write();
+  const bool leads = partition.leader() == each.id;
+  add_if(budget.full_disks > 0 && !is_full, fill_disk);
+  add_if(is_full, free_disk);
+  add_if(leads && budget.records > 0 && !is_full, append);
+  add_if(leads && partition.isr().size() > 1, shrink_isr);
+  add_if(!leads && partition.leader() != no_node && broker(partition.leader()).is_serving(), fetch);
+}
+
+std::string World::step(const Event& event) {
+  now_ = now_ + 2 * replica_lag_max;
+  apply(event);
+  settle();
+  if (violation_.empty()) check_candidates();
+  if (violation_.empty()) check_availability();
+  return violation_;
+}
+
+void World::apply(const Event& event) {
+  switch (event.kind) {
+    case timeout: return controller_.pass_timeout();
+    case cancel_reassignment: return controller_.reassign(std::nullopt);
+    case move_replica:
+    case drop_replica: {
+      --bounds_.budget.reassignments;
+      std::vector<int32_t> replicas;
+      for (const NodeId id : controller_.partition().replicas()) {
+        if (id != event.broker) replicas.push_back(id.value);
+        else if (event.kind == move_replica) replicas.push_back(spare_broker);
+      }
+      return controller_.reassign(replicas);
+    }
+    case fail_over:
+      --bounds_.budget.failovers;
+      for (ExploredBroker& each : brokers_) {
+        each.sends_heartbeats = false;
+        each.last_report.reset();
+      }
+      return controller_.fail_over();
+    default: return apply_to(broker(event.broker), event.kind);
+  }
+}
+
+void World::apply_to(ExploredBroker& victim, Event::Kind kind) {
+  const Moment moment{controller_, now_};
+  Budget& budget = bounds_.budget;
+  Disk& disk = victim.disk;
+  switch (kind) {
+    case append: --budget.records; return victim.append(moment);
+    case fetch: return victim.fetch(moment, broker(controller_.partition().leader()));
+    case shrink_isr: return victim.remove_lagging_followers(moment);
+    case stop:
+    case crash: victim.stop(kind == stop, bounds_.keeps_high_watermarks); [[fallthrough]];
+    case fence: return controller_.fence(victim.id);
+    case unnoticed_crash: --budget.unnoticed_crashes; return victim.stop(false, bounds_.keeps_high_watermarks);
+    case start: return victim.start(moment);
+    case find_controller: victim.sends_heartbeats = true; return;
+    case lose_record:
+      --budget.lost_records;
+      disk.records.pop_back();
+      disk.high_watermark = std::min(disk.high_watermark, std::ssize(disk.records));
+      return;
+    case replace_disk:  // The new one has the old directory id.
+    case remove_disk:   // Another directory remains, with its marker.
+    case delete_folder:
+      --budget.lost_disks;
+      disk = {.directory = disk.directory,
+              .remembers_folder = kind == delete_folder,
+              .is_clean = disk.is_clean && kind != replace_disk};
+      if (kind == remove_disk) ++disk.directory.value.low;
+      return;
+    case fill_disk:
+      --budget.full_disks;
+      victim.hosted->replica.step(partition::Replica::WriteRefused{});
+      return;
+    case free_disk: victim.hosted->replica.step(partition::Replica::WritePossible{}); return;
+    default: CHECK(false, "this is no event of one broker");
+  }
+}
+
+// The running brokers follow the metadata until it no longer changes.
+void World::settle() {
+  constexpr int max_rounds = 20;
+  observe_leader();
+  for (int round = 0; round < max_rounds; ++round) {
+    const Offset before = controller_.last_offset();
+    for (ExploredBroker& each : brokers_) {
+      if (!each.is_running) continue;
+      each.follow_metadata({controller_, now_});
+      observe_leader();
+    }
+    if (controller_.last_offset() == before) return;
+  }
+  violation_ = "the metadata changes without end";
+}
+
+}  // namespace castellan::leadership

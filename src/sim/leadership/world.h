@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// One state of a partition with its brokers and its controller, and the events that lead to the next states
+// (doc/internals/leadership-explorer.md).
+//
+// A value. One thread.
+
+#pragma once
+
+#include "sim/leadership/explored_broker.h"
+
+namespace castellan::leadership {
+
+// How often each kind of event may still occur. Starts, stops, fetches, ISR changes and timeouts have no limit.
+struct Budget {
+  int records = 0;
+  int lost_records = 0;  // A crashed broker loses its last record, which it had not synced.
+  int lost_disks = 0;    // A disk is replaced or removed, or a folder is deleted.
+  int full_disks = 0;
+  int reassignments = 0;
+  int failovers = 0;
+  int unnoticed_crashes = 0;  // The controller fences the broker in a later step, and may elect it until then.
+
+  // It allows each sequence of events that `other` allows.
+  bool includes(const Budget& other) const;
+};
+
+struct Bounds {
+  Budget budget;
+  bool starts_with_record = true;  // All replicas have one committed record, which the budget does not count.
+  bool has_elr = true;
+  bool has_clean_stops = true;
+  bool keeps_high_watermarks = true;  // Otherwise each start finds a checkpoint of 0.
+};
+
+struct Event {
+  enum class Kind : uint8_t {
+    append,
+    fetch,
+    shrink_isr,
+    stop,
+    crash,
+    unnoticed_crash,
+    fence,
+    start,
+    lose_record,
+    replace_disk,
+    remove_disk,
+    delete_folder,
+    fill_disk,
+    free_disk,
+    move_replica,
+    drop_replica,
+    cancel_reassignment,
+    fail_over,
+    find_controller,
+    timeout,
+  };
+
+  Kind kind = Kind::timeout;
+  NodeId broker = no_node;
+
+  std::string text() const;
+};
+
+class World {
+ public:
+  explicit World(const Bounds& bounds);
+
+  std::vector<Event> possible_events() const;
+  // Returns the promise that the event breaks, or an empty text.
+  std::string step(const Event& event);
+
+  const Budget& budget() const { return bounds_.budget; }
+  // Worlds with equal keys and budgets have the same futures. Only the order of epochs counts, so the keys are finite.
+  std::string key() const;
+  std::string text() const;
+
+ private:
+  ExploredBroker& broker(NodeId id) { return brokers_[id.value - 1]; }
+  const ExploredBroker& broker(NodeId id) const { return brokers_[id.value - 1]; }
+  void add_events_of(const ExploredBroker& each, std::vector<Event>& events) const;
+  void apply(const Event& event);
+  void apply_to(ExploredBroker& victim, Event::Kind kind);
+  void settle();
+
+  // --- world_checks.cc
+  size_t committed_in(const ExploredBroker& each) const;
+  bool logs_contradict() const;
+  void observe_leader();
+  void check_recovery(const ExploredBroker& winner);
+  void check_candidates();
+  void check_availability();
+
+  Bounds bounds_;
+  ExploredController controller_;
+  std::vector<ExploredBroker> brokers_;
+  MonotonicTime now_;
+
+  // These are the checker's.
+  Records committed_;
+  NodeId last_leader_ = no_node;
+  int32_t last_leader_epoch_ = -1;
+  std::string violation_;
+};
+
+}  // namespace castellan::leadership

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The promises of doc/operations/guarantees.md, checked against the disks and not against any report.
+
+#include "sim/leadership/world.h"
+
+namespace castellan::leadership {
+
+namespace {
+
+size_t common_length(const Records& left, const Records& right) {
+  return std::ranges::mismatch(left, right).in1 - left.begin();
+}
+
+}  // namespace
+
+size_t World::committed_in(const ExploredBroker& each) const { return common_length(committed_, each.disk.records); }
+
+bool World::logs_contradict() const {
+  for (const NodeId first : controller_.partition().replicas()) {
+    for (const NodeId second : controller_.partition().replicas()) {
+      const Records& left = broker(first).disk.records;
+      const Records& right = broker(second).disk.records;
+      if (common_length(left, right) < std::min(left.size(), right.size())) return true;
+    }
+  }
+  return false;
+}
+
+void World::observe_leader() {
+  const image::Partition& partition = controller_.partition();
+  if (partition.leader() == no_node || !violation_.empty()) return;
+  const ExploredBroker& leader = broker(partition.leader());
+  const bool is_new =
+      std::exchange(last_leader_epoch_, partition.leader_epoch().value) != partition.leader_epoch().value;
+  if (is_new && partition.recovery() == image::LeaderRecoveryState::RECOVERING && leader.is_running)
+    check_recovery(leader);
+  last_leader_ = leader.id;
+  if (!leader.is_serving() || !violation_.empty()) return;
+  if (committed_in(leader) < committed_.size())
+    violation_ = fmt::format("leader {} lacks a committed record", leader.id);
+  const int64_t high_watermark = leader.hosted->state.high_watermark();
+  if (high_watermark > std::ssize(committed_))
+    committed_.assign(leader.disk.records.begin(), leader.disk.records.begin() + high_watermark);
+}
+
+// The winner has each committed record that any replica has. The one exception is a record that the last leader had
+// not synced: its copy may be on a late replica, or in a log that another one contradicts.
+void World::check_recovery(const ExploredBroker& winner) {
+  const ExploredBroker& last = broker(last_leader_);
+  const bool has_lost_unsynced = last.disk.has_folder && committed_in(last) < committed_.size();
+  for (const NodeId id : controller_.partition().replicas()) {
+    const ExploredBroker& other = broker(id);
+    if (has_lost_unsynced && id != last.id && (!other.sends_heartbeats || logs_contradict())) continue;
+    if (committed_in(other) > committed_in(winner))
+      violation_ = fmt::format("the comparison elects {}, which lacks a committed record of {}", winner.id, id);
+  }
+  committed_.resize(committed_in(winner));
+}
+
+// A broker that is down registers before it can lead, which may remove it from both lists.
+void World::check_candidates() {
+  const image::Partition& partition = controller_.partition();
+  if (controller::has_no_complete_replica(partition.state())) return;
+  for (const ExploredBroker& each : brokers_) {
+    const bool is_listed = image::contains(partition.isr(), each.id) || image::contains(partition.elr(), each.id);
+    if (is_listed && each.is_running && committed_in(each) < committed_.size())
+      violation_ = fmt::format("broker {} is in the ISR or the ELR, and lacks a committed record", each.id);
+  }
+}
+
+// With all brokers back, only a contradiction that the last leader cannot settle needs an operator.
+void World::check_availability() {
+  const image::Partition& partition = controller_.partition();
+  const auto is_back = [this](NodeId id) { return broker(id).sends_heartbeats; };
+  if (partition.leader() != no_node || !std::ranges::all_of(partition.replicas(), is_back)) return;
+  const ExploredBroker& last = broker(last_leader_);
+  if (logs_contradict() && (!last.disk.has_folder || committed_in(last) < committed_.size())) return;
+  violation_ = "all brokers run, and the partition has no leader";
+}
+
+}  // namespace castellan::leadership
