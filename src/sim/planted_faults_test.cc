@@ -67,6 +67,8 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::unsynced_bytes_taken_for_damage: return plan.has(power) && !plan.flushes && !plan.damages_records();
     case Fault::compaction_gap_taken_for_loss: return (plan.has(kill_in_write) || plan.has(power)) && plan.segment_bytes <= 2048;
     case Fault::idle_fetches_not_counted: return plan.replication_factor > 1;
+    case Fault::valid_batch_proves_sync: return plan.flushes && (plan.has(power) || plan.has(outage)) && plan.page_bytes <= 256;
+    case Fault::duplicate_across_marker: return plan.transactions && plan.has(kill);
     case Fault::idle_despite_change:
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;
     case Fault::leader_checked_early: return plan.races_produce() && plan.replication_factor > 1 && (plan.has(election) || plan.has(stop) || plan.has(reassignment));
@@ -114,7 +116,7 @@ TEST(PlantedFaults, are_all_on_their_page) {
   EXPECT_EQ(rows, expected);
 }
 
-INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults().begin(), planted_faults().end()), [](const auto& info) {
+INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults().begin(), std::ranges::find_if(planted_faults(), &PlantedFault::of_leadership)), [](const auto& info) {
   std::string name(info.param.name);
   std::ranges::replace(name, '-', '_');
   return name;

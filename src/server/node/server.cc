@@ -170,7 +170,7 @@ void Server::shut_threads() {
   shut(quorum_reactor_, quorum_reactor_thread_, controller_listeners_, quorum_channel_.get());
   for (auto* thread : {&recovery_thread_, &cleaner_thread_, &helper_thread_, &metadata_thread_, &worker_thread_, &snapshot_thread_, &sync_thread_}) thread->stop();
   broker_threads_.stop_workers();
-  if (write_behind_) write_behind_->stop();  // its threads post to the broker
+  if (log_files_ && log_files_->write_behind()) log_files_->write_behind()->stop();  // its threads post to the broker
 }
 
 }  // namespace castellan::node

@@ -27,7 +27,7 @@
 #include "system/io/file.h"
 #include "system/io/open_file_cache.h"
 #include "system/io/reserved_files.h"
-#include "system/io/write_behind_files.h"
+#include "system/io/log_files.h"
 #include "common/metrics/registry.h"
 #include "system/net/address_rates.h"
 #include "system/net/handshake_pool.h"
@@ -104,8 +104,7 @@ class Server : public io::Loop {
   std::unique_ptr<io::ReservedFiles> metadata_files_;  // has room left when the disk is full
   std::unique_ptr<io::FileSystem> partition_files_;  // leaves descriptors to the metadata log
   io::OpenFileCache open_files_;                     // on top of that
-  std::unique_ptr<io::WriteBehindFiles> write_behind_;  // on top of that, with several log directories
-  std::unique_ptr<io::FileSystem> limited_files_;       // on top of those: leaves space to the metadata log
+  std::optional<io::LogFiles> log_files_;            // on top of that
   std::unique_ptr<io::Clock> clock_;
   std::unique_ptr<io::Entropy> entropy_;
   EventLoopMetrics loop_metrics_{*clock_};

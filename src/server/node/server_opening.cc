@@ -228,18 +228,12 @@ Result<void> Server::open_broker() {
     broker_sink_.wants_network_time = broker::limits_request_time(image);
     limit_addresses(broker_address_rates_, image, config);
   };
-  // With one directory there is no other to protect, and a change of thread for each write would only cost time.
-  if (config_->log_dirs.size() > 1) {
-    write_behind_ = std::make_unique<io::WriteBehindFiles>(
-        open_files_, io::WriteBehindFiles::Options{
-                         .directories = config_->log_dirs, .size_of = io::posix_file_size, .is_closed = io::OpenFileCache::is_closed});
-  }
-  io::FileSystem& log_files = write_behind_ ? static_cast<io::FileSystem&>(*write_behind_) : open_files_;
-  limited_files_ = std::make_unique<io::SpaceLimitedFiles>(log_files, *clock_, config_->log_dirs);
-  broker::Surroundings surroundings{.files = *limited_files_, .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
+  log_files_.emplace(open_files_, *clock_, io::WriteBehindFiles::Options{
+      .directories = config_->log_dirs, .size_of = io::posix_file_size, .is_closed = io::OpenFileCache::is_closed});
+  broker::Surroundings surroundings{.files = log_files_->files(), .clock = *clock_, .loop = *this, .workers = helper_thread_, .controller = *heartbeat_keeper_,
                                     .brokers = *replica_channel_, .cleaners = &cleaner_thread_, .recovery = &recovery_thread_};
   surroundings.keeps_reserve = true;
-  surroundings.write_behind = write_behind_.get();
+  surroundings.write_behind = log_files_->write_behind();
   broker_threads_.add_to(surroundings, to_brokers);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
   broker_threads_.on_started = [this](size_t index, net::Reactor& reactor) {

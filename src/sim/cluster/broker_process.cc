@@ -5,6 +5,8 @@
 
 #include "common/base/planted_fault.h"
 #include "log/written_batches.h"
+#include "sim/cluster/broker_thread.h"
+#include "sim/cluster/disk_writer.h"
 #include "system/io/cached_reads.h"
 
 namespace castellan::sim::cluster {
@@ -56,68 +58,6 @@ class BrokerProcess::Channel final : public io::Channel {
   uint64_t last_call_ = 0;
 };
 
-class BrokerProcess::Thread final : public io::Workers {
- public:
-  Thread(BrokerProcess& process, std::string_view name) : process_(process), name_(name) {}
-
-  void run(std::function<void()> task) override {
-    tasks_.push_back(std::move(task));
-    if (!std::exchange(busy_, true)) schedule_next();
-  }
-  void clear() { tasks_.clear(); }
-  bool is_busy() const { return busy_; }
-  Duration delay{0};  // before the next task: what a slow sync has taken
-
- private:
-  // Ten partitions that each retry five times a second stay below it.
-  static constexpr size_t failed_tasks_per_second_max = 100;
-
-  void schedule_next() {
-    Environment& environment = process_.environment_;
-    const Duration wait =
-        std::max<Duration>(process_.paused_until_ - environment.schedule.now(), std::exchange(delay, {})) +
-        microseconds(environment.random.between(50, 4000));
-    environment.schedule.after(wait, [this, alive = process_.alive_] {
-      if (*alive) run_next();
-    });
-  }
-
-  void run_next() {
-    Environment& environment = process_.environment_;
-    if (process_.paused_until_ > environment.schedule.now()) return schedule_next();
-    const auto task = std::move(tasks_.front());
-    tasks_.pop_front();
-    const uint64_t failures = process_.disk_.failures();
-    environment.running_broker = process_.observer_.id();
-    process_.running_thread_ = this;
-    task();
-    process_.running_thread_ = nullptr;
-    if (process_.disk_.failures() > failures) check_backoff();
-    busy_ = !tasks_.empty();
-    if (busy_) schedule_next();
-  }
-
-  void check_backoff() {
-    const MonotonicTime now = process_.environment_.schedule.now();
-    failed_tasks_.emplace_back(now, process_.connections().produce_count());
-    while (now - failed_tasks_.front().first > std::chrono::seconds(1)) failed_tasks_.pop_front();
-    // With flush.messages=1 each Produce request asks for a flush of its own.
-    const Plan& plan = process_.environment_.plan;
-    const uint64_t requested =
-        plan.has_flushed_topic() ? failed_tasks_.back().second - failed_tasks_.front().second : 0;
-    if (failed_tasks_.size() <= failed_tasks_per_second_max + requested || (plan.high_rate && plan.flushes)) return;
-    process_.environment_.report.violate("backoff",
-                                         "{} tasks of the {} thread of broker {} have failed within a second",
-                                         failed_tasks_.size(), name_, process_.observer_.id());
-  }
-
-  BrokerProcess& process_;
-  std::string_view name_;
-  std::deque<std::function<void()>> tasks_;
-  std::deque<std::pair<MonotonicTime, uint64_t>> failed_tasks_;  // with the number of Produce requests until then
-  bool busy_ = false;
-};
-
 BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk& disk, config::ServerConfigPtr config,
                              std::function<void(const std::string&)> failed)
     : environment_(environment),
@@ -125,6 +65,8 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
       disk_(disk),
       open_files_(disk, {.capacity = environment.plan.open_files, .protection_of = log::protection_of}),
       config_(std::move(config)),
+      log_files_(environment.plan.open_files > 0 ? static_cast<io::FileSystem&>(open_files_) : disk, observer.clock(),
+                 write_behind_options(environment, disk, config_->log_dirs)),
       failed_(std::move(failed)),
       loop_(environment.schedule.lane({microseconds(1), microseconds(60)}, environment.random)),
       channel_(std::make_unique<Channel>(*this)),
@@ -155,8 +97,7 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
   options.metadata_current_as_of = [this](Offset applied) { return observer_.metadata().current_as_of(applied); };
   if (environment_.plan.tiered)
     options.remote_storage = store_.emplace(environment_, observer_.id(), alive_).settings();
-  io::FileSystem& files = environment_.plan.open_files > 0 ? static_cast<io::FileSystem&>(open_files_) : disk_;
-  broker::Surroundings surroundings{.files = files,
+  broker::Surroundings surroundings{.files = observed_files_,
                                     .clock = observer_.clock(),
                                     .loop = *this,
                                     .workers = *helper_,
@@ -166,6 +107,8 @@ BrokerProcess::BrokerProcess(Environment& environment, Node& observer, DataDisk&
                                     .cleaners = cleaner_.get(),
                                     .recovery = recovery_.get(),
                                     .threads = std::bind_front(&BrokerProcess::thread, this)};
+  surroundings.keeps_reserve = true;
+  surroundings.write_behind = log_files_.write_behind();
   reactors_->add_to(surroundings);
   broker_ = std::make_unique<broker::Broker>(std::move(surroundings), std::move(options));
   disk_.before_operation = std::bind_front(&BrokerProcess::before_file_operation, this);
@@ -226,6 +169,10 @@ void BrokerProcess::pause_until(MonotonicTime time) {
   reactors_->hold_all_until(time);
 }
 
+bool BrokerProcess::is_behind() const {
+  return log_files_.write_behind() && log_files_.write_behind()->is_any_behind();
+}
+
 bool BrokerProcess::is_idle() const { return !loop_->has_work() && !reactors_->have_work() && !reader_->is_busy(); }
 
 void BrokerProcess::receive(quorum::MetadataRequest request, quorum::MetadataNode::Reply reply) {
@@ -242,13 +189,18 @@ void BrokerProcess::post(std::function<void()> task) {
   });
 }
 
+void BrokerProcess::set_on_loop(bool on_loop) {
+  on_loop_ = on_loop;
+  io::WriteBehindFiles::set_event_loop(on_loop);
+}
+
 void BrokerProcess::run_on_reactor(const std::function<void()>& task) {
   if (!*alive_) return;
   environment_.running_broker = observer_.id();
-  on_loop_ = true;
+  set_on_loop(true);
   locks_of_task_ = 0;
   task();
-  on_loop_ = false;
+  set_on_loop(false);
 }
 
 // The other reactors, and all the rest of the world, run between two holds of a partition's lock.
@@ -264,10 +216,10 @@ void BrokerProcess::before_lock(size_t reactor) {
   else reactors_->hold_until(reactor, until);
   stalled_until_ = std::max(stalled_until_, until);
   environment_.coverage.count(Feature::preempted_reactors);
-  on_loop_ = false;
+  set_on_loop(false);
   const io::WaitingReads others_may_wait;  // this reactor may be in a read that must not, and all share one thread
   environment_.interleave(time);
-  on_loop_ = true;
+  set_on_loop(true);
   locks_of_task_ = 1;
 }
 

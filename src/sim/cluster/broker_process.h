@@ -13,9 +13,10 @@
 #include "server/forwarding/active_controller.h"
 #include "sim/broker_reactors.h"
 #include "sim/cluster/connections.h"
-#include "sim/cluster/data_disk.h"
+#include "sim/cluster/observed_files.h"
 #include "sim/node.h"
 #include "sim/tiered/store_connection.h"
+#include "system/io/log_files.h"
 #include "system/io/open_file_cache.h"
 
 namespace castellan::sim::cluster {
@@ -41,6 +42,8 @@ class BrokerProcess final : public io::Loop {
   MonotonicTime stalled_until() const { return stalled_until_; }
   // No reactor has a task, and none waits for a read from the disk.
   bool is_idle() const;
+  // A log directory has deferred changes.
+  bool is_behind() const;
   // An image that this process received had the topic.
   bool has_seen(TopicId topic) const { return seen_topics_.contains(topic); }
   Duration sync_time_max{0};
@@ -56,6 +59,7 @@ class BrokerProcess final : public io::Loop {
 
   void before_file_operation(FileOperation operation, FileKind kind);
   void before_lock(size_t reactor);
+  void set_on_loop(bool on_loop);
   void run_on_reactor(const std::function<void()>& task);
   io::Workers* thread(std::string_view kind, size_t number);
   void on_image();
@@ -65,6 +69,8 @@ class BrokerProcess final : public io::Loop {
   DataDisk& disk_;
   io::OpenFileCache open_files_;  // It is used if the plan gives it a capacity.
   config::ServerConfigPtr config_;
+  io::LogFiles log_files_;
+  ObservedFiles observed_files_{log_files_.files(), disk_};
   std::function<void(const std::string&)> failed_;
   // Timers and callbacks of the network outlive the process, and hold this.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

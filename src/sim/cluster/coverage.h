@@ -20,6 +20,7 @@ enum class Feature : uint8_t {
   pipelined_requests,
   interleaved_steps,
   preempted_reactors,
+  deferred_writes,
   segments_created,
   segments_deleted,
   segments_compacted,

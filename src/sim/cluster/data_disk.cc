@@ -28,8 +28,6 @@ class DataDisk::OpenFile final : public io::File {
   // As write(2) does: what fits is written, and the rest fails.
   Result<void> write_at(uint64_t position, BytesView bytes) override {
     TRY_VOID(disk_.begin(FileOperation::write, target_));
-    if (Environment& world = disk_.environment_; target_.kind == FileKind::segment)
-      world.segment_writes.on_write(disk_.broker_, path(), bytes, world.flipped_headers, world.report);
     auto& free_pages = target_.faults.free_pages;
     if (!free_pages) return file_->write_at(position, bytes);
     const uint64_t had = disk_.pages(*file_->size());
@@ -76,6 +74,11 @@ class DataDisk::OpenFile final : public io::File {
   Target target_;
 };
 
+void DataDisk::observe_segment_write(const std::string& path, BytesView bytes) {
+  if (detached) return;
+  environment_.segment_writes.on_write(broker_, path, bytes, environment_.flipped_headers, environment_.report);
+}
+
 void DataDisk::clear_faults() {
   for (auto& [directory, faults] : faults_) faults = {};
   descriptor_limit.reset();
@@ -116,7 +119,7 @@ std::unexpected<Error> DataDisk::failure(FileOperation operation, const Target& 
 
 Result<void> DataDisk::begin(FileOperation operation, const Target& target) {
   using enum FileOperation;
-  if (!detached && before_operation) before_operation(operation, target.kind);
+  if (!detached && !is_in_writer && before_operation) before_operation(operation, target.kind);
   const bool changes = operation != read && operation != list;
   if (changes && !detached && changes_until_kill && --*changes_until_kill <= 0) {
     changes_until_kill.reset();
@@ -233,6 +236,7 @@ Result<void> DataDisk::set_modified_ms(const std::string& path, int64_t ms) {
 
 Result<io::DiskSpace> DataDisk::disk_space(const std::string& path) const {
   TRY(auto space, memory_.disk_space(path));
+  space.total_bytes = environment_.plan.volume_bytes;
   const auto found = faults_.find(path.substr(0, path.find('/', 1)));
   if (found != faults_.end() && found->second.free_pages)
     space.usable_bytes = *found->second.free_pages * environment_.plan.page_bytes;

@@ -19,6 +19,7 @@ class DataDisk final : public io::FileSystem {
     bool loses_freed_pages = false;      // another program takes what the broker frees
     double sync_failure = 0;             // the chance that a sync fails with ENOSPC, as on a thin volume
     double io_error = 0;                 // the chance that any operation fails with EIO
+    MonotonicTime hangs_until;           // The changes of the event loops are deferred until then.
   };
 
   DataDisk(Environment& environment, int broker) : environment_(environment), broker_(broker) {}
@@ -27,6 +28,7 @@ class DataDisk final : public io::FileSystem {
   io::MemoryFileSystem& memory() { return memory_; }
   Faults& faults(const std::string& directory) { return faults_[directory]; }
   void clear_faults();
+  void observe_segment_write(const std::string& path, BytesView bytes);
   bool is_full() const;
   // Some operation may fail for another reason than a lack of space.
   bool is_failing() const;
@@ -43,6 +45,8 @@ class DataDisk final : public io::FileSystem {
   io::FileSystem* metadata_files = nullptr;
   std::function<void()> on_kill;
   std::function<void(FileOperation, FileKind)> before_operation;
+  int late_writers = 0;       // the DiskWriters that are catching up
+  bool is_in_writer = false;  // A DiskWriter makes the present call, which before_operation does not see.
 
   Result<std::unique_ptr<io::File>> open(const std::string& path, io::OpenMode mode) override;
   bool exists(const std::string& path) const override { return memory_.exists(path); }

@@ -22,13 +22,13 @@ Node::Setup node_setup(const Plan& plan, int id) {
 }
 
 // Thousands of runs use the same few.
-config::ServerConfigPtr broker_config(const Plan& plan, int id) {
+config::ServerConfigPtr broker_config(const Plan& plan, int id, const std::vector<std::string>& directories) {
   static std::map<std::string, config::ServerConfigPtr> known;
   const std::string text = fmt::format(
       "process.roles=broker\nnode.id={}\nlisteners=PLAINTEXT://{}:9092\ncontroller.listener.names=CONTROLLER\n"
       "controller.quorum.bootstrap.servers={}:9093\nlog.dirs={}\nmetadata.log.dir={}\n{}",
-      id, Network::name_of(id), Network::name_of(first_controller_id), fmt::join(plan.directories(), ","),
-      Node::directory, plan.broker_properties());
+      id, Network::name_of(id), Network::name_of(first_controller_id), fmt::join(directories, ","), Node::directory,
+      plan.broker_properties());
   auto& config = known[text];
   if (config) return config;
   const auto given = config::parse_properties(text, "server.properties");
@@ -75,7 +75,9 @@ void ControllerMachine::deliver(quorum::MetadataRequest request, quorum::Metadat
 }
 
 BrokerMachine::BrokerMachine(Environment& environment, int id)
-    : Machine(environment, id), config_(broker_config(environment.plan, id)), disk_(environment, id) {
+    : Machine(environment, id),
+      config_(broker_config(environment.plan, id, environment.plan.directories())),
+      disk_(environment, id) {
   for (const std::string& directory : environment.plan.directories())
     format_directory(directory, environment.random.uuid());
   disk_.on_kill = [this] { exit_and_restart(); };
@@ -96,6 +98,13 @@ void BrokerMachine::replace_directory(const std::string& directory, std::optiona
   if (!id) id = log::read_meta_properties(disk_.memory(), directory).value()->directory_id;
   CHECK(disk_.memory().remove_all(directory).has_value());
   format_directory(directory, *id);
+}
+
+void BrokerMachine::remove_directory(const std::string& directory) {
+  replace_directory(directory, std::nullopt);
+  std::vector<std::string> remaining = directories();
+  std::erase(remaining, directory);
+  config_ = broker_config(environment_.plan, id(), remaining);
 }
 
 void BrokerMachine::start() {
@@ -146,9 +155,7 @@ void BrokerMachine::kill() {
 void BrokerMachine::lose_power() {
   end_process();
   node_.crash(&environment_.random);
-  // Where every append is synced, a hole in the last one counts as damage (doc/internals/protocols/repair.md).
-  const Plan& plan = environment_.plan;
-  disk_.memory().crash(&environment_.random, plan.has_flushed_topic() ? 0 : plan.page_bytes);
+  disk_.memory().crash(&environment_.random, environment_.plan.page_bytes);
 }
 
 void BrokerMachine::stop(std::function<void()> ended) {

@@ -49,6 +49,9 @@ class BrokerMachine final : public Machine {
   void lose_power();
   // The broker is down. The log directory is emptied and formatted, with its old id unless another is given.
   void replace_directory(const std::string& directory, std::optional<Uuid> id);
+  // The broker is down. It starts without that log directory from now on.
+  void remove_directory(const std::string& directory);
+  const std::vector<std::string>& directories() const { return config_->log_dirs; }
   // SIGTERM. `ended` is called at the top level when the process has ended by it.
   void stop(std::function<void()> ended);
   void pause(Duration time);

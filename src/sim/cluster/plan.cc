@@ -16,39 +16,44 @@ namespace castellan::sim::cluster {
 
 namespace {
 
-constexpr std::array<std::string_view, disturbance_count> disturbance_names{"kill",
-                                                                            "kill-in-write",
-                                                                            "power",
-                                                                            "stop",
-                                                                            "pause",
-                                                                            "partition",
-                                                                            "bad-network",
-                                                                            "controller-pause",
-                                                                            "controller-kill",
-                                                                            "full-disk",
-                                                                            "descriptor-limit",
-                                                                            "bit-flip",
-                                                                            "bit-rot",
-                                                                            "slow-sync",
-                                                                            "failed-sync",
-                                                                            "disk-error",
-                                                                            "cold-cache",
-                                                                            "idle-clients",
-                                                                            "reassignment",
-                                                                            "election",
-                                                                            "move",
-                                                                            "delete-records",
-                                                                            "topic-churn",
-                                                                            "config-change",
-                                                                            "new-disk",
-                                                                            "outage",
-                                                                            "metadata-stall",
-                                                                            "store-error",
-                                                                            "slow-store",
-                                                                            "lost-object",
-                                                                            "flipped-download",
-                                                                            "unclean-election",
-                                                                            "tiering-change"};
+constexpr std::array<std::string_view, disturbance_count> disturbance_names{
+    "kill",
+    "kill-in-write",
+    "power",
+    "stop",
+    "pause",
+    "partition",
+    "bad-network",
+    "controller-pause",
+    "controller-kill",
+    "full-disk",
+    "descriptor-limit",
+    "bit-flip",
+    "bit-rot",
+    "slow-sync",
+    "failed-sync",
+    "disk-error",
+    "cold-cache",
+    "idle-clients",
+    "reassignment",
+    "election",
+    "move",
+    "delete-records",
+    "topic-churn",
+    "config-change",
+    "new-disk",
+    "outage",
+    "metadata-stall",
+    "disk-hang",
+    "removed-disk",
+    "old-copy",
+    "store-error",
+    "slow-store",
+    "lost-object",
+    "flipped-download",
+    "unclean-election",
+    "tiering-change",
+};
 
 template <class T>
 T one_of(Prng& random, std::initializer_list<T> choices) {
@@ -85,7 +90,7 @@ void plan_topics(Plan& plan, Prng& random) {
     // A replica that loses a marker finds it nowhere else if delete.retention.ms is 0.
     const bool loses_records = plan.has(Disturbance::power) || plan.damages_records() ||
                                plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error) ||
-                               plan.has(Disturbance::new_disk) || plan.has(Disturbance::outage);
+                               plan.loses_disks();
     if (loses_records) compact_user_topic = compact;
     add(ClientSide::topic, 2, compacts_transactions ? compact_user_topic : std::map<std::string, std::string>{});
     add(store::transactions_topic, 1, compact);
@@ -98,7 +103,7 @@ void plan_disturbances(Plan& plan, Prng& random) {
   using enum Disturbance;
   const auto weight = [&](Disturbance disturbance) -> int& { return plan.weights[static_cast<size_t>(disturbance)]; };
   const double share = one_of(random, {0.15, 0.3, 0.6});
-  for (int& each : std::span(plan.weights).first(static_cast<size_t>(store_error)))
+  for (int& each : std::span(plan.weights).first(static_cast<size_t>(disk_hang)))
     each = random.chance(share) ? static_cast<int>(random.between(1, 4)) : 0;
   if (random.chance(0.3)) weight(full_disk) = 5;
   if (random.chance(0.3)) weight(random.chance(0.5) ? kill : stop) = 3;
@@ -111,6 +116,17 @@ void plan_disturbances(Plan& plan, Prng& random) {
   if (plan.min_isr < 2 || plan.damages_records()) weight(new_disk) = 0;
   if (plan.damages_records()) weight(outage) = 0;
   if (plan.log_directories < 2) weight(move) = 0;
+}
+
+void plan_volumes(Plan& plan, Prng random) {
+  const auto add = [&](Disturbance disturbance, double chance, bool is_possible) {
+    if (random.chance(chance) && is_possible) plan.weights[static_cast<size_t>(disturbance)] = 3;
+  };
+  const bool has_second_copy = plan.min_isr >= 2 && !plan.damages_records();
+  plan.volume_bytes = one_of(random, {0U, 400'000U, 400'000U});
+  add(Disturbance::disk_hang, 0.4, plan.log_directories > 1);
+  add(Disturbance::removed_disk, 0.5, has_second_copy && plan.log_directories > 1);
+  add(Disturbance::old_copy, 0.2, has_second_copy);
 }
 
 }  // namespace
@@ -147,6 +163,7 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
   plan.streams_members = members(0.2);
   plan.steps = static_cast<int>(random.between(5, 14));
   plan_disturbances(plan, random);
+  plan_volumes(plan, Prng(seed ^ 0x3c6ef372fe94f82bULL));
   plan_topics(plan, random);
   plan.high_rate = plan.acks_one && plan.segment_bytes > 8192 && random.chance(0.5);
   plan.ending = one_of(random, {Ending::none, Ending::stop, Ending::kill, Ending::power});
@@ -165,7 +182,10 @@ Plan make_plan(uint64_t seed, Disturbances without, std::optional<size_t> reacto
 }
 
 std::string Plan::quorum_properties() const {
+  // Brokers then start later than the controller waits for them, which must not cost a synced record.
+  const bool syncs_all_topics = flushes && has(Disturbance::outage);
   return std::string(tiered ? "remote.log.storage.system.enable=true\n" : "") +
+         (syncs_all_topics ? "castellan.unclean.recovery.timeout.ms=1000\n" : "") +
          "broker.heartbeat.interval.ms=200\nbroker.session.timeout.ms=1200\n"
          "controller.quorum.election.timeout.ms=400\ncontroller.quorum.fetch.timeout.ms=1000\n"
          "controller.quorum.election.backoff.max.ms=400\ncontroller.quorum.request.timeout.ms=1000\n"
@@ -217,6 +237,7 @@ std::string Plan::text() const {
   std::string text = fmt::format(
       "{} controllers, {} brokers with {} reactors and {} log directories, replication factor {}, pages of {} bytes;",
       controllers, brokers, reactors, log_directories, replication_factor, page_bytes);
+  if (volume_bytes > 0) text += " a reserve;";
   if (open_files > 0) text += fmt::format(" {} open files;", open_files);
   if (tiered) {
     text += fmt::format(" blocks of {} bytes in a cache of {}{};", tiered->block_bytes, tiered->cache_bytes,

@@ -43,6 +43,9 @@ enum class Disturbance : uint8_t {
   new_disk,
   outage,
   metadata_stall,
+  disk_hang,
+  removed_disk,
+  old_copy,
   // Only the tiered profile has the following ones.
   store_error,
   slow_store,
@@ -92,6 +95,7 @@ struct Plan {
   int replication_factor = 3;
   int min_isr = 2;
   uint64_t page_bytes = 256;  // the unit in which a disk gives space to files
+  uint64_t volume_bytes = 0;  // the size that a disk reports, which decides the reserve; 0: it reports none
   size_t open_files = 0;      // the capacity of each broker's cache of open files; 0: it has none
   double interleaving = 0;    // the chance that the event loop runs between two file operations of a background task
   size_t reactors = 1;        // per broker, which has as many cleaners and recovery threads
@@ -129,6 +133,11 @@ struct Plan {
 
   bool has(Disturbance disturbance) const { return weights[static_cast<size_t>(disturbance)] > 0; }
   bool damages_records() const { return has(Disturbance::bit_flip) || has(Disturbance::bit_rot); }
+  // A broker may come back without records that it had synced.
+  bool loses_disks() const {
+    return has(Disturbance::new_disk) || has(Disturbance::outage) || has(Disturbance::removed_disk) ||
+           has(Disturbance::old_copy);
+  }
   // Some topic has flush.messages=1. A broker creates __remote_log_metadata with it.
   bool has_flushed_topic() const { return flushes || tiered.has_value(); }
   // Lines of server.properties.

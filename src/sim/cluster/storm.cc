@@ -55,6 +55,8 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
     case controller_pause:
     case controller_kill: return disturb_controllers(disturbance);
     case new_disk: return replace_disk(victim);
+    case removed_disk: return remove_disk(victim);
+    case old_copy: return restore_old_copy(victim);
     case outage: return crash_all(victim);
     case metadata_stall: return stall_metadata(cluster_, workloads_.clients, random_);
     case store_error:
@@ -69,6 +71,7 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
     case bit_flip:
     case bit_rot:
     case slow_sync:
+    case disk_hang:
     case failed_sync:
     case disk_error:
     case cold_cache:

@@ -52,7 +52,13 @@ class Storm {
   bool risk_whole_disk(BrokerMachine& victim);
   bool replace_disk(BrokerMachine& victim);
   void install_new_disk(BrokerMachine& victim);
+  bool remove_disk(BrokerMachine& victim);
+  bool restore_old_copy(BrokerMachine& victim);
   bool crash_all(BrokerMachine& victim);
+  // In a random order, and in half of the calls with pauses, which leave the first ones behind.
+  void for_each_broker(const std::function<void(BrokerMachine&)>& end);
+  void stop_and_wait(BrokerMachine& broker);
+  void start_brokers_late();
 
   // --- sim/tiered/storm_tiered.cc
   void disturb_store(Disturbance disturbance, const BrokerMachine& victim);

@@ -100,6 +100,9 @@ bool Storm::disturb_disk(Disturbance disturbance, BrokerMachine& victim, const T
         if (victim.running() && !victim.ending()) restart(victim, random_.chance(0.5));
       });
       return true;
+    case Disturbance::disk_hang:
+      faults.hangs_until = environment_.schedule.now() + up_to(random_.chance(0.5) ? 300 : 4000);
+      return true;
     case Disturbance::cold_cache: disk.memory().drop_cache(); return true;
     default: return flip_bits(partition, disturbance == Disturbance::bit_rot);
   }
@@ -110,6 +113,10 @@ void Storm::fill_disk(BrokerMachine& victim, const std::string& directory) {
   faults.free_pages = random_.chance(0.5) ? 0 : random_.below(8);
   faults.loses_freed_pages = random_.chance(0.5);
   const int pages = random_.chance(0.6) ? static_cast<int>(random_.between(1, 40)) : 0;
+  // The broker's own records leave the reserve free. Another program does not.
+  const Plan& plan = environment_.plan;
+  if (plan.volume_bytes > 0 && random_.chance(0.6))
+    *faults.free_pages += io::reserve_bytes({plan.volume_bytes, 0}) / plan.page_bytes;
   later(up_to(random_.chance(0.25) ? 9000 : 2000), [this, &faults, pages] { free_pages(faults, pages); });
 }
 

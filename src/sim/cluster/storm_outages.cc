@@ -1,13 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The disturbances after which the controller has to find the replica with the records: new disks, and outages of all
-// nodes.
+// The disturbances after which the controller has to find the replica with the records: new and removed disks, old
+// copies, and outages of all nodes.
 
 #include "sim/cluster/durability.h"
 #include "sim/cluster/storm.h"
 
 namespace castellan::sim::cluster {
+
+namespace {
+
+// By path. A folder has no bytes.
+using TreeCopy = std::map<std::string, std::optional<Bytes>>;
+
+void copy_tree(io::FileSystem& files, const std::string& folder, TreeCopy& copy) {
+  copy[folder];
+  for (const auto entries = files.list(folder).value(); const io::DirectoryEntry& entry : entries) {
+    const std::string path = io::join(folder, entry.name);
+    if (entry.is_directory) copy_tree(files, path, copy);
+    else copy[path] = files.read_file(path, UINT64_MAX).value();
+  }
+}
+
+void restore_tree(io::FileSystem& files, const TreeCopy& copy) {
+  for (const auto& [path, bytes] : copy) {
+    if (bytes) {
+      const auto file = files.open(path, io::OpenMode::create_new).value();
+      CHECK(file->write_at(0, *bytes) && file->sync());
+    } else {
+      CHECK(files.remove_all(path) && files.make_directories(path));
+    }
+    CHECK(files.sync_directory(io::parent(path)).has_value());
+  }
+}
+
+}  // namespace
+
+void Storm::for_each_broker(const std::function<void(BrokerMachine&)>& end) {
+  std::vector<BrokerMachine*> left;
+  for (const auto& broker : cluster_.brokers) left.push_back(broker.get());
+  const bool pauses = random_.chance(0.5);
+  while (!left.empty()) {
+    BrokerMachine* next = left[random_.below(left.size())];
+    std::erase(left, next);
+    end(*next);
+    if (pauses && !left.empty()) environment_.run_for(up_to(2000));
+  }
+}
+
+void Storm::stop_and_wait(BrokerMachine& broker) {
+  if (broker.running() && !broker.ending()) broker.stop([] {});
+  if (!environment_.run_until([&] { return !broker.running(); }, std::chrono::seconds(3))) broker.kill();
+}
+
+void Storm::start_brokers_late() {
+  for (const auto& broker : cluster_.brokers)
+    later(up_to(random_.chance(0.2) ? 9000 : 3000), [&machine = *broker] { machine.start(); });
+}
 
 // Earlier disturbances seldom leave the cluster healthy, so this waits for a while.
 bool Storm::risk_whole_disk(BrokerMachine& victim) {
@@ -37,19 +87,50 @@ void Storm::install_new_disk(BrokerMachine& victim) {
   if (random_.chance(0.5)) victim.node().replace_disk();
 }
 
+// The disk is often full by then, so that its replicas have resigned.
+bool Storm::remove_disk(BrokerMachine& victim) {
+  if (victim.directories().size() < 2 || !risk_whole_disk(victim)) return false;
+  const std::string directory = victim.directories()[random_.below(victim.directories().size())];
+  if (random_.chance(0.6) && !victim.disk().is_full()) {
+    fill_disk(victim, directory);
+    environment_.run_for(up_to(1000));
+  }
+  if (random_.chance(0.7)) for_each_broker([this](BrokerMachine& broker) { stop_and_wait(broker); });
+  stop_and_wait(victim);
+  if (environment_.trace) environment_.trace("storm: broker {} loses {}", victim.id(), directory);
+  victim.remove_directory(directory);
+  start_brokers_late();
+  return true;
+}
+
+// The copy is a cold backup or the snapshot of a volume in use. It replaces the log directories some seconds later.
+bool Storm::restore_old_copy(BrokerMachine& victim) {
+  if (has_risk()) return false;
+  if (random_.chance(0.5)) stop_and_wait(victim);
+  TreeCopy copy;
+  for (const std::string& directory : victim.directories()) copy_tree(victim.disk().memory(), directory, copy);
+  victim.start();
+  environment_.run_for(up_to(3000));
+  if (!risk_whole_disk(victim)) return false;
+  stop_and_wait(victim);
+  if (environment_.trace) environment_.trace("storm: broker {} gets an old copy of its disks", victim.id());
+  restore_tree(victim.disk().memory(), copy);
+  later(up_to(3000), [&victim] { victim.start(); });
+  return true;
+}
+
 // A power failure takes committed records from every replica that has not synced them. Without flush.messages=1 only
 // one broker may therefore lose power, and the others are killed.
 bool Storm::crash_all(BrokerMachine& victim) {
   if (!risk_whole_disk(victim)) return false;
   const Plan& plan = environment_.plan;
   const bool has_second_copy = plan.min_isr >= 2;
-  for (const auto& broker : cluster_.brokers) {
-    if (plan.flushes || (broker.get() == &victim && has_second_copy))
-      cut_power_and_check(environment_, cluster_, *broker);
-    else broker->kill();
-    later(up_to(4000), [&machine = *broker] { machine.start(); });
-  }
-  if (has_second_copy && random_.chance(0.7)) install_new_disk(victim);
+  for_each_broker([&](BrokerMachine& broker) {
+    if (plan.flushes || (&broker == &victim && has_second_copy)) cut_power_and_check(environment_, cluster_, broker);
+    else broker.kill();
+  });
+  if (has_second_copy && random_.chance(0.7) && !victim.running()) install_new_disk(victim);
+  start_brokers_late();
   if (random_.chance(0.3)) return true;  // the controllers have a power supply of their own
   for (const auto& controller : cluster_.controllers) {
     if (controller->running()) controller->node().crash(&random_);

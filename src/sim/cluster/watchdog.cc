@@ -132,12 +132,7 @@ void Watchdog::check_retention(BrokerMachine& broker) {
 
 // A repair would hide that a broker has damaged its own log, or takes an intact one for damaged.
 void Watchdog::check_reported_damage(BrokerMachine& broker) {
-  const Plan& plan = environment_.plan;
-  // A failed sync leaves holes, which count as damage where every append is synced.
-  const bool has_holes = plan.has(Disturbance::failed_sync) || plan.has(Disturbance::disk_error);
-  if (plan.flushes && has_holes) return;
   for (const TopicPartition& name : cluster_.partitions()) {
-    if (has_holes && name.topic == store::remote_log_metadata_topic) continue;
     const log::Log* log = cluster_.log_of(broker.id(), name);
     if (!log || storm_.was_damaged(name)) continue;
     for (const log::DamagedRange& range : log->integrity().damaged_ranges())
@@ -148,6 +143,7 @@ void Watchdog::check_reported_damage(BrokerMachine& broker) {
 // Once in each life: retention, compaction or truncation may soon remove what a recovery got wrong.
 void Watchdog::check_recovered_logs(BrokerMachine& broker) {
   if (!broker.ready() || broker.disk().is_full() || broker.disk().is_failing() || broker.may_fail) return;
+  if (broker.process().is_behind()) return;      // A later round finds the deferred changes in the files.
   if (broker.disk().changes_until_kill) return;  // the check opens files
   if (std::exchange(checked_life_[broker.id()], broker.life()) == broker.life()) return;
   for (const TopicPartition& name : cluster_.partitions()) {

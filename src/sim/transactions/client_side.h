@@ -23,8 +23,9 @@ struct ClientSide {
   Ledger ledger;
   bool unique_keys = false;  // compaction then removes no committed record
   bool finishing = false;
-  int stragglers = 0;              // requests that nobody waits for, and that may still arrive
-  double straggler_chance = 0.08;  // for each request
+  int stragglers = 0;               // requests that nobody waits for, and that may still arrive
+  double straggler_chance = 0.08;   // for each request
+  double lost_response_chance = 0;  // for each stored batch of the old protocol; its producer then aborts
 
   int32_t partitions(std::string_view name = topic) const {
     return static_cast<int32_t>(controller.image()->topics.by_name(name)->partitions.size());

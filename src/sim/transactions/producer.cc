@@ -52,6 +52,14 @@ void TransactionalProducer::plan() {
   steps_.push_back({side_.random.chance(0.8) ? Kind::COMMIT : Kind::ABORT, identity_, {number}});
 }
 
+void TransactionalProducer::abort_and_reuse_sequence(const Step& dropped) {
+  const size_t number = side_.ledger.begin(owner_, false);
+  steps_ = {{Kind::ABORT, identity_},
+            {Kind::ADD, identity_, {number}, dropped.partition},
+            {Kind::PRODUCE, identity_, side_.ledger.next_record(number), dropped.partition, dropped.sequence},
+            {Kind::COMMIT, identity_, {number}}};
+}
+
 void TransactionalProducer::go_on() {
   if (steps_.empty()) plan();
   if (replace_ && side_.random.chance(0.01)) std::exchange(replace_, nullptr)();
@@ -86,6 +94,8 @@ void TransactionalProducer::on_response(ErrorCode error, Identity identity) {
   const Step step = steps_.front();
   steps_.pop_front();
   if (step.kind == Kind::COMMIT) side_.ledger.commit_acknowledged(step.written.transaction);
+  const bool may_be_lost = step.kind == Kind::PRODUCE && !bumps_ && side_.lost_response_chance > 0;
+  if (may_be_lost && side_.random.chance(side_.lost_response_chance)) abort_and_reuse_sequence(step);
   if (identity.id >= 0) identity_ = identity;
   else if (steps_.empty()) steps_ = {Step{}};
   go_on();

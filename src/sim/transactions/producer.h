@@ -6,7 +6,8 @@
 // zombie when another instance has taken its id.
 //
 // The old protocol cannot distinguish a late request from one of the next transaction; so with it the producer takes a
-// new epoch for each.
+// new epoch for each. The exception is librdkafka's abort after a lost response, which keeps the epoch and the
+// sequence.
 //
 // One thread.
 
@@ -42,6 +43,7 @@ class TransactionalProducer {
   using Done = std::function<void(ErrorCode error, Identity identity)>;
 
   void plan();
+  void abort_and_reuse_sequence(const Step& dropped);
   void go_on();
   void attempt();
   void straggle(const Step& step);

@@ -26,6 +26,8 @@ class TransactionWorkload : public Workload {
   void finish() override { side_.finishing = true; }
   bool finished() const override;
 
+  void set_lost_response_chance(double chance) { side_.lost_response_chance = chance; }
+
   // When it has finished, in this order.
   void set_straggler_chance(double chance) { side_.straggler_chance = chance; }
   void add_reader();

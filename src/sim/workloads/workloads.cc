@@ -51,6 +51,7 @@ void Workloads::start() {
         std::make_unique<TransactionWorkload>(environment.schedule, environment.network, Prng(clients.random.next()),
                                               clients.metadata, environment.report, true);
     if (plan.races_produce()) transactions->set_straggler_chance(0.35);
+    if (plan.has(Disturbance::kill) || plan.has(Disturbance::outage)) transactions->set_lost_response_chance(0.05);
   }
   start_groups();
 }

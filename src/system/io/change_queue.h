@@ -8,18 +8,17 @@
 // Invariant: the disk has a prefix of the changes, as if the process had been killed earlier. So when a deferred change
 // fails, no later one is carried out, and the queue returns that error from then on.
 //
-// Owner: WriteBehindFiles. Any thread. The thread starts with the first change.
+// Owner: WriteBehindFiles. Any thread.
 
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <mutex>
-#include <thread>
 
 #include "common/base/time.h"
+#include "system/io/change_runner.h"
 #include "system/io/file.h"
 
 namespace castellan::io {
@@ -65,11 +64,8 @@ class ChangeQueue {
     // On a loop, when its change is the first one that is deferred.
     std::function<void()> on_behind;
   };
-  ChangeQueue(std::string thread_name, Limits limits, Disk disk)
-      : thread_name_(std::move(thread_name)),
-        limits_(limits),
-        disk_(std::move(disk)),
-        wait_budget_(limits.wait_budget) {}
+  ChangeQueue(std::unique_ptr<ChangeRunner> runner, Limits limits, Disk disk)
+      : runner_(std::move(runner)), limits_(limits), disk_(std::move(disk)), wait_budget_(limits.wait_budget) {}
   // It carries out the remaining changes first.
   ~ChangeQueue();
 
@@ -87,24 +83,22 @@ class ChangeQueue {
   void visit_backwards(const std::function<bool(const ChangePtr&)>& visit) const;
 
  private:
-  using Clock = std::chrono::steady_clock;
   struct Entry {
     ChangePtr change;
     uint64_t number = 0;
-    Clock::time_point queued_at;
+    MonotonicTime queued_at;
+    MonotonicTime first_failed_at = MonotonicTime::never();
     bool is_deferred = false;
     std::optional<Result<void>> result;
   };
   void wait_briefly(std::unique_lock<std::mutex>& lock, const Entry& entry);
   bool may_lack_space(const Change& change) const;
-  void work();
+  ChangeRunner::Progress run_next(std::unique_lock<std::mutex>& lock);
 
-  const std::string thread_name_;
+  const std::unique_ptr<ChangeRunner> runner_;
   const Limits limits_;
   const Disk disk_;
   mutable std::mutex mutex_;
-  std::condition_variable has_work_;
-  std::condition_variable has_progressed_;
   std::deque<std::shared_ptr<Entry>> entries_;  // the first one may be running
   uint64_t queued_bytes_ = 0;
   uint64_t last_queued_ = 0;
@@ -113,9 +107,8 @@ class ChangeQueue {
   std::atomic<bool> is_behind_ = false;
   std::optional<Error> failure_;
   Duration wait_budget_;
-  Clock::time_point wait_budget_counted_at_;
+  MonotonicTime wait_budget_counted_at_;
   bool is_stopping_ = false;
-  std::thread thread_;
 };
 
 // For what cannot be done or read before the queue has caught up.

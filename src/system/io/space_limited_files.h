@@ -7,7 +7,7 @@
 // A write that would use the reserve fails as on a full disk (is_no_space). Most writes cost no system call here: each
 // look at the volume grants an allowance, which is a fraction of the reserve and expires after a second.
 //
-// Owner: Server. Any thread.
+// Owner: LogFiles. Any thread.
 
 #pragma once
 

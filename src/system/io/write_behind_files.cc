@@ -69,8 +69,9 @@ WriteBehindFiles::WriteBehindFiles(FileSystem& below, Options options)
     };
     const auto on_shortage = [this, &directory](const Error& error) { listener_.on_shortage(directory, error); };
     const auto on_behind = [this, &directory] { listener_.on_behind(directory); };
-    queues_.emplace_back(fmt::format("writer{}", queues_.size()), options_.limits,
-                         ChangeQueue::Disk{free_bytes, on_shortage, on_behind});
+    auto runner = options_.make_runner ? options_.make_runner(directory)
+                                       : make_change_thread(fmt::format("writer{}", queues_.size()));
+    queues_.emplace_back(std::move(runner), options_.limits, ChangeQueue::Disk{free_bytes, on_shortage, on_behind});
   }
 }
 

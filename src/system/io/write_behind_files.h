@@ -12,7 +12,7 @@
 // A deferred write does not survive the end of the process. So while is_behind(), the owner must sync before it
 // acknowledges anything.
 //
-// Owner: Server. Any thread. It outlives the files that it opens.
+// Owner: LogFiles. Any thread. It outlives the files that it opens.
 
 #pragma once
 
@@ -30,6 +30,8 @@ class WriteBehindFiles final : public ForwardingFiles {
     // Whether the layer below has closed this file, and opens it again at its next use. None: it closes no file.
     bool (*is_closed)(const File& file) = nullptr;
     ChangeQueue::Limits limits;
+    // None: each directory gets a thread.
+    std::function<std::unique_ptr<ChangeRunner>(const std::string& directory)> make_runner;
   };
   WriteBehindFiles(FileSystem& below, Options options);
 

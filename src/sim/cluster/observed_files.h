@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Shows a broker's writes to SegmentWrites when the broker makes them. On the disks, a follower's copy of a batch can
+// come before the leader's deferred write.
+//
+// Owner: BrokerProcess. One thread.
+
+#pragma once
+
+#include "sim/cluster/data_disk.h"
+#include "system/io/forwarding_files.h"
+
+namespace castellan::sim::cluster {
+
+class ObservedFiles final : public io::ForwardingFiles {
+ public:
+  ObservedFiles(io::FileSystem& below, DataDisk& disk) : ForwardingFiles(below), disk_(disk) {}
+
+  Result<std::unique_ptr<io::File>> open(const std::string& path, io::OpenMode mode) override {
+    TRY(auto file, below().open(path, mode));
+    if (kind_of_file(path) != FileKind::segment) return file;
+    return std::make_unique<Segment>(std::move(file), disk_);
+  }
+
+ private:
+  class Segment final : public io::ForwardingFile {
+   public:
+    Segment(std::shared_ptr<io::File> below, DataDisk& disk) : ForwardingFile(std::move(below)), disk_(disk) {}
+
+    Result<void> write_at(uint64_t position, BytesView bytes) override {
+      disk_.observe_segment_write(path(), bytes);
+      return ForwardingFile::write_at(position, bytes);
+    }
+    Result<void> write_at(uint64_t position, std::span<const BytesView> pieces) override {
+      for (const BytesView piece : pieces) disk_.observe_segment_write(path(), piece);
+      return ForwardingFile::write_at(position, pieces);
+    }
+
+   private:
+    DataDisk& disk_;
+  };
+
+  DataDisk& disk_;
+};
+
+}  // namespace castellan::sim::cluster

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// The layers through which a broker uses its log directories: the reserve, and below it the deferred writes. The server
+// and the simulator both build them here.
+//
+// Owner: whoever owns the broker. Any thread. It outlives the broker, and `below` and `clock` outlive it.
+
+#pragma once
+
+#include "system/io/space_limited_files.h"
+#include "system/io/write_behind_files.h"
+
+namespace castellan::io {
+
+class LogFiles {
+ public:
+  // With one directory there is no other to protect, and a change of thread for each write would only cost time.
+  LogFiles(FileSystem& below, const Clock& clock, const WriteBehindFiles::Options& options)
+      : write_behind_(options.directories.size() > 1 ? std::make_unique<WriteBehindFiles>(below, options) : nullptr),
+        limited_(write_behind_ ? *write_behind_ : below, clock, options.directories) {}
+
+  FileSystem& files() { return limited_; }
+  // Null with one directory.
+  WriteBehindFiles* write_behind() const { return write_behind_.get(); }
+
+ private:
+  std::unique_ptr<WriteBehindFiles> write_behind_;
+  SpaceLimitedFiles limited_;
+};
+
+}  // namespace castellan::io
