@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from lib.node import Node
+from soak import scenarios
+from soak.cluster import VOTERS
 
 RESERVED_SHARE = 0.08
 
@@ -88,6 +90,7 @@ class Kind:
     crashes: bool = False
     loses_unsynced: bool = False
     copies_replicas: bool = False  # the new copies are not synced
+    is_scenario: bool = False  # of scenarios.py
 
 
 KINDS = {
@@ -102,6 +105,13 @@ KINDS = {
     "reassign": Kind(reassign, 2, "none", copies_replicas=True),
     "elect": Kind(elect, 1, "none"),
     "outage": Kind(outage, 5, "none"),
+    "remove-disk": Kind(scenarios.remove_full_disk, 2, loses_unsynced=True, copies_replicas=True, is_scenario=True),
+    "start-late": Kind(
+        scenarios.start_late, 1, crashes=True, loses_unsynced=True, copies_replicas=True, is_scenario=True
+    ),
+    "old-copy": Kind(scenarios.restore_old_copy, 2, loses_unsynced=True, copies_replicas=True, is_scenario=True),
+    "torn-write": Kind(scenarios.tear_writes, 2, "all", crashes=True, loses_unsynced=True, is_scenario=True),
+    "lost-response": Kind(scenarios.kill_before_response, 2, crashes=True, is_scenario=True),
 }
 
 
@@ -134,6 +144,8 @@ def may_lose_unsynced(faults, is_mixed):
 
 def _is_survivable(faults, is_mixed):
     names = [fault.name for fault in faults]
+    if any(fault.kind.is_scenario for fault in faults):
+        return len(faults) == 1 and not is_mixed and faults[0].nodes[0].node_id <= VOTERS
     if names.count("replace") > 1 or names.count("reassign") > 1:
         return False
     # A node creates its reserve at its first start, so that start needs free space.
@@ -148,6 +160,9 @@ def _is_survivable(faults, is_mixed):
 def choose(random, cluster, names):
     """One or two faults, in the order in which they begin. Requests to the controller come first."""
     names = [name for name in names if name != "outage" or cluster.bucket]
+    assert not cluster.is_mixed or not all(KINDS[name].is_scenario for name in names), (
+        f"{names} need Castellan on all nodes"
+    )
     while True:
         faults = []
         for name in random.choices(names, [KINDS[name].weight for name in names], k=random.randint(1, 2)):

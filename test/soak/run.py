@@ -54,7 +54,7 @@ class Run:
                 self.cluster.create_topic(topic, self.random)
             # A leader of Apache Kafka lets a batch overtake a refused one.
             self.workload.start(self.cluster.bootstrap, self.seed, in_flight=1 if self.cluster.is_mixed else 5)
-            self._recover()
+            self.recover()
         except BaseException as error:
             self.__exit__(type(error), error, None)
             raise
@@ -80,9 +80,13 @@ class Run:
     def _wait_for(self, problems):
         wait_until(lambda: not problems(), RECOVERY_SECONDS, lambda: f"stuck: {problems()[:8]}", interval=0.1)
 
-    def _barrier(self):
+    def wait_for_progress(self):
         begun = time.monotonic()
         self._wait_for(lambda: self._without_progress(begun))
+
+    def _barrier(self):
+        begun = time.monotonic()
+        self.wait_for_progress()
         epochs = self.cluster.leader_epochs()
         self.history.barriers.append(Barrier(begun, time.monotonic(), epochs))
 
@@ -91,7 +95,7 @@ class Run:
             node.check_alive()
         return self.workload.without_progress(since)
 
-    def _recover(self):
+    def recover(self):
         self._wait_for(self.cluster.unhealthy)
         self._barrier()
         self._wait_for(self.cluster.unhealthy)
@@ -122,7 +126,7 @@ class Run:
             self.note(f"end {fault}")
             next(steps, None)
             time.sleep(self.random.choice([0, 0, 1]))
-        self._recover()
+        self.recover()
         self.note("recovered")
         self.history.has_holes |= faults.may_leave_holes(chosen)
         if faults.may_leave_holes(chosen) or faults.may_lose_unsynced(chosen, self.cluster.is_mixed):
@@ -135,10 +139,10 @@ class Run:
         crashed = {node for fault in chosen if fault.kind.crashes for node in fault.nodes}
         for node in self.cluster.nodes:
             node.collect_alarms()
-            if any(fault.name == "fill" and node in fault.nodes for fault in chosen):
+            if any(fault.name in ("fill", "remove-disk") and node in fault.nodes for fault in chosen):
                 del node.alarms["resignation"]
             # An election from outside the ISR and the ELR counts as unclean, also one that loses nothing.
-            if crashed and (len(crashed) > 1 or len(chosen) > 1):
+            if crashed and (len(crashed) > 1 or len(chosen) > 1 or chosen[0].kind.is_scenario):
                 del node.alarms["unclean election"]
             if faults.may_leave_holes(chosen) or faults.may_lose_unsynced(chosen, self.cluster.is_mixed):
                 del node.alarms["truncation of committed records"]

@@ -11,7 +11,8 @@ from lib.effort import effort
 from soak import faults
 from soak.faults import Fault
 from soak.run import Run
-from soak.workload import SYNCED, Producer
+from soak.scenarios import RECOVERY_TIMEOUT
+from soak.workload import SYNCED, TRANSACTIONAL, Producer
 
 
 class Durability(unittest.TestCase):
@@ -22,10 +23,24 @@ class Durability(unittest.TestCase):
             run.round([Fault("power-all", run.cluster.nodes), Fault("replace", [leader])], seconds=0)
             run.check()
 
+    def test_committed_transactions_survive_a_removed_disk_a_torn_write_a_late_start_and_a_lost_response(self):
+        producers = [Producer("librdkafka", str(number), "transactional", TRANSACTIONAL) for number in range(6)]
+        run = Run(4, ["castellan"] * 3, producers, follows=False)
+        for node in run.cluster.nodes:
+            node.properties[RECOVERY_TIMEOUT] = "1000"
+        with run:
+            for name in ("remove-disk", "torn-write", "start-late", "lost-response", "old-copy"):
+                run.round([Fault(name, [run.cluster.leader("transactions")])], seconds=2)
+            run.check()
+
     def test_a_short_soak(self):
         with Run(2, ["castellan"] * 4, follows=False) as run:
             while run.rounds < effort(6, 30):
-                run.round(faults.choose(run.random, run.cluster, list(faults.KINDS)))
+                run.round(
+                    faults.choose(
+                        run.random, run.cluster, [n for n, kind in faults.KINDS.items() if not kind.is_scenario]
+                    )
+                )
             run.check()
             self.assertGreater(run.cluster.power_failures, 0)
 

@@ -74,9 +74,11 @@ class Writer:
             for _ in range(self.random.randint(1, 3)):
                 self.send_some(producer, transaction)
                 self.pause(producer)
-            if producer.flush(30):
+            # An abort during an outage drops batches that a broker may have stored.
+            gives_up = producer.flush(1.5) > 0 and self.random.random() < 0.75
+            if not gives_up and producer.flush(30):
                 raise KafkaException(KafkaError(KafkaError._TIMED_OUT))
-            if self.random.random() < 0.25:
+            if gives_up or self.random.random() < 0.25:
                 producer.abort_transaction(30)
                 continue
             self.note("committing", transaction=transaction)
