@@ -11,20 +11,20 @@ from pathlib import Path
 
 from lib.paths import INTEROP, ROOT, skip
 
-COMMIT = "524db51"
+COMMIT = "0aa70c6f"
 
 
-def previous_binary() -> Path:
-    if "PREVIOUS_CASTELLAN_BIN" in os.environ:
+def previous_binary(commit: str = COMMIT) -> Path:
+    if commit == COMMIT and "PREVIOUS_CASTELLAN_BIN" in os.environ:
         return Path(os.environ["PREVIOUS_CASTELLAN_BIN"]).resolve()
     if not os.environ.get("BUILD_PREVIOUS"):
-        skip(f"needs the program of commit {COMMIT}: set PREVIOUS_CASTELLAN_BIN, or BUILD_PREVIOUS=1 to build it")
-    tree = INTEROP / f"castellan-{COMMIT}"
+        skip(f"needs the program of commit {commit}: set BUILD_PREVIOUS=1 to build it")
+    tree = INTEROP / f"castellan-{commit}"
     program = tree / "build" / "dev" / "castellan"
     if not program.exists():
-        archive = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, capture_output=True)
+        archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
         if archive.returncode:
-            skip(f"needs commit {COMMIT}: it is not in this repository's history")
+            skip(f"needs commit {commit}: it is not in this repository's history")
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
         subprocess.run([tree / "scripts" / "build", "castellan"], check=True, stdout=subprocess.DEVNULL)

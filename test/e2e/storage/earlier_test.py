@@ -22,6 +22,7 @@ from lib.sealed_segments import alarms, append, stored_keys  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
 EARLIER = ROOT / "test" / "golden" / "earlier"
+RELEASES = (".", "1.0.0")  # their folders
 
 
 def setUpModule():
@@ -42,11 +43,15 @@ def expected(name):
     return json.loads((EARLIER / f"{name}.json").read_text())
 
 
+def offered(name):
+    return [line for release in RELEASES for line in (EARLIER / release / f"{name}.txt").read_text().splitlines()]
+
+
 class Directories(unittest.TestCase):
     maxDiff = 4000
 
     def test_a_nodes_directory_opens_whole(self):
-        for name in ("stopped", "killed"):
+        for name in (f"{release}/{ending}" for release in RELEASES for ending in ("stopped", "killed")):
             with self.subTest(name), Node(start=False) as node:
                 unpack(name, node)
                 node.start()
@@ -76,12 +81,14 @@ class Directories(unittest.TestCase):
                 node.stop()
 
     def test_a_quorums_directories_open_whole(self):
-        def prepare(node):
-            node.format() if node.properties["process.roles"] == "broker" else unpack("quorum", node)
+        for name in (f"{release}/quorum" for release in RELEASES):
 
-        with static_quorum(prepare=prepare) as quorum:
-            quorum.wait_for_topics(expected("quorum")["topics"])
-            quorum.create("one-more")
+            def prepare(node, name=name):
+                node.format() if node.properties["process.roles"] == "broker" else unpack(name, node)
+
+            with self.subTest(name), static_quorum(prepare=prepare) as quorum:
+                quorum.wait_for_topics(expected(name)["topics"])
+                quorum.create("one-more")
 
 
 class GroupsInTheirFormerPartition(unittest.TestCase):
@@ -152,7 +159,7 @@ class Offers(unittest.TestCase):
     """The lists have a line for each thing offered; nothing may be missing today."""
 
     def assert_offered(self, name, now):
-        before = (EARLIER / f"{name}.txt").read_text().splitlines()
+        before = offered(name)
         self.assertEqual([line for line in before if line not in set(now)], [], f"{name} that are gone")
 
     def test_tools_and_their_flags(self):
@@ -165,7 +172,7 @@ class Offers(unittest.TestCase):
         apis, metrics = apis_and_metrics()
         self.assert_offered("metrics", metrics)
         now = {int(key): (int(low), int(high)) for key, low, high in map(str.split, apis)}
-        for line in (EARLIER / "apis.txt").read_text().splitlines():
+        for line in offered("apis"):
             key, low, high = map(int, line.split())
             with self.subTest(api=key):
                 self.assertIn(key, now)

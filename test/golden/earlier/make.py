@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""CASTELLAN_BIN=... make.py: has a program fill directories, and packs them with what a client saw (README.md)."""
+"""CASTELLAN_BIN=... make.py [FOLDER]: packs a program's directories with what a client saw (README.md)."""
 
 import json
 import subprocess
@@ -17,6 +17,7 @@ from lib.node import Node, wait_until  # noqa: E402
 from lib.offers import apis_and_metrics, flags, keys  # noqa: E402
 from lib.static_quorum import static_quorum  # noqa: E402
 
+OUTPUT = HERE.joinpath(*sys.argv[1:])
 PROPERTIES = {"log.cleaner.backoff.ms": "100", "log.segment.delete.delay.ms": "100"}
 GROUP = "readers"
 YEAR_2100 = 4_102_444_800_000  # producers are forgotten a day after their last record
@@ -64,17 +65,18 @@ def fill(node):
 
 
 def pack(name, nodes, seen):
-    (HERE / f"{name}.json").write_text(json.dumps(seen, sort_keys=True) + "\n")
-    with tarfile.open(HERE / f"{name}.tar.xz", "w:xz") as archive:
+    (OUTPUT / f"{name}.json").write_text(json.dumps(seen, sort_keys=True) + "\n")
+    with tarfile.open(OUTPUT / f"{name}.tar.xz", "w:xz") as archive:
         for node in nodes:
             keep = lambda entry: None if entry.name.endswith("/.lock") else entry  # noqa: E731
             archive.add(node.data, f"node-{node.properties['node.id']}", filter=keep)
 
 
 def main():
+    OUTPUT.mkdir(exist_ok=True)
     apis, metrics = apis_and_metrics()
     for name, lines in (("flags", flags()), ("keys", keys()), ("apis", apis), ("metrics", metrics)):
-        (HERE / f"{name}.txt").write_text("\n".join(lines) + "\n")
+        (OUTPUT / f"{name}.txt").write_text("\n".join(lines) + "\n")
     for name in ("stopped", "killed"):
         with Node(properties=PROPERTIES) as node:
             producer = fill(node)

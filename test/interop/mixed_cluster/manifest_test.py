@@ -53,7 +53,7 @@ class Handover(unittest.TestCase):
         self.hand_over("kafka")
 
     def test_an_earlier_release(self):
-        self.hand_over("castellan", previous_binary())
+        self.hand_over("castellan", previous_binary("524db51"))  # It knows no manifests.
 
 
 if __name__ == "__main__":
