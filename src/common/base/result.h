@@ -55,13 +55,13 @@ template <class T = void>
 struct [[nodiscard]] Result : std::expected<T, Error> {
   using Base = std::expected<T, Error>;
   using Base::Base;
-
-  // std::expected would compare its value with the whole other Result.
-  template <class Other>
-  friend bool operator==(const Result& left, const Result<Other>& right) {
-    return static_cast<const Base&>(left) == static_cast<const std::expected<Other, Error>&>(right);
-  }
 };
+
+// The operator of std::expected would compare its value with the whole other Result.
+template <class Left, class Right>
+bool operator==(const Result<Left>& left, const Result<Right>& right) {
+  return static_cast<const std::expected<Left, Error>&>(left) == static_cast<const std::expected<Right, Error>&>(right);
+}
 
 inline std::unexpected<Error> unexpected(Error error) { return std::unexpected<Error>(std::move(error)); }
 
