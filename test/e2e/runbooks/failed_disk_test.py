@@ -118,7 +118,9 @@ class Brokers(unittest.TestCase):
         self.last.start()
         self.cluster.wait_for_log("waits for broker 102: replica 101 has lost its folder")
         self.assertFalse((self.last.data / f"{TOPIC}-0").exists())
-        self.others[0].start()  # the third broker never returns
+        self.others[0].start()
+        self.cluster.wait_for_log("waits for broker 103: replica 101 has lost its folder")
+        self.others[1].start()
         records.assert_all_served()
         self.assertEqual(self.cluster.counter("castellan_empty_replica_elections_total"), 0)
 
