@@ -78,8 +78,10 @@ class LockedAppend {
     const RefusedBatches& refused = broker_.refused_batches();
     if (!batch_.sequenced || refused.empty() || planted(Fault::refused_batch_overtaken)) return ErrorCode::NONE;
     std::optional<LoggedSequence> logged;
-    if (const auto* producer = partition_.log()->producers().find(batch_.sequenced->key.producer_id))
-      logged = {producer->epoch, producer->last_sequence()};
+    if (const auto* producer = partition_.log()->producers().find(batch_.sequenced->key.producer_id)) {
+      logged = {producer->epoch, producer->last_sequence(),
+                state_.transactional_id && producer->current_transaction_first_offset < 0};
+    }
     return refused.check(*batch_.sequenced, logged, now.monotonic);
   }
 

@@ -40,13 +40,19 @@ bool log_can_judge(const SequencedBatch& batch, LoggedSequence logged) {
 
 ErrorCode RefusedBatches::check(const SequencedBatch& batch, std::optional<LoggedSequence> logged,
                                 MonotonicTime now) const {
-  if (logged && log_can_judge(batch, *logged)) return ErrorCode::NONE;
+  const bool follows_log = logged && log_can_judge(batch, *logged);
+  if (follows_log && (!logged->is_of_ended_transaction || logged->epoch != batch.epoch)) return ErrorCode::NONE;
   const std::scoped_lock lock(mutex_);
   if (has_lost_entry(batch.connection)) return ErrorCode::REQUEST_TIMED_OUT;
   const auto found = by_key_.find(batch.key);
   if (found == by_key_.end()) return ErrorCode::NONE;
   const Entry& entry = *found->second;
   if (batch.epoch != entry.latest.epoch || !is_later_sequence(batch.first_sequence, entry.first_sequence))
+    return ErrorCode::NONE;
+  // After an abort, librdkafka may have given the logged sequences to the refused batch. So a batch that is in flight
+  // behind that one only seems to follow the log.
+  if (follows_log &&
+      (batch.connection != entry.latest.connection || is_later_sequence(logged->last_sequence, entry.last_sequence)))
     return ErrorCode::NONE;
   const bool is_retry = !is_later_sequence(batch.first_sequence, entry.latest.first_sequence);
   const auto wait = batch.connection == entry.latest.connection ? wait_on_same_connection : wait_on_other_connection;

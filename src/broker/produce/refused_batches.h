@@ -55,6 +55,7 @@ struct SequencedBatch {
 struct LoggedSequence {
   int16_t epoch = 0;
   int32_t last_sequence = -1;
+  bool is_of_ended_transaction = false;
 };
 
 class RefusedBatches {

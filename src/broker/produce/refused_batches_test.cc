@@ -45,6 +45,15 @@ TEST_F(RefusedBatchesTest, later_sequences_get_the_error_until_the_refused_batch
   EXPECT_TRUE(refused_.empty());
 }
 
+TEST_F(RefusedBatchesTest, the_sequences_of_an_aborted_batch_do_not_stand_in_for_a_refused_one) {
+  logged_ = {.epoch = 0, .last_sequence = 9, .is_of_ended_transaction = true};
+  send(at(0), storage);
+  EXPECT_EQ(refused_.check(at(10), logged_, now_), storage);
+  EXPECT_EQ(refused_.check(at(10, 0, 2), logged_, now_), none) << "It was not in flight behind the refused batch.";
+  logged_->last_sequence = 19;
+  EXPECT_EQ(send(at(20)), none) << "Another leader has stored later batches.";
+}
+
 TEST_F(RefusedBatchesTest, a_permanent_error_holds_nothing_back) {
   send(at(0), ErrorCode::MESSAGE_TOO_LARGE);
   EXPECT_TRUE(refused_.empty());
