@@ -32,13 +32,14 @@ Changed cancel(const Context& context, const image::Topic& topic, const Partitio
   std::erase_if(target.isr, was_added);
   target.removing.clear();
   target.adding.clear();
-  if (target.isr.empty()) {
+  // Before a comparison of the logs, an added replica may have the only copy.
+  if (target.isr.empty() || (has_no_complete_replica(now) && !now.adding.empty())) {
     if (target.replicas.empty()) return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Invalid replica assignment: addingReplicas contains all replicas.");
     if (!unclean_election_enabled(context, topic.name)) {
       return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
                   "Unable to revert partition assignment for {}:{} because it would require an unclean leader election.", topic.name, key.partition);
     }
-    target.isr = {target.replicas.front()};
+    if (target.isr.empty()) target.isr = {target.replicas.front()};
   }
   return change_or_recover_partition(context, topic, key, now, target, rules_for(context, topic, now));
 }

@@ -139,6 +139,18 @@ TEST_P(UncleanRecoveryTest, a_reassignment_removes_no_replica_before_the_compari
   EXPECT_EQ(leader(), 2);
 }
 
+TEST_P(UncleanRecoveryTest, a_cancellation_removes_no_replica_before_the_comparison) {
+  cluster_.add_broker(4);
+  wire::AlterPartitionReassignmentsRequest request;
+  request.topics.push_back({.name = "t", .partitions = {{.replicas = Ids{1, 2, 3, 4}}}});
+  cluster_.begin(request);
+  stop_all();
+  start_with(3, new_disk);
+  request.topics[0].partitions[0].replicas.reset();
+  cluster_.begin(request);
+  EXPECT_EQ(ids(cluster_.partition("t").adding()), Ids{4});
+}
+
 TEST_P(UncleanRecoveryTest, the_timeout_begins_with_the_last_leaders_report) {
   stop_all();
   start_with(1, 90);
