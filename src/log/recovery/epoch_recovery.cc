@@ -172,7 +172,9 @@ bool EpochRecovery::lacks_only_unsynced_epochs() const {
 }
 
 Result<bool> EpochRecovery::finish(int64_t start_offset, int64_t end_offset) {
-  const bool was_truncated = cache_.truncate_from_end(end_offset);
+  // After retention has deleted all records, only the entry at the log end shows an election how old this log is.
+  const bool is_emptied = log_.config.is_partition && end_offset > 0 && start_offset == end_offset;
+  const bool was_truncated = cache_.truncate_from_end(is_emptied ? end_offset + 1 : end_offset);
   has_changed_ |= was_truncated;
   const bool may_omit_epochs =
       cache_.entries().empty() ? was_truncated : log_.config.is_tiered || (log_.config.is_partition && plan_.scan_from);

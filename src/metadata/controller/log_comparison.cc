@@ -44,10 +44,9 @@ class LogComparison {
         return {Action::wait, unknown->id};
       if (const Candidate* unknown = first({silent})) {
         if (!last_leader_ && !first({replaced})) return {Action::wait, unknown->id};  // It may have led last.
-        if (!best || !has_records(*best)) {
-          if (std::ranges::count(input_.candidates, silent, &Candidate::state) > 1) return {Action::wait, unknown->id};
-          best = unknown;
-        }
+        if ((best && has_records(*best)) || std::ranges::count(input_.candidates, silent, &Candidate::state) > 1)
+          return {Action::wait_for_operator, unknown->id};
+        best = unknown;
       }
     }
     if (!best) return {};
@@ -76,8 +75,15 @@ class LogComparison {
     return {best_of_all == best ? Action::elect : Action::wait_until_timeout, best_of_all->id};
   }
 
-  static bool has_records(const Candidate& candidate) {
-    return candidate.state == reported && candidate.log.end.offset > 0;
+  bool has_records(const Candidate& candidate) const {
+    return candidate.state == reported && candidate.log.end.offset > 0 && !is_emptied_and_outdated(candidate);
+  }
+
+  // An unclean election may have abandoned this log, so its end offset does not show that later records are deleted.
+  bool is_emptied_and_outdated(const Candidate& candidate) const {
+    const auto& epochs = candidate.log.history.earlier_epochs;
+    return &candidate != last_leader_ && candidate.log.end.last_epoch < 0 && !epochs.empty() &&
+           epochs.back().epoch < highest_epoch_;
   }
 
   bool has_last_leaders_log() const {

@@ -17,6 +17,7 @@ Candidate log(int32_t epoch, int64_t end, int64_t epoch_start = 0, std::vector<w
           .log = {{epoch, epoch_start, end}, {.earlier_epochs = std::move(earlier)}},
           .is_electable = true};
 }
+Candidate emptied(int32_t epoch, int64_t end) { return log(-1, end, 0, {{epoch, end}}); }
 Candidate committed(int64_t high_watermark, Candidate candidate) {
   candidate.log.history.high_watermark = high_watermark;
   return candidate;
@@ -69,6 +70,10 @@ const Case cases[] = {
   {"a later epoch may extend the log",   safe, {log(5, 130, 120, {{4, 0}}), log(4, 120)},   2, 0, elect(1)},
   {"retention has emptied the best log", safe, {log(3, 50), log(-1, 100), log(4, 90)},      1, 0, elect(2)},
   {"retention has emptied a stale log",  safe, {log(-1, 50), log(4, 90)},                   1, 0, elect(2)},
+  {"or an abandoned one",                safe, {emptied(3, 100), log(4, 90)},               2, 0, elect(2)},
+  {"which loses beside a new disk too",  safe, {emptied(3, 100), log(4, 90), replaced},     3, 0, elect(2)},
+  {"deleted offsets are not used again", safe, {emptied(4, 100), log(4, 90)},               2, 0, elect(1)},
+  {"nor are those of the last leader",   safe, {emptied(3, 100), log(4, 90)},               1, 0, elect(1)},
   {"an only replica does not wait",      safe, {log(4, 90)},                                1, 0, elect(1)},
 
   {"the last leader is awaited",         safe, {log(4, 90), log(4, 90), absent},            3, forever, wait(3)},
@@ -106,9 +111,10 @@ const Case cases[] = {
   {"a silent last leader is elected",    safe, {log(4, 90), absent, silent},                3, 0, elect(3)},
   {"when it is unfenced",                safe, {log(4, 90), log(4, 90), fenced(silent)},    3, forever, wait(3)},
   {"a silent replica is not awaited",    safe, {silent, log(4, 90), log(4, 90)},            3, 0, elect(3)},
-  {"a silent last leader's new disk",    safe, {silent, log(4, 90), replaced},              none, 0, elect(2)},
+  {"a silent last leader's new disk",    safe, {log(4, 80), log(4, 90), replaced},          none, 0, elect(2)},
+  {"a silent replica may have more",     safe, {silent, log(4, 90), replaced},              3, forever, manual(1)},
   {"one silent replica can have all",    safe, {silent, empty, replaced},                   3, 0, elect(1)},
-  {"two of them cannot be compared",     safe, {silent, silent, replaced},                  none, forever, wait(1)},
+  {"two of them cannot be compared",     safe, {silent, silent, replaced},                  none, forever, manual(1)},
 
   {"all have reported",                  unclean, {log(4, 80), log(4, 90)},                 none, 0, elect(2)},
   {"reports are awaited",                unclean, {log(4, 80), pending},                    none, 4, timed(2)},

@@ -46,6 +46,8 @@ wire::LogReport report_log(const Replica& replica, const std::optional<LogOutlin
   };
   // An epoch without records does not count: the log may have lost them.
   const ptrdiff_t last = epochs_below(log->end) - 1;
+  if (log->start >= log->end && log->end > 0 && !log->epochs.empty())
+    report.history.earlier_epochs = {log->epochs.back()};
   if (log->start >= log->end || last < 0) return report;
   const ptrdiff_t first = std::max<ptrdiff_t>(
       {0, epochs_below(report.history.high_watermark) - 1, last - ptrdiff_t{wire::LogHistory::max_epochs}});
