@@ -11,6 +11,7 @@
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/throttled_replicas.h"
+#include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {
@@ -248,7 +249,11 @@ void ReplicaManager::update(const image::Topic& topic, int32_t index, const imag
   // The metadata may be older than the state that the leader and the controller have agreed on since.
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
   const bool rebuilt = !fresh && make_lost_folder(*slot, metadata);
-  if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id)) slot->step(Replica::InSync{});
+  if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline() &&
+      !slot->replica().is_incomplete()) {
+    if (slot->replica().folder() == Replica::Folder::shortened) set_loss_mark(context_, *slot, false);
+    slot->step(Replica::InSync{});
+  }
   // The controller elects when it learns of a directory, but from its earlier state. So the report is sent twice.
   const auto assigned = metadata.directory_of(context_.node_id);
   // Images can be skipped, and with them the state in which the directory was lost.

@@ -7,9 +7,20 @@
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/eligibility_of.h"
+#include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
+
+namespace {
+
+// Other replicas would truncate their logs to match this one, without a comparison.
+bool is_relied_on(NodeId self, const image::Partition& metadata) {
+  return metadata.replicas().size() > 1 &&
+         (metadata.leader() == self || eligibility_of(self, metadata).counts_as_complete());
+}
+
+}  // namespace
 
 log::OpenOptions ReplicaManager::open_options(const LogDirectories::Directory& directory, const Partition& partition,
                                               const image::Partition& metadata) const {
@@ -34,12 +45,16 @@ void ReplicaManager::place(Partition& partition, LogDirectories::Directory& dire
 void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
   place(partition, directory);
   const auto synced = directory.state->recovery_points.find(partition.topic_partition());
-  if (!all_opened_ && partition.replica().folder() == Replica::Folder::present &&
-      synced != directory.state->recovery_points.end() && log->log_end_offset() < synced->second)
-    partition.step(Replica::FolderMissing{Replica::Folder::shortened});
+  const bool lacks_synced = partition.log_id().number == 0 && synced != directory.state->recovery_points.end() &&
+                            log->log_end_offset() < synced->second;
   if (partition.set_log(context_.now().monotonic, std::move(log), directory.path).has_recovered) {
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
+  }
+  if (partition.replica().folder() == Replica::Folder::present &&
+      (lacks_synced || partition.replica().is_incomplete())) {
+    partition.step(Replica::FolderMissing{Replica::Folder::shortened});
+    set_loss_mark(context_, partition, true);
   }
   collect_removals(partition);
   note_damage(partition);
@@ -60,12 +75,20 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
   if (partition.log_id().number == 0) partition.raise_stored_log_start(options.log_start_offset);
   if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
   partition.reopening()->options = options;
+  const auto folder = directory.state->folder_path(partition.topic_partition());
+  if (has_loss_mark(context_, folder)) partition.step(Replica::FolderMissing{Replica::Folder::shortened});
+  if (is_relied_on(context_.node_id, metadata)) {
+    // A running broker does not register again, so a replica that has lost records must resign.
+    if (all_opened_) partition.reopening()->expected_end = options.recovery_point;
+    // Somebody has copied the folder here. After a resignation, the controller cannot see the change of directory.
+    eligible_in_error_ |= metadata.directory_of(context_.node_id) == directory_lost && !options.had_records &&
+                          !directory.state->recovery_points.contains(partition.topic_partition());
+  }
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
-    TRY(opened, open_folder(*partition.reopening(), context_.files,
-                            directory.state->folder_path(partition.topic_partition()), log_config_of(partition)));
+    TRY(opened, open_folder(*partition.reopening(), context_.files, folder, log_config_of(partition)));
     note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
-    if (!opened->segments().lacks_indexes()) {
+    if (!opened->segments().lacks_indexes() && opened->log_end_offset() >= partition.reopening()->expected_end) {
       serve(partition, std::move(opened), directory);
       return {};
     }
@@ -125,18 +148,22 @@ Result<void> ReplicaManager::try_open_or_create(Partition& partition, const imag
     partition.step(Replica::FolderMissing{missing.outcome});
     eligible_in_error_ |= missing.registers_as_crashed;
   };
+  // The folder has gone since a failed attempt to open it. Only a new registration ends its replica's eligibility.
+  const bool needs_restart = all_opened_ && old && partition.replica().folder() == Replica::Folder::present &&
+                             is_relied_on(context_.node_id, metadata);
   for (auto& directory : directories().all()) {
     if (!directory->online()) continue;
     const bool made = directory->state->made(partition.id().topic, partition.index());
     // Only the checkpoints record a folder that Apache Kafka made, by its name.
     if (!all_opened_ && (made || eligibility.counts_as_complete()))
       note_loss(partition, metadata, 0, open_options(*directory, partition, metadata).recovery_point);
-    const auto missing = decide_missing_folder(eligibility, made);
+    const auto missing = decide_missing_folder(eligibility, made || needs_restart);
     if (missing.outcome != Replica::Folder::lost) continue;
     note_missing(missing);
     const auto* way_out = metadata.replicas().size() > 1
                               ? "It is copied again when another replica leads, which may take an unclean election"
                               : "To go on without its records make the folder by hand and restart, or delete the topic";
+    if (needs_restart) way_out = "Restart this broker, so that no election waits for this replica";
     return refused(fmt::format("its folder {} is lost. {}", directory->state->folder_path(name), way_out));
   }
   auto [directory, refusal] = logs_.choose_directory(partition, assigned, old);

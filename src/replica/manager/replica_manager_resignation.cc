@@ -60,7 +60,14 @@ void ReplicaManager::decide_resignation(Partition& partition) {
   using Resign = partition::ReplicaActions::Resign;
   if (!can_resign()) return;
   const partition::ReplicaActions actions = partition.step(Replica::Review{view_of(partition)});
-  if (actions.all_are_lost) offer_what_is_left(partition);
+  if (partition.config().unclean_leader_election_enable) {
+    if (actions.all_are_lost) offer_what_is_left(partition);
+  } else if (partition.replica().is_incomplete() && partition.leader() == no_node) {
+    context_.lines.complain(
+        fmt::format("{} has no leader, and this replica has lost its last records. If no other replica is elected, "
+                    "restart this broker, so that the controller compares the logs",
+                    partition.name()));
+  }
   if (actions.resign && actions.resign != Resign::again) {
     logging::server.warn("{} gives up its leadership and its place in the ISR until {}", partition.name(),
                          actions.resign == Resign::until_writable ? "it can be written again" : "it is repaired");
@@ -97,12 +104,6 @@ void ReplicaManager::wait_for_space(Partition& partition) {
 
 // Every replica has resigned, and this one lacks acknowledged records. Another may have them and only be offline.
 void ReplicaManager::offer_what_is_left(Partition& partition) {
-  if (!partition.config().unclean_leader_election_enable) {
-    return context_.lines.complain(
-        fmt::format("{} has no leader, and this replica has lost its last records. If no other replica has "
-                    "them, restart this broker to go on without them",
-                    partition.name()));
-  }
   const auto offer = [this, id = partition.log_id(), leader_epoch = partition.leader_epoch()] {
     auto* same = still_with(id);
     if (!same || same->leader_epoch() != leader_epoch || !same->replica().is_incomplete()) return;

@@ -3,18 +3,21 @@
 """The controller compares the logs after a crash of all brokers, also between this release and the previous one."""
 
 import os
+import shutil
 import unittest
 
 from lib import wire
 from lib.cluster import Cluster
+from lib.messages import ask
 from lib.node import wait_until
 from lib.previous_release import previous_binary
 
 PROPERTIES = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500"}
+UNCLEAN = 1
 
 
 class LogComparison(unittest.TestCase):
-    def begin(self, programs=(None,) * 4, **properties):
+    def begin(self, programs=(None,) * 4, has_second_disk=False, **properties):
         """Brokers 1 to 3 have topic t, and node 4 is the controller. None stands for the program under test."""
         self.cluster = self.enterContext(Cluster(["castellan"] * 4, PROPERTIES | properties, start=False))
         *self.brokers, self.controller = self.cluster.nodes
@@ -25,6 +28,9 @@ class LogComparison(unittest.TestCase):
             if node is not self.controller:
                 listener = f"PLAINTEXT://{node.bootstrap}"
                 node.properties |= {"process.roles": "broker", "listeners": listener, "advertised.listeners": listener}
+            if has_second_disk:
+                spare = node.folder / "spare"
+                node.properties |= {"log.dirs": f"{spare},{node.data}", "cordoned.log.dirs": spare}
             node.format()
         self.start(self.controller, *self.brokers)
         self.cluster.ask(lambda c: c.create_topic("t", replicas=[[1, 2, 3]]) == 0)
@@ -80,9 +86,90 @@ class LogComparison(unittest.TestCase):
             segment.unlink()
         self.start(first, third)
         expected = "waits for broker 2: replica 1 ends at offset 0 in epoch -1 and has lost records"
-        wait_until(lambda: expected in self.controller.log_text(), 60, self.controller.log_tail)
+        self.wait_for_line(self.controller, expected)
+        first.restart()  # Its checkpoints no longer show the loss.
         second.start()
         self.wait_for_values(b"first", b"second")
+        wait_until(lambda: not (first.data / "t-0" / "castellan.records-lost").exists(), 60, first.log_tail)
+
+    def wait_for_line(self, node, text):
+        wait_until(lambda: text in node.log_text(), 60, node.log_tail)
+
+    def start_eligible_replica_that_cannot_be_opened(self, while_stopped=lambda node: None):
+        """Broker 2 runs alone. It is in the ELR with broker 1, and has reported its directory as lost."""
+        first, second, third = self.brokers
+        self.write(b"second", acks=-1)
+        for node in third, second, first:
+            node.stop()
+        obstacle = second.data / "t-0" / "leader-epoch-checkpoint"
+        obstacle.unlink()
+        obstacle.mkdir()
+        while_stopped(second)
+        second.start()
+
+        def is_offline(connection):
+            [state] = ask(connection, "Metadata", 9, Topics=[{"Name": "t"}])["Topics"][0]["Partitions"]
+            return state["LeaderId"] == -1 and 2 in state["OfflineReplicas"]
+
+        self.cluster.ask(is_offline)
+        return second, obstacle
+
+    def assert_the_others_bring_all_back(self):
+        self.start(self.brokers[0], self.brokers[2])
+        self.cluster.wait_all_in_sync()
+        self.wait_for_values(b"first", b"second")
+
+    def test_an_eligible_replica_that_is_opened_late_without_its_segment_is_not_elected(self):
+        self.begin()
+        node, obstacle = self.start_eligible_replica_that_cannot_be_opened()
+        (obstacle.parent / f"{0:020}.log").unlink()
+        obstacle.rmdir()
+        self.wait_for_line(node, "t-0 is online again")
+        self.assert_the_others_bring_all_back()
+        self.assertIn("restart this broker, so that the controller compares the logs", node.log_text())
+
+    def test_an_eligible_replica_whose_folder_goes_between_two_attempts_to_open_it_is_not_elected(self):
+        self.begin()
+        # A directory of Apache Kafka has no list of its folders.
+        node, obstacle = self.start_eligible_replica_that_cannot_be_opened(
+            lambda n: (n.data / ".castellan_partitions").unlink()
+        )
+        obstacle.parent.rename(node.folder / "away")
+        self.wait_for_line(node, "t-0 is lost. Restart this broker")
+        self.assert_the_others_bring_all_back()
+
+    def test_an_old_copy_of_a_resigned_replica_on_the_remaining_disk_is_not_elected(self):
+        self.begin(has_second_disk=True)
+        node = self.brokers[1]
+        spare = node.folder / "spare"
+        shutil.copytree(node.data / "t-0", node.folder / "copy")
+        self.start_eligible_replica_that_cannot_be_opened()
+        node.stop()
+        (node.folder / "copy").rename(spare / "t-0")
+        node.properties |= {"log.dirs": spare, "cordoned.log.dirs": ""}
+        node.start()
+        self.assert_the_others_bring_all_back()
+
+    def test_an_emptied_log_that_an_unclean_election_has_abandoned_does_not_beat_later_records(self):
+        self.begin()
+        first, second, third = self.brokers
+        third.stop()
+        for _ in range(3):
+            self.write(b"abandoned", acks=-1)
+        second.stop()
+        self.cluster.ask(lambda c: c.delete_records("t", 0, 4) == (0, 4))
+        first.stop()
+        third.start()
+        with third.connect() as connection:
+            wanted = [{"Topic": "t", "Partitions": [0]}]
+            ask(connection, "ElectLeaders", 1, ElectionType=UNCLEAN, TopicPartitions=wanted, TimeoutMs=30000)
+        second.start()
+        self.write(b"later", acks=-1)
+        self.kill_in_turn(second, third)
+        first.start()
+        first.restart()
+        self.start(second, third)
+        self.wait_for_values(b"first", b"later")
 
     def lose_the_last_leaders_tail(self, programs):
         self.begin(programs)
