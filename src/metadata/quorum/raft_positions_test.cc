@@ -143,6 +143,17 @@ TEST_F(RecordedPositions, a_hole_is_damage_if_it_was_acknowledged_or_if_that_is_
   EXPECT_EQ(*copy->read_file(segment), damaged);
 }
 
+TEST_F(RecordedPositions, a_downloaded_snapshot_replaces_a_shorter_log_of_a_later_epoch) {
+  const log::SnapshotId downloaded{end.value + 10, 0};
+  const auto writer = *log::SnapshotWriter::create(*copy, node.folder, downloaded);
+  ASSERT_TRUE(writer->append(log::snapshot_header_batch(downloaded, 0, nullptr, nullptr, 0)));
+  ASSERT_TRUE(writer->append(log::snapshot_footer_batch(downloaded, 1, 0)));
+  ASSERT_TRUE(writer->freeze());
+  const auto opened = open(3);
+  ASSERT_TRUE(opened) << opened.error().message;
+  EXPECT_EQ(opened->recovered.log.start.value, downloaded.end_offset);
+}
+
 TEST_F(RecordedPositions, offsets_that_are_missing_between_two_segments_are_damage) {
   const Bytes bytes = *copy->read_file(segment);
   ASSERT_TRUE(copy->replace_file(segment, BytesView(bytes).first(third_last().position)));

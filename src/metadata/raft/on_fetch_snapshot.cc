@@ -11,6 +11,11 @@ namespace {
 
 constexpr Duration rest_without_room = std::chrono::seconds(10);
 
+// A log that is long enough may still have uncommitted records of another epoch in place of the snapshot's.
+bool has_records_of(const LogSummary& log, SnapshotId id) {
+  return id.offset <= log.start || (id.offset <= log.end && log.epochs.epoch_at(id.offset - 1) == id.epoch);
+}
+
 }  // namespace
 
 void Core::on_fetch_snapshot(uint64_t token, const std::string& listener, const FetchSnapshotRequest& request) {
@@ -83,13 +88,13 @@ void Core::on_snapshot_not_stored(SnapshotId id) {
 void Core::on_snapshot_stored(const SnapshotStored& stored) {
   auto* follower = std::get_if<Follower>(&role_);
   if (!follower || !follower->download || follower->download->id != stored.id) {
-    // Followed somebody else meanwhile. It is a committed snapshot all the same, and is kept if the log reaches it.
-    if (stored.id.offset <= log_.end) log_.add_snapshot(stored.id);
+    // Followed somebody else meanwhile. It is a committed snapshot all the same, and is kept if the log has its records.
+    if (has_records_of(log_, stored.id)) log_.add_snapshot(stored.id);
     return;
   }
   follower->download.reset();
   put_off_election(config_.fetch_timeout);
-  if (stored.id <= log_.last()) {
+  if (has_records_of(log_, stored.id)) {
     log_.add_snapshot(stored.id);
     return;
   }
