@@ -10,6 +10,7 @@
 #include "log/directory/partition_metadata.h"
 #include "log/metadata_snapshot.h"
 #include "log/quorum_state_file.h"
+#include "log/segment.h"
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/copy_file.h"
 #include "metadata/raft/control_records.h"
@@ -348,11 +349,19 @@ class Opening {
     return {};
   }
 
+  // A clean shutdown leaves a producer snapshot at the log's end, and tears no write. The acknowledged position does not
+  // show that after a shutdown of Apache Kafka, which appends without recording it.
+  bool was_closed_cleanly() const {
+    const int64_t end = result_.log->log_end_offset();
+    const bool has_rolled_there = end == result_.log->segments().active_offset();
+    return !has_rolled_there && files_.exists(io::join(result_.folder, log::segment_file_name(end, log::snapshot_suffix)));
+  }
+
   // Fails if the truncation would give up acknowledged records that no other voter has.
   Result<void> prepare_truncation(const log::DamagedRange& range) {
     auto& acknowledged = result_.recovered.acknowledged;
     // The pages of a write that was not synced reach the disk in any order.
-    const bool is_torn = acknowledged && range.first_offset >= acknowledged->offset.value && !planted(Fault::metadata_hole_taken_for_damage);
+    const bool is_torn = acknowledged && range.first_offset >= acknowledged->offset.value && !was_closed_cleanly() && !planted(Fault::metadata_hole_taken_for_damage);
     if (is_torn) {
       std::erase_if(result_.notices, [&](const Notice& line) { return line.text.starts_with(range.text()); });
       notice(Notice::Level::warning, fmt::format("{} has a torn write at byte {}, and is truncated to offset {}. This node has acknowledged up to offset {}", range.file,

@@ -143,6 +143,16 @@ TEST_F(RecordedPositions, a_hole_is_damage_if_it_was_acknowledged_or_if_that_is_
   EXPECT_EQ(*copy->read_file(segment), damaged);
 }
 
+// Apache Kafka appends to the log, and leaves the acknowledged position as it was.
+TEST_F(RecordedPositions, a_hole_behind_the_acknowledged_position_is_damage_after_a_clean_shutdown) {
+  ASSERT_TRUE(node.stop());
+  copy_as_after_kill();
+  acknowledge(snapshot_end);
+  erase(third_last());
+  for (int start = 0; start < 2; ++start) EXPECT_FALSE(open(1));
+  for (int start = 0; start < 2; ++start) EXPECT_FALSE(votes());
+}
+
 TEST_F(RecordedPositions, a_downloaded_snapshot_replaces_a_shorter_log_of_a_later_epoch) {
   const log::SnapshotId downloaded{end.value + 10, 0};
   const auto writer = *log::SnapshotWriter::create(*copy, node.folder, downloaded);

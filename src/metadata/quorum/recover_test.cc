@@ -139,10 +139,13 @@ TEST_P(RecoverTest, damage_is_truncated_on_request_and_its_copy_kept) {
   EXPECT_FALSE(plan_recovery(survey, truncating)) << "no truncation restores a missing beginning";
 }
 
-TEST_P(RecoverTest, a_hole_that_was_not_acknowledged_needs_no_consent) {
+TEST_P(RecoverTest, a_hole_that_was_not_acknowledged_needs_no_consent_after_a_crash) {
+  const Offset end = survey_directory(files, node.directory)->end.offset;
   const uint64_t size = files.read_file(log_file())->size();
   ASSERT_TRUE((*files.open(log_file(), io::OpenMode::read_write))->write_at(size - 300, Bytes(100, 0)));
   ASSERT_TRUE(AcknowledgedFile(files, node.directory).write({node.cluster_id, node.directory_id, survey_directory(files, node.directory)->end}));
+  EXPECT_FALSE(plan()) << "after a clean shutdown";
+  ASSERT_TRUE(files.remove(fmt::format("{}/{:020}.snapshot", node.folder, end.value)));
   const auto planned = plan();
   ASSERT_TRUE(planned) << planned.error().message;
   EXPECT_TRUE(recover(files, *planned, world.wall()));

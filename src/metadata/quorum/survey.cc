@@ -9,6 +9,7 @@
 #include "log/leader_epochs.h"
 #include "log/metadata_snapshot.h"
 #include "log/quorum_state_file.h"
+#include "log/segment.h"
 #include "log/segment_scan.h"
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/metadata_directory.h"
@@ -89,6 +90,10 @@ class Surveying {
       if (const auto base = base_offset_of(entry.name); base && !entry.is_directory) bases.push_back(*base);
     }
     std::ranges::sort(bases);
+    for (const auto& entry : entries) {
+      const auto offset = entry.name.ends_with(log::snapshot_suffix) ? log::parse_segment_file_name(entry.name) : std::nullopt;
+      if (offset && !std::ranges::binary_search(bases, *offset)) closed_at_ = std::max(closed_at_, *offset);
+    }
     const int64_t covered = found_.snapshot ? found_.snapshot->offset.value : 0;
     if (bases.empty()) {
       found_.start = Offset{covered};
@@ -109,7 +114,7 @@ class Surveying {
 
   // The first hole decides, by the rule of metadata_directory.h.
   void note_hole(int64_t offset, const std::string& what) {
-    const bool is_torn = found_.damage.empty() && found_.acknowledged && offset >= found_.acknowledged->offset.value;
+    const bool is_torn = found_.damage.empty() && found_.acknowledged && offset >= std::max(found_.acknowledged->offset.value, closed_at_);
     if (is_torn) found_.remarks.push_back(what + "; a torn write that was not acknowledged, to be truncated");
     else found_.damage.push_back(what);
     has_hole_ = true;
@@ -185,6 +190,7 @@ class Surveying {
   io::FileSystem& files_;
   Survey found_;
   bool has_hole_ = false;
+  int64_t closed_at_ = 0;  // The last clean shutdown has left a producer snapshot at this offset.
 };
 
 }  // namespace
