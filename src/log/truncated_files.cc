@@ -40,6 +40,31 @@ Result<bool> copy_tail(Segment& segment, uint64_t position, io::FileSystem& file
   return copy != nullptr;
 }
 
+Result<bool> begins_with_tail(io::FileSystem& files, const std::string& path, Segment& segment, uint64_t position) {
+  TRY(const auto source, segment.file());
+  TRY(const auto file, files.open(path, io::OpenMode::read_only));
+  Bytes expected, found;
+  for (uint64_t at = position; at < segment.size(); at += expected.size()) {
+    expected.resize(std::min(truncated_copy_block_bytes, segment.size() - at));
+    found.resize(expected.size());
+    TRY_VOID(source->read_at(at, expected));
+    TRY(const size_t length, file->read_at(at - position, found));
+    if (length < expected.size() || found != expected) return false;
+  }
+  return true;
+}
+
+// An Apache Kafka leader with wrong leader epochs makes its follower truncate and fetch the same batches without end.
+// A file for each round would fill the disk.
+bool is_kept_already(LogFolder& folder, Segment& segment, uint64_t position, int64_t offset) {
+  const auto entries = folder.files().list(folder.directory());
+  const auto has_them = [&](const io::DirectoryEntry& entry) {
+    return has_committed_records(entry.name) && parse_segment_file_name(entry.name) == offset &&
+           begins_with_tail(folder.files(), folder.path(entry.name), segment, position).value_or(false);
+  };
+  return entries && std::ranges::any_of(*entries, has_them);
+}
+
 void report_kept(LogFolder& folder, const Segment& segment, const std::string& name) {
   const std::string duration = has_committed_records(name)
                                    ? "until an operator removes that file"
@@ -73,6 +98,7 @@ void note_truncated_file(LogFolder& folder, const std::string& name) {
 
 Result<void> keep_by_rename(LogFolder& folder, Segment& segment, int64_t offset, Keep keep, WallTime now) {
   if (keep == Keep::nothing || segment.size() == 0) return {};
+  if (keep == Keep::until_removed && is_kept_already(folder, segment, 0, offset)) return {};
   std::vector<std::shared_ptr<io::File>> unsynced;
   if (keep == Keep::until_removed) TRY_VOID(segment.files_to_sync(unsynced, false));
   const std::string name = unused_truncated_name(folder, offset, keep, now);
@@ -87,6 +113,7 @@ Result<void> keep_by_rename(LogFolder& folder, Segment& segment, int64_t offset,
 Result<void> keep_by_copy(LogFolder& folder, Segment& segment, uint64_t position, int64_t offset, Keep keep,
                           WallTime now) {
   if (keep == Keep::nothing) return {};
+  if (keep == Keep::until_removed && is_kept_already(folder, segment, position, offset)) return {};
   io::FileSystem& files = folder.files();
   // Under this name, a copy that a crash has interrupted expires.
   std::string name = unused_truncated_name(folder, offset, Keep::for_some_days, now);

@@ -82,6 +82,19 @@ TEST(TruncatedFiles, a_second_truncation_at_the_same_time_replaces_no_file) {
   EXPECT_EQ(follower.content().size(), 7 * follower.batches[0].size());
 }
 
+TEST(TruncatedFiles, batches_that_are_fetched_and_truncated_again_are_kept_once) {
+  for (const int64_t offset : {4, 5}) {
+    Follower follower;
+    for (int round = 0; round < 3; ++round) {
+      follower.log->set_high_watermark(6);
+      ASSERT_TRUE(follower.log->truncate_to(offset, follower.now));
+      EXPECT_EQ(follower.content(log_suffix).size(), offset * follower.batches[0].size());
+      ASSERT_TRUE(follower.log->append_as_follower(follower.written_from(offset), follower.now));
+    }
+    EXPECT_EQ(follower.content(), follower.written_from(offset));
+  }
+}
+
 TEST(TruncatedFiles, no_error_and_no_power_failure_destroys_a_committed_record) {
   for (const int error : {EIO, ENOSPC, EMFILE}) {
     for (int failing = 0, operations = 1; failing < operations; ++failing) {
