@@ -119,8 +119,8 @@ void Integrity::compare_with_manifest(SegmentSet::Iterator at, const SegmentRead
     report({at->first, end, segment.path(), 0, 0, reason, DamagedRange::Kind::headers}, accepts);
     if (!accepts) return;
   }
-  manifest_.record(
-      {at->first, end, segment.size(), digest, reading.largest_timestamp, entry->transaction_index_checksum});
+  manifest_.record({at->first, entry->end_offset, segment.size(), digest, reading.largest_timestamp,
+                    entry->transaction_index_checksum});
 }
 
 void SegmentReading::add(const SegmentScanner& scanner, const record::BatchView& batch) {

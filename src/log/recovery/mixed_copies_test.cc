@@ -124,16 +124,40 @@ TEST(MixedCopies, segments_that_a_compaction_has_merged_between_two_passes_are_s
 }
 
 TEST(MixedCopies, a_segment_that_is_restored_after_its_loss_was_accepted_stays) {
-  Copied replica(false);
-  replica.options.only_replica = true;
-  replica.append_up_to(15);
-  const auto backup = replica.back_up(segment_file_name(4, log_suffix));
-  replica.stop();
-  ASSERT_TRUE(replica.files.remove(replica.path(backup.begin()->first)));
-  replica.start();
-  replica.restore(backup, true);
-  replica.start();
-  EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
+  for (const bool is_compacted : {false, true}) {
+    Copied replica(is_compacted);
+    replica.options.only_replica = true;
+    replica.append_up_to(15);
+    const auto backup = replica.back_up(segment_file_name(4, log_suffix));
+    replica.stop();
+    ASSERT_TRUE(replica.files.remove(replica.path(backup.begin()->first)));
+    replica.start();
+    replica.restore(backup, true);
+    replica.start();
+    EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
+  }
+}
+
+TEST(MixedCopies, the_copy_of_a_repair_stays_beside_the_manifest_from_before_it) {
+  Copied follower, leader;
+  for (Copied* replica : {&follower, &leader}) {
+    for (const auto* key : {"a", "b", "c", "c", "d", "e", "f"}) replica->data(key, "1");
+    replica->roll();
+    replica->data("z", "1");
+    replica->set_segment_bytes(150);
+    replica->compact(1);
+  }
+  // The cleaner's second segment begins at offset 3, behind the gap. That of the copy begins at 2.
+  follower.damage({6});
+  follower.back_up();
+  const auto manifest = follower.back_up(manifest_suffix);
+  const auto task = follower.copy_from(leader, RepairTask::Purpose::repair_whole_log);
+  follower.stop();
+  ASSERT_TRUE(task->install());
+  for (const auto& [name, bytes] : manifest) ASSERT_TRUE(follower.files.replace_file(follower.path(name), bytes));
+  follower.start();
+  EXPECT_TRUE(follower.log->segments().contains(2));
+  EXPECT_EQ(follower.read_all(*follower.log), leader.read_all(*leader.log));
 }
 
 TEST(MixedCopies, a_gap_that_is_larger_than_a_segment_is_repaired_into_several) {

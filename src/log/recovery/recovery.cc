@@ -127,7 +127,9 @@ Result<void> Recovery::record_segments() {
   for (auto at = segments.begin(); segments.is_sealed(at); ++at) {
     const SealedSegment* known = log_.manifest.find(at->first);
     SealedSegment entry = known ? *known : SealedSegment{.base_offset = at->first, .size = at->second->size()};
-    entry.end_offset = segments.end_of(at);
+    const int64_t end = segments.end_of(at);
+    // An entry does not grow over a lost segment. If that one is restored, it would seem to be merged into this one.
+    entry.end_offset = known && known->size == at->second->size() ? std::min(known->end_offset, end) : end;
     if (scanned_.contains(at->first)) {
       TRY(const auto* aborted, at->second->aborted());
       entry.transaction_index_checksum = TransactionIndex::checksum(*aborted);
@@ -136,7 +138,7 @@ Result<void> Recovery::record_segments() {
       entry.transaction_index_checksum = index->second.value_or(0);
     }
     TRY(const bool lacks_end, lacks_unrecorded_end(at));
-    if (lacks_end || findings_.marked_gaps.contains(entry.end_offset)) entry.size = SealedSegment::unknown_size;
+    if (lacks_end || findings_.marked_gaps.contains(end)) entry.size = SealedSegment::unknown_size;
     log_.manifest.record(entry);
   }
   return {};
