@@ -75,6 +75,17 @@ TEST(Restarts, checkpoint_entries_follow_a_folder_that_an_operator_moves) {
   }
 }
 
+TEST(Restarts, checkpoint_entries_that_apache_kafka_has_moved_with_their_folder_stay) {
+  TwoDirectories node;
+  node.create_topic(10, 9);
+  const auto image = node.stop();
+  TestBroker::must(node.disk->rename("/a/t-0", "/b/t-0"));
+  for (const auto file : {log::log_start_name, log::recovery_point_name, log::high_watermark_name})
+    TestBroker::must(node.disk->rename(io::join("/a", file), io::join("/b", file)));
+  node.start(image);
+  EXPECT_EQ(node.partition().log()->log_start_offset(), 9);
+}
+
 TEST(Restarts, checkpoint_entries_without_a_folder_are_dropped) {
   TwoDirectories node;
   node.create_topic(1, 0);

@@ -107,10 +107,12 @@ void LogManager::carry_entries_over(const Partition& partition, Directory& direc
     // A second copy that was set aside has no entries any more.
     if (!to.made(id.topic, id.index) && !from.needs_purge(name)) {
       // After a crash this may be the broker's own move, which has stored the log start and nothing else.
+      // Apache Kafka moves the entries with the folder, and does not update the journal.
+      const bool was_closed_there = from.clean_shutdown() && from.recovery_points.contains(name);
       for (const auto file : {&State::log_starts, &State::recovery_points, &State::high_watermarks, &State::cleaned}) {
-        if (from.clean_shutdown()) (to.*file).erase(name);
+        if (was_closed_there) (to.*file).erase(name);
         if (const auto entry = (from.*file).find(name); entry != (from.*file).end()) (to.*file).insert(*entry);
-        if (!from.clean_shutdown()) break;
+        if (!was_closed_there) break;
       }
     }
     const auto forget = [this, name, id, source = other.get()](const Result<void>& stored) {
