@@ -76,6 +76,15 @@ class Manual(unittest.TestCase):
         self.assertGreater(len(found), 200)
         self.assertEqual([f"{page.relative_to(ROOT)}: {path}" for page, path in found if not exists(path)], [])
 
+    def test_each_place_that_gives_up_data_names_an_existing_test(self):
+        files = [*(ROOT / "src").rglob("*_test.cc"), *(ROOT / "test").rglob("*_test.py")]
+        tests = set(re.findall(r"(?:TEST\w*\(\w+,|def)\s+(\w+)", "".join(file.read_text() for file in files)))
+        page = (ROOT / "doc/internals/giving-up-data.md").read_text()
+        rows = [line.split("|") for line in page.splitlines() if ".cc`" in line]
+        self.assertGreater(len(rows), 50)
+        named = [name.strip(" `") for row in rows for name in row[-2].split(",")]
+        self.assertEqual([name for name in named if name not in tests], [])
+
     def test_each_page_is_in_an_index(self):
         listed = {target for index in (ROOT / "doc").rglob("README.md") for target, _ in links(index)}
         pages = set((ROOT / "doc").rglob("*.md")) - {ROOT / "doc/README.md"}
