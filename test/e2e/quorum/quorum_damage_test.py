@@ -198,7 +198,8 @@ class QuorumDisks(unittest.TestCase):
         for name in names:
             quorum.create(name)
         self.assertTrue(controller.running(), controller.log_tail())
-        (controller.data / "castellan.reserve").unlink()
+        # A removal would free the space, and the node's next write would take it for a new reserve.
+        (controller.data / "castellan.reserve").rename(controller.data / "former-reserve")
         self.fill(controller.data)
         deadline = 220
         while controller.running() and len(names) < deadline:
