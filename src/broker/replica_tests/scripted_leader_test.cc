@@ -7,9 +7,11 @@
 
 #include "broker/testing/test_broker.h"
 #include "broker/testing/test_requests.h"
+#include "log/truncated_files.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_request.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
 #include "protocol/wire/messages/feature_level_record.h"
+#include "protocol/wire/messages/list_offsets_response.h"
 #include "protocol/wire/messages/partition_change_record.h"
 #include "protocol/wire/messages/partition_record.h"
 #include "protocol/wire/messages/register_broker_record.h"
@@ -70,6 +72,34 @@ class ScriptedLeader : public testing::Test {
     test_.loop.run();
     test_.pass(milliseconds(30));
   }
+  void respond_out_of_range() {
+    respond(take_request(), Data{.error_code = std::to_underlying(ErrorCode::OFFSET_OUT_OF_RANGE)});
+  }
+  void respond_to_list_offsets(int64_t offset) {
+    auto sent = take_request();
+    while (sent.api_key != wire::ListOffsetsResponse::info().key) sent = take_request();
+    wire::ListOffsetsResponse response;
+    response.topics.emplace_back().partitions.emplace_back().offset = offset;
+    sent.done(wire::encode_to_bytes(response, sent.version));
+    test_.loop.run();
+    test_.pass(milliseconds(30));
+  }
+  // Plays for 100 steps of 30 ms a leader that disowns each record that it has sent. Returns how often it did.
+  int count_divergences(int64_t high_watermark) {
+    int divergences = 0;
+    for (int step = 0; step < 100; ++step) {
+      if (test_.brokers.sent.empty()) {
+        test_.pass(milliseconds(30));
+        continue;
+      }
+      const bool has_record = !replica().offline() && replica().log()->log_end_offset() > 0;
+      Data data = has_record ? diverging_at_start() : records("a", 0, 0);
+      data.high_watermark = high_watermark;
+      respond(take_request(), std::move(data));
+      divergences += has_record;
+    }
+    return divergences;
+  }
   void change(wire::PartitionChangeRecord record) {
     record.partition_id = 0;
     record.topic_id = topic;
@@ -91,6 +121,49 @@ TEST_F(ScriptedLeader, a_response_to_a_fetch_from_before_a_truncation_truncates_
   ASSERT_EQ(replica().log()->log_end_offset(), 1);
   respond(apart, diverging_at_start());
   EXPECT_EQ(replica().log()->log_end_offset(), 1);
+}
+
+TEST_F(ScriptedLeader, a_follower_backs_off_when_the_same_records_diverge_again) {
+  // The truncation of a committed record runs on a worker.
+  for (const int64_t high_watermark : {0, 1}) {
+    const int divergences = count_divergences(high_watermark);
+    EXPECT_GE(divergences, 2) << high_watermark;
+    EXPECT_LE(divergences, 6) << high_watermark;
+  }
+}
+
+TEST_F(ScriptedLeader, a_follower_that_is_out_of_range_truncates_to_the_leaders_end_and_keeps_what_was_committed) {
+  Data committed = records("b", 1, 0);
+  committed.high_watermark = 2;
+  respond(take_request(), committed);
+  respond_out_of_range();
+  ASSERT_EQ(replica().log()->log_end_offset(), 2);
+  respond_to_list_offsets(1);
+  ASSERT_FALSE(replica().offline());
+  EXPECT_EQ(replica().log()->log_end_offset(), 1);
+  const auto entries = test_.files->list(replica().log()->folder().directory()).value();
+  EXPECT_EQ(std::ranges::count_if(entries, log::has_committed_records, &io::DirectoryEntry::name), 1);
+}
+
+TEST_F(ScriptedLeader, a_follower_truncates_an_impossible_epoch_only_outside_the_isr_and_the_elr) {
+  const Bytes damaged = batch_of({"b"}, {.base_offset = 1, .leader_epoch = 9});
+  ASSERT_TRUE(replica().log()->append_as_follower(damaged, test_.clock.wall()));
+  respond(take_request(), Data{});
+  const auto end_after_refusal = [this](std::vector<int32_t> isr, std::vector<int32_t> elr) {
+    wire::PartitionChangeRecord record{.partition_id = 0, .topic_id = topic};
+    record.isr = std::move(isr);
+    record.eligible_leader_replicas = std::move(elr);
+    test_.apply(record, 2);
+    test_.publish();
+    test_.pass(milliseconds(100));
+    respond_out_of_range();
+    respond_to_list_offsets(2);
+    respond_to_list_offsets(0);
+    return replica().log()->log_end_offset();
+  };
+  EXPECT_EQ(end_after_refusal({2, 1}, {}), 2);
+  EXPECT_EQ(end_after_refusal({2}, {1}), 2);
+  EXPECT_EQ(end_after_refusal({2}, {}), 1);
 }
 
 TEST_F(ScriptedLeader, a_follower_that_discards_new_offsets_asks_for_a_full_response) {

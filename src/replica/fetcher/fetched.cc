@@ -102,18 +102,15 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
   if (taken) {
     if (diverges) force_response_if_unhealthy(partition);
-    // A damaged leader epoch in the log of an Apache Kafka leader makes the same batches diverge each time.
-    const int64_t end = partition.log()->log_end_offset();
-    const bool diverges_again = diverges && std::exchange(followed.truncated_to, end) == end;
+    const bool diverges_again = diverges && divergence_backoff(partition) > Duration{};
     followed.attempts = 0;
     followed.lag = std::max<int64_t>(0, data.high_watermark - partition.log()->log_end_offset());
     partition.set_fetch_lag(followed.lag);
     throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     // The flush of a whole copy must not hold up the fetcher's other partitions.
     const bool flushes_copy = partition.awaits_flush() && partition.is_being_added(context_.node_id);
-    if (diverges_again || throttle_.holds_back(context_, partition, followed.lag == 0))
-      pause_for(id, followed, throttle_pause);
-    else if (partition.replica().awaits_checkpoints() || partition.has_flush_failed() || flushes_copy)
+    if (throttle_.holds_back(context_, partition, followed.lag == 0)) pause_for(id, followed, throttle_pause);
+    else if (diverges_again || partition.replica().awaits_checkpoints() || partition.has_flush_failed() || flushes_copy)
       fetch_again(partition);
     else if (partition.awaits_flush()) flushing_.insert(id);
     return;
@@ -186,6 +183,11 @@ Result<void> Fetcher::cut(Partition& partition, log::EpochEndOffset leader) {
   const int64_t to = truncation_offset(log.leader_epochs(), end, leader);
   logging::server.info("{}: the log diverges from leader {} after epoch {}. Truncating to offset {} removes {} offsets",
                        partition.name(), leader_, leader.epoch, to, std::max<int64_t>(end - to, 0));
+  // A wrong leader epoch in the files of an Apache Kafka leader makes the same batches diverge each time.
+  Divergence& last = divergences_[partition.id()];
+  if (last.leader_epoch == partition.leader_epoch() && last.offset == to)
+    last.backoff_end = context_.now().monotonic + context_.server().milliseconds("replica.fetch.backoff.ms");
+  else last = {partition.leader_epoch(), to, context_.now().monotonic};
   return truncate(partition, to);
 }
 

@@ -54,10 +54,18 @@ bool Fetcher::waits_for_disk(const Partition& partition) {
   return partition.awaits_flush() || partition.replica().awaits_checkpoints();
 }
 
+Duration Fetcher::divergence_backoff(const Partition& partition) const {
+  const auto last = divergences_.find(partition.id());
+  if (last == divergences_.end() || last->second.leader_epoch != partition.leader_epoch()) return {};
+  return std::max<Duration>(last->second.backoff_end - context_.now().monotonic, {});
+}
+
 void Fetcher::fetch_again(Partition& partition) {
   Followed* entry = followed(partition.id());
   if (!entry) return;
   if (waits_for_disk(partition)) return pause_for(partition.id(), *entry, disk_poll_interval);
+  if (const Duration backoff = divergence_backoff(partition); backoff > Duration{})
+    return pause_for(partition.id(), *entry, backoff);
   fresh_.insert(partition.id());
   send_soon();
 }
@@ -102,6 +110,10 @@ void Fetcher::permit_early_appends(const wire::FetchRequest& request) {
 }
 
 void Fetcher::on_image() {
+  std::erase_if(divergences_, [this](const auto& entry) {
+    const auto* partition = partitions_.hosted(entry.first);
+    return !partition || partition->leader_epoch() != entry.second.leader_epoch;
+  });
   if (!std::exchange(waits_, false)) return;
   send_soon();
 }

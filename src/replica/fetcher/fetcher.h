@@ -75,7 +75,11 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
     bool paused = false;
     bool is_left_out = false;  // it is paused until its flush ends
     int64_t lag = 0;
-    int64_t truncated_to = -1;
+  };
+  struct Divergence {
+    int32_t leader_epoch = -1;
+    int64_t offset = -1;
+    MonotonicTime backoff_end;
   };
   using Response = wire::FetchResponse;
   using PartitionData = wire::FetchResponse::PartitionData;
@@ -104,6 +108,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   Result<void> advance_log_start(Partition& partition, int64_t leader_log_start);
   // Its log end must not be reported yet, or it must not be appended to.
   static bool waits_for_disk(const Partition& partition);
+  // Returns how long the partition must still wait because it has diverged twice at the same offset.
+  Duration divergence_backoff(const Partition& partition) const;
   void fetch_again(Partition& partition);
   void find_place(const TopicIdPartition& id);
   void begin_at_leaders_start(const TopicIdPartition& id);
@@ -133,6 +139,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   NodeId leader_;
   io::Placement placement_;
   std::map<TopicIdPartition, Followed> followed_;
+  // The last one of each partition. It outlives the entry in followed_, which a truncation on a worker removes.
+  std::map<TopicIdPartition, Divergence> divergences_;
   std::set<TopicIdPartition> fresh_;     // to be asked for in the next request, whichever that is
   std::set<TopicIdPartition> apart_;     // asked for apart now
   std::set<TopicIdPartition> flushing_;  // the next request says that they have their records, so it waits for them
