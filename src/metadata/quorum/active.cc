@@ -29,7 +29,7 @@ constexpr std::chrono::milliseconds postponed_retry_interval{50};
 void MetadataLoop::maybe_activate() {
   if (!controller_ || !leading_ || active() || failed_ || stopping_) return;
   if (planted(Fault::claims_before_replay)) next_ = std::max(next_, leading_->epoch_end);
-  if (next_ < leading_->epoch_end) return;
+  if (next_ < leading_->epoch_end || !supports_migration_state()) return;
   steps_.clear();
   controller_->claim(committed_replay_->tip(), now().monotonic);
   broker_watch_.claim(now().monotonic);

@@ -12,6 +12,7 @@
 #include "common/logging/logger.h"
 #include "metadata/quorum/downgrade_marker.h"
 #include "metadata/quorum/metadata_loop.h"
+#include "metadata/quorum/zookeeper_migration.h"
 
 namespace castellan::quorum {
 namespace {
@@ -84,8 +85,20 @@ bool MetadataLoop::supports(std::string_view feature, int16_t level) {
 }
 
 bool MetadataLoop::supports(const image::MetadataRecord& record) {
+  if (const auto* change = std::get_if<wire::ZkMigrationStateRecord>(&record.message))
+    is_migrating_from_zookeeper_ = controller_ && is_unfinished_migration(change->zk_migration_state);
+  const auto* registered = std::get_if<wire::RegisterControllerRecord>(&record.message);
+  if (registered && registered->incarnation_id == incarnation_) return supports_migration_state();
   const auto* level = std::get_if<wire::FeatureLevelRecord>(&record.message);
   return level == nullptr || level->name == image::kraft_version_feature || supports(level->name, level->feature_level);
+}
+
+// The log of a finished migration has the earlier states too. Only this controller's own registration or election
+// proves that it has read the current one.
+bool MetadataLoop::supports_migration_state() {
+  if (is_migrating_from_zookeeper_)
+    fail_node(fmt::format("the quorum's metadata shows an unfinished migration: {}", zookeeper_migration_remedy));
+  return !is_migrating_from_zookeeper_;
 }
 
 // Older software is often started next, so a stop waits for the files of a downgrade.

@@ -151,6 +151,7 @@ Result<void> MetadataLoop::load_snapshot(raft::SnapshotId id) {
   image::Image loaded;
   image::NewMembers new_members;
   TRY(const auto reader, log::SnapshotReader::open(surroundings_.files, raft_.folder(), {id.offset.value, id.epoch.value}));
+  is_migrating_from_zookeeper_ = false;
   int64_t records = 0;
   WallTime timestamp{-1};
   for (;;) {

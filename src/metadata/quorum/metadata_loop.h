@@ -169,6 +169,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   // When false, the node has begun to stop.
   bool supports(std::string_view feature, int16_t level);
   bool supports(const image::MetadataRecord& record);
+  bool supports_migration_state();
   void finish_stop();
 
   // snapshots.cc
@@ -202,6 +203,7 @@ class MetadataLoop final : public Loop, public QuorumListener {
   Epoch last_epoch_;
   Offset committed_{-1};
   Offset published_{-1};
+  bool is_migrating_from_zookeeper_ = false;  // Only a controller tracks this.
   bool reading_ = false;
   bool failed_ = false;
   bool stopping_ = false;

@@ -59,6 +59,7 @@ Result<uint64_t> write_image(io::FileSystem& files, const std::string& folder, l
 }  // namespace
 
 void MetadataLoop::maybe_snapshot() {
+  if (is_migrating_from_zookeeper_) return;  // The image lacks that state, so a snapshot would hide it.
   const bool requested = snapshot_requested_at_ && next_ >= *snapshot_requested_at_;
   if (snapshotting_ || failed_ || !(requested || snapshot_pace_.due(now().monotonic)) || committed_replay_->in_transaction() || committed_replay_->stable().empty()) return;
   if (requested) snapshot_requested_at_.reset();

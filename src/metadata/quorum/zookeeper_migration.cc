@@ -4,6 +4,7 @@
 #include "metadata/quorum/zookeeper_migration.h"
 
 #include <map>
+#include <utility>
 
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
@@ -62,18 +63,21 @@ Result<MigrationState> read_migration_state(io::FileSystem& files, const std::st
 
 }  // namespace
 
+bool is_unfinished_migration(int8_t state) {
+  return MigrationState{state} == MigrationState::migration || MigrationState{state} == MigrationState::pre_migration;
+}
+
 Result<void> check_no_zookeeper_migration(io::FileSystem& files, const config::ServerConfig& server) {
-  constexpr std::string_view remedy =
-      "Castellan cannot continue a migration from ZooKeeper. Finish the migration with Apache Kafka 3.9";
   const auto setting = server.given.find("zookeeper.metadata.migration.enable");
   if (setting != server.given.end() && upper_case(std::string(trimmed(setting->second))) == "TRUE")
-    return fail(ErrorCode::INVALID_CONFIG, "{}=true: {}, and then remove this setting", setting->first, remedy);
+    return fail(ErrorCode::INVALID_CONFIG, "{}=true: {}, and then remove this setting", setting->first,
+                zookeeper_migration_remedy);
 
   const std::string folder = io::join(server.metadata_log_dir, metadata_folder_name);
   const MigrationState state = read_migration_state(files, folder).value_or(MigrationState::none);
-  if (state != MigrationState::migration && state != MigrationState::pre_migration) return {};
+  if (!is_unfinished_migration(std::to_underlying(state))) return {};
   return fail(ErrorCode::INVALID_CONFIG, "{} is in the state {}: {}, on this node too", folder,
-              state == MigrationState::migration ? "MIGRATION" : "PRE_MIGRATION", remedy);
+              state == MigrationState::migration ? "MIGRATION" : "PRE_MIGRATION", zookeeper_migration_remedy);
 }
 
 }  // namespace castellan::quorum

@@ -7,6 +7,8 @@
 
 #include "log/metadata_snapshot.h"
 #include "metadata/image/metadata_record.h"
+#include "metadata/quorum/acknowledged.h"
+#include "metadata/quorum/testing.h"
 #include "protocol/record/builder.h"
 #include "system/io/memory/memory_file_system.h"
 
@@ -67,6 +69,25 @@ TEST_F(ZooKeeperMigration, is_refused_by_the_state_in_the_snapshot) {
   ASSERT_TRUE(writer->append(log::snapshot_footer_batch(id, 2, 0)));
   ASSERT_TRUE(writer->freeze());
   EXPECT_TRUE(refusal().contains("state MIGRATION"));
+}
+
+// A TestNode skips the check before the start, so these records are as new to it as fetched ones.
+TEST_F(ZooKeeperMigration, ends_a_controller_that_replays_it_unless_it_is_finished) {
+  for (const bool is_finished : {false, true}) {
+    io::MemoryFileSystem disk;
+    World world{1};
+    TestNode node{world, disk, {}};
+    node.format();
+    ASSERT_TRUE(node.start() && node.run_until_active() && node.stop());
+    const int64_t end = AcknowledgedFile(disk, node.directory).read().value().value().position.offset.value;
+    ASSERT_TRUE(disk.replace_file(fmt::format("{}/{:020}.log", node.folder, end), batch(end, 2)));
+    const Bytes last = batch(end + 1, is_finished ? 3 : 1);
+    ASSERT_TRUE(disk.replace_file(fmt::format("{}/{:020}.log", node.folder, end + 1), last));
+    ASSERT_TRUE(node.start());
+    ASSERT_TRUE(world.run_until([&] { return !node.fatal.empty() || node.node().view().active; }));
+    EXPECT_EQ(node.fatal.empty(), is_finished);
+    for (const std::string& reason : node.fatal) EXPECT_TRUE(reason.contains("Apache Kafka 3.9")) << reason;
+  }
 }
 
 TEST_F(ZooKeeperMigration, is_named_for_the_file_of_a_zookeeper_broker) {
