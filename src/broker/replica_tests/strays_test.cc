@@ -121,6 +121,24 @@ TEST_F(Strays, one_that_was_reassigned_after_an_unclean_election_is_kept) {
   EXPECT_TRUE(is_kept_after_the_delay());
 }
 
+TEST_F(Strays, a_running_broker_keeps_a_replica_that_one_image_overrules_and_reassigns) {
+  const wire::PartitionChangeRecord election{
+      .partition_id = 0, .topic_id = topic_, .isr = std::vector{2}, .leader = 2, .leader_recovery_state = 1};
+  const wire::PartitionChangeRecord removal{
+      .partition_id = 0, .topic_id = topic_, .leader = 2, .replicas = std::vector{2}};
+  log(partition_on(1));
+  log(election);
+  log(removal);
+  start([this] {
+    test_->apply(wire::TopicRecord{.name = "t", .topic_id = topic_}, 0);
+    test_->apply(partition_on(1), 0);
+  });
+  test_->apply(election, 0);
+  test_->apply(removal, 0);
+  test_->publish();
+  EXPECT_TRUE(is_kept_after_the_delay());
+}
+
 TEST_F(Strays, one_is_kept_if_its_partition_loses_its_leader_before_the_removal) {
   log(partition_on(1));
   log_reassignment_to(2);

@@ -327,11 +327,13 @@ void ReplicaManager::remove(const TopicIdPartition& id) {
   const bool was_offline = partition->set_offline(Replica::Removed{}, "it is deleted") == nullptr;
   partition->set_reopening(nullptr);
   // A replica that has missed an election may have records that its successors lack. The metadata log tells.
+  // An offline replica knows the latest epoch, but its log has not followed that leader.
   const image::Partition* now = context_.image().topics.partition({id.topic, id.index});
   const image::Partition& known = partition->metadata();
-  const bool has_missed_election = now && now->leader_epoch().value > known.leader_epoch().value + 1 &&
-                                   !image::contains(known.adding(), context_.node_id);
-  if (has_missed_election && !was_offline) logs_.set_folder_aside(*partition);
+  const bool may_have_missed_election = now &&
+                                        (was_offline || now->leader_epoch().value > known.leader_epoch().value + 1) &&
+                                        !image::contains(known.adding(), context_.node_id);
+  if (may_have_missed_election) logs_.set_folder_aside(*partition);
   else logs_.delete_folders(*partition, was_offline);
 }
 

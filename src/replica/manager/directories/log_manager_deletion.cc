@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
+#include "log/directory/partition_folder.h"
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
 #include "replica/manager/directories/log_manager.h"
@@ -48,10 +49,15 @@ void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere
 
 void LogManager::set_folder_aside(const Partition& partition) {
   if (partition.replica().folder() == Replica::Folder::deferred) return delete_folders(partition, false);
-  Directory& directory = *directories_.by_path(partition.directory());
-  set_aside(directory, partition.topic_partition(), "was reassigned while this broker missed an election");
-  --directory.partitions;
-  directory.state->forget_made(partition.id().topic, partition.index());
+  if (auto* own = directories_.by_path(partition.directory())) --own->partitions;
+  // A partition that was never opened may lie in any directory.
+  for (const auto& directory : directories_.all()) {
+    if (!directory->online()) continue;
+    const auto folder = directory->state->folder_path(partition.topic_partition());
+    if (context_.files.is_directory(folder) && log::is_partition_folder(context_.files, folder))
+      set_aside(*directory, partition.topic_partition(), "was reassigned, and may have missed an election");
+    directory->state->forget_made(partition.id().topic, partition.index());
+  }
 }
 
 Result<void> LogManager::save_kept_records(const Partition& partition, Directory& directory) {
