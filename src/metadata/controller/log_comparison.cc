@@ -81,9 +81,14 @@ class LogComparison {
 
   // An unclean election may have abandoned this log, so its end offset does not show that later records are deleted.
   bool is_emptied_and_outdated(const Candidate& candidate) const {
+    return !candidate.log.history.earlier_epochs.empty() && may_be_emptied_before(candidate, highest_epoch_);
+  }
+
+  // A copy of an emptied log has no epoch, and release 1.0.0 reports none.
+  bool may_be_emptied_before(const Candidate& candidate, int32_t epoch) const {
     const auto& epochs = candidate.log.history.earlier_epochs;
-    return &candidate != last_leader_ && candidate.log.end.last_epoch < 0 && !epochs.empty() &&
-           epochs.back().epoch < highest_epoch_;
+    return &candidate != last_leader_ && candidate.log.end.last_epoch < 0 && candidate.log.end.offset > 0 &&
+           (epochs.empty() ? -1 : epochs.back().epoch) < epoch;
   }
 
   bool has_last_leaders_log() const {
@@ -94,7 +99,7 @@ class LogComparison {
     const int32_t epoch = candidate.log.end.last_epoch;
     // Only the last leader wrote in the previous epoch, and it had all committed records of the earlier ones.
     if (epoch == input_.leader_epoch - 1 && epoch > prefix.last_epoch) return Coverage::covers;
-    return candidate.log.coverage_of(prefix);
+    return may_be_emptied_before(candidate, prefix.last_epoch) ? Coverage::unknown : candidate.log.coverage_of(prefix);
   }
 
   // A report without a history may get its proof from another replica's.
@@ -122,8 +127,8 @@ class LogComparison {
     if (has_records(candidate)) tier = diverges_from_last_leader(candidate) ? divergent : records;
     // Retention has deleted all records of a log that has an end offset and no epoch. Only its offset counts.
     const int32_t epoch = candidate.log.end.last_epoch < 0 ? highest_epoch_ : candidate.log.end.last_epoch;
-    return std::tuple(tier, epoch, candidate.log.end.offset, candidate.is_electable, !candidate.is_damaged,
-                      &candidate == last_leader_);
+    return std::tuple(tier, epoch, candidate.log.end.offset, !may_be_emptied_before(candidate, epoch),
+                      candidate.is_electable, !candidate.is_damaged, &candidate == last_leader_);
   }
 
   // The first of equals wins, which is the preferred replica.

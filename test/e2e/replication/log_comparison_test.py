@@ -14,6 +14,7 @@ from lib.previous_release import previous_binary
 
 PROPERTIES = {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500"}
 UNCLEAN = 1
+BROKER = 4
 
 
 class LogComparison(unittest.TestCase):
@@ -150,8 +151,35 @@ class LogComparison(unittest.TestCase):
         node.start()
         self.assert_the_others_bring_all_back()
 
-    def test_an_emptied_log_that_an_unclean_election_has_abandoned_does_not_beat_later_records(self):
-        self.begin()
+    def move_to_spare_disk(self, node):
+        spare = node.folder / "spare"
+        wanted = [{"Path": str(spare), "Topics": [{"Name": "t", "Partitions": [0]}]}]
+
+        def is_moved():
+            ask(connection, "AlterReplicaLogDirs", 1, Dirs=wanted)
+            return f"t-0 is in {spare} now" in node.log_text()
+
+        with node.connect() as connection:
+            connection.set_configs(BROKER, str(node.node_id), {"cordoned.log.dirs": ""})
+            wait_until(is_moved, 60, node.log_tail)
+        return spare / "t-0"
+
+    def test_a_move_to_another_disk_does_not_hide_a_loss(self):
+        self.begin(has_second_disk=True)
+        node, obstacle = self.start_eligible_replica_that_cannot_be_opened()
+        (obstacle.parent / f"{0:020}.log").unlink()
+        obstacle.rmdir()
+        self.wait_for_line(node, "t-0 is online again")
+        is_marked = (self.move_to_spare_disk(node) / "castellan.records-lost").exists()
+        self.assert_the_others_bring_all_back()
+        self.assertTrue(is_marked)
+
+    def force_election(self, node):
+        with node.connect() as connection:
+            wanted = [{"Topic": "t", "Partitions": [0]}]
+            ask(connection, "ElectLeaders", 1, ElectionType=UNCLEAN, TopicPartitions=wanted, TimeoutMs=30000)
+
+    def abandon_an_emptied_log(self, while_leaderless):
         first, second, third = self.brokers
         third.stop()
         for _ in range(3):
@@ -160,16 +188,42 @@ class LogComparison(unittest.TestCase):
         self.cluster.ask(lambda c: c.delete_records("t", 0, 4) == (0, 4))
         first.stop()
         third.start()
-        with third.connect() as connection:
-            wanted = [{"Topic": "t", "Partitions": [0]}]
-            ask(connection, "ElectLeaders", 1, ElectionType=UNCLEAN, TopicPartitions=wanted, TimeoutMs=30000)
+        self.force_election(third)
         second.start()
         self.write(b"later", acks=-1)
         self.kill_in_turn(second, third)
         first.start()
-        first.restart()
+        while_leaderless(first)
         self.start(second, third)
+
+    def test_an_emptied_log_that_an_unclean_election_has_abandoned_does_not_beat_later_records(self):
+        self.begin()
+        self.abandon_an_emptied_log(lambda node: node.restart())
         self.wait_for_values(b"first", b"later")
+
+    def test_an_emptied_log_without_an_epoch_does_not_beat_later_records(self):
+        self.begin(has_second_disk=True)
+        self.abandon_an_emptied_log(self.move_to_spare_disk)  # The copy has only the epochs of its batches.
+        self.wait_for_line(self.controller, "waits for an operator")
+        self.brokers[0].stop()
+        self.force_election(self.brokers[2])
+        self.wait_for_values(b"first", b"later")
+
+    def elect_and_keep_only_the_third_replica(self):
+        third = self.brokers[2]
+        third.start()
+        self.force_election(third)
+        with third.connect() as connection:
+            wanted = [{"Name": "t", "Partitions": [{"PartitionIndex": 0, "Replicas": [3]}]}]
+            ask(connection, "AlterPartitionReassignments", 0, TimeoutMs=30000, Topics=wanted)
+
+    def test_a_replica_that_was_offline_during_an_unclean_election_is_kept_when_it_is_reassigned(self):
+        self.begin()
+        node, _ = self.start_eligible_replica_that_cannot_be_opened()
+        self.elect_and_keep_only_the_third_replica()
+        self.wait_for_line(node, "-stray is kept")
+        [segment] = node.data.glob("t-0.*-stray/*.log")
+        self.assertIn(b"second", segment.read_bytes())
 
     def lose_the_last_leaders_tail(self, programs):
         self.begin(programs)
