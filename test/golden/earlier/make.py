@@ -68,7 +68,8 @@ def pack(name, nodes, seen):
     (OUTPUT / f"{name}.json").write_text(json.dumps(seen, sort_keys=True) + "\n")
     with tarfile.open(OUTPUT / f"{name}.tar.xz", "w:xz") as archive:
         for node in nodes:
-            keep = lambda entry: None if entry.name.endswith("/.lock") else entry  # noqa: E731
+            # The reserve is a mebibyte of random bytes.
+            keep = lambda entry: None if entry.name.endswith(("/.lock", "/castellan.reserve")) else entry  # noqa: E731
             archive.add(node.data, f"node-{node.properties['node.id']}", filter=keep)
 
 
