@@ -138,6 +138,19 @@ TEST(MixedCopies, a_segment_that_is_restored_after_its_loss_was_accepted_stays) 
   }
 }
 
+TEST(MixedCopies, a_restored_segment_stays_although_an_earlier_release_has_extended_an_entry_over_it) {
+  Copied replica;
+  replica.append_up_to(15);
+  auto manifest = replica.back_up(manifest_suffix);
+  auto content = decode_manifest(manifest.begin()->second).value();
+  content.segments.erase(4);
+  content.segments.at(0).end_offset = 8;
+  manifest.begin()->second = encode_manifest(content);
+  replica.restore(manifest, true);
+  replica.start();
+  EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
+}
+
 TEST(MixedCopies, the_copy_of_a_repair_stays_beside_the_manifest_from_before_it) {
   Copied follower, leader;
   for (Copied* replica : {&follower, &leader}) {

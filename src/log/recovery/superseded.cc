@@ -32,9 +32,13 @@ Result<int64_t> superseded_end(const LogParts& log, const OpenOptions& options, 
       entry && entry->size == segment.size() && !log.manifest.content().damaged.contains(segment.base_offset());
   const int64_t recorded_end = is_recorded ? entry->end_offset : options.compacted_end;
   if (recorded_end <= next_base) return next_base;
-  // In another log an earlier release may have recorded an accepted loss, whose segment an operator has restored.
   // A segment that reaches beyond the entry may be the copy of a repair that has ended before it changed the manifest.
-  if (is_recorded && may_be_compacted(options, log.config) && log.segments.contains(recorded_end)) return recorded_end;
+  if (is_recorded && may_be_compacted(options, log.config) && log.segments.contains(recorded_end)) {
+    // Release 1.0.0 also extends an entry over a lost segment, which an operator may have restored.
+    if (recorded_end <= options.compacted_end) return recorded_end;
+    TRY(const int64_t batches_end, segment.read_next_offset());
+    if (batches_end > next_base) return recorded_end;
+  }
   TRY(const int64_t end, overlapping_end(segment));
   segment.let_go();
   return end <= recorded_end ? end : next_base;
