@@ -46,7 +46,7 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::failed_sync_ignored:
     case Fault::lost_pages_believed: return quorum.has(Trouble::disk_error) && quorum.fails_single_syncs;
     case Fault::metadata_hole_taken_for_damage: return quorum.has(Trouble::power) && quorum.tears_large_writes;
-    case Fault::failed_append_kept: return plan.has(full_disk) && plan.index_interval_bytes == 1 && plan.high_rate;
+    case Fault::failed_append_kept: return plan.has(full_disk) && plan.volume_bytes == 0 && plan.index_interval_bytes == 1 && plan.high_rate;
     case Fault::aborted_entry_dropped: return shortage && plan.transactions && plan.ending == Ending::stop;
     case Fault::retention_needs_space: return plan.has(full_disk) && plan.retention_ms >= 0 && plan.segment_bytes <= 2048;
     case Fault::offline_log_not_reopened: return shortage;
@@ -67,7 +67,7 @@ bool may_find(Fault fault, uint64_t seed) {
     case Fault::unsynced_bytes_taken_for_damage: return plan.has(power) && !plan.flushes && !plan.damages_records();
     case Fault::compaction_gap_taken_for_loss: return (plan.has(kill_in_write) || plan.has(power)) && plan.segment_bytes <= 2048;
     case Fault::idle_fetches_not_counted: return plan.replication_factor > 1;
-    case Fault::valid_batch_proves_sync: return plan.flushes && (plan.has(power) || plan.has(outage)) && plan.page_bytes <= 256;
+    case Fault::valid_batch_proves_sync: return plan.flushes && plan.has(power) && plan.page_bytes <= 256;
     case Fault::duplicate_across_marker: return plan.transactions && plan.has(kill);
     case Fault::idle_despite_change:
     case Fault::waiter_registered_late: return plan.preemption > 0.05 && plan.max_preemption_ms > 1;

@@ -40,9 +40,12 @@ void Storm::step(Prng random) {
 bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPartition& partition) {
   using enum Disturbance;
   switch (disturbance) {
+    case power:
+      // With flush.messages=1, several batches are unsynced only while a sync takes its time.
+      if (environment_.plan.flushes && disturb_disk(slow_sync, victim, partition)) environment_.run_for(up_to(500));
+      [[fallthrough]];
     case kill:
     case kill_in_write:
-    case power:
     case stop:
     case pause: return disturb_process(disturbance, victim);
     case network_partition: partition_network(victim); return true;
