@@ -127,7 +127,7 @@ TEST(Lifecycle, registers_again_if_its_epoch_is_that_of_another_incarnation) {
   test.loop.run();
   test.apply(wire::RegisterBrokerRecord{.broker_id = 1, .incarnation_id = Uuid{9, 9}, .broker_epoch = 10}, 3);
   test.publish();
-  test.pass(std::chrono::seconds(1));
+  for (int i = 0; i < 15; ++i) test.pass(std::chrono::milliseconds(100));
   EXPECT_EQ(count(test, registration), 2);
   EXPECT_FALSE(test.broker->lifecycle().running());
 }
