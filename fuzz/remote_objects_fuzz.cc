@@ -41,7 +41,7 @@ void fuzz_chunk_sizes(BytesView list, uint8_t variant) {
   const ChunkIndex index{.chunk_size = 1000, .file_size = 500u * variant};
   std::ignore = decode_chunk_sizes(list, index);
   if (const auto ends = decode_chunk_sizes(frame, index))
-    CHECK(decode_chunk_sizes(encode_chunk_sizes(*ends), index) == *ends);
+    CHECK(decode_chunk_sizes(encode_chunk_sizes(*ends), index) == ends);
 }
 
 }  // namespace
@@ -61,11 +61,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       if (const auto aborted = decode_aborted(input)) CHECK(std::ranges::equal(encode_aborted(*aborted), input));
       break;
     case 3:
-      if (const auto epochs = decode_epochs(input)) CHECK(decode_epochs(encode_epochs(*epochs)) == *epochs);
+      if (const auto epochs = decode_epochs(input)) CHECK(decode_epochs(encode_epochs(*epochs)) == epochs);
       break;
     case 4:
       if (const auto metadata = decode_custom_metadata(input))
-        CHECK(decode_custom_metadata(encode_custom_metadata(*metadata).value_or(Bytes{0})) == *metadata);
+        CHECK(decode_custom_metadata(encode_custom_metadata(*metadata).value_or(Bytes{0})) == metadata);
       break;
     default: fuzz_batches(to_bytes(input), segment, variant);
   }

@@ -28,8 +28,8 @@ Result<std::string> formatted_name(std::string_view format, const std::vector<st
 Result<KerberosNames::Rule> KerberosNames::parse_rule(std::string_view text) {
   Rule rule;
   if (text == "DEFAULT") return rule;
-  const auto invalid = fail(ErrorCode::INVALID_CONFIG,
-                            "Invalid rule: `{}`. A rule is DEFAULT or RULE:[n:format](pattern)s/from/to/", text);
+  auto invalid = fail(ErrorCode::INVALID_CONFIG,
+                      "Invalid rule: `{}`. A rule is DEFAULT or RULE:[n:format](pattern)s/from/to/", text);
   const auto up_to = [&](char end) -> Result<std::string_view> {
     const size_t at = text.find(end);
     if (at == text.npos) return invalid;
@@ -65,7 +65,7 @@ Result<KerberosNames> KerberosNames::parse(const std::vector<std::string>& rules
 }
 
 Result<std::string> KerberosNames::user_of(std::string_view principal) const {
-  const auto none =
+  auto none =
       fail(ErrorCode::INVALID_CONFIG, "no rule of sasl.kerberos.principal.to.local.rules makes a simple name of {}",
            words::printable(principal));
   const auto halves = words::split(principal, '@');

@@ -75,7 +75,7 @@ Result<void> check_iterations(const ASN1_INTEGER* count) {
 }
 
 Result<void> prepare_decryption(const X509_ALGOR* algorithm) {
-  const auto unknown =
+  auto unknown =
       fail(ErrorCode::INVALID_CONFIG, "it is encrypted in a way that is not known. Write it again with AES and PBKDF2");
   const int scheme = OBJ_obj2nid(algorithm->algorithm);
   if (scheme == NID_pbes2) {

@@ -127,7 +127,7 @@ void Upload::check_size(size_t object) {
   if (object == upload_order.size()) return succeed();
   const std::string key = stem_ + std::string(upload_order[object]);
   around_.store.head(key, completions_.on_loop<uint64_t>([this, key, object](const Result<uint64_t>& size) {
-    if (size == sizes_[object]) return check_size(object + 1);
+    if (size && *size == sizes_[object]) return check_size(object + 1);
     end(fail(ErrorCode::KAFKA_STORAGE_ERROR, "the store does not confirm the {} bytes of {}: {}", sizes_[object], key,
              size ? fmt::format("it has {}", *size) : size.error().message));
   }));

@@ -233,7 +233,8 @@ void Fetcher::ask(wire::FetchRequest request, size_t reactor, OnResponse done) {
     Duration work{};
   };
   const auto arrival = std::make_shared<Arrival>();
-  auto on_response = [weak = weak_from_this(), arrival, reactor, done = std::move(done)](Result<Response> response) {
+  auto on_response = [weak = weak_from_this(), arrival, reactor,
+                      done = std::move(done)](const Result<Response>& response) {
     const auto self = weak.lock();
     if (!self || self->stopped_) return;
     const MonotonicTime begun = self->context_.clock.monotonic();

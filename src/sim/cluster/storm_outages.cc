@@ -39,6 +39,7 @@ void restore_tree(io::FileSystem& files, const TreeCopy& copy) {
 
 void Storm::for_each_broker(const std::function<void(BrokerMachine&)>& end) {
   std::vector<BrokerMachine*> left;
+  left.reserve(cluster_.brokers.size());
   for (const auto& broker : cluster_.brokers) left.push_back(broker.get());
   const bool pauses = random_.chance(0.5);
   while (!left.empty()) {

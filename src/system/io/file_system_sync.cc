@@ -27,8 +27,9 @@ bool can_trust_syncfs(int descriptor) {
 
 bool syncfs_reports_errors(std::string_view kernel_release) {
   std::pair version{0, 0};
-  const char* end = kernel_release.data() + kernel_release.size();
-  const char* dot = std::from_chars(kernel_release.data(), end, version.first).ptr;
+  const char* begin = kernel_release.data();
+  const char* end = begin + kernel_release.size();
+  const char* dot = std::from_chars(begin, end, version.first).ptr;
   if (dot != end) std::from_chars(dot + 1, end, version.second);
   return version >= std::pair{5, 8};
 }

@@ -188,7 +188,7 @@ Result<std::vector<DirectoryEntry>> WriteBehindFiles::list(const std::string& pa
   });
   if (is_renamed) return unexpected(delayed_error("list", path));
   if (!is_directory(path)) return unexpected(storage_error("list", path, ENOENT));
-  const auto on_disk = below().list(path);
+  auto on_disk = below().list(path);
   if (!on_disk && !is_not_found(on_disk.error())) return on_disk;
   for (const DirectoryEntry& entry : on_disk.value_or(std::vector<DirectoryEntry>{})) names.insert(entry.name);
   std::vector<DirectoryEntry> entries;

@@ -231,7 +231,7 @@ Result<void> undrain(Session& session) {
 Result<void> cancel(Session& session) {
   TRY(const Reassignments running, list_reassignments(session.admin()));
   if (running.empty()) session.say("No reassignment is running.");
-  const auto cancelled = cancel_reassignments(session, running);
+  auto cancelled = cancel_reassignments(session, running);
   TRY_VOID(Throttles(session).remove_unneeded());
   return cancelled;
 }

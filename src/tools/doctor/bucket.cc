@@ -51,7 +51,7 @@ Result<void> try_upload(io::ObjectStore& store, const std::string& key, Duration
   const Bytes content = to_bytes("castellan doctor\n");
   TRY_VOID(from_store<void>(timeout, [&](const auto& done) { store.put(key, content, done); }));
   const auto read = from_store<Bytes>(timeout, [&](const auto& done) { store.get(key, 0, content.size(), done); });
-  const auto removed = from_store<void>(timeout, [&](const auto& done) { store.remove(key, done); });
+  auto removed = from_store<void>(timeout, [&](const auto& done) { store.remove(key, done); });
   if (!read) return unexpected(read.error());
   if (*read != content) return fail(ErrorCode::CORRUPT_MESSAGE, "{} has other bytes than were uploaded", key);
   return removed;

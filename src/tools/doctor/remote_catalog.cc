@@ -14,7 +14,7 @@ Result<void> RemoteCatalog::catch_up() {
   const std::string name(catalog::metadata_topic);
   begun_meanwhile_.clear();
   TRY(const auto topics, some_topics(admin_, {name}));
-  if (const auto found = topics.outcome_of(name); !found) {
+  if (auto found = topics.outcome_of(name); !found) {
     if (found.error().code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) return found;
     has_read_ = true;
     return {};

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 """Settings and steps that are wrong or incomplete, and what the controllers make of them."""
+
 import subprocess
 import sys
 import unittest

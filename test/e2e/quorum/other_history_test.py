@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
 """A broker keeps its metadata when the controllers have another history: after a recovery, or on a wrong volume."""
+
 import shutil
 import subprocess
 import sys

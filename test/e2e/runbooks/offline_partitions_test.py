@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""doc/operations/runbooks/offline-partitions.md, and unclean-election.md and truncated-records.md after its last step."""
+"""The runbook offline-partitions.md, and unclean-election.md and truncated-records.md after its last step."""
 
 import itertools
 import os

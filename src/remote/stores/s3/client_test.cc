@@ -82,7 +82,7 @@ TEST_F(S3Retries, WritesThatHangAreBoundedAndDoNotDelayReads) {
   for (const auto& done : std::exchange(net.held, {})) done(fail(ErrorCode::KAFKA_STORAGE_ERROR, "stalled"));
   net.run();
   ASSERT_EQ(results.size(), 100U);
-  EXPECT_ERROR(results.back(), KAFKA_STORAGE_ERROR, "timed out");
+  EXPECT_ERROR(std::move(results.back()), KAFKA_STORAGE_ERROR, "timed out");
   script({respond(200)});
   EXPECT_TRUE(put());
 }
