@@ -99,7 +99,7 @@ class Opening {
     // Who never votes promises nothing: an observer without the controller role does not even sync its log.
     if (!options_.is_controller) return {};
     TRY(const auto recorded, AcknowledgedFile(files_, options_.directory).read());
-    // One of another cluster or directory id lies there by mistake of whoever copied it.
+    // A file with another cluster id or directory id was copied by mistake, and is ignored.
     if (recorded && recorded->cluster_id == options_.cluster_id && recorded->directory == options_.self.directory) result_.recovered.acknowledged = recorded->position;
     return {};
   }
@@ -178,13 +178,13 @@ class Opening {
       TRY(const auto file, files_.open(path, io::OpenMode::read_write));
       TRY_VOID(file->sync());
       TRY(const uint32_t shown, checksum(*file, position));
-      file->forget_cached(position);
+      if (!planted(Fault::lost_pages_believed)) file->forget_cached(position);
       TRY(const uint32_t there, checksum(*file, position));
       if (shown == there) continue;
       differs = true;
       notice(Notice::Level::warning, fmt::format("{}: the disk does not have all that was written before the last end of this node; what it has counts", path));
     }
-    if (!differs || planted(Fault::lost_pages_believed)) return {};
+    if (!differs) return {};
     result_.log.reset();
     TRY_VOID(open_files());
     return begin_where_epochs_do(covered);

@@ -47,6 +47,8 @@ class BrokerProcess final : public io::Loop {
   // An image that this process received had the topic.
   bool has_seen(TopicId topic) const { return seen_topics_.contains(topic); }
   Duration sync_time_max{0};
+  // No background task begins until then. The power can fail meanwhile, which it cannot inside a slow sync.
+  MonotonicTime threads_hang_until;
 
   // io::Loop
   void post(std::function<void()> task) override;

@@ -41,7 +41,8 @@ class BrokerProcess::Thread final : public io::Workers {
     Environment& environment = process_.environment_;
     if (process_.paused_until_ > environment.schedule.now()) return schedule_next();
     // Its first file operation would wait for the deferred changes, unless they have failed.
-    if (process_.is_behind() && process_.disk_.late_writers > 0) {
+    const bool awaits_changes = process_.is_behind() && process_.disk_.late_writers > 0;
+    if (awaits_changes || process_.threads_hang_until > environment.schedule.now()) {
       delay = std::chrono::milliseconds(20);
       process_.stalled_until_ = std::max(process_.stalled_until_, environment.schedule.now() + delay);
       return schedule_next();

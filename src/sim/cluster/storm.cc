@@ -41,8 +41,12 @@ bool Storm::begin(Disturbance disturbance, BrokerMachine& victim, const TopicPar
   using enum Disturbance;
   switch (disturbance) {
     case power:
-      // With flush.messages=1, several batches are unsynced only while a sync takes its time.
-      if (environment_.plan.flushes && disturb_disk(slow_sync, victim, partition)) environment_.run_for(up_to(500));
+      // With flush.messages=1, several batches are unsynced only while a sync hangs.
+      if (environment_.plan.flushes && victim.running()) {
+        const Duration hang = up_to(500);
+        victim.process().threads_hang_until = environment_.schedule.now() + 2 * hang;
+        environment_.run_for(hang);
+      }
       [[fallthrough]];
     case kill:
     case kill_in_write:
