@@ -7,20 +7,16 @@
 
 namespace castellan::sim {
 
-namespace {
-
 Result<void> copy_directory(const io::FileSystem& from, io::FileSystem& to, const std::string& directory) {
   TRY_VOID(to.make_directories(directory));
   TRY_VOID(to.sync_directory(io::parent(directory)));
   TRY(const auto entries, from.list(directory));
   for (const auto& entry : entries) {
     const std::string path = io::join(directory, entry.name);
-    TRY_VOID(entry.is_directory ? copy_directory(from, to, path) : to.replace_file(path, from.read_file(path).value()));
+    TRY_VOID(entry.is_directory ? copy_directory(from, to, path) : to.replace_file(path, from.read_file(path, UINT64_MAX).value()));
   }
   return {};
 }
-
-}  // namespace
 
 // A .log file of the metadata log.
 class Disk::SegmentFile final : public io::File {

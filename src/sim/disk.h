@@ -13,6 +13,9 @@
 
 namespace castellan::sim {
 
+// Copies a tree to the same path of another file system, and syncs the copy.
+Result<void> copy_directory(const io::FileSystem& from, io::FileSystem& to, const std::string& directory);
+
 class Disk final : public io::FileSystem {
  public:
   io::MemoryFileSystem& memory() { return memory_; }

@@ -103,6 +103,7 @@ def start_late(run, nodes):
     _remove_partitions(victim)
     _start(victim)
     _wait_until_fenced(run, complete)
+    # The delay is the fault: the complete replica starts after the timeout.
     time.sleep(int(victim.properties.get(RECOVERY_TIMEOUT, 30_000)) / 1000 + 1)
     yield
     _start(complete)
@@ -158,7 +159,7 @@ def kill_before_response(run, nodes):
         node.hold()
         if node not in nodes:
             node.pause()
-    time.sleep(0.5)
+    time.sleep(0.5)  # This is the duration of the pause.
     for node in run.cluster.nodes:
         node.kill()
     yield

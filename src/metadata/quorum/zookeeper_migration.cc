@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 #include "common/base/upper_case.h"
 #include "log/metadata_snapshot.h"
+#include "log/segment.h"
 #include "log/segment_scan.h"
 #include "metadata/quorum/acknowledged.h"
 #include "metadata/quorum/metadata_directory.h"
@@ -46,8 +46,8 @@ Result<MigrationState> read_migration_state(io::FileSystem& files, const std::st
   TRY(const auto entries, files.list(folder));
   std::map<int64_t, std::string> segments;
   for (const auto& entry : entries) {
-    const auto base = parse_number<int64_t>(entry.name.substr(0, entry.name.find('.')));
-    if (base && entry.name.ends_with(".log")) segments.emplace(*base, io::join(folder, entry.name));
+    const auto base = log::parse_segment_file_name(entry.name);
+    if (base && entry.name.ends_with(log::log_suffix)) segments.emplace(*base, io::join(folder, entry.name));
   }
   for (const auto& [base, path] : segments) {
     if (const auto next = segments.upper_bound(base); next != segments.end() && next->first <= covered) continue;

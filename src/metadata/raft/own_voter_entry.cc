@@ -36,7 +36,7 @@ void Core::maybe_change_own_voter_entry() {
   else ask_about_own_entry(AddVoterRequest{own_head(), own, false});
 }
 
-// Another directory id does not prove that the old disk is gone. Two running nodes would remove each other for ever.
+// Another directory id does not prove that the old disk is gone. Two running nodes would keep removing each other.
 void Core::remove_predecessor_if_silent(const DescribeQuorumResponse& response) {
   const auto id_of = [](const ReplicaDescription& voter) { return voter.key.id; };
   const auto old = std::ranges::find(response.voters, config_.id, id_of);

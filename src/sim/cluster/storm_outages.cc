@@ -6,36 +6,9 @@
 
 #include "sim/cluster/durability.h"
 #include "sim/cluster/storm.h"
+#include "sim/disk.h"
 
 namespace castellan::sim::cluster {
-
-namespace {
-
-// By path. A folder has no bytes.
-using TreeCopy = std::map<std::string, std::optional<Bytes>>;
-
-void copy_tree(io::FileSystem& files, const std::string& folder, TreeCopy& copy) {
-  copy[folder];
-  for (const auto entries = files.list(folder).value(); const io::DirectoryEntry& entry : entries) {
-    const std::string path = io::join(folder, entry.name);
-    if (entry.is_directory) copy_tree(files, path, copy);
-    else copy[path] = files.read_file(path, UINT64_MAX).value();
-  }
-}
-
-void restore_tree(io::FileSystem& files, const TreeCopy& copy) {
-  for (const auto& [path, bytes] : copy) {
-    if (bytes) {
-      const auto file = files.open(path, io::OpenMode::create_new).value();
-      CHECK(file->write_at(0, *bytes) && file->sync());
-    } else {
-      CHECK(files.remove_all(path) && files.make_directories(path));
-    }
-    CHECK(files.sync_directory(io::parent(path)).has_value());
-  }
-}
-
-}  // namespace
 
 void Storm::for_each_broker(const std::function<void(BrokerMachine&)>& end) {
   std::vector<BrokerMachine*> left;
@@ -108,14 +81,16 @@ bool Storm::remove_disk(BrokerMachine& victim) {
 bool Storm::restore_old_copy(BrokerMachine& victim) {
   if (has_risk()) return false;
   if (random_.chance(0.5)) stop_and_wait(victim);
-  TreeCopy copy;
-  for (const std::string& directory : victim.directories()) copy_tree(victim.disk().memory(), directory, copy);
+  io::MemoryFileSystem& files = victim.disk().memory();
+  io::MemoryFileSystem copy;
+  for (const std::string& directory : victim.directories()) CHECK(copy_directory(files, copy, directory).has_value());
   victim.start();
   environment_.run_for(up_to(3000));
   if (!risk_whole_disk(victim)) return false;
   stop_and_wait(victim);
   if (environment_.trace) environment_.trace("storm: broker {} gets an old copy of its disks", victim.id());
-  restore_tree(victim.disk().memory(), copy);
+  for (const std::string& directory : victim.directories())
+    CHECK(files.remove_all(directory) && copy_directory(copy, files, directory));
   later(up_to(3000), [&victim] { victim.start(); });
   return true;
 }

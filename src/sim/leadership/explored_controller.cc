@@ -102,7 +102,6 @@ void ExploredController::heartbeat(NodeId id, std::optional<wire::LogReport> rep
   std::vector<wire::LogReport> reports;
   if (report) {
     report->partition = {TopicId{topic_id}, 0};
-    report->leader_epoch = partition().leader_epoch().value;
     reports.push_back(std::move(*report));
   }
   wire::BrokerHeartbeatRequest request{.broker_id = id.value,

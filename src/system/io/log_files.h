@@ -4,7 +4,7 @@
 // The layers through which a broker uses its log directories: the reserve, and below it the deferred writes. The server
 // and the simulator both build them here.
 //
-// Owner: whoever owns the broker. Any thread. It outlives the broker, and `below` and `clock` outlive it.
+// Owner: Server or BrokerProcess. Any thread. It outlives the broker, and `below` and `clock` outlive it.
 
 #pragma once
 
