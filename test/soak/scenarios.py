@@ -64,10 +64,17 @@ def _move_replicas_to_new_directory(run, node, directory):
     (directory / "meta.properties").write_text(re.sub("directory.id=.*", new_id, identity))
     node.properties["log.dirs"] = f"{node.data},{directory}"
     _start(node)
+    run.recover()  # A replica refuses a move while its log is being truncated.
     hosted = [name for name in run.workload.partitions if (node.data / name).exists()]
     topics = [{"Name": topic.name, "Partitions": list(range(topic.count))} for topic in run.workload.topics]
     with node.connect() as connection:
-        messages.ask(connection, "AlterReplicaLogDirs", 2, Dirs=[{"Path": str(directory), "Topics": topics}])
+        response = messages.ask(connection, "AlterReplicaLogDirs", 2, Dirs=[{"Path": str(directory), "Topics": topics}])
+    errors = {
+        f"{topic['TopicName']}-{partition['PartitionIndex']}": partition["ErrorCode"]
+        for topic in response["Results"]
+        for partition in topic["Partitions"]
+    }
+    assert not any(errors[name] for name in hosted), errors
     wait_until(lambda: all((directory / name).exists() for name in hosted), 120, node.log_tail)
     run.recover()
 
