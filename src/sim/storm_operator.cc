@@ -161,12 +161,9 @@ bool Storm::may_lose_log(Node& node) {
   if (world_.expects_failure(node.id())) return false;  // one thing at a time: its disk takes no writes, perhaps
   if (!node.setup().controller || !dead_.empty() || node.disk().log().end() == 0 || !addresses_known() || !majority_has_everything_without(node)) return false;
   if (change_may_come()) return false;
-  // The record of what was acknowledged lags; a disk that is wiped before it was written is another replica's.
-  quorum::AcknowledgedFile file(node.disk().memory(), Node::directory);
-  const auto acknowledged = file.read();
-  if (!acknowledged || !*acknowledged || (*acknowledged)->position.offset.value < node.disk().log().durable_end()) return false;
-  // It was written without a sync, which the next start makes good; a power cut before that start would be one thing too many.
-  return file.sync().has_value();
+  // Between the two syncs the log has records that the node has not acknowledged. The checkers count them as promised.
+  const auto acknowledged = quorum::AcknowledgedFile(node.disk().memory(), Node::directory).read();
+  return acknowledged && *acknowledged && (*acknowledged)->position.offset.value >= node.disk().log().durable_end();
 }
 
 void Storm::wipe(Node& node, Prng& random) {

@@ -5,7 +5,7 @@
 //
 // The metadata log's folder can be lost while the directory id survives (wiped by hand, a damaged middle cut off). Such a replica
 // must not vote as if it had never promised anything, so the promise is remembered outside the folder. It is written
-// after each sync of the log and before the acknowledgement, and is synced within a second. Absent means "may vote": a fresh cluster, or
+// and synced after each sync of the log and before the acknowledgement. Absent means "may vote": a fresh cluster, or
 // a directory that Apache Kafka wrote.
 //
 // A second file of this format, inside the log's folder, records how far the log is committed.

@@ -44,7 +44,6 @@ void RaftLoop::post_start(QuorumListener* listener) {
   surroundings_.raft.post([this, listener] {
     listener_ = listener;
     next_clean_ = next_scrub_ = now().monotonic + clean_period;
-    next_acknowledged_ = now().monotonic + acknowledged_period;
     core_ = std::make_unique<raft::Core>(core_config_, std::move(recovered_), now());
     perform_actions();
     replace_by_snapshot();
@@ -134,8 +133,6 @@ MonotonicTime RaftLoop::next_deadline() const {
   // When the time to resign is over only the disk is waited for, and that tells by itself.
   if (stopped_) next = std::min(next, surroundings_.clock.monotonic() < stop_by_ ? stop_by_ : stop_by_ + stop_patience);
   if (committed_untold_) next = std::min(next, next_committed_news_);
-  // Only while there is something to sync: an idle node does nothing.
-  if (!acknowledged_is_synced_) next = std::min(next, next_acknowledged_);
   return next;
 }
 
@@ -150,7 +147,6 @@ void RaftLoop::wake() {
   }
   if (time >= next_scrub_) scrub();
   if (time >= next_committed_news_) tell_committed();
-  if (time >= next_acknowledged_) sync_acknowledged();
   if (time >= core_->next_deadline()) step(raft::Tick{});
   maybe_finish_stop();
 }
@@ -348,9 +344,7 @@ void RaftLoop::maybe_finish_stop() {
   const MonotonicTime time = now().monotonic;
   const bool patience_over = time >= stop_by_ + stop_patience;
   // What was written is synced first, unless the disk hangs.
-  if (time < stop_by_ || ((!running_.empty() || syncing_acknowledged_) && !patience_over)) return;
-  // The last word on how far this log went: if its files are lost, a snapshot from before that does not pass for all there was.
-  if (!acknowledged_is_synced_ && !patience_over) return sync_acknowledged();
+  if (time < stop_by_ || (!running_.empty() && !patience_over)) return;
   shut_down_ = true;
   if (auto closed = log_->close(); !closed) print(logging::Level::error, closed.error().message);
   if (auto synced = committed_file_.sync(); !synced) print(logging::Level::warn, synced.error().message);

@@ -107,7 +107,6 @@ class RaftLoop final : public Loop {
 
  private:
   static constexpr Duration clean_period = std::chrono::minutes(1);
-  static constexpr Duration acknowledged_period = std::chrono::seconds(1);
 
   struct TailPiece {
     Offset base;
@@ -127,6 +126,7 @@ class RaftLoop final : public Loop {
   void save_election(const raft::SaveElection& action);
   void append(raft::Append& action);
   void sync(const raft::Sync& action);
+  void finish_sync(int64_t id);
   void send(raft::Send& action);
   void ask_versions(raft::Send action);
   void answer_later(uint64_t request_id, ErrorCode error);
@@ -181,8 +181,11 @@ class RaftLoop final : public Loop {
   // --- raft_positions.cc. The first two return whether the operation has succeeded.
   bool write_position(AcknowledgedFile& file, raft::LogPosition position);
   bool check_position_file(const Result<void>& done);
+  std::optional<raft::LogPosition> position_at(Offset end) const;
+  bool write_acknowledged(Offset end);
+  void check_acknowledged_sync(const Result<void>& synced);
+  void acknowledge(int64_t sync_id, Offset end);
   void record_acknowledged();
-  void sync_acknowledged();
 
   // --- raft_scrub.cc
   void scrub();
@@ -241,13 +244,10 @@ class RaftLoop final : public Loop {
   std::optional<Download> download_;
   MonotonicTime next_clean_;
   MonotonicTime next_scrub_;
-  MonotonicTime next_acknowledged_;
   MonotonicTime next_position_warning_;
   AcknowledgedFile acknowledged_file_;
   AcknowledgedFile committed_file_;
   std::optional<raft::LogPosition> acknowledged_;
-  bool acknowledged_is_synced_ = true;
-  bool syncing_acknowledged_ = false;
   MonotonicTime same_history_until_{INT64_MIN};  // until then the leader's responses need no comparison
   bool cleaning_ = false;
   struct Scrub {

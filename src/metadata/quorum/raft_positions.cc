@@ -2,7 +2,8 @@
 // Castellan authors
 
 // The raft loop records how far its log is acknowledged and committed (doc/internals/formats/acknowledged.md).
-// Each record is one write to the page cache, so both files are exact after the process is killed.
+// The acknowledged position is synced after the log and before the acknowledgement. Invalid bytes behind it were
+// therefore never promised to anybody. The committed position is only written, so it is exact after a kill.
 
 #include "common/logging/logger.h"
 #include "metadata/quorum/raft_loop.h"
@@ -10,12 +11,18 @@
 namespace castellan::quorum {
 
 Result<void> RaftLoop::create_position_files() {
-  const auto create = [this](AcknowledgedFile& file, raft::LogPosition position) -> Result<void> {
-    if (surroundings_.files.exists(file.path())) return {};
-    auto written = file.write({cluster_id_, core_config_.directory, position});
-    return written || io::is_shortage(written.error()) ? Result<void>() : written;
+  const auto unless_shortage = [](const Result<void>& done) {
+    return done || io::is_shortage(done.error()) ? Result<void>() : done;
   };
-  if (core_config_.can_become_voter) TRY_VOID(create(acknowledged_file_, recovered_.log.last()));
+  const auto create = [&](AcknowledgedFile& file, raft::LogPosition position) -> Result<void> {
+    if (surroundings_.files.exists(file.path())) return {};
+    return unless_shortage(file.write({cluster_id_, core_config_.directory, position}));
+  };
+  if (core_config_.can_become_voter) {
+    // The previous process may have been killed between a write and its sync.
+    if (surroundings_.files.exists(acknowledged_file_.path())) TRY_VOID(unless_shortage(acknowledged_file_.sync()));
+    TRY_VOID(create(acknowledged_file_, recovered_.log.last()));
+  }
   return create(committed_file_, {});
 }
 
@@ -35,34 +42,47 @@ bool RaftLoop::check_position_file(const Result<void>& done) {
   return false;
 }
 
-// Runs before the actions of a step: before the acknowledgement leaves, and before the log is truncated.
-void RaftLoop::record_acknowledged() {
-  // A log that lacks what was acknowledged does not lower the record: it would vote after the next start.
-  if (!core_config_.can_become_voter || !core_->has_what_it_acknowledged()) return;
+std::optional<raft::LogPosition> RaftLoop::position_at(Offset end) const {
   const raft::LogSummary& summary = core_->log();
-  const Offset synced = summary.synced_end;
-  const auto epoch = synced == summary.end ? summary.last_epoch() : summary.epochs.epoch_at(synced - 1);
-  if (!epoch) return;
-  const raft::LogPosition position{synced, *epoch};
-  if (acknowledged_ == position || !write_position(acknowledged_file_, position)) return;
-  const bool is_lowered = acknowledged_ && synced < acknowledged_->offset;
-  acknowledged_ = position;
-  // After a power failure the higher position would turn a torn write into damage.
-  acknowledged_is_synced_ = is_lowered && check_position_file(acknowledged_file_.sync());
+  if (end > summary.end) return std::nullopt;
+  const auto epoch = end == summary.end ? summary.last_epoch() : summary.epochs.epoch_at(end - 1);
+  return epoch.transform([end](Epoch last) { return raft::LogPosition{end, last}; });
 }
 
-void RaftLoop::sync_acknowledged() {
-  next_acknowledged_ = now().monotonic + acknowledged_period;
-  if (syncing_acknowledged_ || std::exchange(acknowledged_is_synced_, true)) return;
-  syncing_acknowledged_ = true;
-  surroundings_.workers.post([this] {
-    surroundings_.raft.post([this, synced = acknowledged_file_.sync()] {
-      syncing_acknowledged_ = false;
-      // An operator may have removed the file.
-      if (synced || !io::is_not_found(synced.error())) check_position_file(synced);
-      maybe_finish_stop();
+// The log is synced up to `end`. Returns whether the file has changed.
+bool RaftLoop::write_acknowledged(Offset end) {
+  const auto position = position_at(end);
+  if (!core_config_.can_become_voter || failed_ || shut_down_ || !position || acknowledged_ == position) return false;
+  // A log that lacks what was acknowledged does not lower the record: it would vote after the next start.
+  if (!core_->has_what_it_acknowledged() && position < acknowledged_) return false;
+  if (!write_position(acknowledged_file_, *position)) return false;
+  acknowledged_ = position;
+  return true;
+}
+
+void RaftLoop::check_acknowledged_sync(const Result<void>& synced) {
+  // An operator may have removed the file.
+  if (!synced && !io::is_not_found(synced.error())) check_position_file(synced);
+}
+
+// The core learns of a sync of the log only when the position is on disk too.
+void RaftLoop::acknowledge(int64_t sync_id, Offset end) {
+  if (!write_acknowledged(end)) return finish_sync(sync_id);
+  surroundings_.log_sync.post([this, sync_id] {
+    surroundings_.raft.post([this, sync_id, synced = acknowledged_file_.sync()] {
+      check_acknowledged_sync(synced);
+      finish_sync(sync_id);
     });
   });
+}
+
+// Runs before the actions of a step. It covers the rare changes of the position that no sync of the log precedes: a
+// start, a truncation and a downloaded snapshot.
+void RaftLoop::record_acknowledged() {
+  const Offset synced = core_->log().synced_end;
+  const bool is_being_synced =
+      acknowledged_ && acknowledged_->offset > synced && position_at(acknowledged_->offset) == acknowledged_;
+  if (!is_being_synced && write_acknowledged(synced)) check_acknowledged_sync(acknowledged_file_.sync());
 }
 
 }  // namespace castellan::quorum

@@ -99,10 +99,14 @@ TEST_F(RecordedPositions, are_exact_after_a_kill) {
   EXPECT_EQ(opened->recovered.committed, end);
 }
 
-TEST_F(RecordedPositions, the_acknowledged_one_outlasts_a_power_failure_a_second_later) {
-  world.run_for(milliseconds(1100));
-  node.kill();
-  EXPECT_GE((*AcknowledgedFile(files, node.directory).read())->position.offset, end);
+TEST_F(RecordedPositions, the_acknowledged_one_outlasts_a_power_failure_right_after_a_commit) {
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_TRUE(world.run_until([&] { return node.node().view().high_watermark > end; }));
+    end = node.node().view().high_watermark;
+    node.kill();
+    ASSERT_GE((*AcknowledgedFile(files, node.directory).read())->position.offset, end);
+    ASSERT_TRUE(node.start());
+  }
 }
 
 TEST_F(RecordedPositions, a_damaged_voter_votes_only_if_a_snapshot_covers_all_of_its_damage) {

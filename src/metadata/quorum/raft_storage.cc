@@ -70,12 +70,7 @@ void RaftLoop::save_election(const raft::SaveElection& action) {
     auto written = log::write_quorum_state(surroundings_.files, folder_, data, version);
     surroundings_.raft.post([this, id, written = std::move(written)] {
       if (!written) return fail_node(written.error().message);
-      running_.erase(id);
-      if (auto waiting = after_.extract(id); !waiting.empty()) {
-        for (raft::Action& next : waiting.mapped()) perform(next);
-      }
-      step(raft::Synced{id});
-      maybe_finish_stop();
+      finish_sync(id);
     });
   });
 }
@@ -104,20 +99,26 @@ void RaftLoop::append(raft::Append& action) {
 void RaftLoop::sync(const raft::Sync& action) {
   running_.insert(action.id);
   auto task = std::make_shared<log::FlushTask>(log_->begin_flush());
-  surroundings_.log_sync.post([this, id = action.id, task] {
+  surroundings_.log_sync.post([this, id = action.id, task, end = Offset{log_->log_end_offset()}, truncations = scrub_.truncations] {
     auto synced = task->run();
-    surroundings_.raft.post([this, id, task, synced = std::move(synced)] {
+    surroundings_.raft.post([this, id, task, end, truncations, synced = std::move(synced)] {
       // After a failed fsync the kernel may have dropped the pages: what is on disk is not known any more (fail-stop).
       if (!synced && !planted(Fault::failed_sync_ignored)) return fail_node(synced.error().message);
       if (synced) log_->finish_flush(*task);
-      running_.erase(id);
-      if (auto waiting = after_.extract(id); !waiting.empty()) {
-        for (raft::Action& next : waiting.mapped()) perform(next);
-      }
-      step(raft::Synced{id});
-      maybe_finish_stop();
+      if (truncations == scrub_.truncations) acknowledge(id, end);
+      else finish_sync(id);
     });
   });
+}
+
+void RaftLoop::finish_sync(int64_t id) {
+  if (failed_) return;
+  running_.erase(id);
+  if (auto waiting = after_.extract(id); !waiting.empty()) {
+    for (raft::Action& next : waiting.mapped()) perform(next);
+  }
+  step(raft::Synced{id});
+  maybe_finish_stop();
 }
 
 Bytes RaftLoop::read_tail(Offset start, size_t max_bytes, Offset limit) const {
