@@ -127,12 +127,15 @@ void World::apply_to(ExploredBroker& victim, Event::Kind kind) {
     case crash: victim.stop(kind == stop, bounds_.keeps_high_watermarks); [[fallthrough]];
     case fence: return controller_.fence(victim.id);
     case unnoticed_crash: --budget.unnoticed_crashes; return victim.stop(false, bounds_.keeps_high_watermarks);
-    case start: return victim.start(moment);
+    case start:
+      if (victim.id == last_leader_ && !disk.has_folder) has_lost_unsynced_ = false;
+      return victim.start(moment);
     case find_controller: victim.sends_heartbeats = true; return;
     case lose_record:
       --budget.lost_records;
       disk.records.pop_back();
       disk.high_watermark = std::min(disk.high_watermark, std::ssize(disk.records));
+      has_lost_unsynced_ |= victim.id == last_leader_ && committed_in(victim) < committed_.size();
       return;
     case replace_disk:  // The new one has the old directory id.
     case remove_disk:   // Another directory remains, with its marker.

@@ -87,6 +87,7 @@ class World {
 
   // --- world_checks.cc
   size_t committed_in(const ExploredBroker& each) const;
+  bool has_copy_of_given_up() const;
   bool logs_contradict() const;
   void observe_leader();
   void check_recovery(const ExploredBroker& winner);
@@ -100,8 +101,11 @@ class World {
 
   // These are the checker's.
   Records committed_;
+  Records given_up_;  // the committed records before the last comparison that lost one
   NodeId last_leader_ = no_node;
   int32_t last_leader_epoch_ = -1;
+  // A power failure has taken a committed record from the last leader, which has not started on another disk since.
+  bool has_lost_unsynced_ = false;
   std::string violation_;
 };
 

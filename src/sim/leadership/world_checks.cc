@@ -17,6 +17,12 @@ size_t common_length(const Records& left, const Records& right) {
 
 size_t World::committed_in(const ExploredBroker& each) const { return common_length(committed_, each.disk.records); }
 
+bool World::has_copy_of_given_up() const {
+  return std::ranges::any_of(brokers_, [this](const ExploredBroker& each) {
+    return common_length(given_up_, each.disk.records) > committed_in(each);
+  });
+}
+
 bool World::logs_contradict() const {
   for (const NodeId first : controller_.partition().replicas()) {
     for (const NodeId second : controller_.partition().replicas()) {
@@ -37,6 +43,7 @@ void World::observe_leader() {
   if (is_new && partition.recovery() == image::LeaderRecoveryState::RECOVERING && leader.is_running)
     check_recovery(leader);
   last_leader_ = leader.id;
+  if (is_new) has_lost_unsynced_ = leader.disk.has_folder && committed_in(leader) < committed_.size();
   if (!leader.is_serving() || !violation_.empty()) return;
   if (committed_in(leader) < committed_.size())
     violation_ = fmt::format("leader {} lacks a committed record", leader.id);
@@ -48,14 +55,13 @@ void World::observe_leader() {
 // The winner has each committed record that any replica has. The one exception is a record that the last leader had
 // not synced: its copy may be on a late replica, or in a log that another one contradicts.
 void World::check_recovery(const ExploredBroker& winner) {
-  const ExploredBroker& last = broker(last_leader_);
-  const bool has_lost_unsynced = last.disk.has_folder && committed_in(last) < committed_.size();
   for (const NodeId id : controller_.partition().replicas()) {
     const ExploredBroker& other = broker(id);
-    if (has_lost_unsynced && id != last.id && (!other.sends_heartbeats || logs_contradict())) continue;
+    if (has_lost_unsynced_ && id != last_leader_ && (!other.sends_heartbeats || logs_contradict())) continue;
     if (committed_in(other) > committed_in(winner))
       violation_ = fmt::format("the comparison elects {}, which lacks a committed record of {}", winner.id, id);
   }
+  if (committed_in(winner) < committed_.size()) given_up_ = committed_;
   committed_.resize(committed_in(winner));
 }
 
@@ -70,13 +76,15 @@ void World::check_candidates() {
   }
 }
 
-// With all brokers back, only a contradiction that the last leader cannot settle needs an operator.
+// With all brokers back, only a contradiction that the last leader cannot settle needs an operator. A replica
+// that came late cannot know that its committed record was given up, so the last leader cannot settle that either.
 void World::check_availability() {
   const image::Partition& partition = controller_.partition();
   const auto is_back = [this](NodeId id) { return broker(id).sends_heartbeats; };
   if (partition.leader() != no_node || !std::ranges::all_of(partition.replicas(), is_back)) return;
   const ExploredBroker& last = broker(last_leader_);
-  if (logs_contradict() && (!last.disk.has_folder || committed_in(last) < committed_.size())) return;
+  const bool has_lost_records = !last.disk.has_folder || committed_in(last) < committed_.size();
+  if (logs_contradict() && (has_lost_records || has_copy_of_given_up())) return;
   violation_ = "all brokers run, and the partition has no leader";
 }
 

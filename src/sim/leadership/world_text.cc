@@ -60,7 +60,8 @@ std::string World::key() const {
   const image::Partition& partition = controller_.partition();
   const Budget& budget = bounds_.budget;
   KeyWriter key;
-  key.add(partition.leader().value, partition.recovery(), last_leader_.value, partition.replicas().size());
+  key.add(partition.leader().value, partition.recovery(), last_leader_.value, has_lost_unsynced_,
+          partition.replicas().size());
   for (const NodeId id : partition.replicas()) key.add(id.value);
   for (const auto ids :
        {partition.isr(), partition.elr(), partition.last_known_elr(), partition.adding(), partition.removing()})
@@ -68,6 +69,7 @@ std::string World::key() const {
   // The comparison knows the epoch before a leaderless one.
   key.add_epoch(partition.leader_epoch().value - (partition.leader() == no_node ? 1 : 0));
   key.add_records(committed_);
+  key.add_records(has_copy_of_given_up() ? given_up_ : Records{});
   for (const ExploredBroker& each : brokers_) {
     if (!image::contains(partition.replicas(), each.id)) continue;
     const Disk& disk = each.disk;
