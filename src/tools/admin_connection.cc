@@ -60,7 +60,7 @@ const std::vector<Option>& connection_options() {
   static const std::vector<Option> options{
       {"--bootstrap-server", "", Kind::value, false, 1, "A comma-separated list of host:port pairs of brokers."},
       {"--bootstrap-controller", "", Kind::value, false, 1, "A comma-separated list of host:port pairs of controllers."},
-      {"--command-config", "", Kind::value, false, 0, "A properties file for the connection; for add-controller that of the controller to add."}};
+      {"--command-config", "", Kind::value, false, 0, "A file with client properties. For add-controller, the configuration file of the new controller."}};
   return options;
 }
 

@@ -60,7 +60,7 @@ void print_keys(std::ostream& out, config::Scope scope) {
 }  // namespace
 
 Manual config_doc_manual() {
-  return {"Prints every configuration key with its type, default and limits, as Markdown.", {{.entries = {{"--help", "", "", "show this"}}}}};
+  return {"Prints every configuration key with its type, default and limits, as Markdown.", {{.entries = {{"--help", "", "", "Shows the help."}}}}};
 }
 
 int run_config_doc(std::span<const std::string> arguments, Environment& environment) {

@@ -18,11 +18,12 @@ namespace {
 
 CommandLine salvage_command_line() {
   return {"castellan salvage",
-          "Gives up the damaged batches of a partition that no other replica can repair, so that the rest can be read. "
-          "The node must be stopped.",
+          "Discards the corrupt batches of a partition that no other replica can repair, so that the remaining records "
+          "can be read. The node must be stopped.",
           {{.name = "",
             .help = "",
-            .options = {{.name = "--yes", .help = "Gives up the damaged batches. Without it they are only listed."}},
+            .options = {{.name = "--yes",
+                         .help = "Discards the corrupt batches. Without this option they are only listed."}},
             .positional = "FOLDER",
             .positional_help = "A partition's folder, such as /var/lib/kafka/__consumer_offsets-7."}}};
 }

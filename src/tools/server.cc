@@ -38,10 +38,10 @@ Result<config::ServerConfig> read(const ServerArguments& arguments, const io::Fi
 }  // namespace
 
 Manual server_manual() {
-  return {"Runs a broker, a controller or both, as a properties file says, until SIGTERM or Ctrl-C.",
-          {{.entries = {{"-daemon", "", "", "go on in the background, and write to $LOG_DIR/kafkaServer.out"},
-                        {"--override", "", "property=value", "a setting that holds instead of the file's"},
-                        {"--version", "", "", "print the version and end"}},
+  return {"Runs a broker, a controller or both from a properties file, until SIGTERM or Ctrl-C. The storage tool must format its directories first.",
+          {{.entries = {{"-daemon", "", "", "Runs in the background, and logs to $LOG_DIR/kafkaServer.out. Must be the first argument."},
+                        {"--override", "", "property=value", "Overrides a setting of the file. May be repeated."},
+                        {"--version", "", "", "Prints the version."}},
             .positional = "server.properties"}}};
 }
 

@@ -46,7 +46,7 @@ Result<void> check_api_versions(Invocation& run) {
 
 AdminTool broker_api_versions_tool() {
   return {.program = "kafka-broker-api-versions",
-          .purpose = "Shows which requests each broker understands, and in which versions.",
+          .purpose = "Shows the API versions that each broker supports.",
           .looking = {every_run},
           .check = check_api_versions,
           .act = print_api_versions};

@@ -39,11 +39,11 @@ AdminTool delete_records_tool() {
   static constexpr Flag flags[] = {
       {.name = "offset-json-file",
        .value = "file",
-       .help = "REQUIRED: {\"version\": 1, \"partitions\": [{\"topic\": \"t\", \"partition\": 0, \"offset\": 7}, "
-               "...]}. The offset -1 is the end."},
+       .help = "REQUIRED: A file with the offsets: {\"version\": 1, \"partitions\": [{\"topic\": \"t\", \"partition\": "
+               "0, \"offset\": 7}, ...]}. The offset -1 deletes all records."},
   };
   return {.program = "kafka-delete-records",
-          .purpose = "Deletes the records of partitions before an offset, for good.",
+          .purpose = "Permanently deletes the records before an offset.",
           .flags = flags,
           .what_stays =
               "What is deleted stays deleted; kafka-get-offsets --time earliest shows where the partitions begin.",

@@ -114,19 +114,21 @@ int report_offsets(Invocation& run, const Error& error) {
 
 AdminTool get_offsets_tool() {
   static constexpr Flag flags[] = {
-      {.name = "topic", .value = "pattern", .help = "A regular expression; all topics without it."},
-      {.name = "partitions", .value = "index,...", .help = "Only these."},
+      {.name = "topic", .value = "pattern", .help = "A regular expression that selects topics. Default: all topics."},
+      {.name = "partitions", .value = "index,...", .help = "Shows only these partitions."},
       {.name = "topic-partitions",
        .value = "rule,...",
-       .help = "In place of both: PATTERN, PATTERN:3, or PATTERN:1-4 for 1 to 3. Each part may be left out."},
+       .help = "Selects topics and partitions together: PATTERN, PATTERN:3, or PATTERN:1-4 for partitions 1 to 3. Each "
+               "part is optional."},
       {.name = "time",
        .value = "time",
-       .help = "Milliseconds since 1970, or latest (-1, and without it), earliest (-2), max-timestamp (-3), "
-               "earliest-local (-4), latest-tiered (-5), earliest-pending-upload (-6)."},
-      {.name = "exclude-internal-topics", .help = "Leaves out __consumer_offsets and its like."},
+       .help = "A timestamp in milliseconds since 1970, or latest (-1), earliest (-2), max-timestamp (-3), "
+               "earliest-local (-4), latest-tiered (-5) or earliest-pending-upload (-6). Default: latest."},
+      {.name = "exclude-internal-topics", .help = "Omits internal topics, such as __consumer_offsets."},
   };
   return {.program = "kafka-get-offsets",
-          .purpose = "Prints TOPIC:PARTITION:OFFSET for the end of partitions, their beginning, or a time.",
+          .purpose =
+              "Prints the latest offset, the earliest offset or the offset at a timestamp, as TOPIC:PARTITION:OFFSET.",
           .flags = flags,
           .looking = {every_run},
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server"}); },

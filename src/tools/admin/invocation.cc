@@ -11,16 +11,17 @@ namespace {
 
 FlagLine line_of(const AdminTool& tool) {
   std::vector<Flag> flags{
-      {.name = "bootstrap-server", .value = "host:port,...", .help = "Some brokers of the cluster."},
+      {.name = "bootstrap-server", .value = "host:port,...", .help = "The addresses of one or more brokers."},
       {.name = "command-config",
        .value = "file",
-       .help = "The properties of a Java client: security.protocol, ssl.*, sasl.*, timeouts."},
+       .help = "A file with Java client properties, such as security.protocol, ssl.*, sasl.* and timeouts."},
   };
   if (tool.controllers)
-    flags.push_back(
-        {.name = "bootstrap-controller", .value = "host:port,...", .help = "Some controllers, in place of brokers."});
+    flags.push_back({.name = "bootstrap-controller",
+                     .value = "host:port,...",
+                     .help = "The addresses of one or more controllers, instead of brokers."});
   flags.insert(flags.end(), tool.flags.begin(), tool.flags.end());
-  if (!tool.looking.empty()) flags.push_back({.name = "json", .help = "Prints what it finds as one JSON array."});
+  if (!tool.looking.empty()) flags.push_back({.name = "json", .help = "Prints the result as one JSON array."});
   return {tool.program, tool.purpose, std::move(flags)};
 }
 

@@ -114,18 +114,18 @@ AdminTool leader_election_tool() {
   static constexpr Flag flags[] = {
       {.name = "election-type",
        .value = "preferred|unclean",
-       .help = "preferred: the first replica leads, if it is in sync. unclean: a partition without a leader gets one "
-               "that is not in sync, which may lose records."},
-      {.name = "all-topic-partitions", .help = "Every partition that needs it."},
-      {.name = "topic", .value = "name", .help = "With --partition: this one."},
-      {.name = "partition", .value = "index", .help = "Of --topic."},
+       .help = "preferred elects the first replica if it is in sync. unclean elects an out-of-sync replica for a "
+               "partition without a leader, which can lose records."},
+      {.name = "all-topic-partitions", .help = "Elects leaders for all eligible partitions."},
+      {.name = "topic", .value = "name", .help = "The topic of the partition. Requires --partition."},
+      {.name = "partition", .value = "index", .help = "The partition number. Requires --topic."},
       {.name = "path-to-json-file",
        .value = "file",
-       .help = "Those in {\"partitions\": [{\"topic\": \"t\", \"partition\": 0}, ...]}."},
-      {.name = "admin.config", .value = "file", .help = "The old name of --command-config."},
+       .help = "A file that lists the partitions: {\"partitions\": [{\"topic\": \"t\", \"partition\": 0}, ...]}."},
+      {.name = "admin.config", .value = "file", .help = "Deprecated: use --command-config."},
   };
   return {.program = "kafka-leader-election",
-          .purpose = "Has the controller elect leaders of partitions.",
+          .purpose = "Starts leader elections for partitions.",
           .flags = flags,
           .check = check_election,
           .act = elect_leaders,

@@ -18,8 +18,8 @@ constexpr Table::Layout with_tabs{"", "\t", "\t"};
 constexpr int64_t minute_ms = 60'000;
 
 constexpr Option transactions_connection[] = {
-    {"--bootstrap-server", "", Option::Kind::value, true, 0, "Some brokers of the cluster: host:port,..."},
-    {"--command-config", "", Option::Kind::value, false, 0, "The properties of a Java client."}};
+    {"--bootstrap-server", "", Option::Kind::value, true, 0, "The addresses of one or more brokers: host:port,..."},
+    {"--command-config", "", Option::Kind::value, false, 0, "A file with Java client properties."}};
 
 CommandLine transactions_line() {
   using enum Option::Type;
@@ -30,34 +30,39 @@ CommandLine transactions_line() {
     option.required = true;
     return option;
   };
-  const Option topic = may("--topic", text, "The topic."), partition = may("--partition", int32, "Its partition.");
-  const Option broker = may("--broker-id", int32, "Asks the replicas on this broker, not the leaders.");
+  const Option topic = may("--topic", text, "The topic."),
+               partition = may("--partition", int32, "The partition number.");
+  const Option broker = may("--broker-id", int32, "Queries the replicas on this broker instead of the leaders.");
   std::vector<Command> commands{
       {"list",
        "Lists transactional ids and their states.",
-       {may("--duration-filter", int64, "Only those open for more milliseconds than this."),
-        may("--transactional-id-pattern", text, "Only ids that match this regular expression."), json_option}},
-      {"describe", "Shows one transaction.", {must(may("--transactional-id", text, "Which.")), json_option}},
+       {may("--duration-filter", int64,
+            "Lists only transactions that have been open for more than this many milliseconds."),
+        may("--transactional-id-pattern", text, "Lists only ids that match this regular expression."), json_option}},
+      {"describe",
+       "Shows one transaction.",
+       {must(may("--transactional-id", text, "The transactional id.")), json_option}},
       {"describe-producers",
-       "Shows the producers that a partition knows.",
+       "Shows the active producers of a partition.",
        {broker, must(topic), must(partition), json_option}},
       {"abort",
        "Aborts a hanging transaction in one partition.",
-       {must(topic), must(partition), may("--start-offset", int64, "Where it begins."),
-        may("--producer-id", int64, "In place of --start-offset, with both epochs."),
-        may("--producer-epoch", int32, "With --producer-id."),
-        may("--coordinator-epoch", int32, "With --producer-id.")}},
+       {must(topic), must(partition), may("--start-offset", int64, "The first offset of the transaction."),
+        may("--producer-id", int64, "The producer id, instead of --start-offset. Requires both epochs."),
+        may("--producer-epoch", int32, "The producer epoch. Requires --producer-id."),
+        may("--coordinator-epoch", int32, "The coordinator epoch. Requires --producer-id.")}},
       {"find-hanging",
-       "Finds transactions that are open in a partition, and not at their coordinator.",
-       {broker, may("--max-transaction-timeout", int32, "Minutes after which one is suspect. 15 without it."), topic,
-        partition, json_option}},
+       "Finds transactions that are open in a partition but not at their coordinator.",
+       {broker,
+        may("--max-transaction-timeout", int32, "The age in minutes from which a transaction is checked. Default: 15."),
+        topic, partition, json_option}},
       {"forceTerminateTransaction",
-       "Fences a producer and aborts what it has open.",
-       {must(may("--transactionalId", text, "Which."))}}};
+       "Fences a producer and aborts its open transaction.",
+       {must(may("--transactionalId", text, "The transactional id."))}}};
   for (Command& command : commands)
     command.options.insert(command.options.begin(), std::begin(transactions_connection),
                            std::end(transactions_connection));
-  return {"kafka-transactions.sh", "Shows transactions and producers; finds and aborts transactions that hang.",
+  return {"kafka-transactions.sh", "Shows transactions and producers. Finds and aborts hanging transactions.",
           std::move(commands)};
 }
 

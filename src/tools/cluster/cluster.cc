@@ -24,8 +24,8 @@ const std::vector<Option>& connection_with_short_names() {
   static const std::vector<Option> options{
       {"--bootstrap-server", "-b", Kind::value, false, 1, "A comma-separated list of host:port pairs of brokers."},
       {"--bootstrap-controller", "-C", Kind::value, false, 1, "A comma-separated list of host:port pairs of controllers."},
-      {"--config", "", Kind::value, false, 2, "The old name of --command-config."},
-      {"--command-config", "-c", Kind::value, false, 2, "A properties file for the connection."}};
+      {"--config", "", Kind::value, false, 2, "Deprecated: use --command-config."},
+      {"--command-config", "-c", Kind::value, false, 2, "A file with client properties."}};
   return options;
 }
 
@@ -35,12 +35,12 @@ CommandLine cluster_command_line() {
     return options;
   };
   return {"kafka-cluster",
-          "The Kafka cluster tool.",
-          {{"cluster-id", "Get information about the ID of a cluster.", with({json_option})},
-           {"unregister", "Unregister a broker.", with({{"--id", "-i", Kind::value, true, 0, "The ID of the broker to unregister."}})},
-           {"unregister-controller", "Unregister a controller.", with({{"--id", "-i", Kind::value, true, 0, "The ID of the controller to unregister."}})},
-           {"list-endpoints", "List endpoints", with({{"--include-fenced-brokers", "", Kind::flag, false, 0, "Whether to include fenced brokers."}, json_option})},
-           {"api-versions", "Get information about the api versions of the brokers or controllers.", with({json_option})}}};
+          "Shows the cluster's id, endpoints and API versions, and unregisters nodes.",
+          {{"cluster-id", "Prints the cluster id.", with({json_option})},
+           {"unregister", "Unregisters a broker.", with({{"--id", "-i", Kind::value, true, 0, "The ID of the broker to unregister."}})},
+           {"unregister-controller", "Unregisters a controller.", with({{"--id", "-i", Kind::value, true, 0, "The ID of the controller to unregister."}})},
+           {"list-endpoints", "Lists the addresses of the brokers or controllers.", with({{"--include-fenced-brokers", "", Kind::flag, false, 0, "Also lists fenced brokers."}, json_option})},
+           {"api-versions", "Shows the API versions that the brokers or controllers support.", with({json_option})}}};
 }
 
 // Takes the node out of the cluster's metadata. A cluster that does not have the request is told of, and no failure.

@@ -105,45 +105,45 @@ image::FeatureLevels known_levels(const wire::ApiVersionsResponse& cluster) {
 
 CommandLine features_command_line() {
   using enum Option::Kind;
-  const Option metadata{"--metadata", "", value,
-                        false,        0,  "The old way to give a level of metadata.version, by its name."};
+  const Option metadata{"--metadata", "", value, false, 0, "Deprecated. The name of a metadata.version level."};
   const Option release{"--release-version",
                        "",
                        value,
                        false,
                        0,
-                       "The release whose levels all features get; version-mapping shows them."};
-  const Option feature{"--feature", "", repeated, false, 0, "A feature and its level, feature=level."};
-  const Option dry_run{"--dry-run", "", flag, false, 0, "Validate the change, but do not make it."};
-  const Option unsafe{"--unsafe", "", flag, false, 0, "Make the change even if it loses metadata."};
+                       "Sets all features to the levels of this release. version-mapping shows those levels."};
+  const Option feature{"--feature", "", repeated, false, 0, "A feature and its level, as feature=level."};
+  const Option dry_run{"--dry-run", "", flag, false, 0, "Validates the change without applying it."};
+  const Option unsafe{"--unsafe", "", flag, false, 0, "Applies the change even if it loses metadata."};
   const Option force = alias_option("--force", flag, "The same as --unsafe.");
-  const Option version =
-      alias_option("--version", repeated, "The level of a --feature that has none; one for each --feature.");
+  const Option version = alias_option(
+      "--version", repeated, "The level of a --feature that is given without one. Give one for each --feature.");
   const auto stands_for_command = [](std::string_view name) {
-    return alias_option(name, flag, "May stand in the place of the command.");
+    return alias_option(name, flag, "Another spelling of the command.");
   };
-  const Option upgrade_all = alias_option(
-      "--upgrade-all", flag, "Raise every feature but kraft.version to its highest stable level. Needs no command.");
+  const Option upgrade_all =
+      alias_option("--upgrade-all", flag,
+                   "Raises every feature except kraft.version to its highest stable level. Needs no command.");
   const Option downgrade_all =
       alias_option("--downgrade-all", flag,
-                   "Lower every feature to the highest stable level that this tool knows. Needs no command.");
+                   "Lowers every feature to the highest stable level that this tool knows. Needs no command.");
   return {
       "kafka-features",
-      "This tool manages feature flags in Kafka.",
-      {{"describe", "Describes the current active feature flags.",
-        with_connection({{"--node-id", "", value, false, 0, "The node to ask; any without it."},
+      "Shows and changes the feature levels of a cluster, such as metadata.version.",
+      {{"describe", "Shows the supported and finalized level of each feature.",
+        with_connection({{"--node-id", "", value, false, 0, "The node to query. Default: any node."},
                          json_option,
                          stands_for_command("--describe")})},
-       {"upgrade", "Upgrade one or more feature flags.",
+       {"upgrade", "Raises the level of features.",
         with_connection({metadata, release, feature, dry_run, version, upgrade_all, stands_for_command("--upgrade")})},
-       {"downgrade", "Downgrade one or more feature flags.",
+       {"downgrade", "Lowers the level of features.",
         with_connection({metadata, release, feature, unsafe, dry_run, force, version, downgrade_all,
                          stands_for_command("--downgrade")})},
-       {"disable", "Disable one or more feature flags. This is the same as downgrading the version to zero.",
+       {"disable", "Sets features to level 0.",
         with_connection({{"--feature", "", repeated, false, 0, "A feature to disable."}, unsafe, dry_run, force})},
-       {"version-mapping", "Look up the features of a release.", with_connection({release})},
-       {"feature-dependencies", "Look up what a feature's level needs of other features.",
-        with_connection({{"--feature", "", repeated, true, 0, "A feature and its level, feature=level."}})}}};
+       {"version-mapping", "Shows the feature levels of a release.", with_connection({release})},
+       {"feature-dependencies", "Shows which other feature levels a feature level requires.",
+        with_connection({{"--feature", "", repeated, true, 0, "A feature and its level, as feature=level."}})}}};
 }
 
 Parsed parse_features_arguments(std::span<const std::string> arguments, const io::FileSystem& files) {

@@ -19,15 +19,21 @@ namespace {
 CommandLine container_command_line() {
   constexpr auto value = Option::Kind::value;
   const std::vector<Option> folders{
-      {"--default-configs-dir", "-D", value, false, 0, "Has the default server.properties: /etc/kafka/docker."},
-      {"--mounted-configs-dir", "-M", value, false, 0, "May have your server.properties: /mnt/shared/config."},
-      {"--final-configs-dir", "-F", value, false, 0, "Where server.properties is written: /opt/kafka/config."},
-      {"--secrets-dir", "", value, false, 0, "Has the files that KAFKA_SSL_* name: /etc/kafka/secrets."},
-      {"--root-dir", "", value, false, 0, "Has the volumes var/lib/kafka/data and bitnami: /."}};
+      {"--default-configs-dir", "-D", value, false, 0,
+       "The folder with the default server.properties. Default: /etc/kafka/docker."},
+      {"--mounted-configs-dir", "-M", value, false, 0,
+       "The folder with your own server.properties, if any. Default: /mnt/shared/config."},
+      {"--final-configs-dir", "-F", value, false, 0,
+       "The folder that server.properties is written to. Default: /opt/kafka/config."},
+      {"--secrets-dir", "", value, false, 0,
+       "The folder with the files that KAFKA_SSL_* name. Default: /etc/kafka/secrets."},
+      {"--root-dir", "", value, false, 0, "The folder with the volumes var/lib/kafka/data and bitnami. Default: /."}};
   return {"castellan container",
           "Prepares a node from KAFKA_* variables, as the images apache/kafka, cp-kafka and bitnami/kafka do.",
-          {{"configure", "Write server.properties.", folders},
-           {"setup", "Write it, and format new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.", folders}}};
+          {{"configure", "Writes server.properties.", folders},
+           {"setup",
+            "Writes server.properties, and formats new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.",
+            folders}}};
 }
 
 config::ConfigMap process_variables() {

@@ -19,24 +19,23 @@ constexpr std::string_view string_decoder = "org.apache.kafka.tools.api.StringDe
 const FlagLine& dump_log_command_line() {
   static const FlagLine line{
       "kafka-dump-log",
-      "Shows what is in the files of a log: batches and records, indexes, producer snapshots. For a look at a segment that seems to be corrupt, or at what the\n"
-      "cluster's metadata says.",
-      {{.name = "files", .value = "file1,file2,...", .required = true, .help = "The files to show, split by commas."},
-       {.name = "print-data-log", .help = "Shows the keys and values of records too. Every decoder implies it."},
-       {.name = "deep-iteration", .help = "Shows each record, not only each batch."},
-       {.name = "skip-record-metadata", .help = "Shows keys and values alone; nothing of control records."},
-       {.name = "cluster-metadata-decoder", .help = "Reads records as those of the cluster's metadata, __cluster_metadata."},
-       {.name = "offsets-decoder", .help = "Reads records as those of groups and their offsets, __consumer_offsets."},
-       {.name = "transaction-log-decoder", .help = "Reads records as those of transactions, __transaction_state."},
-       {.name = "share-group-state-decoder", .help = "Reads records as those of share groups, __share_group_state."},
-       {.name = "remote-log-metadata-decoder", .help = "Reads records as those of tiered storage, __remote_log_metadata."},
-       {.name = "key-decoder-class", .value = "class", .value_optional = true, .help = "Reads keys as StringDecoder (without it), IntegerDecoder, LongDecoder or DefaultDecoder do."},
-       {.name = "value-decoder-class", .value = "class", .value_optional = true, .help = "The same for values."},
-       {.name = "json", .help = "Prints each batch, record and entry as a JSON object in a line of its own."},
-       {.name = "max-bytes", .value = "size", .help = "Reads only so many bytes of each .log file."},
-       {.name = "verify-index-only", .help = "Holds indexes against their logs without showing their entries."},
-       {.name = "index-sanity-check", .help = "Checks indexes only as the start of a server does."},
-       {.name = "max-message-size", .value = "size", .help = "The size of the largest batch that an index may point to. 5242880 without it."}}};
+      "Prints the contents of log segments, indexes and producer snapshots.\nUse it to inspect a corrupt segment or the cluster's metadata log.",
+      {{.name = "files", .value = "file1,file2,...", .required = true, .help = "A comma-separated list of the files to print."},
+       {.name = "print-data-log", .help = "Also prints the keys and values of records. Every decoder option implies it."},
+       {.name = "deep-iteration", .help = "Prints each record as well as each batch."},
+       {.name = "skip-record-metadata", .help = "Prints only keys and values, and omits control records."},
+       {.name = "cluster-metadata-decoder", .help = "Decodes the records of the metadata log, __cluster_metadata."},
+       {.name = "offsets-decoder", .help = "Decodes the records of __consumer_offsets."},
+       {.name = "transaction-log-decoder", .help = "Decodes the records of __transaction_state."},
+       {.name = "share-group-state-decoder", .help = "Decodes the records of __share_group_state."},
+       {.name = "remote-log-metadata-decoder", .help = "Decodes the records of __remote_log_metadata."},
+       {.name = "key-decoder-class", .value = "class", .value_optional = true, .help = "The decoder for keys: StringDecoder, IntegerDecoder, LongDecoder or DefaultDecoder. Default: StringDecoder."},
+       {.name = "value-decoder-class", .value = "class", .value_optional = true, .help = "The decoder for values, with the same choices."},
+       {.name = "json", .help = "Prints each batch, record and index entry as one line of JSON."},
+       {.name = "max-bytes", .value = "size", .help = "Reads at most this many bytes of each .log file."},
+       {.name = "verify-index-only", .help = "Verifies indexes against their logs without printing their entries."},
+       {.name = "index-sanity-check", .help = "Runs only the index checks that a server runs when it starts."},
+       {.name = "max-message-size", .value = "size", .help = "The size of the largest batch that an index may point to. Default: 5242880."}}};
   return line;
 }
 

@@ -20,9 +20,12 @@ struct GroupKind {
 
 // Those of all three, and `own`.
 std::vector<Flag> group_flags(std::initializer_list<Flag> own);
-inline constexpr Flag shift_by_flag{
-    .name = "shift-by", .value = "count", .help = "Forward from where they are; back if it is negative."};
-inline constexpr Flag by_duration_flag{.name = "by-duration", .value = "PnDTnHnMnS", .help = "To so long ago."};
+inline constexpr Flag shift_by_flag{.name = "shift-by",
+                                    .value = "count",
+                                    .help = "Moves the offsets by this number. A negative number moves them back."};
+inline constexpr Flag by_duration_flag{.name = "by-duration",
+                                       .value = "PnDTnHnMnS",
+                                       .help = "Resets to the offsets of this long ago, such as PT1H for one hour."};
 inline constexpr const char* groups_stay = "Groups that were changed until now stay so; --describe shows them.";
 
 // Takes --timeout too. `needs_mode`: a reset must say --dry-run or --execute.

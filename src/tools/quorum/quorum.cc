@@ -38,24 +38,24 @@ constexpr std::chrono::milliseconds change_pause{100};
 
 CommandLine quorum_command_line() {
   return {"kafka-metadata-quorum",
-          "This tool describes kraft metadata quorum status.",
-          {{"describe", "Describe the metadata quorum info",
-            with_connection({{"--status", "", Kind::flag, false, 0, "A short summary of the quorum."},
-                             {"--replication", "", Kind::flag, false, 0, "How far each replica is."},
-                             {"--human-readable", "", Kind::flag, false, 0, "Times as distances from now."}, json_option})},
-           {"add-controller", "Add a controller to the KRaft controller cluster",
-            with_connection({{"--dry-run", "", Kind::flag, false, 0, "Print what would be done, but do not do it."}})},
-           {"remove-controller", "Remove a controller from the KRaft controller cluster",
+          "Shows the state of the controller quorum, changes its voters, and recovers it.",
+          {{"describe", "Shows the quorum's status or its replication progress.",
+            with_connection({{"--status", "", Kind::flag, false, 0, "Shows the leader, the voters and the observers."},
+                             {"--replication", "", Kind::flag, false, 0, "Shows the log end offset and the lag of each replica."},
+                             {"--human-readable", "", Kind::flag, false, 0, "With --replication, shows how long ago each time was."}, json_option})},
+           {"add-controller", "Adds a controller to the voters.",
+            with_connection({{"--dry-run", "", Kind::flag, false, 0, "Shows the planned change, and changes nothing."}})},
+           {"remove-controller", "Removes a controller from the voters.",
             with_connection({{"--controller-id", "-i", Kind::value, true, 0, "The id of the controller to remove."},
                              {"--controller-directory-id", "-d", Kind::value, true, 0, "The directory ID of the controller to remove."},
-                             {"--dry-run", "", Kind::flag, false, 0, "Print what would be done, but do not do it."},
-                             {"--unregister", "", Kind::flag, false, 0, "Unregister the controller as well."}})},
-           {"recover", "Make a stopped controller the only voter of a quorum that has lost its majority for ever",
-            {{"--config", "-c", Kind::value, true, 0, "The controller's configuration. Its controller address becomes the quorum's only one."},
-             {"--truncate-at-damage", "", Kind::flag, false, 0, "Give up the metadata from the first damaged record on. Copies of the files are kept."},
-             {"--dry-run", "", Kind::flag, false, 1, "Print what would be done, but do not do it."},
-             {"--yes", "", Kind::flag, false, 1, "Do it."}}},
-           {"compare", "Say which of some stopped controllers has the longest log", {}, "DIR", "The metadata log directory of a stopped controller."}}};
+                             {"--dry-run", "", Kind::flag, false, 0, "Shows the planned change, and changes nothing."},
+                             {"--unregister", "", Kind::flag, false, 0, "Also unregisters the controller."}})},
+           {"recover", "Makes a stopped controller the only voter of a quorum that has permanently lost its majority.",
+            {{"--config", "-c", Kind::value, true, 0, "The controller's configuration file. Its address becomes the only address of the quorum."},
+             {"--truncate-at-damage", "", Kind::flag, false, 0, "Discards the metadata from the first corrupt record on. Keeps copies of the files."},
+             {"--dry-run", "", Kind::flag, false, 1, "Shows the planned change, and changes nothing."},
+             {"--yes", "", Kind::flag, false, 1, "Applies the recovery."}}},
+           {"compare", "Shows which of several stopped controllers has the longest log.", {}, "DIR", "The metadata log directory of a stopped controller."}}};
 }
 
 Result<wire::DescribeQuorumResponse> describe_quorum(client::Cluster& cluster) {

@@ -20,17 +20,17 @@ const FlagLine& console_consumer_line() {
       with_printing_flags({
           {.name = "include",
            .value = "pattern",
-           .help = "Instead of --topic: all topics whose names match this regular expression."},
+           .help = "Reads all topics that match this regular expression, instead of --topic."},
           {.name = "from-beginning",
-           .help = "Where the group has no offset, begin at the oldest record instead of at the end."},
-          {.name = "partition", .value = "number", .help = "Read this partition only, and join no group."},
+           .help = "Starts at the earliest offset if the group has no committed offset. Default: the latest offset."},
+          {.name = "partition", .value = "number", .help = "Reads only this partition, without joining a group."},
           {.name = "offset",
            .value = "offset",
-           .help = "Where to begin in --partition: a number, earliest or latest. Default: latest."},
+           .help = "The start offset in --partition: a number, earliest or latest. Default: latest."},
           {.name = "isolation-level",
            .value = "read_uncommitted|read_committed",
-           .help = "Whether records of open and aborted transactions are printed. Default: they are."},
-          {.name = "skip-message-on-error", .help = "Go on after a record that cannot be formatted."},
+           .help = "read_committed omits the records of open and aborted transactions. Default: read_uncommitted."},
+          {.name = "skip-message-on-error", .help = "Skips a record that cannot be formatted, instead of stopping."},
           {.name = "consumer.config", .value = "file", .help = "Deprecated: use --command-config."},
       })};
   return line;

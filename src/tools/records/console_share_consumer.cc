@@ -13,11 +13,12 @@ namespace {
 
 const FlagLine& console_share_consumer_line() {
   static const FlagLine line{
-      "kafka-console-share-consumer", "Prints the records that a share group hands to it, and accepts them.",
+      "kafka-console-share-consumer", "Reads records as a member of a share group, prints them and accepts them.",
       with_printing_flags({
-          {.name = "release", .help = "Give each record back, to be delivered again."},
-          {.name = "reject", .help = "Reject each record: it is not delivered again."},
-          {.name = "reject-message-on-error", .help = "Reject a record that cannot be formatted, and go on."},
+          {.name = "release", .help = "Releases each record, so that it is delivered again."},
+          {.name = "reject", .help = "Rejects each record, so that it is not delivered again."},
+          {.name = "reject-message-on-error",
+           .help = "Rejects a record that cannot be formatted, instead of stopping."},
           {.name = "consumer-config", .value = "file", .help = "Deprecated: use --command-config."},
       })};
   return line;

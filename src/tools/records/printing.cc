@@ -85,32 +85,36 @@ std::vector<Flag> with_printing_flags(std::vector<Flag> own) {
   own.insert(
       own.begin(),
       {
-          {.name = "bootstrap-server", .value = "host:port,...", .help = "REQUIRED: Brokers to begin with."},
+          {.name = "bootstrap-server",
+           .value = "host:port,...",
+           .help = "REQUIRED: The addresses of one or more brokers."},
           {.name = "topic", .value = "topic", .help = "The topic to read."},
-          {.name = "group", .value = "group", .help = "The group to read in."},
-          {.name = "max-messages", .value = "count", .help = "End after so many records."},
-          {.name = "timeout-ms", .value = "ms", .help = "End when no record has come for so long."},
-          {.name = "command-config", .value = "file", .help = "A Java consumer's properties."},
+          {.name = "group", .value = "group", .help = "The id of the group to join."},
+          {.name = "max-messages", .value = "count", .help = "Exits after this many records."},
+          {.name = "timeout-ms", .value = "ms", .help = "Exits if no record arrives for this long."},
+          {.name = "command-config", .value = "file", .help = "A file with Java consumer properties."},
           {.name = "command-property",
            .value = "key=value",
            .repeated = true,
-           .help = "One such property; it wins over the file."},
+           .help = "A consumer property. Overrides --command-config."},
           {.name = "formatter",
            .value = "class",
-           .help = "One of Kafka's own, such as org.apache.kafka.tools.consumer.OffsetsMessageFormatter."},
-          {.name = "formatter-config", .value = "file", .help = "Properties that say how records are printed."},
+           .help =
+               "A formatter class of Apache Kafka, such as org.apache.kafka.tools.consumer.OffsetsMessageFormatter."},
+          {.name = "formatter-config", .value = "file", .help = "A file with formatter properties."},
           {.name = "formatter-property",
            .value = "key=value",
            .repeated = true,
            .help =
-               "One such property. True or false: print.timestamp, print.partition, print.offset, print.delivery, "
-               "print.epoch, print.headers, print.key, print.value. Texts: key.separator, line.separator, "
+               "A formatter property. Booleans: print.timestamp, print.partition, print.offset, print.delivery, "
+               "print.epoch, print.headers, print.key, print.value. Strings: key.separator, line.separator, "
                "headers.separator, null.literal. Classes: key.deserializer, value.deserializer, headers.deserializer."},
           {.name = "key-deserializer",
            .value = "class",
-           .help = "One of Kafka's own, such as org.apache.kafka.common.serialization.LongDeserializer."},
-          {.name = "value-deserializer", .value = "class", .help = "The same for values."},
-          {.name = "enable-systest-events", .help = "Print shutdown_complete at the end."},
+           .help = "A deserializer class of Apache Kafka for keys, such as "
+                   "org.apache.kafka.common.serialization.LongDeserializer."},
+          {.name = "value-deserializer", .value = "class", .help = "A deserializer class of Apache Kafka for values."},
+          {.name = "enable-systest-events", .help = "Prints shutdown_complete before exiting."},
       });
   own.push_back({.name = "consumer-property",
                  .value = "key=value",

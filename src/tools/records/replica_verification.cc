@@ -20,21 +20,26 @@ constexpr int32_t debugging_replica = -2;  // on the wire: followers respond too
 const FlagLine& replica_verification_line() {
   static const FlagLine line{
       "kafka-replica-verification",
-      "Checks, until it is ended, that the replicas of topics hold the same records.",
+      "Continuously checks that the replicas of topics hold the same records.",
       {
-          {.name = "broker-list", .value = "host:port,...", .required = true, .help = "Brokers to begin with."},
-          {.name = "topics-include", .value = "pattern", .help = "The topics, as a regular expression. Default: all."},
+          {.name = "broker-list",
+           .value = "host:port,...",
+           .required = true,
+           .help = "The addresses of one or more brokers."},
+          {.name = "topics-include",
+           .value = "pattern",
+           .help = "A regular expression that selects topics. Default: all topics."},
           {.name = "time",
            .value = "timestamp",
-           .help = "Where to begin: a time, -2 for the start, -1 for the end. Default: -1."},
+           .help = "The start position: a timestamp, -2 for the earliest offset, or -1 for the latest. Default: -1."},
           {.name = "report-interval-ms",
            .value = "ms",
-           .help = "How often the largest lag is printed. Default: 30000."},
+           .help = "The interval between reports of the largest lag. Default: 30000."},
           {.name = "fetch-size",
            .value = "bytes",
-           .help = "How much one answer brings of a partition. Default: 1048576."},
+           .help = "The maximum bytes per partition in one fetch. Default: 1048576."},
           {.name = "max-wait-ms", .value = "ms", .help = "How long a broker may wait for records. Default: 1000."},
-          {.name = "command-config", .value = "file", .help = "A Java client's properties."},
+          {.name = "command-config", .value = "file", .help = "A file with Java client properties."},
       }};
   return line;
 }

@@ -23,15 +23,15 @@ const CommandLine& resend_line() {
   using enum Option::Kind;
   static const CommandLine line{
       "castellan resend",
-      "Lists the records that a replica has truncated. With --bootstrap-server it produces them again, with their "
-      "keys, headers and timestamps. Transactions that did not commit are left out.",
-      {{.options = {{.name = "--bootstrap-server", .kind = value, .help = "The brokers to connect to."},
+      "Lists the records that a replica has truncated. With --topic and --partition, it produces them again with their "
+      "keys, headers and timestamps. Records of uncommitted transactions are omitted.",
+      {{.options = {{.name = "--bootstrap-server", .kind = value, .help = "The addresses of one or more brokers."},
                     {.name = "--topic", .kind = value, .help = "The topic to produce to."},
                     {.name = "--partition",
                      .kind = value,
                      .help = "The partition to produce to.",
                      .type = Option::Type::int32},
-                    {.name = "--command-config", .kind = value, .help = "A Java producer's properties."}},
+                    {.name = "--command-config", .kind = value, .help = "A file with Java producer properties."}},
         .positional = "FILE",
         .positional_help = "The .truncated files of one truncation, in the order of their names."}}};
   return line;

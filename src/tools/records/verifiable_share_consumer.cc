@@ -22,25 +22,25 @@ const CommandLine& verifiable_share_consumer_line() {
   using enum Option::Kind;
   using enum Option::Type;
   static constexpr Option options[] = {
-      {.name = "--bootstrap-server", .kind = value, .required = true, .help = "Brokers to begin with."},
+      {.name = "--bootstrap-server", .kind = value, .required = true, .help = "The addresses of one or more brokers."},
       {.name = "--topic", .kind = value, .required = true, .help = "The topic to read."},
-      {.name = "--group-id", .kind = value, .required = true, .help = "The share group to read in."},
+      {.name = "--group-id", .kind = value, .required = true, .help = "The id of the share group to join."},
       {.name = "--max-messages",
        .kind = value,
-       .help = "End after so many acknowledgements. Default: -1, never.",
+       .help = "Exits after this many acknowledgements. Default: -1, no limit.",
        .type = int32},
-      {.name = "--verbose", .help = "Print each record too."},
+      {.name = "--verbose", .help = "Also prints each record."},
       {.name = "--acknowledgement-mode",
        .kind = value,
-       .help = "auto (the default) acknowledges with the next fetch; sync and async with a request of their own."},
+       .help = "auto acknowledges with the next fetch. sync and async send a separate request. Default: auto."},
       {.name = "--ack-pattern",
        .kind = value,
-       .help = "A list of accept, release, reject and renew. A record gets the item at its offset modulo the length, "
-               "and after a renewal the next one."},
+       .help = "A comma-separated list of accept, release, reject and renew. A record's offset modulo the list's "
+               "length selects its entry. A renewed record gets the next entry."},
       {.name = "--offset-reset-strategy",
        .kind = value,
-       .help = "First set the group's share.auto.offset.reset: earliest or latest."},
-      {.name = "--command-config", .kind = value, .help = "A Java share consumer's properties."},
+       .help = "Sets the group's share.auto.offset.reset before reading: earliest or latest."},
+      {.name = "--command-config", .kind = value, .help = "A file with Java share consumer properties."},
   };
   static const CommandLine line{"kafka-verifiable-share-consumer",
                                 "Reads a topic in a share group, and prints records and acknowledgements as JSON.",

@@ -28,8 +28,10 @@ CommandLine restore_command_line() {
   const auto option = [](std::string_view name, Kind kind, bool required, std::string_view help) {
     return Option{.name = name, .kind = kind, .required = required, .help = help};
   };
-  const Option config = option("--config", Kind::value, true, "The configuration file of this node, which is stopped.");
-  const Option yes = option("--yes", Kind::flag, false, "Writes the partitions. Without it they are only listed.");
+  const Option config =
+      option("--config", Kind::value, true, "The configuration file of this node. The node must be stopped.");
+  const Option yes =
+      option("--yes", Kind::flag, false, "Writes the partitions. Without this option they are only listed.");
   return {"castellan restore",
           "Restores tiered topics from their bucket. It never writes to the bucket.",
           {{"cluster",

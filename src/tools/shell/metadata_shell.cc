@@ -96,15 +96,14 @@ int talk(ShellSession& session, Environment& environment) {
 }  // namespace
 
 Manual metadata_shell_manual() {
-  return {"Shows the metadata of a running cluster, or of a file: a snapshot (.checkpoint), or a segment of the metadata log.\n"
-          "Runs a command (ls, cat, tree, find, diff, watch); without one it asks for commands until exit.",
-          {{.entries = {{"--snapshot", "-s", "SNAPSHOT", "the file"},
-                        {"--controllers", "-C", "CONTROLLERS", "the controllers of a running cluster: id@host:port,... or host:port,..."},
-                        {"--bootstrap-controller", "", "CONTROLLERS", "the same"},
-                        {"--config", "-c", "CONFIG", "a properties file for the connection to the controllers"},
-                        {"--command-config", "", "CONFIG", "the same"},
-                        {"--at-offset", "", "OFFSET", "shows the metadata as it was after the record at this offset"},
-                        {"--json", "", "", "prints what the command finds as one JSON array"}},
+  return {"Browses the metadata of a running cluster, a snapshot (.checkpoint) or a segment of the metadata log.\nRuns one command (ls, cat, tree, find, diff or watch). Without a command, it starts an interactive shell.",
+          {{.entries = {{"--snapshot", "-s", "SNAPSHOT", "The snapshot or log segment to read."},
+                        {"--controllers", "-C", "CONTROLLERS", "The controllers of a running cluster: id@host:port,... or host:port,..."},
+                        {"--bootstrap-controller", "", "CONTROLLERS", "The same as --controllers."},
+                        {"--config", "-c", "CONFIG", "A file with client properties for the connection to the controllers."},
+                        {"--command-config", "", "CONFIG", "The same as --config."},
+                        {"--at-offset", "", "OFFSET", "Shows the metadata as it was after the record at this offset."},
+                        {"--json", "", "", "Prints the result as one JSON array."}},
             .positional = "[command ...]"}}};
 }
 

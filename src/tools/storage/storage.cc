@@ -23,32 +23,32 @@ namespace {
 
 CommandLine storage_command_line() {
   using Kind = Option::Kind;
-  const Option config{"--config", "-c", Kind::value, true, 0, "The Kafka configuration file to use."};
+  const Option config{"--config", "-c", Kind::value, true, 0, "The node's configuration file."};
   const int voters = 1;
   return CommandLine(
-      "kafka-storage", "The Kafka storage tool.",
-      {{"info", "Get information about the Kafka log directories on this node.", {config, json_option}},
+      "kafka-storage", "Formats and inspects the log directories of a node.",
+      {{"info", "Shows the state of the node's log directories.", {config, json_option}},
        {"format",
-        "Format the Kafka log directories on this node.",
+        "Formats the node's log directories.",
         {config,
-         {"--cluster-id", "-t", Kind::value, true, 0, "The cluster ID to use."},
-         {"--add-scram", "-S", Kind::repeated, false, 0, "A credential that the cluster begins with, e.g. 'SCRAM-SHA-256=[name=alice,password=alice-secret]'."},
-         {"--ignore-formatted", "-g", Kind::flag, false, 0, "Skip directories that are formatted already, instead of failing."},
-         {"--release-version", "-r", Kind::value, false, 0, "The release whose features the cluster begins with. The minimum is 3.3-IV3; the default is 4.4-IV2."},
-         {"--feature", "-f", Kind::repeated, false, 0, "The level of one feature, feature=level."},
-         {"--standalone", "-s", Kind::flag, false, voters, "Make this controller the only voter of a dynamic quorum."},
-         {"--no-initial-controllers", "-N", Kind::flag, false, voters, "Format for a dynamic quorum without saying who votes."},
-         {"--initial-controllers", "-I", Kind::value, false, voters, "The voters of a dynamic quorum, id@hostname:port:directory each, the same on every node."},
-         alias_option("--metadata-version", Kind::value, "The same as --release-version; it also takes the number of a level."),
+         {"--cluster-id", "-t", Kind::value, true, 0, "The cluster id. All nodes of a cluster need the same id."},
+         {"--add-scram", "-S", Kind::repeated, false, 0, "An initial SCRAM credential, such as 'SCRAM-SHA-256=[name=alice,password=alice-secret]'."},
+         {"--ignore-formatted", "-g", Kind::flag, false, 0, "Skips directories that are already formatted, instead of failing."},
+         {"--release-version", "-r", Kind::value, false, 0, "The release that sets the initial feature levels. Minimum: 3.3-IV3. Default: 4.4-IV2."},
+         {"--feature", "-f", Kind::repeated, false, 0, "The initial level of one feature, as feature=level."},
+         {"--standalone", "-s", Kind::flag, false, voters, "Makes this controller the only voter of a dynamic quorum."},
+         {"--no-initial-controllers", "-N", Kind::flag, false, voters, "Formats a node that will join an existing dynamic quorum."},
+         {"--initial-controllers", "-I", Kind::value, false, voters, "The initial voters of a dynamic quorum, each as id@hostname:port:directory. Give the same list on every node."},
+         alias_option("--metadata-version", Kind::value, "The same as --release-version. Also accepts the number of a level."),
          alias_option("--release-software", Kind::value, "The same as --release-version."),
-         alias_option("--controller-quorum-voters", Kind::value, "The same as --initial-controllers, with the directory ids optional.")}},
+         alias_option("--controller-quorum-voters", Kind::value, "The same as --initial-controllers, but the directory ids are optional.")}},
        {"version-mapping",
-        "Look up the features of a release.",
-        {{"--release-version", "-r", Kind::value, false, 0, "The release to look up. The minimum is 3.3-IV3; the default is 4.4-IV2."}}},
+        "Shows the feature levels of a release.",
+        {{"--release-version", "-r", Kind::value, false, 0, "The release to show. Minimum: 3.3-IV3. Default: 4.4-IV2."}}},
        {"feature-dependencies",
-        "Look up what a feature's level needs of other features.",
-        {{"--feature", "-f", Kind::repeated, true, 0, "The feature and its level, feature=level."}}},
-       {"random-uuid", "Print a random UUID.", {}}});
+        "Shows which other feature levels a feature level requires.",
+        {{"--feature", "-f", Kind::repeated, true, 0, "A feature and its level, as feature=level."}}},
+       {"random-uuid", "Prints a random UUID, for use as a cluster id or directory id.", {}}});
 }
 
 Result<config::ServerConfig> read_server_config(const std::string& path, Environment& environment) {
