@@ -88,7 +88,7 @@ castellan_library(leadership)
 castellan_library(sim EXCLUDE main.cc command_line.cc
   APART cluster workloads tiered)
 castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json
-  APART admin balance container doctor groups pod records restore HOT records)
+  APART admin balance container doctor groups pod records restore usage HOT records)
 
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)

@@ -5,6 +5,7 @@
 
 #include "common/base/parse_number.h"
 #include "tools/input_file.h"
+#include "tools/usage/quantities.h"
 #include "common/config/mask_secrets.h"
 
 namespace castellan::cli {
@@ -67,9 +68,16 @@ Found find_short(const Command& command, std::string_view argument) {
   return found;
 }
 
-// What is wrong with a value; empty if nothing is.
-std::string value_mistake(const Option& option, const std::string& value) {
+// What is wrong with a value; empty if nothing is. A value with a unit becomes a plain number.
+// `is_own_tool`: Apache Kafka has no such tool, so no script expects Java's words.
+std::string value_mistake(const Option& option, std::string& value, bool is_own_tool) {
   using enum Option::Type;
+  if (option.type == bytes || option.type == seconds || option.type == milliseconds) {
+    const auto number = option.type == bytes ? usage::parse_size(value) : usage::parse_time(value, std::chrono::milliseconds(option.type == seconds ? 1000 : 1));
+    if (!number) return number.error().message;
+    value = std::to_string(*number);
+  }
+  if (is_own_tool && option.type == int32 && !parse_number<int32_t>(value)) return fmt::format("'{}' is not a whole number up to {}", value, INT32_MAX);
   if (option.type == int32 && !parse_number<int32_t>(value)) return fmt::format("could not convert '{0}' to Integer (For input string: \"{0}\")", value);
   if (option.type == int64 && !parse_number<int64_t>(value)) return fmt::format("could not convert '{0}' to Long (For input string: \"{0}\")", value);
   if (option.type == fraction) {
@@ -139,12 +147,12 @@ const Command* CommandLine::only_command() const { return commands_.front().name
 std::string CommandLine::error_text(std::string_view text, const Command* command) const { return fmt::format("{}{}: error: {}\n", usage(command), program_, text); }
 
 Manual CommandLine::manual() const {
-  Manual manual{std::string(description_), {}};
+  Manual manual{std::string(description_), {}, true};
   for (const Command& command : commands_) {
-    Manual::Section section{std::string(command.name), std::string(command.help), {}, std::string(command.positional)};
+    Manual::Section section{std::string(command.name), std::string(command.help), {}, std::string(command.positional), std::string(command.positional_help)};
     for (const Option& option : command.options) {
       const std::string value = option.kind == Option::Kind::flag ? "" : option.choices.empty() ? metavar_of(option) : std::string(option.choices);
-      section.entries.push_back({std::string(option.name), std::string(option.short_name), value, std::string(option.help)});
+      section.entries.push_back({std::string(option.name), std::string(option.short_name), value, std::string(option.help), false, option.required && !option.exclusive_group});
     }
     section.entries.push_back({"--help", "-h", "", "Shows the help."});
     manual.sections.push_back(std::move(section));
@@ -273,8 +281,8 @@ Parsed CommandLine::parse(std::span<const std::string> given, const io::FileSyst
       if (option.kind != Option::Kind::repeated) values.clear();  // the last one counts
       values.push_back(*found.attached);
       while (option.kind == Option::Kind::several && at + 1 < arguments.size() && !looks_like_flag(arguments[at + 1])) values.push_back(arguments[++at]);
-      for (const std::string& value : values) {
-        if (const auto wrong = value_mistake(option, value); !wrong.empty()) return mistake(fmt::format("argument {}: {}", names_of(option), wrong));
+      for (std::string& value : values) {
+        if (const auto wrong = value_mistake(option, value, program_.starts_with("castellan")); !wrong.empty()) return mistake(fmt::format("argument {}: {}", names_of(option), wrong));
       }
     }
   }

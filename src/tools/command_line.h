@@ -30,7 +30,8 @@ namespace castellan::cli {
 
 struct Option {
   enum class Kind { flag, value, repeated, several };  // several: --option A B C
-  enum class Type { text, int32, int64, fraction };
+  // The last three accept a unit (tools/usage/quantities.h). Parsed holds their values as plain numbers.
+  enum class Type { text, int32, int64, fraction, bytes, seconds, milliseconds };
 
   std::string_view name;        // "--config"
   std::string_view short_name;  // "-c"
@@ -48,7 +49,7 @@ inline constexpr Option alias_option(std::string_view name, Option::Kind kind, s
   return {.name = name, .short_name = "", .kind = kind, .help = help, .is_alias = true};
 }
 
-inline constexpr Option json_option{"--json", "", Option::Kind::flag, false, 0, "Prints what it finds as JSON."};
+inline constexpr Option json_option{"--json", "", Option::Kind::flag, false, 0, "Prints the result as JSON."};
 
 struct Command {
   std::string_view name;

@@ -89,14 +89,14 @@ Result<void> FlagValues::exactly_one(FlagNames flags) const {
 }
 
 FlagLine::FlagLine(std::string_view program, std::string_view purpose, std::vector<Flag> flags) : program_(program), purpose_(purpose), flags_(std::move(flags)) {
-  flags_.push_back({.name = "help", .help = "Print usage information."});
-  flags_.push_back({.name = "version", .help = "Display Kafka version."});
+  flags_.push_back({.name = "help", .help = "Shows the help."});
+  flags_.push_back({.name = "version", .help = "Prints the version of Apache Kafka that this tool matches."});
 }
 
 Manual FlagLine::manual() const {
   Manual::Section section;
   for (const Flag& flag : flags_) {
-    section.entries.push_back({fmt::format("--{}", flag.name), "", std::string(flag.value), fmt::format("{}{}", flag.required ? "REQUIRED: " : "", flag.help)});
+    section.entries.push_back({fmt::format("--{}", flag.name), "", std::string(flag.value), std::string(flag.help), flag.value_optional, flag.required, flag.is_action});
   }
   return {std::string(purpose_), {std::move(section)}};
 }

@@ -34,6 +34,7 @@ struct Flag {
   bool required = false;
   bool repeated = false;  // may be given more than once
   std::string_view help;
+  bool is_action = false;  // selects what the tool does: `castellan topics list` means --list
 };
 
 class FlagLine;

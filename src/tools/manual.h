@@ -2,7 +2,8 @@
 // Castellan authors
 
 // What a tool says of itself. Both parsers (tools/flag_line.h, tools/command_line.h) make it of the table that they
-// parse by and print as --help; man pages and shell completion (tools/manual) are made of it.
+// parse by and print as --help; the help of `castellan NAME` (tools/usage), man pages and shell completion
+// (tools/manual) are made of it.
 
 #pragma once
 
@@ -17,16 +18,21 @@ struct Manual {
     std::string short_name;  // "-c", or empty
     std::string value;       // what stands for its value; empty: it has none. "a|b" lists all that it may be.
     std::string help;
+    bool is_value_optional = false;
+    bool is_required = false;
+    bool is_action = false;  // see Flag::is_action
   };
   struct Section {
     std::string command;  // empty for a tool without subcommands
     std::string help;
     std::vector<Entry> entries;
     std::string positional = {};
+    std::string positional_help = {};
   };
 
   std::string purpose;
   std::vector<Section> sections;
+  bool accepts_abbreviations = false;  // --boot for --bootstrap-server, -cFILE and @FILE
 };
 
 // As --help, for a tool of one section that reads its arguments itself.

@@ -82,10 +82,10 @@ Result<std::vector<std::string>> command_of_class(std::span<const std::string> g
 }
 
 Manual run_class_manual() {
-  return {"Runs the tool that stands for one of Kafka's main classes, such as org.apache.kafka.tools.GetOffsetShell.",
-          {{.entries = {{"-daemon", "", "", "for kafka.Kafka: as with kafka-server-start.sh"},
-                        {"-name", "", "NAME", "has no effect"},
-                        {"-loggc", "", "", "has no effect"}},
+  return {"Runs the tool that replaces a main class of Apache Kafka, such as org.apache.kafka.tools.GetOffsetShell.",
+          {{.entries = {{"-daemon", "", "", "Runs kafka.Kafka in the background."},
+                        {"-name", "", "NAME", "Has no effect."},
+                        {"-loggc", "", "", "Has no effect."}},
             .positional = "CLASS [ARGUMENT...]"}}};
 }
 
@@ -94,7 +94,8 @@ int run_class(std::span<const std::string> arguments, Environment& environment) 
   if (arguments.front() == "--help") return end_with(0, run_class_help(), environment);
   const auto command = command_of_class(arguments);
   if (!command) return end_with(1, command.error().message + "\n", environment);
-  return run("castellan", *command, environment);
+  // Under the script's name, so that the tool behaves as Apache Kafka's does.
+  return run(find_tool(command->front())->script, std::span(*command).subspan(1), environment);
 }
 
 }  // namespace castellan::cli

@@ -10,6 +10,8 @@
 #include "tools/records/tools.h"
 #include "tools/restore/restore.h"
 #include "tools/terminal.h"
+#include "tools/usage/help.h"
+#include "tools/usage/prepared_call.h"
 #include "tools/version.h"
 
 namespace castellan::cli {
@@ -22,79 +24,97 @@ constexpr Tool admin_tool(std::string_view name, std::string_view script, std::s
 }
 
 constexpr Tool table[] = {
-    {"server", "kafka-server-start.sh", "run a node: [-daemon] FILE [--override KEY=VALUE]...", run_server, server_manual},
-    {"stop", "kafka-server-stop.sh", "end the nodes of this machine, or one of them", run_stop, stop_manual},
-    {"doctor", "", "find what is wrong with a node or a cluster, or would block a migration", run_doctor, doctor_manual},
-    {"storage", "kafka-storage.sh", "format a node's directories, and look at them", run_storage, storage_manual},
-    {"quorum", "kafka-metadata-quorum.sh", "describe the quorum of controllers, and change its voters", run_quorum, quorum_manual},
-    {"features", "kafka-features.sh", "show the levels of the cluster's features, and change them", run_features, features_manual},
-    {"cluster", "kafka-cluster.sh", "show the cluster's id, its nodes and what they can do; take out a node that is gone", run_cluster, cluster_manual},
-    {"balance", "", "rebalance the cluster, drain brokers, and check whether they can stop", run_balance, balance_manual},
-    {"dump-log", "kafka-dump-log.sh", "show what is in the files of a log", run_dump_log, dump_log_manual},
-    {"salvage", "", "give up the damaged batches of a partition, so that the rest can be read", run_salvage, salvage_manual},
-    {"resend", "", "read the records that a replica has truncated, and produce them again", records::run_resend, records::resend_manual},
-    {"restore", "", "restore tiered topics from their bucket, after their disks were lost", run_restore, restore_manual},
-    {"metadata-shell", "kafka-metadata-shell.sh", "look around in the cluster's metadata, live or in a file", run_metadata_shell, metadata_shell_manual},
-    admin_tool<admin::topics_tool>("topics", "kafka-topics.sh", "create, list, describe, grow and delete topics"),
-    admin_tool<admin::configs_tool>("configs", "kafka-configs.sh", "show and change settings, quotas and SCRAM passwords"),
-    admin_tool<admin::acls_tool>("acls", "kafka-acls.sh", "list, add and remove access rules"),
-    admin_tool<admin::leader_election_tool>("leader-election", "kafka-leader-election.sh", "have leaders of partitions elected"),
-    admin_tool<admin::reassign_partitions_tool>("reassign-partitions", "kafka-reassign-partitions.sh", "move replicas between brokers and directories"),
-    admin_tool<admin::log_dirs_tool>("log-dirs", "kafka-log-dirs.sh", "show what is in the directories of brokers"),
-    admin_tool<admin::broker_api_versions_tool>("broker-api-versions", "kafka-broker-api-versions.sh", "show which requests each broker understands"),
-    admin_tool<admin::get_offsets_tool>("get-offsets", "kafka-get-offsets.sh", "show where partitions begin and end"),
-    admin_tool<admin::delete_records_tool>("delete-records", "kafka-delete-records.sh", "delete the records before an offset"),
-    admin_tool<admin::client_metrics_tool>("client-metrics", "kafka-client-metrics.sh", "manage subscriptions to the metrics of clients"),
-    admin_tool<admin::delegation_tokens_tool>("delegation-tokens", "kafka-delegation-tokens.sh", "create, renew, expire and describe tokens"),
-    admin_tool<admin::groups_tool>("groups", "kafka-groups.sh", "list the groups of all types"),
-    admin_tool<admin::consumer_groups_tool>("consumer-groups", "kafka-consumer-groups.sh", "show consumer groups and their lag; reset offsets"),
-    admin_tool<admin::share_groups_tool>("share-groups", "kafka-share-groups.sh", "show share groups and their lag; reset offsets"),
-    admin_tool<admin::streams_groups_tool>("streams-groups", "kafka-streams-groups.sh", "show streams groups and their lag; reset offsets"),
-    admin_tool<admin::streams_application_reset_tool>("streams-application-reset", "kafka-streams-application-reset.sh", "let a Kafka Streams application begin anew"),
-    {"transactions", "kafka-transactions.sh", "show transactions; find and abort those that hang", admin::run_transactions, admin::transactions_manual},
-    {"console-producer", "kafka-console-producer.sh", "write the lines of standard input to a topic",
+    {"server", "kafka-server-start.sh", "Run a broker or controller from a properties file", run_server, server_manual},
+    {"stop", "kafka-server-stop.sh", "Stop the nodes on this machine", run_stop, stop_manual},
+    {"doctor", "", "Find problems in a node or a cluster, such as replicas that are out of sync", run_doctor, doctor_manual},
+    {"storage", "kafka-storage.sh", "Format and inspect the log directories of a node", run_storage, storage_manual},
+    {"quorum", "kafka-metadata-quorum.sh", "Show the controller quorum and change its voters", run_quorum, quorum_manual},
+    {"features", "kafka-features.sh", "Show and change feature levels", run_features, features_manual},
+    {"cluster", "kafka-cluster.sh", "Show the cluster id and endpoints, and unregister nodes", run_cluster, cluster_manual},
+    {"balance", "", "Rebalance the cluster, drain brokers, and check whether they can stop", run_balance, balance_manual},
+    {"dump-log", "kafka-dump-log.sh", "Print the contents of log segments and indexes", run_dump_log, dump_log_manual},
+    {"salvage", "", "Discard the corrupt batches of a partition", run_salvage, salvage_manual},
+    {"resend", "", "List truncated records and produce them again", records::run_resend, records::resend_manual},
+    {"restore", "", "Restore tiered topics from their bucket", run_restore, restore_manual},
+    {"metadata-shell", "kafka-metadata-shell.sh", "Browse the metadata of a cluster or a file", run_metadata_shell, metadata_shell_manual},
+    admin_tool<admin::topics_tool>("topics", "kafka-topics.sh", "Create, list, describe and delete topics, and add partitions"),
+    admin_tool<admin::configs_tool>("configs", "kafka-configs.sh", "Show and change settings, quotas and SCRAM credentials"),
+    admin_tool<admin::acls_tool>("acls", "kafka-acls.sh", "List, add and remove ACLs"),
+    admin_tool<admin::leader_election_tool>("leader-election", "kafka-leader-election.sh", "Start leader elections for partitions"),
+    admin_tool<admin::reassign_partitions_tool>("reassign-partitions", "kafka-reassign-partitions.sh", "Move replicas according to a plan"),
+    admin_tool<admin::log_dirs_tool>("log-dirs", "kafka-log-dirs.sh", "Show the replicas in each log directory"),
+    admin_tool<admin::broker_api_versions_tool>("broker-api-versions", "kafka-broker-api-versions.sh", "Show the API versions of each broker"),
+    admin_tool<admin::get_offsets_tool>("get-offsets", "kafka-get-offsets.sh", "Show the earliest and latest offsets of partitions"),
+    admin_tool<admin::delete_records_tool>("delete-records", "kafka-delete-records.sh", "Delete the records before an offset"),
+    admin_tool<admin::client_metrics_tool>("client-metrics", "kafka-client-metrics.sh", "Manage subscriptions to client metrics"),
+    admin_tool<admin::delegation_tokens_tool>("delegation-tokens", "kafka-delegation-tokens.sh", "Create, renew, expire and describe delegation tokens"),
+    admin_tool<admin::groups_tool>("groups", "kafka-groups.sh", "List the groups of all types"),
+    admin_tool<admin::consumer_groups_tool>("consumer-groups", "kafka-consumer-groups.sh", "Show consumer groups and their lag, and reset offsets"),
+    admin_tool<admin::share_groups_tool>("share-groups", "kafka-share-groups.sh", "Show share groups and their lag, and reset offsets"),
+    admin_tool<admin::streams_groups_tool>("streams-groups", "kafka-streams-groups.sh", "Show streams groups and their lag, and reset offsets"),
+    admin_tool<admin::streams_application_reset_tool>("streams-application-reset", "kafka-streams-application-reset.sh", "Reset a Kafka Streams application"),
+    {"transactions", "kafka-transactions.sh", "Show transactions, and abort hanging ones", admin::run_transactions, admin::transactions_manual},
+    {"console-producer", "kafka-console-producer.sh", "Produce the lines of standard input to a topic",
      records::run_console_producer, records::console_producer_manual},
-    {"console-consumer", "kafka-console-consumer.sh", "print the records of topics",
+    {"console-consumer", "kafka-console-consumer.sh", "Consume and print the records of topics",
      records::run_console_consumer, records::console_consumer_manual},
-    {"console-share-consumer", "kafka-console-share-consumer.sh", "print the records that a share group hands out",
+    {"console-share-consumer", "kafka-console-share-consumer.sh", "Consume and print records in a share group",
      records::run_console_share_consumer, records::console_share_consumer_manual},
-    {"producer-perf-test", "kafka-producer-perf-test.sh", "measure how fast records are written",
+    {"producer-perf-test", "kafka-producer-perf-test.sh", "Measure producer throughput",
      records::run_producer_perf_test, records::producer_perf_test_manual},
-    {"consumer-perf-test", "kafka-consumer-perf-test.sh", "measure how fast records are read",
+    {"consumer-perf-test", "kafka-consumer-perf-test.sh", "Measure consumer throughput",
      records::run_consumer_perf_test, records::consumer_perf_test_manual},
-    {"share-consumer-perf-test", "kafka-share-consumer-perf-test.sh", "measure how fast a share group reads records",
+    {"share-consumer-perf-test", "kafka-share-consumer-perf-test.sh", "Measure share consumer throughput",
      records::run_share_consumer_perf_test, records::share_consumer_perf_test_manual},
-    {"e2e-latency", "kafka-e2e-latency.sh", "measure the time from producer to consumer",
+    {"e2e-latency", "kafka-e2e-latency.sh", "Measure the latency from producer to consumer",
      records::run_e2e_latency, records::e2e_latency_manual},
-    {"verifiable-producer", "kafka-verifiable-producer.sh", "write numbers, and tell of each as JSON",
+    {"verifiable-producer", "kafka-verifiable-producer.sh", "Produce numbers, and report each result as JSON",
      records::run_verifiable_producer, records::verifiable_producer_manual},
-    {"verifiable-consumer", "kafka-verifiable-consumer.sh", "read in a group, and tell of it as JSON",
+    {"verifiable-consumer", "kafka-verifiable-consumer.sh", "Consume in a group, and report each event as JSON",
      records::run_verifiable_consumer, records::verifiable_consumer_manual},
-    {"verifiable-share-consumer", "kafka-verifiable-share-consumer.sh", "read in a share group, and report it as JSON",
+    {"verifiable-share-consumer", "kafka-verifiable-share-consumer.sh", "Consume in a share group, and report each event as JSON",
      records::run_verifiable_share_consumer, records::verifiable_share_consumer_manual},
-    {"replica-verification", "kafka-replica-verification.sh", "check that replicas hold the same records",
+    {"replica-verification", "kafka-replica-verification.sh", "Check that replicas hold the same records",
      records::run_replica_verification, records::replica_verification_manual},
-    {"run-class", "kafka-run-class.sh", "run a tool by the name of its Java class", run_class, run_class_manual},
-    {"container", "", "configure and format a node from KAFKA_* variables", run_container, container_manual},
-    {"pod", "", "run the steps of the Helm chart inside a pod", run_pod, pod_manual},
-    {"man", "", "write the man pages into a folder", run_man, man_manual},
-    {"completion", "", "print what completes commands in bash, zsh or fish", run_completion, completion_manual},
-    {"config-doc", "", "print every configuration key as a page of Markdown", run_config_doc, config_doc_manual},
+    {"run-class", "kafka-run-class.sh", "Run a tool by the name of its Java class", run_class, run_class_manual},
+    {"container", "", "Configure and format a node from KAFKA_* variables", run_container, container_manual},
+    {"pod", "", "Run the steps of the Helm chart inside a pod", run_pod, pod_manual},
+    {"man", "", "Write the man pages into a folder", run_man, man_manual},
+    {"completion", "", "Print the completion script for bash, zsh or fish", run_completion, completion_manual},
+    {"config-doc", "", "Print all configuration keys as Markdown", run_config_doc, config_doc_manual},
 };
 
-void print_usage(std::ostream& out) {
-  out << "usage: castellan COMMAND [ARGUMENT...]\n\n";
-  for (const Tool& tool : table) out << fmt::format("  {:<27}{}{}\n", tool.name, tool.summary, tool.script.empty() ? "" : fmt::format(" ({})", tool.script));
-  out << "  version                    print the version\n  script-names               print the names of Kafka's scripts that this program answers to\n\n"
-         "castellan COMMAND --help tells more.\n";
+// Output that is cut short must not pass for the whole.
+int flush_output(int exit_code, Environment& environment) {
+  if (environment.out.flush() || !output_is_wanted()) return exit_code;
+  return end_with(std::max(exit_code, 1), "The output could not be written: is the disk full?\n", environment);
 }
 
-// Output that is cut short must not pass for the whole. A node's exit code is about its data, not about its log.
+// A node's exit code is about its data, not about its log.
 int run_to_the_end(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {
   const int exit_code = tool.run(arguments, environment);
   if (tool.run == run_class) return exit_code;  // the tool behind it has been through here
-  if (tool.run == run_server || environment.out.flush() || !output_is_wanted()) return exit_code;
-  return end_with(std::max(exit_code, 1), "The output could not be written: is the disk full?\n", environment);
+  return tool.run == run_server ? exit_code : flush_output(exit_code, environment);
+}
+
+int run_by_own_name(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {
+  const usage::PreparedCall call = usage::prepare_call(tool, arguments, usage::Variables::of_this_process());
+  if (call.exit_code) return flush_output(end_with(*call.exit_code, call.message, environment), environment);
+  environment.err << call.notice;
+  const int exit_code = run_to_the_end(tool, call.arguments, environment);
+  if (exit_code != 0) environment.err << call.hint;
+  return exit_code;
+}
+
+// `castellan help [TOOL [COMMAND]]`
+int run_help(std::span<const std::string> topic, Environment& environment) {
+  const bool is_about_program = topic.empty() || topic[0].starts_with('-') || topic[0] == "help" || topic[0] == "version" || topic[0] == "script-names";
+  if (is_about_program) return flush_output(end_with(0, usage::program_help(), environment), environment);
+  const Tool* tool = find_tool(topic[0]);
+  if (!tool) return end_with(1, usage::unknown_tool_message(topic[0]), environment);
+  std::vector<std::string> arguments{"--help"};
+  if (topic.size() > 1 && tool->run != run_class) arguments.push_back(topic[1]);
+  return run_by_own_name(*tool, arguments, environment);
 }
 
 }  // namespace
@@ -115,15 +135,9 @@ const Tool* find_tool(std::string_view name) {
 
 int run(std::string_view program, std::span<const std::string> arguments, Environment& environment) {
   if (const Tool* tool = find_tool(program)) return run_to_the_end(*tool, arguments, environment);
-  if (arguments.empty()) {
-    print_usage(environment.err);
-    return 1;
-  }
+  if (arguments.empty()) return end_with(1, usage::program_help(), environment);
   std::string_view command = arguments.front();
-  if (command == "--help" || command == "-h" || command == "help") {
-    print_usage(environment.out);
-    return 0;
-  }
+  if (command == "--help" || command == "-h" || command == "help") return run_help(arguments.subspan(1), environment);
   if (command == "--version" || command == "version") {
     environment.out << fmt::format("castellan {} (Apache Kafka {}) commit {}\n", program_version, kafka_version,
                                    build_commit());
@@ -135,10 +149,9 @@ int run(std::string_view program, std::span<const std::string> arguments, Enviro
     }
     return 0;
   }
-  if (const Tool* tool = find_tool(command)) return run_to_the_end(*tool, arguments.subspan(1), environment);
-  environment.err << "castellan: unknown command '" << command << "'\n";
-  print_usage(environment.err);
-  return 1;
+  const Tool* tool = find_tool(command);
+  if (!tool) return end_with(1, usage::unknown_tool_message(command), environment);
+  return (command == tool->name ? run_by_own_name : run_to_the_end)(*tool, arguments.subspan(1), environment);
 }
 
 }  // namespace castellan::cli

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The table of tools. A tool is a row: `castellan NAME ...` and, through a link beside the program, Kafka's own script name run its function.
-// A new tool is a file and a row in tools.cc.
+// A new tool is a file, a row in tools.cc and a row in tools/usage/catalog.cc.
 
 #pragma once
 
@@ -30,7 +30,8 @@ std::span<const Tool> tools();
 const Tool* find_tool(std::string_view name);  // by any of its names; null when there is none
 
 // Runs the tool that `program` (the name this process was started under) or the first argument names. Returns the exit code:
-// 0 also for --help and version, 1 for an unknown name.
+// 0 also for --help and version, 1 for an unknown name. Under a script's name a tool behaves as Apache Kafka's does. `castellan NAME` adds
+// tools/usage/prepared_call.h.
 int run(std::string_view program, std::span<const std::string> arguments, Environment& environment);
 
 // Two functions per tool, in a file of its own name.

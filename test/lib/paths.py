@@ -9,6 +9,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 INTEROP = ROOT / "build" / "interop"  # what tests fetch or build: class paths, virtual environments, client programs
 
+# A developer's own cluster must not become the default of the tools under test.
+for _variable in ("CASTELLAN_BOOTSTRAP_SERVER", "CASTELLAN_COMMAND_CONFIG"):
+    os.environ.pop(_variable, None)
+
 
 def skip(reason):
     raise unittest.SkipTest(reason)

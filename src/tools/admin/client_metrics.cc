@@ -68,22 +68,27 @@ Result<void> act_on_client_metrics(Invocation& run) {
 
 AdminTool client_metrics_tool() {
   static constexpr Flag flags[] = {
-      {.name = "list", .help = "Prints the names of the subscriptions."},
-      {.name = "describe", .help = "Shows one, or all."},
-      {.name = "alter", .help = "Makes or changes one. An empty value goes back to the default."},
-      {.name = "delete", .help = "Deletes one."},
-      {.name = "name", .value = "name", .help = "Of the subscription."},
-      {.name = "generate-name", .help = "Gives it a random name."},
-      {.name = "metrics", .value = "prefix,...", .repeated = true, .help = "Which metrics clients send; * for all."},
-      {.name = "interval", .value = "milliseconds", .help = "How often."},
+      {.name = "list", .help = "Lists the names of the subscriptions.", .is_action = true},
+      {.name = "describe", .help = "Shows one subscription, or all subscriptions.", .is_action = true},
+      {.name = "alter",
+       .help = "Creates or changes a subscription. An empty value resets a setting to its default.",
+       .is_action = true},
+      {.name = "delete", .help = "Deletes a subscription.", .is_action = true},
+      {.name = "name", .value = "name", .help = "The name of the subscription."},
+      {.name = "generate-name", .help = "Gives the new subscription a random name."},
+      {.name = "metrics",
+       .value = "prefix,...",
+       .repeated = true,
+       .help = "The name prefixes of the metrics that clients send. * means all metrics."},
+      {.name = "interval", .value = "milliseconds", .help = "The interval at which clients send metrics."},
       {.name = "match",
        .value = "key=pattern,...",
        .repeated = true,
-       .help = "Which clients, by client_id, client_instance_id, client_software_name, client_software_version, "
+       .help = "Selects clients by client_id, client_instance_id, client_software_name, client_software_version, "
                "client_source_address or client_source_port."},
   };
   return {.program = "kafka-client-metrics",
-          .purpose = "Says which clients send which of their metrics to the brokers.",
+          .purpose = "Manages the subscriptions that make clients send their metrics to the brokers.",
           .flags = flags,
           .looking = {"list", "describe"},
           .check = check_client_metrics,

@@ -69,12 +69,12 @@ Result<void> describe_log_dirs(Invocation& run) {
 
 AdminTool log_dirs_tool() {
   static constexpr Flag flags[] = {
-      {.name = "describe", .help = "REQUIRED: shows each directory, and the bytes of each replica in it."},
-      {.name = "broker-list", .value = "id,...", .help = "Only of these brokers."},
-      {.name = "topic-list", .value = "topic,...", .help = "Only the replicas of these topics."},
+      {.name = "describe", .help = "Shows each log directory and the size of each replica in it.", .is_action = true},
+      {.name = "broker-list", .value = "id,...", .help = "Shows only these brokers."},
+      {.name = "topic-list", .value = "topic,...", .help = "Shows only the replicas of these topics."},
   };
   return {.program = "kafka-log-dirs",
-          .purpose = "Shows what is in the log directories of brokers.",
+          .purpose = "Shows the replicas in the log directories of brokers.",
           .flags = flags,
           .looking = {every_run},
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server", "describe"}); },

@@ -18,14 +18,15 @@ CommandLine balance_command_line() {
   using enum Option::Type;
   const Option server{
       "--bootstrap-server", "", value, true, 1, "A comma-separated list of host:port pairs of brokers."};
-  const Option config{"--command-config", "", value, false, 0, "A properties file for the connection."};
+  const Option config{"--command-config", "", value, false, 0, "A file with client properties."};
   const Option from{"--from", "", value, true, 1, "A file from `status --json`, for a dry run without a cluster."};
   const Option json{"--json", "", flag, false, 0, "Prints the result as JSON, and all text to standard error."};
   const Option brokers{"--brokers", "", value, true, 0, "The ids of the brokers, such as 4,5."};
-  const Option log_dir{"--log-dir", "", value, false, 0, "Only this log directory of the broker."};
+  const Option log_dir{"--log-dir", "", value, false, 0, "Selects one log directory of the broker."};
   const Option exclude{
       "--exclude-topics", "", value, false, 0, "A regular expression for topics that move only to empty a broker."};
-  const Option timeout{"--timeout", "", value, false, 0, "The seconds after which it gives up. Default: none.", int32};
+  const Option timeout{
+      "--timeout", "", value, false, 0, "The time limit: seconds, or a time such as 10m. Default: none.", seconds};
   const Option disk_limit{
       "--disk-limit", "", value,
       false,          0,  "No move fills a disk beyond this percentage. Default: the cluster's setting, or 85.",
@@ -39,31 +40,34 @@ CommandLine balance_command_line() {
          {"--dry-run", "", flag, false, 0, "Prints the plan, and changes nothing."},
          json,
          {"--throttle", "", value, false, 0,
-          "The bytes per second for each broker and direction. Default: the cluster's setting, or 52428800.", int64},
+          "The bytes per second for each broker and direction, such as 50MB or 1GiB. Default: the cluster's setting, "
+          "or 50MiB.",
+          bytes},
          {"--max-moves", "", value, false, 0,
-          "The replicas that a broker receives at a time. Default: the cluster's setting, or 8.", int32},
+          "The number of replicas that a broker receives at a time. Default: the cluster's setting, or 8.", int32},
          disk_limit,
          exclude,
          timeout});
     return own;
   };
-  return {"castellan balance",
-          "Moves replicas and leaders between brokers. It works with Apache Kafka clusters too. The exit code is 0 if "
-          "the work is done or safe, 2 if it is refused, unsafe or unfinished, and 1 after an error.",
-          {{"status",
-            "Show each broker's load, the running moves, and what is stuck.",
-            {server, from, config, json, disk_limit, exclude}},
-           {"rebalance", "Even out racks, disks, bytes, replicas and leaders.", moving({})},
-           {"drain", "Cordon brokers or a log directory, and move all replicas off.", moving({brokers, log_dir})},
-           {"undrain", "Remove the cordon of brokers.", {brokers, log_dir, server, config, json, timeout}},
-           {"decommission", "Drain brokers, wait until they are stopped, and unregister them.", moving({brokers})},
-           {"replication-factor", "Change the replication factor of topics.",
-            moving({{"--topics", "", value, true, 0, "A regular expression for the whole names of the topics."},
-                    {"--to", "", value, true, 0, "The new replication factor.", int32}})},
-           {"can-stop",
-            "Check that each partition keeps min.insync.replicas, and the quorum its majority, without these nodes.",
-            {brokers, server, from, config, json, timeout}},
-           {"cancel", "Cancel all reassignments, and remove the balancer's throttles.", {server, config, json}}}};
+  return {
+      "castellan balance",
+      "Moves replicas and leaders between brokers. It works with Apache Kafka clusters too. The exit code is 0 if "
+      "the work is done or safe, 2 if it is refused, unsafe or unfinished, and 1 after an error.",
+      {{"status",
+        "Shows each broker's load, the running moves and stuck partitions.",
+        {server, from, config, json, disk_limit, exclude}},
+       {"rebalance", "Balances racks, disks, bytes, replicas and leaders.", moving({})},
+       {"drain", "Cordons brokers or a log directory, and moves all replicas off them.", moving({brokers, log_dir})},
+       {"undrain", "Removes the cordon of brokers.", {brokers, log_dir, server, config, json, timeout}},
+       {"decommission", "Drains brokers, waits until they are stopped, and unregisters them.", moving({brokers})},
+       {"replication-factor", "Changes the replication factor of topics.",
+        moving({{"--topics", "", value, true, 0, "A regular expression for the whole names of the topics."},
+                {"--to", "", value, true, 0, "The new replication factor.", int32}})},
+       {"can-stop",
+        "Checks that each partition keeps min.insync.replicas, and the quorum its majority, without these nodes.",
+        {brokers, server, from, config, json, timeout}},
+       {"cancel", "Cancels all reassignments, and removes the balancer's throttles.", {server, config, json}}}};
 }
 
 Result<void> run_balance_command(balancer::Session& session, std::optional<client::ClusterOptions> connection) {

@@ -30,8 +30,9 @@ CommandLine doctor_command_line() {
             {"--bootstrap-server", "", Kind::value, false, 1, "The HOST:PORT list of a running cluster's brokers."},
             {"--bootstrap-controller", "", Kind::value, false, 1, "The HOST:PORT list of its controllers."},
             {"--command-config", "", Kind::value, false, 0, "Client properties for the connection to that cluster."},
-            {"--timeout-ms", "", Kind::value, false, 0, "How long to wait for each peer. Default: 5000.",
-             Option::Type::int32},
+            {"--timeout-ms", "", Kind::value, false, 0,
+             "How long to wait for each peer: milliseconds, or a time such as 10s. Default: 5000.",
+             Option::Type::milliseconds},
             {"--test-upload", "", Kind::flag, false, 0,
              "Also uploads, reads and deletes one small object in the store of tiered storage."},
             json_option}}}};

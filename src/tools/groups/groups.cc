@@ -47,12 +47,12 @@ Result<void> print_all_groups(Invocation& run) {
 
 AdminTool groups_tool() {
   static constexpr Flag flags[] = {
-      {.name = "list", .help = "REQUIRED: prints id, type and protocol of each."},
-      {.name = "group-type", .value = "classic|consumer|share|streams", .help = "Only those of this type."},
-      {.name = "protocol", .value = "name", .help = "Only those with this protocol, such as connect."},
-      {.name = "consumer", .help = "Only consumer groups, of either type."},
-      {.name = "share", .help = "Only share groups."},
-      {.name = "streams", .help = "Only streams groups."},
+      {.name = "list", .help = "Lists the id, type and protocol of each group.", .is_action = true},
+      {.name = "group-type", .value = "classic|consumer|share|streams", .help = "Lists only groups of this type."},
+      {.name = "protocol", .value = "name", .help = "Lists only groups with this protocol, such as connect."},
+      {.name = "consumer", .help = "Lists only consumer groups, with the classic or the consumer protocol."},
+      {.name = "share", .help = "Lists only share groups."},
+      {.name = "streams", .help = "Lists only streams groups."},
   };
   return {.program = "kafka-groups",
           .purpose = "Lists the groups of all types.",

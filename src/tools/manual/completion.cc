@@ -9,6 +9,7 @@
 
 #include "tools/command_line.h"
 #include "tools/tools.h"
+#include "tools/usage/scanned_line.h"
 
 namespace castellan::cli {
 namespace {
@@ -45,15 +46,15 @@ end
 
 CommandLine completion_line() {
   return {"castellan completion",
-          "Prints a script that lets a shell complete commands and options.",
-          {{"bash", "source <(castellan completion bash)", {}},
-           {"zsh", "source <(castellan completion zsh)", {}},
-           {"fish", "castellan completion fish | source", {}},
+          "Prints a shell script that completes commands and options.",
+          {{"bash", "Prints the script for bash.", {}},
+           {"zsh", "Prints the script for zsh.", {}},
+           {"fish", "Prints the script for fish.", {}},
            {"words",
-            "For those scripts: what may follow, one a line, with its help behind a tab.",
+            "Prints the possible next words, one per line, each with a tab and its help. The scripts call it.",
             {},
             "WORD",
-            "What is typed so far, behind --."}}};
+            "The words that have been typed, after --."}}};
 }
 
 std::string offer(std::string_view word, std::string_view help) {
@@ -87,14 +88,31 @@ std::string offers_of(const Manual& manual, std::span<const std::string> words) 
   return offers;
 }
 
-std::string offers_behind(std::span<const std::string> words) {
-  const Tool* tool = find_tool(io::base_name(words[0]));
-  if (!tool && words.size() > 1) tool = find_tool(words[1]);
-  if (tool) return offers_of(tool->manual(), words);
+// The actions without their dashes, until one is given. `arguments` follow the tool's name.
+std::string offer_actions(const Manual& manual, std::span<const std::string> arguments) {
+  std::vector<std::string> with_next(arguments.begin(), arguments.end());
+  with_next.emplace_back("next");
+  const usage::ScannedLine line = usage::scan(manual, with_next);
+  if (line.positionals != std::vector<size_t>{arguments.size()}) return {};
   std::string offers;
-  for (const Tool& one : tools()) {
-    if (words.size() == 1) offers += offer(one.name, one.summary);
+  for (const Manual::Entry& entry : manual.sections.front().entries) {
+    if (!entry.is_action) continue;
+    if (line.has(entry.name)) return {};
+    offers += offer(entry.name.substr(2), entry.help);
   }
+  return offers;
+}
+
+std::string offers_behind(std::span<const std::string> words) {
+  if (const Tool* script = find_tool(io::base_name(words[0]))) return offers_of(script->manual(), words);
+  if (const Tool* tool = words.size() > 1 ? find_tool(words[1]) : nullptr) {
+    const Manual manual = tool->manual();
+    return (words[1] == tool->name ? offer_actions(manual, words.subspan(2)) : "") + offers_of(manual, words);
+  }
+  if (words.size() > 2 || (words.size() == 2 && words[1] != "help")) return {};
+  std::string offers;
+  for (const Tool& one : tools()) offers += offer(one.name, one.summary);
+  if (words.size() == 1) offers += offer("help", "Show the help of a command") + offer("version", "Print the version");
   return offers;
 }
 

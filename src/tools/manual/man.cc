@@ -4,6 +4,8 @@
 // `castellan man DIR`: castellan.1, castellan-TOOL.1 for each tool, and pages under the names of Kafka's scripts that
 // lead to those.
 
+#include <fmt/ranges.h>
+
 #include <filesystem>
 #include <fstream>
 
@@ -11,6 +13,8 @@
 #include "tools/command_line.h"
 #include "tools/exceptions.h"
 #include "tools/tools.h"
+#include "tools/usage/help.h"
+#include "tools/usage/scanned_line.h"
 #include "tools/version.h"
 
 namespace castellan::cli {
@@ -18,8 +22,8 @@ namespace {
 
 CommandLine man_line() {
   return {"castellan man",
-          "Writes a man page for each tool into a folder, which is made if need be.",
-          {{"", "", {}, "DIR", "Such as /usr/local/share/man/man1."}}};
+          "Writes a man page for each tool into a folder. Creates the folder if necessary.",
+          {{"", "", {}, "DIR", "The folder, such as /usr/local/share/man/man1."}}};
 }
 
 // One line of roff that says the text.
@@ -40,12 +44,25 @@ std::string page_head(std::string_view name, std::string_view summary) {
                      upper_case(name), program_version, name, roff(summary));
 }
 
+std::string variables_and_examples(std::span<const usage::HelpRow> variables,
+                                   std::span<const usage::Example> examples) {
+  std::string text = variables.empty() ? "" : ".SH ENVIRONMENT\nThe kafka\\-* names ignore these variables.\n";
+  for (const usage::HelpRow& variable : variables)
+    text += fmt::format(".TP\n.B {}\n{}\n", variable.term, roff(variable.text));
+  text += ".SH EXAMPLES\n";
+  for (const usage::Example& example : examples)
+    text += fmt::format(".TP\n{}:\n\\fB{}\\fR\n", roff(example.purpose), roff(example.command));
+  return text;
+}
+
 std::string tool_page(const Tool& tool) {
   const Manual manual = tool.manual();
   const Manual::Section& first = manual.sections.front();
   const std::string shape = first.command.empty() ? "[OPTION...] " + first.positional : "COMMAND [OPTION...]";
   std::string page = page_head(fmt::format("castellan-{}", tool.name), tool.summary);
-  page += fmt::format(".B castellan {}\n{}\n", roff(tool.name), roff(shape));
+  const auto actions = first.command.empty() ? usage::command_names(manual) : std::vector<std::string>();
+  const std::string action = actions.empty() ? "" : fmt::format("{} ", fmt::join(actions, "|"));
+  page += fmt::format(".B castellan {}\n{}\n", roff(tool.name), roff(action + shape));
   if (!tool.script.empty()) page += fmt::format(".br\n.B {}\n{}\n", roff(tool.script), roff(shape));
   page += fmt::format(".SH DESCRIPTION\n{}\n.SH {}\n", roff(manual.purpose),
                       first.command.empty() ? "OPTIONS" : "COMMANDS");
@@ -55,9 +72,10 @@ std::string tool_page(const Tool& tool) {
     for (const Manual::Entry& entry : section.entries) {
       page += fmt::format(".TP\n\\fB{}\\fR \\fI{}\\fR\n{}\n",
                           roff(entry.short_name.empty() ? entry.name : entry.name + ", " + entry.short_name),
-                          roff(entry.value), roff(entry.help));
+                          roff(entry.value), roff(entry.is_required ? "REQUIRED: " + entry.help : entry.help));
     }
   }
+  page += variables_and_examples(usage::variables_of(tool, manual, nullptr), usage::examples_of(tool, manual, nullptr));
   return page + ".SH SEE ALSO\n.BR castellan (1)\n";
 }
 
@@ -77,9 +95,14 @@ Result<void> write_pages(const std::string& folder) {
     TRY_VOID(write_page(folder, name, tool_page(tool)));
     for (const std::string_view script : tool.script_names())
       TRY_VOID(write_page(folder, script, fmt::format(".so man1/{}.1\n", name)));
-    index += fmt::format(".TP\n.BR {} (1)\n{}\n", roff(name), roff(tool.summary));
   }
-  return write_page(folder, "castellan", index);
+  for (const usage::ToolGroup& group : usage::tool_groups()) {
+    index += fmt::format(".SS {}\n", group.title);
+    for (const usage::CatalogEntry& entry : group.entries)
+      index += fmt::format(".TP\n.BR castellan\\-{} (1)\n{}\n", roff(entry.tool), roff(find_tool(entry.tool)->summary));
+  }
+  return write_page(folder, "castellan",
+                    index + variables_and_examples(usage::all_variables(), usage::first_examples()));
 }
 
 }  // namespace

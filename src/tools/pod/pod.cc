@@ -35,15 +35,18 @@ CommandLine pod_command_line() {
       {"--shrinks", "", Kind::flag, false, 0, "Pods are known to be removed, so an unreachable cluster is an error."},
       {"--next-pod", "", Kind::repeated, false, 0,
        "The name of a pod that does not remain. If it resolves, --shrinks applies."},
-      number("--balance-timeout", false,
-             "The seconds in which leaving brokers are drained, and new ones are filled. Default: no replica moves."),
+      {"--balance-timeout", "", Kind::value, false, 0,
+       "The time limit for draining and filling brokers: seconds, or a time such as 10m. Default: no replica moves.",
+       Option::Type::seconds},
       number("--previous-brokers", false, "The number of brokers before the upgrade, if it is known."),
-      number("--timeout-ms", false, "How long to try to reach the cluster. Default: 15000.")};
+      {"--timeout-ms", "", Kind::value, false, 0,
+       "How long to try to reach the cluster: milliseconds, or a time such as 30s. Default: 15000.",
+       Option::Type::milliseconds}};
   return {
       "castellan pod",
       "Runs the steps of the Helm chart inside a pod.",
       {{"prepare",
-        "Write server.properties, and format an empty volume once it is known which cluster it belongs to.",
+        "Writes server.properties, and formats an empty volume once its cluster is known.",
         {text("--template", true, "A server.properties with placeholders such as @NODE_ID@."),
          text("--output", true, "Where server.properties is written."),
          text("--pod-name", true, "The pod's name, which ends with its ordinal."),
@@ -56,17 +59,16 @@ CommandLine pod_command_line() {
          text("--external-host", false,
               "The value of @EXTERNAL_HOST@. Default: the address of the pod's load balancer."),
          number("--first-node-port", false, "The @NODE_PORT@ of the pod with ordinal 0."), property}},
-       {"check-scale", "Fail if a broker that would be removed holds replicas, or the quorum would lose its majority.",
-        scale},
-       {"finish-scale", "Remove the nodes of deleted pods from the quorum, and unregister them.", scale},
+       {"check-scale", "Fails if a broker to be removed holds replicas, or the quorum would lose its majority.", scale},
+       {"finish-scale", "Removes the nodes of deleted pods from the quorum, and unregisters them.", scale},
        {"sync-users",
-        "Keep the SCRAM users equal to a folder with one password file for each user.",
+        "Synchronizes the SCRAM users with a folder that has one password file for each user.",
         {bootstrap,
          property,
-         text("--users", true, "The folder."),
+         text("--users", true, "The folder with the password files."),
          {"--mechanism", "", Kind::value, true, 0, "The SCRAM mechanism.", Option::Type::text,
           "SCRAM-SHA-256|SCRAM-SHA-512"},
-         {"--delete-others", "", Kind::flag, false, 0, "Delete the credentials of users that have no file."}}}}};
+         {"--delete-others", "", Kind::flag, false, 0, "Deletes the credentials of users that have no file."}}}}};
 }
 
 }  // namespace

@@ -102,7 +102,7 @@ class Trouble(unittest.TestCase):
 
     def test_no_arguments_and_wrong_ones(self):
         for line in LINES + OF_THE_QUORUM:
-            for done, words in ((run(line.split()[0]), "usage: kafka-"), (run(f"{line} --colour"), "colour")):
+            for done, words in ((run(line.split()[0]), "usage: "), (run(f"{line} --colour"), "colour")):
                 self.assertEqual((done.returncode, done.stdout), (1, ""), line)
                 self.assertIn(words, done.stderr)
 
@@ -393,6 +393,8 @@ class Manuals(unittest.TestCase):
     OFFERS = {
         "castellan top": "topics",
         "kafka-topics.sh --list --if-n": "--if-not-exists",
+        "castellan help top": "topics",
+        "castellan consumer-groups --group g res": "reset-offsets",
         "castellan configs --entity-type us": "users",
         "kafka-features --bootstrap-server a:1 desc": "describe",
         "castellan storage format --stand": "--standalone",

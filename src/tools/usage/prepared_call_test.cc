@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/usage/prepared_call.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "common/base/words.h"
+#include "tools/usage/catalog.h"
+#include "tools/usage/scanned_line.h"
+
+namespace castellan::cli::usage {
+namespace prepared_call_test {
+
+const Variables address{.address = "a:1"};
+const Variables both{.address = "a:1", .client_file = "f"};
+
+PreparedCall prepare(std::string_view line, const Variables& variables = {}) {
+  const auto parts = words::split(line, ' ');
+  const std::vector<std::string> arguments(parts.begin() + 1, parts.end());
+  return prepare_call(*find_tool(parts[0]), arguments, variables);
+}
+
+// The arguments that the tool gets, or the message that replaces its run.
+std::string translated(std::string_view line, const Variables& variables = {}) {
+  const PreparedCall call = prepare(line, variables);
+  return call.exit_code ? call.message : fmt::format("{}", fmt::join(call.arguments, " "));
+}
+
+void expect_unchanged(std::string_view line, const Variables& variables) {
+  EXPECT_EQ(translated(line, variables), line.substr(line.find(' ') + 1));
+}
+
+TEST(Catalog, has_each_tool_once_with_an_example_and_names_only_its_options_and_commands) {
+  size_t rows = 0;
+  for (const ToolGroup& group : tool_groups()) rows += group.entries.size();
+  EXPECT_EQ(rows, tools().size());
+  for (const Tool& tool : tools()) {
+    const CatalogEntry& entry = catalog_entry(tool.name);
+    EXPECT_FALSE(entry.examples.empty()) << tool.name;
+    const Manual manual = tool.manual();
+    std::vector<std::string> known = command_names(manual);
+    known.insert(known.end(), {"", "POSITIONAL"});
+    for (const Manual::Entry* option : options_of(manual, nullptr)) known.push_back(option->name);
+    for (const Condition& condition : {entry.changes_cluster, entry.takes_address, entry.takes_client_file}) {
+      for (const std::string_view word : words::split(condition.words, ' '))
+        EXPECT_GT(std::ranges::count(known, word), 0) << tool.name << " has no " << word;
+    }
+  }
+}
+
+TEST(PreparedCall, every_tool_and_command_has_help_with_exit_code_0) {
+  for (const Tool& tool : tools()) {
+    std::vector<std::string> starts{std::string(tool.name)};
+    for (const std::string& command : command_names(tool.manual())) starts.push_back(starts.front() + " " + command);
+    for (const std::string& start : starts) {
+      const PreparedCall call = prepare(start + " --help", both);
+      EXPECT_EQ(call.exit_code, 0) << start;
+      EXPECT_TRUE(call.message.starts_with(fmt::format("usage: castellan {} ", tool.name))) << call.message;
+      EXPECT_EQ(prepare(start + " -h").message, call.message);
+    }
+    EXPECT_TRUE(prepare(starts.front() + " -h").message.contains("\nExamples:\n")) << tool.name;
+  }
+  EXPECT_TRUE(translated("quorum --help").contains("--bootstrap-server"));
+  EXPECT_TRUE(translated("balance drain --help").contains("--log-dir"));
+  EXPECT_EQ(translated("topics help"), translated("topics -h"));
+  EXPECT_EQ(prepare("topics").exit_code, 1);
+}
+
+TEST(PreparedCall, a_value_or_an_argument_of_another_tool_is_no_request_for_help) {
+  expect_unchanged("topics --describe --topic -h", {});
+  expect_unchanged("run-class kafka.tools.StorageTool --help", {});
+  expect_unchanged("completion words -- castellan topics --help", {});
+}
+
+TEST(PreparedCall, an_action_needs_no_dashes) {
+  EXPECT_EQ(translated("topics list"), "--list");
+  EXPECT_EQ(translated("topics --topic delete describe"), "--topic delete --describe");
+  EXPECT_EQ(translated("consumer-groups list --state Stable"), "--list --state Stable");
+  EXPECT_EQ(translated("consumer-groups --state --group g describe"), "--state --group g --describe");
+  // The tool refuses two actions.
+  EXPECT_EQ(translated("topics list --delete --topic t"), "--list --delete --topic t");
+}
+
+TEST(PreparedCall, stray_words_are_ignored_only_beside_an_action_with_dashes) {
+  expect_unchanged("topics --create --topic t delete", {});
+  expect_unchanged("topics stray --list", {});
+  EXPECT_TRUE(translated("topics describe orders").contains("unexpected argument 'orders'"));
+  EXPECT_EQ(prepare("topics describe orders").exit_code, 1);
+  EXPECT_FALSE(translated("configs alter --user u password=secret").contains("secret"));
+}
+
+TEST(PreparedCall, mistyped_words_get_suggestions) {
+  EXPECT_TRUE(unknown_tool_message("topic").contains("Did you mean 'topics'?"));
+  EXPECT_TRUE(unknown_tool_message("qourum").contains("Did you mean 'quorum'?"));
+  EXPECT_TRUE(unknown_tool_message("produce").contains("Did you mean 'console-producer' or"));
+  EXPECT_FALSE(unknown_tool_message("fly").contains("Did you mean"));
+  EXPECT_TRUE(translated("topics lsit").contains("Did you mean 'list'?"));
+  EXPECT_TRUE(translated("topics fly").contains("The commands are: create, list,"));
+  EXPECT_TRUE(translated("quorum descibe --status").contains("Did you mean 'describe'?"));
+  EXPECT_TRUE(prepare("topics describe --topc t").hint.contains("Did you mean '--topic'?"));
+}
+
+TEST(PreparedCall, variables_supply_the_address_and_the_client_file) {
+  EXPECT_EQ(translated("topics list", both), "--command-config=f --bootstrap-server=a:1 --list");
+  EXPECT_EQ(translated("quorum describe --status", address), "describe --bootstrap-server=a:1 --status");
+  EXPECT_EQ(translated("replica-verification", address), "--broker-list=a:1");
+  EXPECT_EQ(translated("doctor", address), "--bootstrap-server=a:1");
+  EXPECT_EQ(translated("topics list --bootstrap-server b:2", both), "--command-config=f --list --bootstrap-server b:2");
+  EXPECT_TRUE(prepare("topics list").hint.contains("or set CASTELLAN_BOOTSTRAP_SERVER"));
+}
+
+TEST(PreparedCall, every_spelling_on_the_command_line_overrides_a_variable) {
+  for (const char* line :
+       {"topics --list --bootstrap-server=b:2", "topics --list -bootstrap-server b:2", "cluster cluster-id -b b:2",
+        "cluster -Cb:2 cluster-id", "features --bootstrap-s b:2 describe", "configs --bootstrap-controller b:2",
+        "features @arguments", "producer-perf-test --command-property acks=1 bootstrap.servers=b:2",
+        "producer-perf-test --producer.config g"})
+    expect_unchanged(line, address);
+  for (const char* line : {"console-consumer --bootstrap-server b:2 --consumer.config g",
+                           "cluster cluster-id -b b:2 --config g", "cluster cluster-id -b b:2 -c g"})
+    expect_unchanged(line, both);
+}
+
+TEST(PreparedCall, variables_do_not_change_what_a_command_means) {
+  for (const char* line : {"doctor server.properties", "doctor -c server.properties --offline", "resend a.truncated",
+                           "balance status --from f", "quorum compare a b", "storage random-uuid",
+                           "quorum add-controller --bootstrap-server b:2", "metadata-shell -s f",
+                           "transactions --version", "e2e-latency b:2 t 1 all 1"})
+    expect_unchanged(line, both);
+}
+
+TEST(PreparedCall, a_changing_command_names_the_cluster_of_a_variable) {
+  for (const char* line : {"topics delete --topic t", "console-producer --topic t", "balance drain --brokers 1",
+                           "features --upgrade-all", "consumer-groups reset-offsets --execute"})
+    EXPECT_EQ(prepare(line, address).notice, "Using the cluster at a:1 (CASTELLAN_BOOTSTRAP_SERVER).\n") << line;
+  for (const char* line : {"topics list", "balance drain --brokers 1 --dry-run", "features describe", "get-offsets"}) {
+    EXPECT_EQ(prepare(line, address).notice, "") << line;
+    EXPECT_TRUE(prepare(line, address).hint.contains("a:1")) << line;
+  }
+  EXPECT_EQ(prepare("topics delete --bootstrap-server b:2", address).notice, "");
+  EXPECT_EQ(prepare("topics delete --bootstrap-server b:2", both).notice,
+            "Using the cluster at b:2 with the client file f (CASTELLAN_COMMAND_CONFIG).\n");
+}
+
+}  // namespace prepared_call_test
+}  // namespace castellan::cli::usage
