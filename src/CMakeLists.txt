@@ -87,8 +87,10 @@ target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
 castellan_library(leadership)
 castellan_library(sim EXCLUDE main.cc command_line.cc
   APART cluster workloads tiered)
+set(EXAMPLES ${CMAKE_SOURCE_DIR}/config)
+castellan_embed(tools/dev/embedded.inc ${EXAMPLES}/combined.properties ${EXAMPLES}/cluster.properties ${EXAMPLES}/tiered.properties)
 castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json
-  APART admin balance container doctor groups pod records restore usage HOT records)
+  APART admin balance container dev doctor groups pod records restore usage HOT records)
 
 add_executable(castellan main.cc)
 target_link_libraries(castellan PRIVATE castellan_cli)

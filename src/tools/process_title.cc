@@ -54,4 +54,9 @@ void add_process_title(const std::string& properties_file) {
 
 bool is_process_title(std::string_view word) { return word.starts_with(title_start); }
 
+std::string file_in_process_title(std::string_view title) {
+  words::skip(title, title_start);
+  return std::string(title.substr(0, title.rfind(" ]")));
+}
+
 }  // namespace castellan::cli

@@ -19,4 +19,7 @@ void add_process_title(const std::string& properties_file);
 // Whether this word of a command line is the appended one.
 bool is_process_title(std::string_view word);
 
+// The properties file that the appended word names.
+std::string file_in_process_title(std::string_view title);
+
 }  // namespace castellan::cli

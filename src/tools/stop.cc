@@ -35,7 +35,6 @@ std::vector<std::string> command_line(const std::filesystem::path& process) {
   std::ifstream in(process / "cmdline", std::ios::binary);
   std::vector<std::string> words;
   for (std::string word; std::getline(in, word, '\0');) words.push_back(word);
-  std::erase_if(words, is_process_title);
   return words;
 }
 
@@ -43,6 +42,8 @@ bool names_server(std::string_view word) { return find_tool(word) == find_tool("
 
 // kafka-server-start.sh ... or kafka-run-class.sh kafka.Kafka ..., or castellan with any name of these behind it.
 std::optional<ServerArguments> server_arguments(std::span<const std::string> words) {
+  const std::string title = !words.empty() && is_process_title(words.back()) ? words.back() : "";
+  if (!title.empty()) words = words.first(words.size() - 1);
   // The tarball's program is started as LOADER --library-path FOLDER PROGRAM ...
   if (words.size() > 3 && words[1] == "--library-path") words = words.subspan(3);
   if (words.empty()) return std::nullopt;
@@ -52,6 +53,8 @@ std::optional<ServerArguments> server_arguments(std::span<const std::string> wor
   const std::string& name = named_behind ? words[1] : program;
   words = words.subspan(named_behind ? 2 : 1);
   if (named_behind && names_server(name)) return ServerArguments::parse(words);
+  // The nodes of `castellan dev` share its command line. Only they have a title.
+  if (named_behind && name == "dev" && !title.empty()) return ServerArguments{.file = file_in_process_title(title)};
   if (find_tool(name) != find_tool("run-class")) return std::nullopt;
   const auto command = command_of_class(words);
   if (!command || !names_server(command->front())) return std::nullopt;
@@ -91,9 +94,9 @@ std::optional<int> signal_number(std::string_view name) {
 }  // namespace
 
 Manual stop_manual() {
-  return {"Sends SIGTERM to the nodes of this machine, or the signal that $SIGNAL has by name or number.",
-          {{.entries = {{"--process-role", "", "ROLES", "only those with these process.roles"},
-                        {"--node-id", "", "ID", "only the one with this node.id; goes before --process-role"}}}}};
+  return {"Stops the nodes on this machine with SIGTERM. The variable SIGNAL selects another signal by name or number.",
+          {{.entries = {{"--process-role", "", "ROLES", "Stops only the nodes with these process.roles."},
+                        {"--node-id", "", "ID", "Stops only the node with this node.id. Overrides --process-role."}}}}};
 }
 
 int run_stop(std::span<const std::string> given, Environment& environment) {

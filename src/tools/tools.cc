@@ -24,6 +24,7 @@ constexpr Tool admin_tool(std::string_view name, std::string_view script, std::s
 }
 
 constexpr Tool table[] = {
+    {"dev", "", "Start a local node or cluster for development and tests, without any file", run_dev, dev_manual},
     {"server", "kafka-server-start.sh", "Run a broker or controller from a properties file", run_server, server_manual},
     {"stop", "kafka-server-stop.sh", "Stop the nodes on this machine", run_stop, stop_manual},
     {"doctor", "", "Find problems in a node or a cluster, such as replicas that are out of sync", run_doctor, doctor_manual},
@@ -94,7 +95,7 @@ int flush_output(int exit_code, Environment& environment) {
 int run_to_the_end(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {
   const int exit_code = tool.run(arguments, environment);
   if (tool.run == run_class) return exit_code;  // the tool behind it has been through here
-  return tool.run == run_server ? exit_code : flush_output(exit_code, environment);
+  return tool.run == run_server || tool.run == run_dev ? exit_code : flush_output(exit_code, environment);
 }
 
 int run_by_own_name(const Tool& tool, std::span<const std::string> arguments, Environment& environment) {

@@ -35,6 +35,7 @@ const Tool* find_tool(std::string_view name);  // by any of its names; null when
 int run(std::string_view program, std::span<const std::string> arguments, Environment& environment);
 
 // Two functions per tool, in a file of its own name.
+int run_dev(std::span<const std::string> arguments, Environment& environment);
 int run_server(std::span<const std::string> arguments, Environment& environment);
 int run_stop(std::span<const std::string> arguments, Environment& environment);
 int run_storage(std::span<const std::string> arguments, Environment& environment);
@@ -53,6 +54,7 @@ int run_man(std::span<const std::string> arguments, Environment& environment);
 int run_class(std::span<const std::string> arguments, Environment& environment);
 int run_completion(std::span<const std::string> arguments, Environment& environment);
 
+Manual dev_manual();
 Manual server_manual();
 Manual stop_manual();
 Manual storage_manual();

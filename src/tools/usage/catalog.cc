@@ -10,6 +10,12 @@ namespace {
 
 std::vector<CatalogEntry> node_tools() {
   return {
+      {.tool = "dev",
+       .examples = {{"Start one node on localhost:9092, with temporary data", "castellan dev"},
+                    {"Start three nodes that keep their data, and create a topic with six partitions",
+                     "castellan dev --nodes 3 --data ./cluster --topic orders:6"},
+                    {"Start a node for a test on a free port, and print its address when it is ready",
+                     "castellan dev --port 0 --json --override auto.create.topics.enable=false"}}},
       {.tool = "server",
        .examples = {{"Run a formatted node", "castellan server server.properties"},
                     {"Run it with one setting changed",
@@ -274,6 +280,7 @@ const CatalogEntry& catalog_entry(std::string_view tool) {
 
 std::span<const Example> first_examples() {
   static constexpr Example examples[] = {
+      {"Start a node on localhost:9092. Run the other commands in a second terminal", "castellan dev"},
       {"Select the cluster", "export CASTELLAN_BOOTSTRAP_SERVER=localhost:9092"},
       {"Create a topic", "castellan topics create --topic greetings"},
       {"Write a record", "echo hello | castellan console-producer --topic greetings"},

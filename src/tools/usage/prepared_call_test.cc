@@ -128,7 +128,7 @@ TEST(PreparedCall, every_spelling_on_the_command_line_overrides_a_variable) {
 
 TEST(PreparedCall, variables_do_not_change_what_a_command_means) {
   for (const char* line : {"doctor server.properties", "doctor -c server.properties --offline", "resend a.truncated",
-                           "balance status --from f", "quorum compare a b", "storage random-uuid",
+                           "balance status --from f", "quorum compare a b", "storage random-uuid", "dev --json",
                            "quorum add-controller --bootstrap-server b:2", "metadata-shell -s f",
                            "transactions --version", "e2e-latency b:2 t 1 all 1"})
     expect_unchanged(line, both);
