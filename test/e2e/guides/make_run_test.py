@@ -30,7 +30,8 @@ class MakeRun(unittest.TestCase):
 
     def start(self, command, terminal):
         terminal.run_until_interrupted(command)
-        wait_until(lambda: "Kafka Server started" in terminal.printed(), 60, terminal.printed)
+        wait_until(lambda: "Ctrl-C stops" in terminal.printed(), 60, terminal.printed)
+        self.assertIn("Kafka Server started", terminal.printed())
         return re.findall(r"records: (http\S+)", terminal.printed())
 
     def test_the_page_shows_records_on_loopback_and_the_port_can_be_changed(self):
@@ -47,6 +48,7 @@ class MakeRun(unittest.TestCase):
         self.assertEqual(pages, ["http://127.0.0.1:8081/"])
 
         first.interrupt()
+        self.assertNotIn("make: ***", first.printed())
         self.assertEqual(self.start("make run CASTELLAN_PORT=9093 CASTELLAN_HTTP_PORT=off", first), [])
         self.assertEqual(self.client.run("kcat -b localhost:9093 -t greetings -C -e -q"), "hello\n")
 

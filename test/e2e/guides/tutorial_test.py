@@ -16,7 +16,7 @@ from lib.paths import ROOT, need_program
 
 
 def has_isr(*nodes):
-    """A condition on the output of `topics --describe`: each partition has that ISR, and a leader from it."""
+    """A condition on the output of `topics describe`: each partition has that ISR, and a leader from it."""
 
     def holds(printed):
         rows = re.findall(r"Leader: (\S+).*Isr: (\S+)", printed)
@@ -43,21 +43,22 @@ class Tutorial(unittest.TestCase):
 
         first.run_until_interrupted(page.next("make cluster"))
         pid = wait_until(lambda: re.search(r"kill -9 (\d+)\n", first.printed()), 60, first.printed)[1]
-        second.repeat(page.next("list-endpoints"), lambda printed: printed.count("localhost") == 3)
+        self.assertEqual(second.run(page.next("list-endpoints")).count("localhost"), 3)
         self.assertIn("<html", second.run("curl --fail --silent http://localhost:8081/"))
-        self.assertTrue(has_isr("1", "2", "3")(second.run(page.next("--create"))), second.printed())
+        self.assertTrue(has_isr("1", "2", "3")(second.run(page.next("topics create"))), second.printed())
         second.run(page.next("console-producer"))
         page.assert_shows(second.run(page.next("console-consumer")))
         lags = re.findall(r"(?m)^billing +orders +\d+ +\S+ +\d+ +(\S+)", second.run(page.next("consumer-groups")))
         self.assertEqual(set(lags), {"0"}, second.printed())
 
         second.run(page.next("kill -9").replace("PID", pid))
-        second.repeat(page.next("--describe"), has_isr("2", "3"))
+        second.repeat(page.next("topics describe"), has_isr("2", "3"))
         page.assert_shows(second.run(page.next("bob:desk")))
 
         first.interrupt()
+        self.assertNotIn("make: ***", first.printed())
         first.run_until_interrupted(page.next("make cluster"))
-        second.repeat(page.next("--describe"), has_isr("1", "2", "3"))
+        second.repeat(page.next("topics describe"), has_isr("1", "2", "3"))
         page.assert_shows(second.run(page.next("kcat")))
 
         first.interrupt()
