@@ -202,6 +202,12 @@ class DataFolder(DevCase):
         self.assertEqual(first.stop(), (0, "", ""))
         self.assertEqual(self.start("--data", self.data).ready["bootstrapServers"], first.ready["bootstrapServers"])
 
+    def test_a_damaged_cluster_id_is_not_replaced(self):
+        self.data.mkdir()
+        (self.data / "cluster-id").write_text("damaged\n")
+        self.assert_refused("cluster-id does not hold an id", "--data", self.data)
+        self.assertEqual(list(self.data.glob("node-*/log")), [])
+
     def test_a_folder_of_the_storage_tool_is_used_and_the_stop_tool_finds_its_node(self):
         """As `make run` has written it before it used this command."""
         number = 1_000_000_000 + os.getpid()  # no other node on this machine has it

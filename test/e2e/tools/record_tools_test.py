@@ -67,7 +67,7 @@ TIMES = [
 
 
 def ours(tool, arguments, text):
-    return alone([castellan_binary(), tool, *arguments], text)
+    return alone([castellan_binary(), f"kafka-{tool}.sh", *arguments], text)
 
 
 def theirs(tool, arguments, text):
