@@ -7,10 +7,10 @@
 
 #include "common/config/alter.h"
 #include "common/config/stored_value.h"
+#include "common/config/throttled_replicas.h"
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions/throttled_replicas.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/topic_names.h"
 
@@ -218,7 +218,7 @@ void ReplicaManager::apply_config(Partition& partition) {
   }
   const auto throttled = [&](config::TopicKey<> key) {
     const auto found = settings.find(key);
-    return found != settings.end() && names_replica(found->second, partition.index(), context_.node_id);
+    return found != settings.end() && config::names_replica(found->second, partition.index(), context_.node_id);
   };
   partition.set_throttled(throttled("leader.replication.throttled.replicas"),
                           throttled("follower.replication.throttled.replicas"));

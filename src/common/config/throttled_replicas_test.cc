@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/partitions/throttled_replicas.h"
+#include "common/config/throttled_replicas.h"
 
 #include <gtest/gtest.h>
 
-namespace castellan::store {
+namespace castellan::config {
 namespace throttled_replicas_test {
 
 TEST(ThrottledReplicas, are_named_one_by_one_or_all_together) {
@@ -17,4 +17,4 @@ TEST(ThrottledReplicas, are_named_one_by_one_or_all_together) {
 }
 
 }  // namespace throttled_replicas_test
-}  // namespace castellan::store
+}  // namespace castellan::config

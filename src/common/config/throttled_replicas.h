@@ -10,8 +10,8 @@
 
 #include "common/base/ids.h"
 
-namespace castellan::store {
+namespace castellan::config {
 
 bool names_replica(std::string_view list, int32_t partition, NodeId broker);
 
-}  // namespace castellan::store
+}  // namespace castellan::config

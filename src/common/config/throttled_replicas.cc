@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "replica/manager/partitions/throttled_replicas.h"
+#include "common/config/throttled_replicas.h"
 
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 
-namespace castellan::store {
+namespace castellan::config {
 
 bool names_replica(std::string_view list, int32_t partition, NodeId broker) {
   while (!list.empty()) {
@@ -23,4 +23,4 @@ bool names_replica(std::string_view list, int32_t partition, NodeId broker) {
   return false;
 }
 
-}  // namespace castellan::store
+}  // namespace castellan::config
