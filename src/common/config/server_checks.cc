@@ -5,6 +5,7 @@
 
 #include <ranges>
 
+#include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
 #include "common/config/http_address.h"
@@ -203,8 +204,9 @@ Result<std::map<std::string, int64_t>> connection_limits(const Values& values) {
   std::map<std::string, int64_t> limits;
   for (const auto& [address, limit] : pairs) {
     REQUIRE(is_host(address), "{} contains invalid addresses : {}", key, address);
-    REQUIRE(!limit.empty() && limit.size() <= 9 && limit.find_first_not_of("0123456789") == std::string::npos, "{}: the limit '{}' for {} is not a whole number", key, limit, address);
-    limits[address] = std::stoll(limit);
+    const auto number = parse_number<int32_t>(limit);
+    REQUIRE(number && *number >= 0, "{}: the limit '{}' for {} is not a whole number from 0 to {}", key, limit, address, INT32_MAX);
+    limits[address] = *number;
   }
   return limits;
 }
