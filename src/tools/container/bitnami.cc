@@ -15,12 +15,17 @@ namespace castellan::cli::bitnami {
 namespace {
 
 // Behind KAFKA_. Each may also come as NAME_FILE.
-constexpr std::string_view own_variables[] = {
-    "CLIENT_USERS",        "CLIENT_PASSWORDS",        "INTER_BROKER_USER",    "INTER_BROKER_PASSWORD",
-    "CONTROLLER_USER",     "CONTROLLER_PASSWORD",     "CERTIFICATE_PASSWORD", "TLS_TYPE",
-    "TLS_CLIENT_AUTH",     "TLS_TRUSTSTORE_FILE",     "KRAFT_CLUSTER_ID",     "CLUSTER_ID",
-    "INITIAL_CONTROLLERS", "SKIP_KRAFT_STORAGE_INIT", "CLIENT_LISTENER_NAME", "CLIENT_SASL_MECHANISM",
-    "BROKER_USER",         "BROKER_PASSWORD",         "ENABLE_KRAFT",         "CFG_SASL_ENABLED_MECHANISMS"};
+constexpr std::string_view own_variables[] = {"CLIENT_USERS",         "CLIENT_PASSWORDS",
+                                              "INTER_BROKER_USER",    "INTER_BROKER_PASSWORD",
+                                              "CONTROLLER_USER",      "CONTROLLER_PASSWORD",
+                                              "CERTIFICATE_PASSWORD", "TLS_TYPE",
+                                              "TLS_CLIENT_AUTH",      "TLS_TRUSTSTORE_FILE",
+                                              "KRAFT_CLUSTER_ID",     "CLUSTER_ID",
+                                              "INITIAL_CONTROLLERS",  "SKIP_KRAFT_STORAGE_INIT",
+                                              "CLIENT_LISTENER_NAME", "CLIENT_SASL_MECHANISM",
+                                              "BROKER_USER",          "BROKER_PASSWORD",
+                                              "ENABLE_KRAFT",         "CFG_SASL_ENABLED_MECHANISMS",
+                                              "KRAFT_VERSION",        "CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS"};
 constexpr std::pair<std::string_view, std::string_view> key_aliases[] = {
     {"KAFKA_LOGS_DIRS", "log.dirs"},
     {"KAFKA_SEGMENT_BYTES", "log.segment.bytes"},
@@ -32,6 +37,9 @@ constexpr std::pair<std::string_view, std::string_view> refused_variables[] = {
     {"KAFKA_BROKER_ID_COMMAND", "commands are not run. Set KAFKA_CFG_NODE_ID"},
     {"BROKER_ID_COMMAND", "commands are not run. Set KAFKA_CFG_NODE_ID"},
     {"KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND", "commands are not run. Set KAFKA_CFG_CONTROLLER_QUORUM_VOTERS"},
+    {"KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS_COMMAND",
+     "commands are not run. Set KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS"},
+    {"KAFKA_INITIAL_CONTROLLERS_COMMAND", "commands are not run. Set KAFKA_INITIAL_CONTROLLERS"},
     {"KAFKA_EXTRA_FLAGS", "set each of its overrides as a KAFKA_CFG_* variable"},
     {"KAFKA_OPTS_FILE", "set KAFKA_OPTS"}};
 // That image begins with Apache Kafka's example file.
@@ -107,6 +115,11 @@ Result<void> prepare(config::ConfigMap& variables, const io::FileSystem& files) 
     if (!content) return fail(ErrorCode::INVALID_CONFIG, "{}: {}", file.key(), content.error().message);
     variables[name] = trimmed(*content, "\r\n");
   }
+  if (const auto version = text_at(variables, "KAFKA_KRAFT_VERSION");
+      !version.empty() && version != "0" && version != "1") {
+    return fail(ErrorCode::INVALID_CONFIG,
+                "KAFKA_KRAFT_VERSION={} is not valid. Use 1 for a dynamic quorum, or 0 for a static one", version);
+  }
   if (variables.contains("KAFKA_BROKER_USER")) variables["KAFKA_CLIENT_USERS"] = variables["KAFKA_BROKER_USER"];
   if (variables.contains("KAFKA_BROKER_PASSWORD"))
     variables["KAFKA_CLIENT_PASSWORDS"] = variables["KAFKA_BROKER_PASSWORD"];
@@ -140,16 +153,20 @@ config::ConfigMap settings_of(const config::ConfigMap& variables, bool with_alia
 
 Result<void> complete(ContainerPlan& plan, const config::ConfigMap& variables, const std::string& root,
                       const io::FileSystem& files) {
+  const bool is_controller = text_at(plan.settings, "process.roles").contains("controller");
+  const bool has_static_voters = !text_at(plan.settings, "controller.quorum.voters").empty();
   find_uncopied_files(plan, root, files);
   if (!has_mounted_file(root, files)) {  // then that image derives nothing
     for (const std::string_view key : keys_that_default_to_one) plan.set_default(std::string(key), "1");
     plan.set_default("controller.listener.names", "CONTROLLER");
+    if (is_controller && !has_static_voters) plan.set_default("controller.quorum.bootstrap.servers", "localhost:9093");
     TRY_VOID(secure_listeners(plan, variables, root, files));
   }
   choose_cluster_id(plan, variables, files);
   plan.formats = !is_yes(text_at(variables, "KAFKA_SKIP_KRAFT_STORAGE_INIT"));
   const std::string_view initial = text_at(variables, "KAFKA_INITIAL_CONTROLLERS");
-  if (!initial.empty() && text_at(plan.settings, "process.roles").contains("controller"))
+  const bool is_static = has_static_voters && text_at(variables, "KAFKA_KRAFT_VERSION") == "0";
+  if (!initial.empty() && is_controller && !is_static)
     plan.format_options.push_back(fmt::format("--initial-controllers={}", initial));
   return {};
 }

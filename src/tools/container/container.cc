@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// castellan container configure|setup: what the image's start scripts call before the server. `setup` has the arguments
-// of Apache Kafka's KafkaDockerWrapper, since people's own start scripts call that.
+// castellan container configure|format|setup: what the image's start scripts call before the server. `setup` has the
+// arguments of Apache Kafka's KafkaDockerWrapper, since people's own start scripts call that.
 
 #include <unistd.h>
 
@@ -31,6 +31,7 @@ CommandLine container_command_line() {
   return {"castellan container",
           "Prepares a node from KAFKA_* variables, as the images apache/kafka, cp-kafka and bitnami/kafka do.",
           {{"configure", "Writes server.properties.", folders},
+           {"format", "Formats new directories for the server.properties that was written.", folders},
            {"setup",
             "Writes server.properties, and formats new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.",
             folders}}};
@@ -44,13 +45,15 @@ config::ConfigMap process_variables() {
   return variables;
 }
 
-Result<ContainerPlan> write_container_properties(const std::string& path, const Parsed& parsed,
-                                                 const config::ConfigMap& variables, io::FileSystem& files) {
+// `format` leaves the file alone, because a start script may have edited it.
+Result<ContainerPlan> prepare_container(const std::string& path, const Parsed& parsed,
+                                        const config::ConfigMap& variables, io::FileSystem& files) {
   const ContainerFolders folders{.defaults = parsed.value("--default-configs-dir").value_or("/etc/kafka/docker"),
                                  .mounted = parsed.value("--mounted-configs-dir").value_or("/mnt/shared/config"),
                                  .secrets = parsed.value("--secrets-dir").value_or("/etc/kafka/secrets"),
                                  .root = parsed.value("--root-dir").value_or("")};
   TRY(ContainerPlan plan, plan_container(variables, folders, files));
+  if (parsed.command == "format") return plan;
   // In place: it may be a mount point, and each start writes it again.
   TRY(const auto file, files.open(path, io::OpenMode::create));
   TRY_VOID(file->truncate(0));
@@ -67,9 +70,11 @@ int run_container(std::span<const std::string> arguments, Environment& environme
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   config::ConfigMap variables = process_variables();
   const auto path = io::join(parsed.value("--final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
-  const auto plan = write_container_properties(path, parsed, variables, environment.files);
+  const auto plan = prepare_container(path, parsed, variables, environment.files);
   if (!plan) return end_with(Result<void>(unexpected(plan.error())), environment);
-  for (const std::string& warning : plan->warnings) environment.err << "WARN " << warning << "\n";
+  if (parsed.command != "format") {  // `configure` has printed them
+    for (const std::string& warning : plan->warnings) environment.err << "WARN " << warning << "\n";
+  }
   if (parsed.command == "configure" || !plan->formats) return 0;
 
   if (plan->cluster_id.empty())

@@ -3,6 +3,8 @@
 
 #include "tools/container/properties.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "common/base/trimmed.h"
@@ -122,8 +124,14 @@ Result<std::string> mounted_text(const ContainerFolders& folders, const io::File
   return "";
 }
 
+bool is_formatted(const ContainerPlan& plan, const io::FileSystem& files) {
+  const auto directories = config::split_list(text_at(plan.settings, "log.dirs"));
+  return !directories.empty() && files.exists(io::join(directories.front(), "meta.properties"));
+}
+
 // A KRaft node may still have the setting from its migration.
-Result<void> check_zookeeper(ContainerPlan& plan, const config::ConfigMap& variables, bool describes_node) {
+Result<void> check_zookeeper(ContainerPlan& plan, const config::ConfigMap& variables, bool describes_node,
+                             const io::FileSystem& files) {
   if (text_at(plan.settings, "zookeeper.connect").empty()) return {};
   const char* source = variables.contains("KAFKA_ZOOKEEPER_CONNECT")       ? "KAFKA_ZOOKEEPER_CONNECT"
                        : variables.contains("KAFKA_CFG_ZOOKEEPER_CONNECT") ? "KAFKA_CFG_ZOOKEEPER_CONNECT"
@@ -134,23 +142,50 @@ Result<void> check_zookeeper(ContainerPlan& plan, const config::ConfigMap& varia
                 "new KRaft node with KAFKA_PROCESS_ROLES",
                 source);
   }
-  if (!describes_node) plan.warnings.push_back(fmt::format("{} is ignored: this node is a cluster of its own", source));
+  if (describes_node) return {};
+  // The defaults make a cluster of one node. An earlier release accepted this, so its volumes must keep starting.
+  if (!is_formatted(plan, files)) {
+    return fail(ErrorCode::INVALID_CONFIG,
+                "{0} cannot be honoured: there is no ZooKeeper mode, so each such container would be a cluster of its "
+                "own. For a single node, remove {0}. For a cluster, describe each KRaft node with KAFKA_PROCESS_ROLES",
+                source);
+  }
+  plan.warnings.push_back(fmt::format("{} is ignored: this node is a cluster of its own", source));
   return {};
 }
 
-// With this variable cp-kafka formats a controller that joins a running quorum.
-void join_dynamic_quorum(ContainerPlan& plan, const config::ConfigMap& variables) {
-  const std::string_view options = text_at(variables, "CASTELLAN_FORMAT_OPTIONS");
+// A new controller of a dynamic quorum needs a format option that says who the first voters are.
+Result<void> choose_first_voters(ContainerPlan& plan, const config::ConfigMap& variables, bool is_bitnami,
+                                 const io::FileSystem& files) {
   const auto chooses_voters = [](std::string_view word) {
     return word == "-s" || word == "-N" || word.starts_with("-I") || word == "--standalone" ||
-           word.contains("initial-controllers");
+           word.contains("initial-controllers") || word.starts_with("--controller-quorum-voters");
   };
-  if (words::lower_case(text_at(variables, "IS_DYNAMIC_QUORUM")) == "true" &&
-      text_at(plan.settings, "process.roles").contains("controller") &&
-      text_at(plan.settings, "controller.quorum.voters").empty() &&
-      std::ranges::none_of(words::split(options, ' '), chooses_voters) &&
-      std::ranges::none_of(plan.format_options, chooses_voters))
+  if (!plan.formats || !text_at(plan.settings, "process.roles").contains("controller") ||
+      !text_at(plan.settings, "controller.quorum.voters").empty() ||
+      std::ranges::any_of(words::split(text_at(variables, "CASTELLAN_FORMAT_OPTIONS"), ' '), chooses_voters) ||
+      std::ranges::any_of(plan.format_options, chooses_voters))
+    return {};
+  // With this variable cp-kafka formats a controller that joins a running quorum.
+  if (words::lower_case(text_at(variables, "IS_DYNAMIC_QUORUM")) == "true") {
     plan.format_options.emplace_back("--no-initial-controllers");
+    return {};
+  }
+  if (!is_bitnami) return {};
+  if (text_at(variables, "KAFKA_KRAFT_VERSION") == "0") {
+    return fail(ErrorCode::INVALID_CONFIG,
+                "KAFKA_KRAFT_VERSION=0 asks for a static quorum, which needs its voters. Set "
+                "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS, or remove KAFKA_KRAFT_VERSION");
+  }
+  plan.format_options.emplace_back("--standalone");
+  const std::string_view servers = text_at(plan.settings, "controller.quorum.bootstrap.servers");
+  if (servers.contains(',') && !is_formatted(plan, files)) {
+    plan.warnings.push_back(fmt::format(
+        "this controller starts a quorum of its own, although its bootstrap servers are {}. To form one quorum, give "
+        "all controllers KAFKA_INITIAL_CONTROLLERS. To join one, set CASTELLAN_FORMAT_OPTIONS=--no-initial-controllers",
+        servers));
+  }
+  return {};
 }
 
 }  // namespace
@@ -183,8 +218,8 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
   if (text_at(chosen, "log.dirs").empty() && text_at(chosen, "log.dir").empty())
     choose_data_directory(plan, folders.root, is_bitnami, describes_node, files);
   if (is_bitnami) TRY_VOID(bitnami::complete(plan, variables, folders.root, files));
-  TRY_VOID(check_zookeeper(plan, variables, describes_node));
-  join_dynamic_quorum(plan, variables);
+  TRY_VOID(check_zookeeper(plan, variables, describes_node, files));
+  TRY_VOID(choose_first_voters(plan, variables, is_bitnami, files));
   return plan;
 }
 

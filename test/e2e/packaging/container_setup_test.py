@@ -24,6 +24,12 @@ BITNAMI = {
     "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL": "PLAIN",
     "CLUSTER_ID": CLUSTER_ID,
 }
+DYNAMIC_BITNAMI = {
+    "KAFKA_CFG_NODE_ID": "1",
+    "KAFKA_CFG_PROCESS_ROLES": "controller,broker",
+    "KAFKA_CFG_LISTENERS": "PLAINTEXT://:9092,CONTROLLER://first-host:9093",
+    "CLUSTER_ID": CLUSTER_ID,
+}
 PLAIN_LINE = "listener.name.client.plain.sasl.jaas.config"
 
 
@@ -73,6 +79,8 @@ class Setup(unittest.TestCase):
     def test_a_node_for_zookeeper_is_refused_by_its_variable(self):
         zookeeper = {"KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181"}
         self.assertIn("KAFKA_ZOOKEEPER_CONNECT cannot be honoured", self.refusal(KAFKA_BROKER_ID="1", **zookeeper))
+        self.assertIn("For a single node, remove KAFKA_ZOOKEEPER_CONNECT", self.refusal(**zookeeper))
+        self.settings("setup", CLUSTER_ID=CLUSTER_ID, CASTELLAN_FORMAT_OPTIONS="--standalone")
         self.assertIn("KAFKA_ZOOKEEPER_CONNECT is ignored", self.run_tool("configure", **zookeeper).stderr)
         self.settings(KAFKA_PROCESS_ROLES="broker", **zookeeper)
         (self.folder / "mounted/server.properties").write_text("zookeeper.connect=zookeeper:2181")
@@ -94,6 +102,40 @@ class Setup(unittest.TestCase):
             self.settings("setup", **controller, **variables)
             self.assertTrue((data / "meta.properties").exists())
             self.assertEqual(sum(b"kafka" in path.read_bytes() for path in data.glob("*/*.checkpoint")), voters)
+
+    def test_format_follows_the_plan_and_keeps_an_edited_file(self):
+        variables = DYNAMIC_BITNAMI | {"IS_DYNAMIC_QUORUM": "true"}
+        self.settings(**variables)
+        with (self.folder / "server.properties").open("a") as file:
+            file.write(f"log.dirs={self.folder}/edited\n")
+        self.assertEqual(self.settings("format", **variables)["log.dirs"], f"{self.folder}/edited")
+        self.assertTrue((self.folder / "edited/meta.properties").exists())
+        self.assertEqual(self.voters_in("edited"), [])
+
+    def voters_in(self, directory):
+        snapshots = b"".join(path.read_bytes() for path in (self.folder / directory).glob("*/*.checkpoint"))
+        return [host for host in ("first-host", "other-host") if host.encode() in snapshots]
+
+    def test_a_bitnami_controller_is_formatted_by_its_kraft_version(self):
+        initial = "1@first-host:9093:AAAAAAAAAAEAAAAAAAAAAQ,2@other-host:9093:AAAAAAAAAAEAAAAAAAAAAg"
+        static = {"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": "1@first-host:9093"}
+        for number, (variables, voters) in enumerate(
+            (
+                ({}, ["first-host"]),
+                ({"KAFKA_KRAFT_VERSION": "1"}, ["first-host"]),
+                ({"KAFKA_INITIAL_CONTROLLERS": initial}, ["first-host", "other-host"]),
+                ({"CASTELLAN_FORMAT_OPTIONS": "--no-initial-controllers"}, []),
+                (static, []),
+                (static | {"KAFKA_KRAFT_VERSION": "0", "KAFKA_INITIAL_CONTROLLERS": initial}, []),
+            )
+        ):
+            variables = DYNAMIC_BITNAMI | variables | {"KAFKA_CFG_LOG_DIRS": str(self.folder / f"data{number}")}
+            self.assertNotIn("kraft.version", self.settings("setup", **variables))
+            self.assertEqual(self.voters_in(f"data{number}"), voters, variables)
+        for version, words in ("0", "needs its voters"), ("2", "KAFKA_KRAFT_VERSION=2 is not valid"):
+            self.assertIn(words, self.refusal(**DYNAMIC_BITNAMI, KAFKA_KRAFT_VERSION=version))
+        several = {"KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "first-host:9093,other-host:9093"}
+        self.assertIn("starts a quorum of its own", self.run_tool("setup", **DYNAMIC_BITNAMI, **several).stderr)
 
     def test_the_default_directory_gives_way_to_either_key(self):
         self.assertEqual(self.settings(KAFKA_LOG_DIR="/one")["log.dirs"], "/one")
@@ -208,6 +250,7 @@ class Setup(unittest.TestCase):
             "KAFKA_CFG_ZOOKEEPER_CONNECT": "zookeeper:2181",
             "KAFKA_ENABLE_KRAFT": "no",
             "KAFKA_NODE_ID_COMMAND": "echo 1",
+            "KAFKA_INITIAL_CONTROLLERS_COMMAND": "echo",
             "KAFKA_CLIENT_USERS": "a,b",
             "KAFKA_CLIENT_PASSWORDS_FILE": "none",
             "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL": "",

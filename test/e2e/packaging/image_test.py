@@ -139,6 +139,12 @@ class OneContainer(unittest.TestCase):
             "ls /var/lib/kafka/data/main-0; /usr/bin/kafka-topics --bootstrap-server kafka:19092 --list | grep main"
         )
 
+    def test_the_entry_point_of_cp_kafka_formats_for_a_dynamic_quorum(self):
+        variables = node() | {"KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "kafka:9093", "IS_DYNAMIC_QUORUM": "true"}
+        del variables["KAFKA_CONTROLLER_QUORUM_VOTERS"]
+        self.kafka.start("/etc/confluent/docker/run", **variables).wait_for_log("Formatting")
+        wait_until(lambda: self.kafka.execute("castellan-health", "live")[0] == 0, 60, self.kafka.log)
+
     def test_a_compose_file_of_bitnami_asks_for_its_passwords(self):
         variables = {name.replace("KAFKA_", "KAFKA_CFG_"): value for name, value in node().items()}
         variables["KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP"] = (
