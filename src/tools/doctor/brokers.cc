@@ -43,17 +43,20 @@ bool names_loopback(const image::Endpoint* endpoint) {
   return endpoint && (endpoint->host == "localhost" || endpoint->host == "127.0.0.1" || endpoint->host == "::1");
 }
 
-void check_broker(NodeId id, const io::Endpoint& address, const Subject& subject, Report& report) {
+void check_broker(NodeId id, const io::Endpoint& address, Subject& subject, Report& report) {
   const auto contacted = contact_broker(id, address, subject);
+  if (contacted && id == subject.config.node_id) subject.own_address = address;
   if (contacted) return;
   if (contacted.error().code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED) {
     return report.error(
         "authorization",
-        fmt::format("Broker {} denies this node CLUSTER_ACTION on listener {}, so this broker cannot replicate from it",
-                    id, subject.config.inter_broker_listener_name),
+        fmt::format(
+            "Broker {} denies this node CLUSTER_ACTION on listener {}, so this broker cannot replicate from it{}", id,
+            subject.config.inter_broker_listener_name, subject.identity_at_brokers),
         "Add this node's principal on that listener to super.users on every broker. If the listener has no "
         "authentication, the principal is that of every client: give the brokers a listener with TLS or SASL");
   }
+  subject.unreachable_brokers[id.value] = contacted.error().message;
   report.error("broker-unreachable",
                fmt::format("Broker {} cannot be reached at its advertised address {}: {}", id,
                            address_text(address.host, address.port), contacted.error().message),
@@ -74,11 +77,12 @@ bool AdvertisedAddresses::add(int32_t id, const io::Endpoint& address, Report& r
   return false;
 }
 
-void check_brokers(const Subject& subject, Report& report) {
+void check_brokers(Subject& subject, Report& report) {
   // The metadata of a stopped node can be old.
   if (!subject.running || !subject.to_brokers) return;
   const std::string& listener = subject.config.inter_broker_listener_name;
   AdvertisedAddresses addresses;
+  bool has_shared_address = false;
   for (const auto& [id, broker] : subject.stored.image.cluster.brokers) {
     if (broker.fenced) continue;
     for (const image::Endpoint& endpoint : broker.endpoints) {
@@ -86,13 +90,15 @@ void check_brokers(const Subject& subject, Report& report) {
       const bool is_between_brokers = &endpoint == broker.endpoint(listener);
       // Each machine may have such a listener for its own tools.
       if (names_loopback(&endpoint) && !names_loopback(broker.endpoint(listener))) continue;
-      if (addresses.add(id.value, address, report) && is_between_brokers) check_broker(id, address, subject, report);
+      if (!addresses.add(id.value, address, report)) has_shared_address = true;
+      else if (is_between_brokers) check_broker(id, address, subject, report);
     }
     if (broker.endpoint(listener) != nullptr) continue;
     report.error("listener",
                  fmt::format("Broker {} has no listener {}, so this broker cannot replicate from it", id, listener),
                  "Use the same inter.broker.listener.name on every broker");
   }
+  if (has_shared_address) subject.own_address.reset();
 }
 
 }  // namespace castellan::cli::doctor

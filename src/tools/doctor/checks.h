@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "client/admin/admin.h"
@@ -16,6 +17,9 @@
 #include "tools/server_arguments.h"
 
 namespace castellan::cli::doctor {
+
+// The error of each broker that did not respond, by its id.
+using UnreachableBrokers = std::map<int32_t, std::string>;
 
 // The node under examination. Each check fills in what later checks need.
 struct Subject {
@@ -36,6 +40,12 @@ struct Subject {
   // From check_security(): how the node connects to others. None if its settings do not load.
   std::optional<io::ClientTransportFactory> to_controllers = {};
   std::optional<io::ClientTransportFactory> to_brokers = {};
+  // From check_security(): who the node is on those listeners, as ". This node is ...". Empty if that is unknown.
+  std::string identity_at_controllers = {};
+  std::string identity_at_brokers = {};
+  // From check_brokers(). There is no address unless requests to the brokers reach the right nodes.
+  std::optional<io::Endpoint> own_address = {};
+  UnreachableBrokers unreachable_brokers = {};
   // From check_quorum(): the voters and observers that the leader knows.
   size_t quorum_members = 0;
 };
@@ -68,7 +78,9 @@ void check_listeners(Subject& subject, Report& report);
 void check_security(Subject& subject, Report& report);
 void check_quorum_settings(const Subject& subject, Report& report);
 void check_quorum(Subject& subject, Report& report);
-void check_brokers(const Subject& subject, Report& report);
+void check_brokers(Subject& subject, Report& report);
+// check_health() with the running broker's own credentials.
+void check_health_through_node(const Subject& subject, Report& report);
 void check_capacity(const Subject& subject, Report& report);
 // It reads the catalog of remote segments from `cluster`, or else from the brokers that the running node knows.
 // Only `tests_upload` makes it write: one object, which it deletes again.
@@ -78,6 +90,13 @@ void check_remote_metadata_settings(client::admin::Admin& admin, Report& report)
 // `replicas` is the fewest that a partition of the topic has.
 void check_internal_topic(std::string_view topic, size_t replicas, size_t brokers, Report& report);
 
+// `limited` names the broker or the topic whose `key` allows batches of `batch_bytes`.
+void check_request_size(std::string_view limited, std::string_view key, int64_t batch_bytes, int64_t request_bytes,
+                        Report& report);
+
+// Why replicas are outside the ISR and why partitions refuse writes. It can take a few seconds.
+void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable, Report& report);
+void report_incomplete(std::string_view what, const Error& error, const client::admin::Admin& admin, Report& report);
 // A running cluster of either program, through its brokers or its controllers.
 void check_cluster(const client::ClusterOptions& options, Report& report);
 

@@ -5,6 +5,7 @@
 
 #include "client/admin/configs.h"
 #include "client/admin/topics.h"
+#include "common/base/parse_number.h"
 #include "common/base/words.h"
 #include "metadata/balance/throttle_marks.h"
 #include "protocol/wire/messages/api_versions_request.h"
@@ -27,11 +28,19 @@ constexpr int8_t source_dynamic_default = 3;
 constexpr int16_t metadata_version_of_kafka_3_7 = 19;
 constexpr int64_t silent_voter_ms = 10'000;
 
-void report_incomplete(std::string_view what, const Error& error, const Admin& admin, Report& report) {
-  report.warning(
-      "incomplete",
-      fmt::format("{} could not be checked: {}", what, admin.trouble().empty() ? error.message : admin.trouble()),
-      "Use a principal with Describe and DescribeConfigs on the cluster and on all topics, or raise --timeout-ms");
+// What the checks of the nodes and of the topics collect for later checks.
+struct ClusterNotes {
+  std::vector<std::string> balancer_throttles;  // the brokers and the topics that have one
+  std::vector<std::string> brokers_with_rate;   // of another throttle
+  std::vector<std::string> topics_with_list;    // of another throttle
+  std::vector<std::string> untiered_brokers;
+  UnreachableBrokers unreachable;
+  int64_t request_bytes = INT64_MAX;  // the lowest socket.request.max.bytes
+};
+
+std::optional<int64_t> number_of(const client::admin::Settings& settings, std::string_view key) {
+  const auto found = std::ranges::find(settings, key, &client::admin::Setting::name);
+  return found == settings.end() ? std::nullopt : parse_number<int64_t>(found->value.value_or(""));
 }
 
 void check_versions(const wire::ApiVersionsResponse& versions, const std::string& node, Report& report) {
@@ -73,22 +82,39 @@ bool is_balancers_throttle(const client::admin::Setting& setting) {
           balance::is_marked(setting.value.value_or("")));
 }
 
-// `throttled` has the brokers and the topics with such a throttle.
-void check_throttles(Admin& admin, const std::vector<std::string>& throttled, Report& report) {
-  if (throttled.empty()) return;
+bool is_throttle_rate(const client::admin::Setting& setting) {
+  return setting.name.ends_with(".replication.throttled.rate") && setting.value != std::to_string(INT64_MAX);
+}
+
+bool is_throttle_list(const client::admin::Setting& setting) {
+  return std::ranges::count(balance::throttle_lists, setting.name) > 0 && !setting.value.value_or("").empty();
+}
+
+void check_throttles(Admin& admin, const ClusterNotes& notes, Report& report) {
+  const bool has_other_throttle = !notes.brokers_with_rate.empty() && !notes.topics_with_list.empty();
+  if (notes.balancer_throttles.empty() && !has_other_throttle) return;
   const auto running = list_reassignments(admin);
   if (!running) return report_incomplete("The reassignments", running.error(), admin, report);
   if (!running->empty()) return;
+  if (!notes.balancer_throttles.empty()) {
+    report.warning(
+        "stale-throttles",
+        "No reassignment is running, but the balancer's throttles are set for: " + some_of(notes.balancer_throttles),
+        "Run castellan balance cancel. They slow down a replica that must catch up");
+  }
+  if (!has_other_throttle) return;
   report.warning("stale-throttles",
-                 "No reassignment is running, but the balancer's throttles are set for: " + some_of(throttled),
-                 "Run castellan balance cancel. They slow down a replica that must catch up");
+                 fmt::format("No reassignment is running, but the brokers [{}] throttle the replication of: {}",
+                             some_of(notes.brokers_with_rate), some_of(notes.topics_with_list)),
+                 "A throttle slows down a replica that must catch up. Run kafka-reassign-partitions.sh --verify with "
+                 "the last plan, or delete the *.replication.throttled.* settings with kafka-configs.sh");
 }
 
-void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::string>& throttled,
-                std::vector<std::string>& untiered_brokers, Report& report) {
+void check_node(Admin& admin, const client::admin::Node& node, ClusterNotes& notes, Report& report) {
   const std::string name = fmt::format("{} {}", admin.options().controllers ? "Controller" : "Broker", node.id);
   const auto versions = versions_of(node.address, admin.options());
   if (!versions) {
+    notes.unreachable[node.id] = versions.error().message;
     return report.error("broker-unreachable",
                         fmt::format("{} cannot be reached at its advertised address {}: {}", name,
                                     address_text(node.address.host, node.address.port), versions.error().message),
@@ -97,7 +123,15 @@ void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::
   check_versions(*versions, name, report);
   const auto described = describe_configs(admin, config::ResourceType::BROKER, {std::to_string(node.id)}).front();
   if (!described) return report_incomplete(name, described.error(), admin, report);
-  if (std::ranges::any_of(*described, is_balancers_throttle)) throttled.push_back(fmt::format("broker {}", node.id));
+  if (std::ranges::any_of(*described, is_balancers_throttle))
+    notes.balancer_throttles.push_back(fmt::format("broker {}", node.id));
+  if (std::ranges::any_of(*described, is_throttle_rate)) notes.brokers_with_rate.push_back(std::to_string(node.id));
+  if (!admin.options().controllers) {
+    const int64_t request_bytes = number_of(*described, "socket.request.max.bytes").value_or(INT64_MAX);
+    check_request_size(name, "message.max.bytes", number_of(*described, "message.max.bytes").value_or(0), request_bytes,
+                       report);
+    notes.request_bytes = std::min(notes.request_bytes, request_bytes);
+  }
   config::ConfigMap settings;
   for (const auto& setting : *described) {
     if (setting.config_source == client::admin::source_default) continue;
@@ -107,27 +141,8 @@ void check_node(Admin& admin, const client::admin::Node& node, std::vector<std::
     if (setting.value) check_stored_broker_value(setting.name, *setting.value, name, report);
   }
   check_compatibility(settings, !admin.options().controllers, name, report);
-  if (!is_enabled(settings, "remote.log.storage.system.enable")) untiered_brokers.push_back(std::to_string(node.id));
-}
-
-void check_partitions(const client::admin::Topics& topics, Report& report) {
-  std::vector<std::string> offline;
-  std::vector<std::string> under_replicated;
-  for (const auto& [name, topic] : topics.by_name) {
-    for (const auto& [index, partition] : topic.partitions) {
-      if (partition.leader < 0) offline.push_back(fmt::format("{}-{}", name, index));
-      else if (partition.isr.size() < partition.replicas.size())
-        under_replicated.push_back(fmt::format("{}-{}", name, index));
-    }
-  }
-  if (!offline.empty()) {
-    report.error("offline-partitions", "These partitions have no leader: " + some_of(offline),
-                 "Start the brokers that hold them. See doc/operations/runbooks/offline-partitions.md");
-  }
-  if (!under_replicated.empty()) {
-    report.warning("under-replicated", "These partitions have replicas outside the ISR: " + some_of(under_replicated),
-                   "Restart no further broker until they are in sync. See doc/operations/runbooks/under-replicated.md");
-  }
+  if (!is_enabled(settings, "remote.log.storage.system.enable"))
+    notes.untiered_brokers.push_back(std::to_string(node.id));
 }
 
 config::ConfigMap topic_overrides(const std::vector<client::admin::Setting>& described) {
@@ -138,11 +153,9 @@ config::ConfigMap topic_overrides(const std::vector<client::admin::Setting>& des
   return settings;
 }
 
-void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& throttled,
-                  const std::vector<std::string>& untiered_brokers, Report& report) {
+void check_topics(Admin& admin, size_t brokers, ClusterNotes& notes, Report& report) {
   const auto topics = all_topics(admin);
   if (!topics) return report_incomplete("The topics", topics.error(), admin, report);
-  check_partitions(*topics, report);
   for (const auto& [name, topic] : topics->by_name) {
     size_t replicas = SIZE_MAX;
     for (const auto& [index, partition] : topic.partitions) replicas = std::min(replicas, partition.replicas.size());
@@ -159,12 +172,19 @@ void check_topics(Admin& admin, size_t brokers, std::vector<std::string>& thrott
       report_incomplete("The settings of some topics", described[i].error(), admin, report);
       continue;
     }
-    stored.add(topics->names[i], topic_overrides(*described[i]));
+    const config::ConfigMap overrides = topic_overrides(*described[i]);
+    stored.add(topics->names[i], overrides);
+    if (overrides.contains("max.message.bytes")) {
+      check_request_size("Topic " + topics->names[i], "max.message.bytes",
+                         number_of(*described[i], "max.message.bytes").value_or(0), notes.request_bytes, report);
+    }
     if (std::ranges::any_of(*described[i], enables_tiering)) tiered.push_back(topics->names[i]);
-    if (std::ranges::any_of(*described[i], is_balancers_throttle)) throttled.push_back("topic " + topics->names[i]);
+    if (std::ranges::any_of(*described[i], is_balancers_throttle))
+      notes.balancer_throttles.push_back("topic " + topics->names[i]);
+    else if (std::ranges::any_of(*described[i], is_throttle_list)) notes.topics_with_list.push_back(topics->names[i]);
   }
   stored.report_to(report);
-  report_tiered_topics(tiered, untiered_brokers, report);
+  report_tiered_topics(tiered, notes.untiered_brokers, report);
   if (topics->by_name.contains(std::string(catalog::metadata_topic))) check_remote_metadata_settings(admin, report);
 }
 
@@ -206,10 +226,13 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
   size_t distinct = 0;
   for (const client::admin::Node& node : *nodes) distinct += addresses.add(node.id, node.address, report) ? 1 : 0;
   if (distinct < nodes->size()) return;  // Further requests would reach the wrong node.
-  std::vector<std::string> throttled, untiered_brokers;
-  for (const client::admin::Node& node : *nodes) check_node(admin, node, throttled, untiered_brokers, report);
-  if (!options.controllers) check_topics(admin, nodes->size(), throttled, untiered_brokers, report);
-  check_throttles(admin, throttled, report);
+  ClusterNotes notes;
+  for (const client::admin::Node& node : *nodes) check_node(admin, node, notes, report);
+  if (!options.controllers) {
+    check_health(admin, notes.unreachable, report);
+    check_topics(admin, nodes->size(), notes, report);
+  }
+  check_throttles(admin, notes, report);
   check_voters(admin, report);
 }
 

@@ -73,6 +73,7 @@ void examine_node(const Parsed& parsed, const std::optional<client::ClusterOptio
   if (!subject.offline) {
     check_quorum(subject, report);
     check_brokers(subject, report);
+    if (!cluster || cluster->controllers) check_health_through_node(subject, report);
   }
   check_tiered_storage(subject, cluster, parsed.has("--test-upload"), report);
   check_capacity(subject, report);

@@ -41,12 +41,35 @@ void check_repeated_keys(const std::string& file, std::string_view text, Report&
   }
 }
 
+// OpenSSL and keytool print a name with spaces between its parts, but the principal of a certificate has none.
+void check_distinguished_name(const std::string& file, std::string_view principal, Report& report) {
+  if (!principal.contains('=')) return;
+  std::string compact;
+  bool follows_separator = false;
+  for (const char character : principal) {
+    if (character == ' ' && follows_separator) continue;
+    const bool is_escaped = compact.ends_with('\\');
+    const bool ends_type = character == ':' && !compact.contains(':');
+    follows_separator = !is_escaped && (character == ',' || character == '=' || ends_type);
+    while (follows_separator && compact.ends_with(' ') && !compact.ends_with("\\ ")) compact.pop_back();
+    compact += character;
+  }
+  if (compact == principal) return;
+  report.warning(
+      "doubtful-setting",
+      fmt::format("{}: super.users has {}, which matches no certificate because of its spaces", file, principal),
+      fmt::format("Write {}", compact));
+}
+
 // A distinguished name has commas too.
 void check_super_users(const Subject& subject, Report& report) {
   for (const std::string_view user : words::split(subject.config.given_text("super.users"), ';')) {
     const auto parts = words::split(user, ',');
     const auto is_principal = [](std::string_view part) { return trimmed(part, " ").starts_with("User:"); };
-    if (std::ranges::count_if(parts, is_principal) < 2) continue;
+    if (std::ranges::count_if(parts, is_principal) < 2) {
+      check_distinguished_name(subject.file, trimmed(user, " \t"), report);
+      continue;
+    }
     report.warning("doubtful-setting",
                    fmt::format("{}: super.users has {} as one principal, because a comma does not separate principals",
                                subject.file, user),
@@ -66,7 +89,35 @@ void check_record_view(const Subject& subject, Report& report) {
                   has_address ? "castellan.http.page.enable=true" : "castellan.http.address"));
 }
 
+void check_broker_limits(const Subject& subject, Report& report) {
+  if (!subject.config.is_broker) return;
+  const image::Configs& stored = subject.stored.image.configs;
+  const config::ServerConfig effective =
+      subject.config.with_dynamic(stored.of_cluster(), stored.of_broker(subject.config.node_id));
+  const config::Values& values = effective.values;
+  check_request_size(subject.file, "message.max.bytes", values.integer("message.max.bytes"),
+                     values.integer("socket.request.max.bytes"), report);
+  // check_health_through_node() reports the cordon of a running broker.
+  if (subject.own_address || values.is_null("cordoned.log.dirs")) return;
+  const auto& cordoned = values.list("cordoned.log.dirs");
+  const auto is_cordoned = [&](const std::string& path) { return std::ranges::count(cordoned, path) > 0; };
+  if (!is_cordoned("*") && !std::ranges::all_of(effective.log_dirs, is_cordoned)) return;
+  report.warning("cordoned", "cordoned.log.dirs covers all log directories, so this broker accepts no new replicas",
+                 "Unless it is being emptied, remove the key from its file and from its dynamic settings");
+}
+
 }  // namespace
+
+void check_request_size(std::string_view limited, std::string_view key, int64_t batch_bytes, int64_t request_bytes,
+                        Report& report) {
+  if (batch_bytes <= request_bytes) return;
+  report.warning(
+      "request-size",
+      fmt::format("{}: {} is {}, but socket.request.max.bytes is {}. A broker closes the connection of a "
+                  "producer that sends a larger request",
+                  limited, key, batch_bytes, request_bytes),
+      fmt::format("Raise socket.request.max.bytes above {} and restart the brokers, or lower {}", batch_bytes, key));
+}
 
 void check_pitfalls(const Subject& subject, Report& report) {
   const io::FileSystem& files = subject.environment.files;
@@ -76,6 +127,7 @@ void check_pitfalls(const Subject& subject, Report& report) {
   }
   check_super_users(subject, report);
   check_record_view(subject, report);
+  check_broker_limits(subject, report);
   for (const std::string& directory : subject.config.all_directories()) {
     if (directory != "/tmp" && !directory.starts_with("/tmp/")) continue;
     report.warning(

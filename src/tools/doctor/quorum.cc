@@ -3,6 +3,8 @@
 
 // Contacts the controllers that the configuration and the metadata log name, with the node's own credentials.
 
+#include <fmt/ranges.h>
+
 #include <ranges>
 
 #include "common/base/upper_case.h"
@@ -128,12 +130,16 @@ class QuorumChecks {
                     "Correct the controller's address. If a node was formatted with the wrong id and has no data that "
                     "you need, empty its directories and format it with the cluster's id");
     } else if (error.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED) {
-      report_.error("authorization", fmt::format("The controller {} denies this node CLUSTER_ACTION", peer),
-                    "Add this node's principal to super.users on the controllers");
+      report_.error(
+          "authorization",
+          fmt::format("The controller {} denies this node CLUSTER_ACTION{}", peer, subject_.identity_at_controllers),
+          "Add this node's principal to super.users on the controllers. It must match exactly, including "
+          "spaces and case");
     } else if (error.code == ErrorCode::SASL_AUTHENTICATION_FAILED) {
       report_.error("peer-authentication",
                     fmt::format("TLS or SASL with the controller {} fails: {}", peer, error.message),
-                    "Use the same security protocol on both sides, and check the certificates and the credentials");
+                    "Use the same security protocol on both sides, and check the credentials. With TLS, each keystore "
+                    "needs its intermediate certificates, and each truststore needs the other side's root CA");
     } else if (error.code == ErrorCode::MISMATCHED_ENDPOINT_TYPE || error.cause == Cause::connection_closed) {
       report_.error("peer-protocol", fmt::format("The controller's address or protocol is wrong: {}", error.message),
                     "Use the port of the controller's listener, and give that listener the same protocol in "
@@ -143,7 +149,9 @@ class QuorumChecks {
                            Finding{Severity::warning, "peer-unreachable",
                                    fmt::format("The controller {} is unreachable: {}", peer, error.message),
                                    "Start that controller, or correct its address or the firewall"});
+      return;
     }
+    has_refusal_ = true;
   }
 
   void check_leaders() {
@@ -173,7 +181,7 @@ class QuorumChecks {
                     "quorum can form",
                     "List the existing controllers in controller.quorum.bootstrap.servers. For a new cluster, empty "
                     "the directories and format one controller with --standalone");
-    } else if (subject_.running || !config_.is_controller) {
+    } else if (!has_refusal_ && (subject_.running || !config_.is_controller)) {
       report_.error("no-leader",
                     fmt::format("No quorum leader was found. Controllers that responded: {} of {}", responses_,
                                 addresses_.size()),
@@ -234,7 +242,8 @@ class QuorumChecks {
   std::map<io::Endpoint, NodeId> voters_;
   std::vector<std::pair<io::Endpoint, Finding>> absent_;
   bool has_wrong_address_ = false;
-  size_t peers_ = 0;  // addresses of other nodes
+  bool has_refusal_ = false;  // A controller that has refused this node may be the leader.
+  size_t peers_ = 0;          // addresses of other nodes
   size_t responses_ = 0;
   std::vector<ControllerProbe> leaders_;
 };

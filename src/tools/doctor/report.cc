@@ -26,10 +26,12 @@ std::string safe_sentence(std::string_view text) {
 
 }  // namespace
 
-void Report::add(Severity severity, std::string_view check, std::string_view problem, std::string_view remedy) {
-  Finding finding{severity, check, safe_sentence(problem), safe_sentence(remedy)};
+void Report::add(Finding finding) {
+  finding.problem = safe_sentence(finding.problem);
+  finding.remedy = safe_sentence(finding.remedy);
   if (std::ranges::count(findings_, finding) > 0) return;
-  findings_.insert(std::ranges::upper_bound(findings_, severity, {}, &Finding::severity), std::move(finding));
+  const auto place = std::ranges::upper_bound(findings_, finding.severity, {}, &Finding::severity);
+  findings_.insert(place, std::move(finding));
 }
 
 size_t Report::count(Severity severity) const { return std::ranges::count(findings_, severity, &Finding::severity); }
@@ -58,6 +60,9 @@ std::string Report::json() const {
                         {"check", finding.check},
                         {"problem", finding.problem},
                         {"remedy", finding.remedy}});
+    if (finding.reason.empty()) continue;
+    findings.back()["reason"] = finding.reason;
+    findings.back()["partitions"] = finding.partitions;
   }
   const Document document{{"errors", count(Severity::error)},
                           {"warnings", count(Severity::warning)},

@@ -18,6 +18,9 @@ struct Finding {
   std::string_view check;  // a literal; scripts depend on it, and doc/reference/tools/doctor.md lists it
   std::string problem;
   std::string remedy;
+  // Only for the findings of metadata/diagnosis. The text names some of the partitions, and JSON has all.
+  std::string_view reason = {};
+  std::vector<std::string> partitions = {};
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };
@@ -29,7 +32,10 @@ inline constexpr int exit_usage = 3;
 class Report {
  public:
   // A finding that the report already has is dropped.
-  void add(Severity severity, std::string_view check, std::string_view problem, std::string_view remedy);
+  void add(Finding finding);
+  void add(Severity severity, std::string_view check, std::string_view problem, std::string_view remedy) {
+    add({severity, check, std::string(problem), std::string(remedy)});
+  }
   void error(std::string_view check, std::string_view problem, std::string_view remedy) {
     add(Severity::error, check, problem, remedy);
   }

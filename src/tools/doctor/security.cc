@@ -3,6 +3,7 @@
 
 // TLS, SASL and the authorizer: loads each listener's settings as the node does.
 
+#include <fmt/ranges.h>
 #include <openssl/x509v3.h>
 
 #include "auth/java_compat/providers.h"
@@ -10,6 +11,7 @@
 #include "auth/sasl/mechanism.h"
 #include "auth/sasl/session.h"
 #include "auth/tls/tls_transport.h"
+#include "common/base/principal.h"
 #include "common/base/upper_case.h"
 #include "common/base/words.h"
 #include "common/config/dynamic_listeners.h"
@@ -49,6 +51,21 @@ bool certifies_host(X509* certificate, const std::string& host) {
   return X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
 }
 
+// The issuer at which the node's chain ends, if neither the chain nor the truststore has that issuer's certificate.
+std::optional<std::string> missing_issuer(const tls::Context& context) {
+  if (context.keys.empty() || context.keys.front().chain.empty()) return std::nullopt;
+  const auto& chain = context.keys.front().chain;
+  for (const auto& certificate : chain) {
+    const auto is_its_issuer = [&](const tls::Certificate& issuer) {
+      return X509_check_issued(issuer.get(), certificate.get()) == X509_V_OK;
+    };
+    if (std::ranges::any_of(context.trusted, is_its_issuer)) return std::nullopt;
+    if (std::ranges::none_of(chain, is_its_issuer))
+      return tls::distinguished_name(X509_get_issuer_name(certificate.get()));
+  }
+  return std::nullopt;
+}
+
 class ListenerChecks {
  public:
   ListenerChecks(const Subject& subject, std::string name, Report& report)
@@ -75,11 +92,48 @@ class ListenerChecks {
     const bool sasl_loads = !has_sasl || load_sasl(*settings);
     if (!tls_loads || !sasl_loads) return std::nullopt;
     if (mechanism_key_.contains("controller")) check_principal();
+    if (connects()) identity_ = identity_with(*settings, has_sasl);
     return transport_;
   }
 
+  // After run(). See Subject::identity_at_controllers.
+  const std::string& identity() const { return identity_; }
+
  private:
   bool connects() const { return !mechanism_key_.empty(); }
+
+  std::string identity_with(const config::SecuritySettings& settings, bool has_sasl) const {
+    if (has_sasl) {
+      const auto user = sasl::own_user_name(config_.values.text(mechanism_key_), settings);
+      return user ? fmt::format(". This node is User:{}", *user) : "";
+    }
+    const bool is_asked = context_ && (!accepts_ || context_->client_auth != tls::Context::ClientAuth::none);
+    if (!is_asked || context_->keys.empty()) return fmt::format(". This node is {}", anonymous_principal);
+    // The other side applies its own settings, which are usually the same.
+    const std::string subject = tls::subject_of(context_->keys.front().chain.front().get());
+    const auto rules = tls::PrincipalRules::parse(settings.text("ssl.principal.mapping.rules"));
+    const auto name = rules ? rules->apply(subject) : unexpected(rules.error());
+    return fmt::format(". This node is User:{} by its certificate, if that listener has ssl.client.auth",
+                       name.value_or(subject));
+  }
+
+  void report_mutual_refusal(const Error& error) {
+    std::string problem = fmt::format("Listener {}: two nodes with this keystore and truststore refuse each other: {}",
+                                      name_, error.message);
+    std::string remedy = "Add the CA of the nodes' certificates to the truststore, and use valid certificates";
+    if (error.cause == Cause::certificate_purpose) {
+      remedy =
+          "Nodes are both servers and clients. Issue certificates whose extended key usage has serverAuth and "
+          "clientAuth";
+    } else if (const auto issuer = missing_issuer(*context_)) {
+      problem += fmt::format(". The certificate of the issuer {} is in neither store", *issuer);
+      remedy = fmt::format(
+          "If {} is an intermediate CA, append its certificate to the chain in the keystore. If it is a root CA, add "
+          "it to the truststore",
+          *issuer);
+    }
+    report_.error("tls", problem, remedy);
+  }
 
   bool load_tls(const config::SecuritySettings& settings, bool under_sasl) {
     const auto loaded = tls::Context::load(settings, {accepts_, connects(), under_sasl});
@@ -105,15 +159,8 @@ class ListenerChecks {
       check_validity(certificate.get(), store("ssl.truststore.location", "ssl.truststore.certificates"),
                      Severity::warning, now, report_);
     if (accepts_) check_host_names();
-    if (const auto tried = accepts_ && connects() ? tls::try_handshake(context_, context_) : Result<void>(); !tried) {
-      report_.error("tls",
-                    fmt::format("Listener {}: two nodes with this keystore and truststore refuse each other: {}", name_,
-                                tried.error().message),
-                    tried.error().cause == Cause::certificate_purpose
-                        ? "Nodes are both servers and clients. Issue certificates whose extended key usage has "
-                          "serverAuth and clientAuth"
-                        : "Add the CA of the nodes' certificates to the truststore, and use valid certificates");
-    }
+    if (const auto tried = accepts_ && connects() ? tls::try_handshake(context_, context_) : Result<void>(); !tried)
+      report_mutual_refusal(tried.error());
     return true;
   }
 
@@ -202,6 +249,7 @@ class ListenerChecks {
   config::TextKey mechanism_key_;  // empty: the node does not connect to this listener
   tls::ContextPtr context_;
   io::ClientTransportFactory transport_;
+  std::string identity_;
 };
 
 }  // namespace
@@ -209,9 +257,16 @@ class ListenerChecks {
 void check_security(Subject& subject, Report& report) {
   const config::ServerConfig& config = subject.config;
   for (const auto& [name, protocol] : config.protocol_of_listener) {
-    const auto transport = ListenerChecks(subject, name, report).run();
-    if (name == upper_case(config.controller_listener_names.front())) subject.to_controllers = transport;
-    if (config.is_broker && name == config.inter_broker_listener_name) subject.to_brokers = transport;
+    ListenerChecks checks(subject, name, report);
+    const auto transport = checks.run();
+    if (name == upper_case(config.controller_listener_names.front())) {
+      subject.to_controllers = transport;
+      subject.identity_at_controllers = checks.identity();
+    }
+    if (config.is_broker && name == config.inter_broker_listener_name) {
+      subject.to_brokers = transport;
+      subject.identity_at_brokers = checks.identity();
+    }
   }
 }
 

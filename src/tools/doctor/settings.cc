@@ -108,25 +108,52 @@ bool is_quoted(std::string_view text) {
   return text.size() >= 2 && (text.front() == '"' || text.front() == '\'') && text.back() == text.front();
 }
 
+constexpr std::string_view move_comment = "Move the comment to its own line. After a value, it is part of the value";
+
+bool has_comment(std::string_view text) {
+  constexpr std::string_view starts[] = {" #", "\t#", " //", "\t//"};
+  return std::ranges::any_of(starts, [text](std::string_view start) { return text.contains(start); });
+}
+
+// Later checks would advise to create or format such a path, although only its spelling is wrong.
+bool names_missing_path(std::string_view name, std::string_view text, const io::FileSystem& files) {
+  if (!name.ends_with("log.dir") && name != "log.dirs" && !name.ends_with("store.location")) return false;
+  return !std::ranges::all_of(config::split_list(text), [&](const std::string& path) { return files.exists(path); });
+}
+
+// False if the value is invalid.
+bool check_value(const std::string& file, const config::Key& key, std::string_view text, const io::FileSystem& files,
+                 Report& report) {
+  const auto value = config::parse_value(key, text);
+  if (!value && !is_quoted(text)) {
+    const bool is_commented = !key.sensitive() && (text.contains('#') || has_comment(text));
+    report.error(
+        "invalid-setting", fmt::format("{}: {}", file, value.error().message),
+        is_commented ? move_comment : "Correct the value. doc/reference/configuration.md lists the valid values");
+    return false;
+  }
+  if (!is_quoted(text) && (key.sensitive() || !has_comment(text))) return true;
+  const bool is_valid = value && !names_missing_path(key.name, text, files);
+  report.add(is_valid ? Severity::warning : Severity::error, is_valid ? "doubtful-setting" : "invalid-setting",
+             is_quoted(text)
+                 ? fmt::format("{}: the value of {} is in quotes, which count as part of it", file, key.name)
+                 : fmt::format("{}: the value of {} includes a comment: {}", file, key.name, text),
+             is_quoted(text) ? "Remove the quotes" : move_comment);
+  return is_valid;
+}
+
 // False if a value is invalid.
-bool check_each_key(const std::string& file, const config::ConfigMap& settings, Report& report) {
+bool check_each_key(const std::string& file, const config::ConfigMap& settings, const io::FileSystem& files,
+                    Report& report) {
   bool valid = true;
   for (const auto& [name, text] : settings) {
     if (const config::Key* key = config::find_key(config::Scope::broker, name)) {
-      const auto value = config::parse_value(*key, text);
-      if (!value) valid = false;
-      if (is_quoted(text)) {
-        report.add(value ? Severity::warning : Severity::error, value ? "doubtful-setting" : "invalid-setting",
-                   fmt::format("{}: the value of {} is in quotes, which count as part of it", file, name),
-                   "Remove the quotes");
-        continue;
-      }
-      if (value) continue;
-      report.error("invalid-setting", fmt::format("{}: {}", file, value.error().message),
-                   text.contains('#') && !key->sensitive()
-                       ? "Move the comment to its own line. After a value, # is part of the value"
-                       : "Correct the value. doc/reference/configuration.md lists the valid values");
+      valid &= check_value(file, *key, text, files, report);
       continue;
+    }
+    if (name == "super.users" && has_comment(text)) {
+      report.warning("doubtful-setting", fmt::format("{}: the value of {} includes a comment: {}", file, name, text),
+                     move_comment);
     }
     if (config::is_remote_plugin_key(settings, name)) continue;
     constexpr std::string_view known_prefixes[] = {"listener.name.", "config.providers.", "super.users",
@@ -196,7 +223,7 @@ std::optional<config::ServerConfig> check_settings(const ServerArguments& argume
                  "Migrate the cluster to KRaft with Apache Kafka 3.9, and finish that migration");
     return std::nullopt;
   }
-  if (!check_each_key(file, settings, report)) return std::nullopt;
+  if (!check_each_key(file, settings, files, report)) return std::nullopt;
   auto server = config::parse_server_config(settings);
   if (!server) {
     report_config_error(file, server.error(), report);

@@ -67,7 +67,7 @@ class Broken(WithPeers):
     def test_a_broker_of_another_cluster(self):
         """https://github.com/jpotts/alfresco-kafka/issues/6, with a controller in the place of ZooKeeper"""
         broker = self.joining(self.node().start(), cluster_id=OTHER_CLUSTER_ID)
-        self.assert_finds(broker, "error cluster-id", CLUSTER_ID, OTHER_CLUSTER_ID, also=["no-leader"])
+        self.assert_finds(broker, "error cluster-id", CLUSTER_ID, OTHER_CLUSTER_ID)
 
     def test_controllers_with_different_cluster_ids_and_no_leader(self):
         first, second, _ = self.quorum(start=False).controllers
@@ -102,20 +102,31 @@ class Broken(WithPeers):
     def test_the_bootstrap_server_is_a_broker(self):
         node = self.node().start()
         broker = self.joining(node, settings={SERVERS: node.bootstrap})
-        self.assert_finds(broker, "error peer-protocol", "a broker's listener", also=["no-leader"])
+        self.assert_finds(broker, "error peer-protocol", "a broker's listener")
 
     def test_the_controller_needs_a_login(self):
         node = self.node(plain_login("secret")).start()
-        self.assert_finds(self.joining(node), "error peer-protocol", "same protocol", also=["no-leader"])
+        self.assert_finds(self.joining(node), "error peer-protocol", "same protocol")
         broker = self.joining(node, settings=plain_login("wrong"))
-        self.assert_finds(broker, "error peer-authentication", "Invalid username or password", also=["no-leader"])
+        self.assert_finds(broker, "error peer-authentication", "Invalid username or password")
 
     def test_the_controller_denies_the_broker(self):
         settings = plain_login("secret") | {"authorizer.class.name": AUTHORIZER, "super.users": "User:node"}
         jaas = "listener.name.controller.plain.sasl.jaas.config"
         node = self.node(settings | {jaas: settings[jaas].replace(";", ' user_guest="secret";')}).start()
         broker = self.joining(node, settings=settings | {jaas: settings[jaas].replace('"node"', '"guest"')})
-        self.assert_finds(broker, "error authorization", "super.users", also=["no-leader"])
+        self.assert_finds(broker, "error authorization", "This node is User:guest", "super.users")
+
+    def test_the_controller_has_a_space_in_the_name_of_a_super_user(self):
+        authority = secure.Authority(self.folder())
+        protocols = "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL"
+        settings = {"listener.security.protocol.map": protocols, "ssl.client.auth": "required"}
+        rights = {"authorizer.class.name": AUTHORIZER, "super.users": "User:CN=node;User:CN=broker, O=Big Shop"}
+        node = self.node(settings | rights | secure.stores(authority.issue("node"), authority)).start()
+        own = authority.issue("broker", "/O=Big Shop/CN=broker")
+        broker = self.joining(node, settings=settings | secure.stores(own, authority))
+        self.assert_finds(broker, "error authorization", "This node is User:CN=broker,O=Big Shop")
+        self.assert_finds(node, "warning doubtful-setting", "Write User:CN=broker,O=Big Shop")
 
     def test_a_running_node_has_the_same_id(self):
         node = self.node().start()

@@ -30,6 +30,15 @@ class Reports(DoctorCase):
         node = self.node({"ssl.key.password": "'hunter2'"})
         self.assertNotIn("hunter2", str(self.assert_finds(node, "warning doubtful-setting", "Remove the quotes")))
 
+    def test_a_comment_or_quotes_are_part_of_a_path(self):
+        node = self.node()
+        for value, words in ("{} # a comment", "own line"), ("{}\t// note", "own line"), ('"{}"', "Remove the quotes"):
+            node.properties["log.dirs"] = value.format(node.data)
+            self.assert_finds(node, "error invalid-setting", "log.dirs", words)
+        for key, value in ("broker.rack", "a # first floor"), ("super.users", "User:a # the admin"):
+            self.assert_finds(self.node({key: value}), "warning doubtful-setting", key, "includes a comment")
+        self.assert_sound(self.node({"broker.rack": "rack#1", "ssl.key.password": "a #b"}))
+
     def test_two_listeners_have_one_name(self):
         """https://github.com/strimzi/strimzi-kafka-operator/pull/4847"""
         node = self.node()

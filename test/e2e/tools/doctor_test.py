@@ -271,6 +271,12 @@ class Security(DoctorCase):
         node = self.with_tls(self.authority.issue("node", hosts="DNS:kafka.invalid"))
         self.assert_finds(node, "error certificate-name", "advertises 127.0.0.1", "DNS:kafka.invalid")
 
+    def test_the_chain_lacks_its_intermediate_certificate(self):
+        own = secure.Authority(self.folder(), "middle", self.authority).issue("node")
+        self.assert_sound(self.with_tls(own))
+        own.pem.write_text(own.key.read_text() + own.crt.read_text())
+        self.assert_finds(self.with_tls(own), "error tls", "issuer CN=middle is in neither store", "intermediate CA")
+
     def test_the_truststore_has_another_authority(self):
         node = self.with_tls(self.authority.issue("node"), secure.Authority(self.folder(), "other"))
         self.assert_finds(node, "error tls", "refuse each other")

@@ -25,7 +25,7 @@ class Peers(peers.WithPeers):
         node = self.node(settings).start()
         self.joining(node, settings=settings).start()
         self.wait_until_found(node, "authorization")
-        self.assert_finds(node, "error authorization", "Broker 7 denies", "listener PLAINTEXT", "super.users")
+        self.assert_finds(node, "error authorization", "Broker 7 denies", "listener PLAINTEXT", "User:ANONYMOUS")
 
     def test_all_brokers_advertise_one_client_address(self):
         node = self.node()

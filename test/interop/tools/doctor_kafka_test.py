@@ -25,7 +25,7 @@ class BesideApacheKafka(DoctorCase):
         broker = self.enterContext(Broker("castellan", 7))
         broker.properties["controller.quorum.bootstrap.servers"] = controller
         format_node(broker, cluster_id=OTHER_CLUSTER_ID)
-        self.assert_finds(broker, "error cluster-id", CLUSTER_ID, also=["no-leader"])
+        self.assert_finds(broker, "error cluster-id", CLUSTER_ID)
 
 
 if __name__ == "__main__":
