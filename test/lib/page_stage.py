@@ -34,6 +34,12 @@ def commit(brokers: list[Node], group: str | bytes, topic: str, offsets: list[in
     wait_until(attempt, 60, f"{group!r} has committed")
 
 
+def block_replica(node: Node, partition: str) -> None:
+    """Makes a foreign folder with the name of a future partition. The running node then has that replica offline."""
+    (node.data / partition).mkdir()
+    (node.data / partition / "notes.txt").write_text("of another program")
+
+
 def plant_topic(node: Node, name: bytes) -> None:
     """Appends a TopicRecord to the metadata log of a stopped node: no controller would take such a name."""
     segment = max((node.data / "__cluster_metadata-0").glob("*.log"))

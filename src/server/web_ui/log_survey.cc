@@ -32,14 +32,19 @@ bool is_tiered(const image::Image& image, const image::Topic& topic) {
   return found != settings.end() && words::lower_case(trimmed(found->second)) == "true";
 }
 
+const Logs::Replica* Logs::Partition::replica(NodeId broker) const {
+  const auto found = std::ranges::find(replicas, broker, &Replica::broker);
+  return found == replicas.end() ? nullptr : &*found;
+}
+
 int64_t Logs::Partition::bytes_at(NodeId broker) const {
-  const auto found = std::ranges::find(replica_bytes, broker, &std::pair<NodeId, int64_t>::first);
-  return found == replica_bytes.end() ? -1 : found->second;
+  const Replica* found = replica(broker);
+  return found ? found->bytes : -1;
 }
 
 int64_t Logs::Partition::bytes() const {
   int64_t largest = -1;
-  for (const auto& [broker, bytes] : replica_bytes) largest = std::max(largest, bytes);
+  for (const Replica& one : replicas) largest = std::max(largest, one.bytes);
   return largest;
 }
 
@@ -59,8 +64,12 @@ template <class Response, class Request, class Take>
 void LogSurvey::ask(NodeId broker, Request request, int16_t highest_version, Take take) {
   ++open_;
   brokers_.ask<Response>(broker, std::move(request), {highest_version}, [this, broker, take](const auto& response) {
-    if (response) take(**response);
-    else round_.notes.insert(fmt::format("Broker {} could not be asked: {}.", broker, response.error().message));
+    if (response) {
+      take(**response);
+    } else {
+      round_.incomplete.insert(broker);
+      round_.notes.insert(fmt::format("Broker {} could not be asked: {}.", broker, response.error().message));
+    }
     close_one();
   });
 }
@@ -145,18 +154,18 @@ void LogSurvey::ask_directories(NodeId broker) {
   for (auto& request : requests) {
     ask<wire::DescribeLogDirsResponse>(broker, std::move(request), 4, [this, broker](const auto& response) {
       if (is_refused(broker, "log directories", response.error_code)) return;
-      for (const auto& directory : response.results) take_directory(broker, directory);
+      for (size_t at = 0; at < response.results.size(); ++at) take_directory(broker, at, response.results[at]);
     });
   }
 }
 
 template <class Directory>
-void LogSurvey::take_directory(NodeId broker, const Directory& directory) {
+void LogSurvey::take_directory(NodeId broker, size_t position, const Directory& directory) {
   auto disk = std::ranges::find_if(
       round_.disks, [&](const auto& one) { return one.broker == broker && one.path == directory.log_dir; });
   if (disk == round_.disks.end()) {
-    disk = round_.disks.insert(
-        disk, {broker, directory.log_dir, directory.error_code == 0, 0, directory.total_bytes, directory.usable_bytes});
+    disk = round_.disks.insert(disk, {broker, directory.log_dir, directory.error_code == 0, 0, directory.total_bytes,
+                                      directory.usable_bytes, position});
   }
   for (const auto& topic : directory.topics) {
     for (const auto& one : topic.partitions) {
@@ -165,7 +174,7 @@ void LogSurvey::take_directory(NodeId broker, const Directory& directory) {
       add_if_known(disk->log_bytes, one.partition_size);
       if (one.is_future_key)
         round_.moves.push_back({{topic.name, one.partition_index}, broker, disk->path, one.partition_size});
-      else partition->replica_bytes.emplace_back(broker, one.partition_size);
+      else partition->replicas.push_back({broker, position, one.partition_size});
     }
   }
 }
@@ -188,8 +197,8 @@ void LogSurvey::finish() {
     if (has_offsets) add_if_known(topic.records, std::max<int64_t>(0, partition.end - partition.start));
     add_if_known(topic.records_per_second, partition.records_per_second);
     add_if_known(topic.bytes, partition.bytes());
-    for (const auto& [broker, bytes] : partition.replica_bytes) add_if_known(topic.bytes_of_all_replicas, bytes);
-    pause += pause_per_replica * std::max<int64_t>(1, std::ssize(partition.replica_bytes));
+    for (const Logs::Replica& replica : partition.replicas) add_if_known(topic.bytes_of_all_replicas, replica.bytes);
+    pause += pause_per_replica * std::max<int64_t>(1, std::ssize(partition.replicas));
   }
   std::ranges::sort(round_.disks, {}, [](const Logs::Disk& one) { return std::tie(one.online, one.broker, one.path); });
   std::ranges::sort(round_.moves, {}, [](const Logs::Move& one) { return std::tie(one.partition, one.broker); });

@@ -20,12 +20,18 @@ namespace castellan::web_ui {
 
 // Numbers are negative where they are not known.
 struct Logs {
+  struct Replica {
+    NodeId broker;
+    size_t directory = 0;  // Disk::position
+    int64_t bytes = -1;
+  };
   struct Partition {
     int64_t start = -1, end = -1;
     int64_t local_start = -1;  // at the leader of a tiered partition
     double records_per_second = -1;
-    std::vector<std::pair<NodeId, int64_t>> replica_bytes;
+    std::vector<Replica> replicas;  // those that their brokers have listed
 
+    const Replica* replica(NodeId broker) const;  // null if it is not listed
     int64_t bytes_at(NodeId broker) const;
     int64_t bytes() const;  // the size of the largest replica
   };
@@ -40,6 +46,7 @@ struct Logs {
     std::string path;
     bool online = true;
     int64_t log_bytes = 0, total_bytes = -1, free_bytes = -1;
+    size_t position = 0;  // among its broker's directories
   };
   // A replica that is being copied to another directory of its broker.
   struct Move {
@@ -58,6 +65,7 @@ struct Logs {
   std::map<TopicId, Topic> topics;
   std::vector<Disk> disks;  // offline ones first, then by broker and path
   std::vector<Move> moves;
+  std::set<NodeId> incomplete;  // brokers that did not respond to one of the requests
   std::set<std::string> notes;  // sentences
   MonotonicTime begun;
 };
@@ -79,7 +87,7 @@ class LogSurvey {
   void ask_offsets(int64_t timestamp, int64_t Logs::Partition::* field);
   void ask_directories(NodeId broker);
   template <class Directory>
-  void take_directory(NodeId broker, const Directory& directory);
+  void take_directory(NodeId broker, size_t position, const Directory& directory);
   // Adds a note where there is an error.
   bool is_refused(NodeId broker, std::string_view what, int16_t error);
   // Null for a partition that is newer than the round.

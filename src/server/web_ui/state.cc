@@ -3,6 +3,8 @@
 
 #include "server/web_ui/state.h"
 
+#include <fmt/ranges.h>
+
 #include "common/base/address_text.h"
 #include "metadata/authorizer/authorizer.h"
 #include "server/web_ui/state_parts.h"
@@ -146,7 +148,8 @@ std::string state_json(const Watch& watch, const Query& query, MonotonicTime now
                       {"doubts", facts.doubts},
                       {"quorum", quorum},
                       {"nodes", nodes_json(watch)},
-                      {"topics", topics_json(watch.topics(), watch.logs(), query)},
+                      {"topics", topics_json(watch.topics(), watch.logs(), watch.problems(), query)},
+                      {"problems", problems_json(watch.problems(), query)},
                       {"storage", storage_json(watch.logs(), query, now)},
                       {"reassignments", reassignments_json(*facts.image, watch.logs(), query)},
                       {"groups", groups ? groups_json(*groups, query, now) : Json()}};

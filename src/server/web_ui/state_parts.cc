@@ -8,11 +8,11 @@
 namespace castellan::web_ui {
 namespace {
 
-constexpr size_t window_rows = 25, max_text_bytes = 300, max_notes = 10;
+constexpr size_t window_rows = 25, max_notes = 10;
 
 }  // namespace
 
-std::string clipped(const std::string& text) {
+std::string clipped(const std::string& text, size_t max_text_bytes) {
   if (text.size() <= max_text_bytes) return text;
   size_t end = max_text_bytes;
   while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // not within a character

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/web_ui/log_survey.h"
+#include "server/web_ui/problems.h"
 #include "server/web_ui/query.h"
 #include "server/web_ui/topic_health.h"
 
@@ -16,7 +17,7 @@ namespace castellan::web_ui {
 using Json = nlohmann::json;
 
 // state_parts.cc
-std::string clipped(const std::string& text);
+std::string clipped(const std::string& text, size_t max_text_bytes = 300);
 // Replaces bytes that are not UTF-8.
 std::string json_text(const Json& json);
 // A group id can be longer than the head of a request, so queries name a group by this key.
@@ -28,7 +29,8 @@ Json ids_json(std::span<const NodeId> nodes);
 Json notes_json(const std::set<std::string>& notes);
 
 // state_topics.cc
-Json topics_json(const TopicHealth& health, const Logs& logs, const Query& query);
+Json topics_json(const TopicHealth& health, const Logs& logs, const Problems& problems, const Query& query);
+Json problems_json(const Problems& problems, const Query& query);
 // Null before the first round.
 Json storage_json(const Logs& logs, const Query& query, MonotonicTime now);
 // Between brokers, and between the log directories of one broker.

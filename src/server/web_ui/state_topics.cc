@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The topics, disks and reassignments of state.json.
+// The topics, problems, disks and reassignments of state.json.
 
 #include "server/web_ui/state_parts.h"
 
 namespace castellan::web_ui {
 namespace {
+
+constexpr size_t max_explanation_bytes = 1500;
 
 Json trouble_json(const Trouble& trouble) {
   return {{"offline", trouble.offline},
@@ -15,7 +17,31 @@ Json trouble_json(const Trouble& trouble) {
           {"reassigning", trouble.reassigning}};
 }
 
-Json partitions_json(const TopicHealth::Row& row, const Logs& logs, const Query& query, const std::string& key) {
+// The effects on one partition repeat a cause, so each broker appears once with its worst.
+Json reasons_json(const std::vector<diagnosis::Problem>& problems) {
+  Json reasons = Json::array();
+  std::set<NodeId> brokers;
+  for (const auto& [effect, explanation] : problems) {
+    if (!brokers.insert(explanation.broker).second) continue;
+    reasons.push_back({{"effect", name_of(effect)},
+                       {"reason", explanation.reason},
+                       {"cause", clipped(explanation.cause, max_explanation_bytes)}});
+  }
+  return reasons;
+}
+
+// The numbers of partitions, by topic, whose leaders refuse every write. The metadata does not show that.
+std::map<std::string, int64_t> refusing_partitions(const Problems& problems) {
+  std::map<std::string, int64_t> counts;
+  for (const diagnosis::Finding& finding : problems.found().findings) {
+    if (finding.effect != diagnosis::Effect::refuses_writes) continue;
+    for (const TopicPartition& partition : finding.partitions) ++counts[partition.topic];
+  }
+  return counts;
+}
+
+Json partitions_json(const TopicHealth::Row& row, const Logs& logs, const Problems& problems, const Query& query,
+                     const std::string& key) {
   std::map<Trouble, std::vector<int32_t>, std::greater<>> by_trouble;
   for (const auto& [index, one] : row.topic->partitions) by_trouble[trouble_of(one, row.min_isr)].push_back(index);
   std::vector<int32_t> order;
@@ -28,6 +54,7 @@ Json partitions_json(const TopicHealth::Row& row, const Logs& logs, const Query&
             {"replicas", ids_json(partition.replicas())},
             {"isr", ids_json(partition.isr())},
             {"trouble", trouble_json(trouble_of(partition, row.min_isr))},
+            {"reasons", reasons_json(problems.of({row.topic->name, order[at]}))},
             {"start", log.start},
             {"local_start", log.local_start},
             {"end", log.end},
@@ -77,12 +104,17 @@ Json move_json(const Logs::Move& move, const Logs& logs) {
 
 }  // namespace
 
-Json topics_json(const TopicHealth& health, const Logs& logs, const Query& query) {
+Json topics_json(const TopicHealth& health, const Logs& logs, const Problems& problems, const Query& query) {
+  const auto refusing = refusing_partitions(problems);
   std::vector<const TopicHealth::Row*> shown;
   for (const auto& row : health.rows) {
     if (matches(row.topic->name, query.topics)) shown.push_back(&row);
   }
-  if (query.sort != Query::Sort::problems) {
+  if (query.sort == Query::Sort::problems) {
+    std::ranges::stable_partition(shown, [&](const TopicHealth::Row* row) {
+      return row->trouble.offline > 0 || refusing.contains(row->topic->name);
+    });
+  } else {
     std::ranges::stable_sort(shown, std::greater(), [&](const TopicHealth::Row* row) {
       const Logs::Topic& log = logs.topic(row->topic->id);
       return query.sort == Query::Sort::size ? static_cast<double>(log.bytes) : log.records_per_second;
@@ -98,6 +130,7 @@ Json topics_json(const TopicHealth& health, const Logs& logs, const Query& query
                   {"replication_factor", row.replication_factor},
                   {"min_isr", std::min(row.min_isr, row.replication_factor)},
                   {"trouble", trouble_json(row.trouble)},
+                  {"refusing", refusing.contains(row.topic->name) ? refusing.at(row.topic->name) : 0},
                   {"tiered", is_tiered(*health.image, *row.topic)},
                   {"bytes", log.bytes},
                   {"bytes_of_all_replicas", log.bytes_of_all_replicas},
@@ -105,7 +138,7 @@ Json topics_json(const TopicHealth& health, const Logs& logs, const Query& query
                   {"rate", log.records_per_second},
                   {"complete", log.complete}};
     if (!query.open.contains(key)) return topic;
-    topic["details"] = partitions_json(row, logs, query, key);
+    topic["details"] = partitions_json(row, logs, problems, query, key);
     topic["settings"] = settings_json(health.image->configs.of_topic(row.topic->name), query, key);
     return topic;
   });
@@ -113,6 +146,21 @@ Json topics_json(const TopicHealth& health, const Logs& logs, const Query& query
   topics["partitions"] = health.image->topics.partition_count;
   topics["trouble"] = trouble_json(health.trouble);
   return topics;
+}
+
+Json problems_json(const Problems& problems, const Query& query) {
+  const diagnosis::Diagnosis& found = problems.found();
+  Json json = window(query, "problems", found.findings.size(), [&](size_t at) -> Json {
+    const diagnosis::Finding& finding = found.findings[at];
+    return {{"effect", name_of(finding.effect)},
+            {"reason", finding.explanation.reason},
+            {"cause", clipped(finding.explanation.cause, max_explanation_bytes)},
+            {"partitions", clipped(describe_partitions(finding), max_explanation_bytes)},
+            {"remedy", clipped(finding.explanation.remedy, max_explanation_bytes)}};
+  });
+  json["counts"] = Json::object();
+  for (const auto& [effect, count] : found.counts) json["counts"][std::string(name_of(effect))] = count;
+  return json;
 }
 
 Json storage_json(const Logs& logs, const Query& query, MonotonicTime now) {

@@ -14,6 +14,7 @@ constexpr int64_t fetch_overdue_ms = 1200;
 constexpr std::chrono::seconds pause_after_refusal{10};
 // Metadata that changes all the time is counted again with a small part of one processor.
 constexpr std::chrono::microseconds pause_per_partition{5};
+constexpr std::chrono::microseconds diagnosis_pause_per_partition{40};
 
 Result<QuorumProgress> progress_in(const Result<const wire::DescribeQuorumResponse*>& response) {
   TRY(const auto* described, response);
@@ -69,6 +70,8 @@ void Watch::tick(Facts facts, MonotonicTime now) {
     topics_ = TopicHealth::of(facts_);
     next_count_ = now + pause_per_partition * facts_.image->topics.partition_count;
   }
+  if (now >= next_diagnosis_ && problems_.update(facts_, topics_, logs(), [this](NodeId id) { return standing(id); }))
+    next_diagnosis_ = now + diagnosis_pause_per_partition * facts_.image->topics.partition_count;
 }
 
 void Watch::ask_quorum(MonotonicTime now) {

@@ -13,6 +13,7 @@
 
 #include "server/web_ui/group_survey.h"
 #include "server/web_ui/log_survey.h"
+#include "server/web_ui/problems.h"
 #include "server/web_ui/records/record_reads.h"
 #include "server/web_ui/topic_health.h"
 
@@ -45,6 +46,7 @@ class Watch {
   const TopicHealth& topics() const { return topics_; }
   const std::optional<Groups>& groups() const { return survey_.found(); }
   const Logs& logs() const { return log_survey_.found(); }
+  const Problems& problems() const { return problems_; }
   const QuorumProgress& quorum() const { return quorum_; }
   RecordReads& records() { return records_; }
   // The worse of its two listeners'. A broker that this node cannot ask is judged by its fetches of the metadata.
@@ -60,6 +62,8 @@ class Watch {
   RecordReads records_{brokers_};
   TopicHealth topics_;
   MonotonicTime next_count_;
+  Problems problems_;
+  MonotonicTime next_diagnosis_;
   QuorumProgress quorum_;
   MonotonicTime next_description_;
 };

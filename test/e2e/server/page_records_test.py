@@ -136,7 +136,9 @@ class Records(unittest.TestCase):
         self.assertIn("the page is off", request(node, "/records.json?topic=t")[1])
         node.restart(properties={"castellan.http.page.enable": "true", **dict.fromkeys(SHOWN)})
         self.assertRegex(str(request(node, "/records.json?topic=t")), "404.*records.enable=true")
-        self.assertEqual(request(node, "/state.json", {"Host": "any.example"})[0], 200)
+        for path in "/", "/state.json":  # The page listens on loopback.
+            self.assertEqual(request(node, path, {"Host": "any.example"})[0], 403)
+            self.assertEqual(request(node, path, {"Host": "localhost"})[0], 200)
         node.restart(properties={**SHOWN, "super.users": None})
         wait_until(lambda: "needs Read on the topic" in request(node, "/records.json?topic=t")[1], 60, "a note")
         self.assertEqual(node.stop(), 0)

@@ -13,7 +13,7 @@ from lib.cluster import Cluster
 from lib.messages import ask
 from lib.node import wait_until
 from lib.page_case import HOSTILE, PageCase, url_of
-from lib.page_stage import commit
+from lib.page_stage import block_replica, commit
 from lib.transactions import GROUP, node_of
 from lib.watching import watched
 
@@ -57,6 +57,21 @@ class Views(PageCase):
     def follow(self, link):
         self.browser.open("about:blank")
         self.browser.open(link)
+
+    def test_the_banner_and_the_problems_explain_a_partition_that_is_in_sync_and_refuses_writes(self):
+        self.see("verdict", "All nodes are up")
+        block_replica(self.second, "unopened-0")
+        self.assertEqual(self.admin.create_topic("unopened", replicas=[[2]]), 0)
+        try:
+            self.see("verdict", "^1 partition refusing writes.$")
+            self.assertEqual(self.browser.run("document.querySelector('#verdict p').className"), "bad")
+            self.see("problems", "refusing writes Broker 2 is running, but its replica is offline.* unopened-0")
+            self.press("topics", "unopened")
+            self.see("topics", "Records/s unopened 1 refusing writes.* Broker 2 is running")
+            self.assert_fits_a_phone()
+        finally:
+            self.admin.delete_topic("unopened")
+        self.see("verdict", "All nodes are up")
 
     def choose(self, order):
         select = "document.querySelector('select')"

@@ -4,8 +4,10 @@
 #include "server/node/observability/page_service.h"
 
 #include "common/base/upper_case.h"
+#include "common/config/http_address.h"
 #include "metadata/authorizer/authorizer.h"
 #include "metadata/quorum/report.h"
+#include "server/node/listeners/host_names.h"
 #include "server/node/observability/readiness.h"
 #include "server/web_ui/files.h"
 #include "server/web_ui/records/records_json.h"
@@ -35,6 +37,16 @@ net::HttpAnswer json_response(Result<std::string> json) {
   if (json.error().code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) status = 404;
   if (json.error().code == ErrorCode::THROTTLING_QUOTA_EXCEEDED) status = 429;
   return {.status = status, .body = json.error().message + "\n"};
+}
+
+// Its operator expects that only this machine can read such a page.
+bool listens_on_loopback(const config::ServerConfig& config) {
+  const auto address = config::http_address(config.values).value_or(std::nullopt);
+  if (!address) return false;
+  return std::ranges::any_of(addresses_to_bind(address->host), [](const std::string& numeric) {
+    return numeric == "::1" || numeric.starts_with("::ffff:127.") ||
+           (numeric.starts_with("127.") && config::is_ipv4(numeric));
+  });
 }
 
 }  // namespace
@@ -74,13 +86,15 @@ bool PageService::serves(std::string_view path) {
 }
 
 PageService::PageService(Parts parts) : parts_(std::move(parts)) {
-  if (!web_ui::shows_records(*parts_.config)) return;
+  if (!shows_records() && !listens_on_loopback(*parts_.config)) return;
   std::vector<std::string> hosts = parts_.config->values.list("castellan.http.page.hosts");
   hosts.push_back(parts_.host);
   allowed_hosts_.emplace(hosts);
 }
 
 PageService::~PageService() { close(); }
+
+bool PageService::shows_records() const { return web_ui::shows_records(*parts_.config); }
 
 std::optional<net::HttpAnswer> PageService::refusal_of(const net::HttpRequest& request) const {
   if (const auto allowed = allowed_hosts_ ? allowed_hosts_->check(request.host) : Result<void>(); !allowed)

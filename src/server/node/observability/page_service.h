@@ -45,7 +45,7 @@ class PageService {
   // For a path that it serves.
   void handle(const net::HttpRequest& request, net::HttpListener::Answer respond);
   void close() { reactor_.stop(); }
-  bool shows_records() const { return allowed_hosts_.has_value(); }
+  bool shows_records() const;
   bool is_logging_in() { return logins_.is_busy(); }
 
  private:
@@ -60,7 +60,7 @@ class PageService {
   web_ui::Facts facts() const;
 
   Parts parts_;
-  std::optional<web_ui::AllowedHosts> allowed_hosts_;         // while it shows records
+  std::optional<web_ui::AllowedHosts> allowed_hosts_;         // on loopback, or with the record view
   std::shared_ptr<bool> pending_ = std::make_shared<bool>();  // each request for the page's thread holds a copy
   net::Reactor reactor_;
   net::HandshakePool logins_{2};

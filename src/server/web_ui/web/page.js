@@ -74,20 +74,65 @@ const isSilentVoter = ({ voter, metadata }) =>
   voter && Boolean(metadata) && (metadata.fetched_ms_ago < 0 || metadata.fetched_ms_ago > 10000);
 const troublesIn = (trouble) => TROUBLES.filter(([kind]) => trouble[kind]);
 
-function showVerdict({ nodes, quorum, topics, doubts }) {
+// The effects of metadata/diagnosis/diagnosis.h: the label, the tone, and the banner's sentence for a count.
+// The banner takes the effects without a sentence from TROUBLES.
+const directories = (count) => `${number(count)} log ${count === 1 ? "directory is" : "directories are"}`;
+const EFFECTS = {
+  no_leader: ["offline", "bad"],
+  refuses_writes: ["refusing writes", "bad", (count) => `${counted(count, "partition")} refusing writes.`],
+  under_min_isr: ["below min ISR", "bad"],
+  missing_listener: ["missing listener", "bad", (count) => `${counted(count, "broker")} missing a listener.`],
+  directory_offline: ["directory offline", "bad", (count) => `${directories(count)} offline.`],
+  directory_full: ["disk full", "bad", (count) => `${directories(count)} full.`],
+  creation_blocked: ["cordoned", "bad", () => "Cordons block the creation of topics."],
+  under_replicated: ["under-replicated", "warn"],
+  reassignment_blocked: ["reassignment stalled", "warn", (count) => `${counted(count, "reassignment")} stalled.`],
+  directory_filling: ["disk nearly full", "warn", (count) => `${directories(count)} nearly full.`],
+  cordoned: ["cordoned", "warn", () => "Some brokers are cordoned."],
+  reassigning: ["reassigning", ""],
+};
+// These do not contradict "all partitions in sync".
+const MINOR_EFFECTS = ["directory_filling", "cordoned"];
+
+function showVerdict({ nodes, quorum, topics, doubts, problems, storage, is_broker }) {
   const lost = nodes.filter(isLost);
   const troubles = troublesIn(topics.trouble).filter(([, , tone]) => tone);
+  const effects = Object.keys(EFFECTS).filter((effect) => problems.counts[effect] && EFFECTS[effect][2]);
+  const sentences = (minor) => effects.filter((effect) => MINOR_EFFECTS.includes(effect) === minor)
+    .map((effect) => EFFECTS[effect][2](problems.counts[effect]));
   const findings = present([
     quorum.leader < 0 ? "The quorum has no leader." : doubts.length > 0 && "The metadata stands still.",
     lost.length > 3 ? `${lost.length} nodes do not serve.` : lost.map(({ id, state }) => `Node ${id} is ${state}.`),
     nodes.filter((node) => isSilentVoter(node) && !isLost(node)).map(({ id }) => `Voter ${id} does not fetch.`),
     troubles.map(([kind, words]) => `${counted(topics.trouble[kind], "partition")} ${words}.`),
+    // A replica that a reassignment has added can make up the number while another is missing.
+    !troubles.length && problems.counts.under_replicated && "Some replicas are outside the ISR.",
+    sentences(false),
   ]);
-  const grave = doubts.length > 0 || troubles.some(([, , tone]) => tone === "bad");
+  const grave = doubts.length > 0 || troubles.some(([, , tone]) => tone === "bad") ||
+    effects.some((effect) => EFFECTS[effect][1] === "bad");
   const allUp = nodes.every(({ state }) => state === "up");
   const calm = allUp ? "All nodes are up and all partitions in sync." : "All partitions are in sync.";
-  show("verdict", h("p", { class: grave ? "bad" : findings.length ? "warn" : "good" }, findings.join(" ") || calm));
+  // A full disk would not show, so the banner is not green.
+  const knowsDisks = is_broker && storage?.count > 0;
+  const text = present([
+    findings.length ? findings : calm,
+    sentences(true),
+    !findings.length && !knowsDisks && "The brokers' disks are not known here.",
+  ]).join(" ");
+  const tone = grave ? "bad" : findings.length || effects.length ? "warn" : knowsDisks ? "good" : "";
+  show("verdict", h("p", { class: tone }, text));
   document.title = findings.length ? `⚠ ${findings[0]} Castellan` : "Castellan";
+}
+
+function showProblems({ problems }) {
+  document.getElementById("problems").parentNode.hidden = !problems.count;
+  show("problems", paged("problems", problems, (row) => problems.rows.indexOf(row), [
+    ["Problem", "", ({ effect }) => badge(...EFFECTS[effect].slice(0, 2))],
+    ["Reason", "reason", ({ cause, partitions }) =>
+      [foreign(cause), partitions && h("small", {}, foreign(partitions))]],
+    ["What to do", "fold", ({ remedy }) => foreign(remedy)],
+  ]));
 }
 
 function showSummary({ nodes, topics, groups, doubts }) {
@@ -134,8 +179,9 @@ function showQuorum({ nodes, quorum }) {
 
 function showTopics({ topics, nodes, shows_records, is_broker }) {
   const lost = new Map(nodes.filter(isLost).map(({ id, state }) => [id, state]));
-  const health = (trouble, prefix) => {
+  const health = (trouble, refusing, prefix) => {
     const badges = troublesIn(trouble).map(([kind, words, tone]) => badge(prefix(trouble[kind]) + words, tone));
+    if (refusing) badges.push(badge(`${prefix(refusing)}refusing writes`, "bad"));
     return badges.length ? badges : badge("in sync", "good");
   };
   const partitions = (topic) => paged("partitions", topic.details, (row) => row.partition, [
@@ -144,7 +190,10 @@ function showTopics({ topics, nodes, shows_records, is_broker }) {
     ["Replicas", "", (row) => row.replicas.join(", ")],
     ["In sync", "", (row) =>
       h("span", { class: troublesIn(row.trouble)[0]?.[2] }, row.isr.join(", ") || "none")],
-    ["State", "wide", (row) => health(row.trouble, () => "")],
+    ["State", "wide", ({ trouble, reasons }) => [
+      health(trouble, reasons.some(({ effect }) => effect === "refuses_writes"), () => ""),
+      reasons.map(({ cause }) => h("small", {}, foreign(cause))),
+    ]],
     ["Start offset", "number fold", (row) => number(row.start)],
     ...(topic.tiered ? [["Local start", "number fold", (row) => number(row.local_start)]] : []),
     ["End offset", "number fold", (row) => number(row.end)],
@@ -168,7 +217,7 @@ function showTopics({ topics, nodes, shows_records, is_broker }) {
   show("topics",
     paged("topics", topics, (topic) => topic.key, [
       ["Topic", "name", opener],
-      ["State", "", (topic) => health(topic.trouble, (count) => `${number(count)} `)],
+      ["State", "", (topic) => health(topic.trouble, topic.refusing, (count) => `${number(count)} `)],
       ["Partitions", "number wide", (topic) => number(topic.partitions)],
       ["Replicas", "number wide", (topic) => number(topic.replication_factor)],
       ["Min ISR", "number wide", (topic) => number(topic.min_isr)],
@@ -286,8 +335,10 @@ function showGroups({ groups, is_broker, has_authorizer }) {
     groups.age_ms > 3000 && aside(`Asked ${ago(groups.age_ms)}.`));
 }
 
-const SECTIONS =
-  [showVerdict, showSummary, showNodes, showQuorum, showSpread, showReassignments, showTopics, showGroups, showDisks];
+const SECTIONS = [
+  showVerdict, showSummary, showProblems, showNodes, showQuorum, showSpread, showReassignments, showTopics, showGroups,
+  showDisks,
+];
 
 // Asking
 
