@@ -21,7 +21,7 @@ using config::ResourceType;
 Result<void> require_own_broker_id(NodeId own, const std::string& name) {
   const auto id = parse_number<int32_t>(name);
   if (!id) return fail(ErrorCode::INVALID_REQUEST, "Broker id must be an integer, but it is: {}", name);
-  if (*id != own.value) return fail(ErrorCode::INVALID_REQUEST, "Unexpected broker id, expected {} or empty string, but received {}", own, name);
+  if (*id != own.value) return fail(ErrorCode::INVALID_REQUEST, "This is broker {}, so it cannot describe broker {}. Send the request to that broker", own, name);
   return {};
 }
 
@@ -55,14 +55,14 @@ Result<std::vector<config::Entry>> describe(const config::ServerConfig& file, co
       TRY_VOID(require_own_broker_id(file.node_id, name));
       return config::describe_broker(file, dynamic, names);
     case ResourceType::BROKER_LOGGER:
-      if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "Broker id must not be empty");
+      if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "The request names no broker. Give the id of the broker whose loggers you want");
       TRY_VOID(require_own_broker_id(file.node_id, name));
       return describe_loggers(names);
     case ResourceType::CLIENT_METRICS:
-      if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "Client metrics subscription name must not be empty");
+      if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "The request names no client metrics subscription. Give its name");
       return config::describe_client_metrics(image.configs.of({static_cast<int8_t>(type), name}), names);
     case ResourceType::GROUP:
-      if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "Group name must not be empty");
+      if (name.empty()) return fail(ErrorCode::INVALID_REQUEST, "The request names no group. Give its id");
       return config::describe_group(file, dynamic, image.configs.of_group(name), names);
     case ResourceType::UNKNOWN:
       break;

@@ -234,7 +234,8 @@ Result<Initiator> kerberos_initiator(const Setup& setup) {
   account->principal = setup.module.option("principal");
   account->service = setup.module.option("serviceName", setup.settings.text(key));
   if (account->service.empty())
-    return setup.settings.refuse(key, "No serviceName defined in either JAAS or Kafka config");
+    return setup.settings.refuse(
+        key, "Kerberos has no service name. Set sasl.kerberos.service.name, or serviceName in the JAAS entry");
   if (setup.module.is_set("useKeyTab")) {
     account->places = {{"client_keytab", keytab_of(setup.module)}, {"ccache", "MEMORY:" + random_text(16)}};
     if (setup.module.is_set("useTicketCache"))

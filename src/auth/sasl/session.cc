@@ -74,7 +74,7 @@ class Session final : public io::Authenticator {
     if (exchange_) {
       if (start->api->key == ApiKey::SASL_AUTHENTICATE) return authenticate(*start, reader);
       return Step{illegal_state_response(*start),
-                  fmt::format("Unexpected Kafka request of type {} during SASL authentication", start->api->name)};
+                  fmt::format("The client sent {} before its SASL login had finished", start->api->name)};
     }
     if (start->api->key == ApiKey::SASL_HANDSHAKE && (!first_mechanism_ || may_log_in_again(clock_.monotonic())))
       return shake_hands(*start, reader);
@@ -82,10 +82,8 @@ class Session final : public io::Authenticator {
       return Step{
           .refusal = fmt::format("the login of {} has expired, and was not renewed", words::printable(principal_)),
           .expired = true};
-    return fail(
-        login_failed,
-        "Unexpected Kafka request of type {} during SASL handshake; the client's security protocol does not fit",
-        start->api->name);
+    return fail(login_failed, "The client sent {} before a SASL handshake; the client's security protocol does not fit",
+                start->api->name);
   }
 
   Result<Step> shake_hands(const wire::RequestStart& start, wire::Reader& reader) {
@@ -151,8 +149,9 @@ class Session final : public io::Authenticator {
     const auto identity = exchange_->identity;
     if (!identity) return challenge;
     if (first_mechanism_ && identity->principal != principal_) {
-      return refuse(fmt::format("Cannot change principals during re-authentication from {}: {}",
-                                words::printable(principal_), words::printable(identity->principal)));
+      return refuse(
+          fmt::format("The connection is logged in as {}, so it cannot re-authenticate as {}. Open a new connection",
+                      words::printable(principal_), words::printable(identity->principal)));
     }
     step.identity = identity;
     log_in(*identity);
@@ -205,7 +204,9 @@ Result<std::shared_ptr<const Offer>> offer_of(const config::SecuritySettings& se
     offer->mechanisms.push_back(
         {name, std::move(acceptor), settings.of_mechanism(name).milliseconds("connections.max.reauth.ms")});
   }
-  if (offer->mechanisms.empty()) return settings.refuse("sasl.enabled.mechanisms", "No SASL mechanisms are enabled");
+  if (offer->mechanisms.empty())
+    return settings.refuse("sasl.enabled.mechanisms",
+                           "The listener has no SASL mechanism. Set sasl.enabled.mechanisms");
   return offer;
 }
 

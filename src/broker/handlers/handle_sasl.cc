@@ -23,7 +23,7 @@ void handle_sasl_handshake(Broker&, RequestPtr request, wire::SaslHandshakeReque
 void handle_sasl_authenticate(Broker&, RequestPtr request, wire::SaslAuthenticateRequest&) {
   wire::SaslAuthenticateResponse response;
   response.error_code = static_cast<int16_t>(ErrorCode::ILLEGAL_SASL_STATE);
-  response.error_message = "SaslAuthenticate request received after successful authentication";
+  response.error_message = "This connection expects no SaslAuthenticate. To re-authenticate, send SaslHandshake first";
   reply(*request, response);
 }
 

@@ -25,7 +25,7 @@ Result<logging::Level> level_for(std::string_view logger, std::string_view name)
 Result<void> require_own_node_id(NodeId own, const std::string& name) {
   const auto id = parse_number<int32_t>(name);
   if (!id) return fail(ErrorCode::INVALID_REQUEST, "Node id must be an integer, but it is: {}", name);
-  if (*id != own.value) return fail(ErrorCode::INVALID_REQUEST, "Unexpected node id. Expected {}, but received {}", own, name);
+  if (*id != own.value) return fail(ErrorCode::INVALID_REQUEST, "This is node {}, so it does not have the loggers of node {}. Send the request to that node", own, name);
   return {};
 }
 

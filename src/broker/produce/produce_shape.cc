@@ -32,18 +32,18 @@ ErrorCode check_shape(const wire::Records& records, int16_t version, std::string
     if (size > rest.size()) break;
     if (++count == 1) {
       if (magic != record::current_magic) {
-        return bad(fmt::format("Produce requests with version {} are only allowed to contain record batches with magic version 2", version));
+        return bad(fmt::format("Produce version {} needs record batches with magic 2. Upgrade the client", version));
       }
       if (size >= record::batch_header_size && version < 7 && record::BatchView(rest).codec_number() == 4) {
-        message = "Produce requests with version below 7 are not allowed to use ZStandard compression";
+        message = "zstd needs Produce version 7 or later. Upgrade the client, or use another codec";
         return ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
       }
     } else {
-      return bad(fmt::format("Produce requests with version {} are only allowed to contain exactly one record batch per partition", version));
+      return bad(fmt::format("Produce version {} takes one record batch for each partition, and this request has more", version));
     }
     position += size;
   }
-  if (count == 0) return bad(fmt::format("Produce requests with version {} must have at least one record batch per partition", version));
+  if (count == 0) return bad(fmt::format("Produce version {} takes one record batch for each partition, and this request has none", version));
   return ErrorCode::NONE;
 }
 

@@ -59,7 +59,7 @@ Result<std::map<NodeId, HostPort>> parse_quorum_voters(const std::vector<std::st
     }
     auto id = parse_number<int32_t>(std::string_view(entry).substr(0, at));
     if (!id) {
-      return fail(ErrorCode::INVALID_CONFIG, "Failed to parse voter ID as an integer from {}.", entry.substr(0, at));
+      return fail(ErrorCode::INVALID_CONFIG, "The voter id '{}' is not a whole number. Write each voter as ID@HOST:PORT", entry.substr(0, at));
     }
     auto address = parse_host_port(std::string_view(entry).substr(at + 1));
     if (!address) {

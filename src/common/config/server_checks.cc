@@ -30,10 +30,10 @@ Result<void> check_logs(const ServerConfig& server) {
   int64_t retention_ms = v.integer_or_null("log.retention.ms").value_or(
       v.integer_or_null("log.retention.minutes") ? *v.integer_or_null("log.retention.minutes") * 60'000 : v.integer("log.retention.hours") * 3'600'000);
   REQUIRE(retention_ms != 0, "log.retention.ms must be unlimited (-1) or, greater than or equal to 1");
-  REQUIRE(!server.log_dirs.empty(), "At least one log directory must be defined via log.dirs or log.dir.");
+  REQUIRE(!server.log_dirs.empty(), "The node has no log directory. Set log.dirs");
   REQUIRE(v.integer("log.cleaner.threads") >= 1, "log.cleaner.threads must be at least 1: compacted topics would grow for ever");
   REQUIRE(v.integer("log.cleaner.dedupe.buffer.size") / v.integer("log.cleaner.threads") > 1024 * 1024,
-          "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.");
+          "log.cleaner.dedupe.buffer.size leaves 1 MiB or less for each of log.cleaner.threads. Raise it, or use fewer threads");
   REQUIRE(v.integer("log.cleaner.min.compaction.lag.ms") <= v.integer("log.cleaner.max.compaction.lag.ms"),
           "log.cleaner.min.compaction.lag.ms ({}) must not be above log.cleaner.max.compaction.lag.ms ({})",
           v.integer("log.cleaner.min.compaction.lag.ms"), v.integer("log.cleaner.max.compaction.lag.ms"));
@@ -42,7 +42,7 @@ Result<void> check_logs(const ServerConfig& server) {
 
 Result<void> check_replication(const Values& v) {
   REQUIRE(v.integer("replica.fetch.wait.max.ms") <= v.integer("replica.socket.timeout.ms"),
-          "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts");
+          "replica.fetch.wait.max.ms is above replica.socket.timeout.ms, so a waiting fetch would time out. Lower the first or raise the second");
   REQUIRE(v.integer("replica.fetch.wait.max.ms") <= v.integer("replica.lag.time.max.ms"),
           "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent changes in ISR");
   return {};
@@ -106,7 +106,7 @@ Checked<> check_broker(const ServerConfig& server) {
   auto has = [](const std::vector<std::string>& names, std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); };
   REQUIRE_RULE(controller_listeners, !advertised.empty(), "There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?");
   REQUIRE_RULE(inter_broker_listener_is_advertised, has(advertised, server.inter_broker_listener_name),
-          "inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are {}",
+          "inter.broker.listener.name names no advertised listener. Set it to one of these: {}",
           fmt::join(advertised, ","));
   REQUIRE_RULE(advertised_listener_is_bound, std::all_of(advertised.begin(), advertised.end(), [&](const std::string& name) { return has(all, name); }),
           "advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found {}. The valid options based on the current "
@@ -114,7 +114,7 @@ Checked<> check_broker(const ServerConfig& server) {
   if (server.values.is_null("cordoned.log.dirs")) return {};
   const auto& cordoned = server.values.list("cordoned.log.dirs");
   if (has(cordoned, "*")) {
-    REQUIRE(cordoned.size() == 1, "When cordoned.log.dirs is set to *, it must not contain other values");
+    REQUIRE(cordoned.size() == 1, "cordoned.log.dirs has * beside other entries. Use either * or a list of directories");
     return {};
   }
   for (const std::string& directory : cordoned) {
@@ -134,17 +134,17 @@ Checked<> check_network(const ServerConfig& server) {
     const std::string own = fmt::format("listener.name.{}.sasl.enabled.mechanisms", words::lower_case(server.inter_broker_listener_name));
     const auto enabled = server.given.contains(own) ? split_list(server.given_text(own)) : v.list("sasl.enabled.mechanisms");
     REQUIRE(std::find(enabled.begin(), enabled.end(), v.text("sasl.mechanism.inter.broker.protocol")) != enabled.end(),
-            "sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is used for inter-broker communication");
+            "The inter-broker listener does not enable the mechanism of sasl.mechanism.inter.broker.protocol. Add it to sasl.enabled.mechanisms");
   }
   int64_t queued = v.integer("queued.max.request.bytes");
   REQUIRE(queued <= 0 || queued >= v.integer("socket.request.max.bytes"), "queued.max.request.bytes must be larger or equal to socket.request.max.bytes");
   TRY_VOID(connection_limits(v));
   REQUIRE(v.integer("max.connections.per.ip") != 0 || !server.connections_per_ip_overrides.empty(),
-          "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.");
+          "max.connections.per.ip is 0, so nobody could connect. Raise it, or name the allowed addresses in max.connections.per.ip.overrides");
   int64_t idle = v.integer("connections.max.idle.ms");
   int64_t delay = v.integer("connection.failed.authentication.delay.ms");
   REQUIRE(idle < 0 || delay < idle,
-          "connection.failed.authentication.delay.ms={} should always be less than connections.max.idle.ms={} to prevent failed authentication responses from timing out",
+          "connection.failed.authentication.delay.ms={} is not below connections.max.idle.ms={}, so a connection would close before a failed login gets its response. Lower the delay",
           delay, idle);
   std::vector<std::string> names = names_of(server.listeners);
   names.insert(names.end(), server.controller_listener_names.begin(), server.controller_listener_names.end());
@@ -269,7 +269,7 @@ std::vector<Warning> warnings_about(const ServerConfig& server, const ConfigMap&
     auto given = server.given.find(key.name);
     if (given == server.given.end() || key.limit.kind != Limit::Kind::list) continue;
     if (split_list(given->second).size() != server.values.list(ListKey::named(key.name)).size()) {
-      warn(fmt::format("Configuration key \"{}\" contains duplicate values. Duplicates will be removed: {}", key.name, given->second));
+      warn(fmt::format("{} has repeated entries, which count once: {}", key.name, given->second));
     }
   }
   int64_t heartbeat = server.values.integer("broker.heartbeat.interval.ms");
@@ -287,7 +287,7 @@ std::vector<Warning> warnings_about(const ServerConfig& server, const ConfigMap&
   }
   if (server.is_controller) return warnings;
   if (server.controller_listener_names.size() > 1) {
-    warn(fmt::format("controller.listener.names has multiple entries; only the first will be used since process.roles=broker: {}", server.controller_listener_names.front()));
+    warn(fmt::format("controller.listener.names has several entries, and a broker uses only the first: {}", server.controller_listener_names.front()));
   }
   for (std::string_view name : {"create.topic.policy.class.name", "alter.config.policy.class.name", "num.partitions", "default.replication.factor"}) {
     if (server.given.contains(name)) warn(fmt::format("{} is defined in the broker role. It should be defined in the controller role.", name));

@@ -127,7 +127,7 @@ TEST(Table, forms_with_a_grammar_of_their_own) {
     EXPECT_NE(outcome(Scope::group, "share.auto.offset.reset", bad).find("The value must be either"), std::string::npos) << bad;
   }
   EXPECT_NE(broker("controller.quorum.voters", "1@h").find("{id}@{host}:{port}"), std::string::npos);
-  EXPECT_NE(broker("controller.quorum.voters", "x@h:1").find("voter ID"), std::string::npos);
+  EXPECT_NE(broker("controller.quorum.voters", "x@h:1").find("voter id 'x'"), std::string::npos);
   EXPECT_EQ(broker("controller.quorum.voters", "1@[::1]:9093"), "1@[::1]:9093");
   EXPECT_NE(broker("controller.quorum.bootstrap.servers", "h").find("{host}:{port}"), std::string::npos);
   EXPECT_NE(broker("remote.log.storage.manager.impl.prefix", "").find("non-empty"), std::string::npos);

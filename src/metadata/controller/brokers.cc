@@ -58,7 +58,7 @@ Result<void> check_features(const Context& context, const wire::BrokerRegistrati
     named.insert(feature.name);
   }
   if (!named.contains(image::metadata_version_feature)) {
-    return fail(ErrorCode::INVALID_REGISTRATION, "Request features do not contain '{}'", image::metadata_version_feature);
+    return fail(ErrorCode::INVALID_REGISTRATION, "The registration has no supported range of the feature {}", image::metadata_version_feature);
   }
   for (const auto& [name, level] : finalized) {
     if (level != 0 && !named.contains(name)) TRY_VOID(check(name, 0, 0));
@@ -82,7 +82,7 @@ Result<void> check_listeners(const std::vector<Listener>& listeners) {
 
 Result<void> check_registration(const Context& context, const Heartbeats& heartbeats, const wire::BrokerRegistrationRequest& request) {
   if (request.cluster_id != context.settings.cluster_id) {
-    return fail(ErrorCode::INCONSISTENT_CLUSTER_ID, "Expected cluster ID {}, but got cluster ID {}", context.settings.cluster_id, request.cluster_id);
+    return fail(ErrorCode::INCONSISTENT_CLUSTER_ID, "This cluster has the id {}, but the broker has {}. Correct its controllers' addresses, or format it with this cluster's id", context.settings.cluster_id, request.cluster_id);
   }
   const NodeId id(request.broker_id);
   const BrokerRegistration* existing = context.image.cluster.broker(id);
@@ -97,7 +97,7 @@ Result<void> check_registration(const Context& context, const Heartbeats& heartb
   if (existing == nullptr && heartbeats.was_unregistered(id, IncarnationId(request.incarnation_id))) {
     return fail(ErrorCode::BROKER_ID_NOT_REGISTERED, "it was unregistered while it ran; restart it to register it again");
   }
-  if (request.is_migrating_zk_broker) return fail(ErrorCode::BROKER_ID_NOT_REGISTERED, "Controller does not support registering ZK brokers.");
+  if (request.is_migrating_zk_broker) return fail(ErrorCode::BROKER_ID_NOT_REGISTERED, "A broker in ZooKeeper mode cannot register. Finish the migration to KRaft with Apache Kafka 3.9");
   if (context.metadata_version().directory_assignment_supported()) TRY_VOID(check_directories(context, request));
   TRY_VOID(check_listeners(request.listeners));
   return check_features(context, request);
@@ -191,7 +191,7 @@ std::optional<ControllerResult> fence_without_request(const Context& context, No
 
 Result<const BrokerRegistration*> broker_at_epoch(const Image& image, int32_t id, int64_t epoch) {
   const BrokerRegistration* broker = image.cluster.broker(NodeId(id));
-  if (broker == nullptr) return fail(ErrorCode::STALE_BROKER_EPOCH, "No broker registration found for broker id {}", id);
+  if (broker == nullptr) return fail(ErrorCode::STALE_BROKER_EPOCH, "Broker {} is not registered", id);
   if (broker->epoch.value != epoch) {
     return fail(ErrorCode::STALE_BROKER_EPOCH, "Expected broker epoch {}, but got broker epoch {}", broker->epoch, epoch);
   }

@@ -47,7 +47,7 @@ Result<MetadataRecords> add_partitions(const Context& context, const GrowingTopi
     return fail(ErrorCode::POLICY_VIOLATION, "Excessively large number of partitions per request.");
   }
   const image::Partition* first = found->partition(0);
-  if (first == nullptr) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "Invalid state: topic {} appears to have no partitions.", topic.name);
+  if (first == nullptr) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "Topic {} has no partitions in the metadata, so none can be added", topic.name);
   const size_t replication_factor = first->replicas().size();
   TRY(const auto partitions, topic.assignments ? manual_partitions(context, topic, current, replication_factor)
                                                : place_partitions(context, additional, static_cast<int16_t>(replication_factor)));

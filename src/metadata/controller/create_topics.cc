@@ -81,16 +81,16 @@ Result<config::ConfigMap> check_configs(const Context& context, const NewTopic& 
 
 Result<std::vector<PartitionState>> manual_partitions(const Context& context, const NewTopic& topic) {
   if (topic.replication_factor != -1) {
-    return fail(ErrorCode::INVALID_REQUEST, "A manual partition assignment was specified, but replication factor was not set to -1.");
+    return fail(ErrorCode::INVALID_REQUEST, "The request has both a replica assignment and a replication factor. Set the replication factor to -1");
   }
   if (topic.num_partitions != -1) {
-    return fail(ErrorCode::INVALID_REQUEST, "A manual partition assignment was specified, but numPartitions was not set to -1.");
+    return fail(ErrorCode::INVALID_REQUEST, "The request has both a replica assignment and a number of partitions. Set that number to -1");
   }
   std::map<int32_t, PartitionState> by_index;
   std::optional<size_t> replication_factor;
   for (const auto& assignment : topic.assignments) {
     if (by_index.contains(assignment.partition_index)) {
-      return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Found multiple manual partition assignments for partition {}", assignment.partition_index);
+      return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "The replica assignment has partition {} more than once", assignment.partition_index);
     }
     TRY_VOID(validate_assignment(context, assignment.broker_ids, replication_factor));
     replication_factor = assignment.broker_ids.size();

@@ -124,7 +124,7 @@ ControllerResult begin_deletion(const Context& context, std::vector<TopicId> top
 ControllerResult delete_topics(const Context& context, const wire::DeleteTopicsRequest& request, int16_t version) {
   wire::DeleteTopicsResponse response;
   if (!context.settings.server->values.boolean("delete.topic.enable")) {
-    const Error error = version < 3 ? Error{ErrorCode::INVALID_REQUEST, "This version does not support topic deletion."}
+    const Error error = version < 3 ? Error{ErrorCode::INVALID_REQUEST, "Topics cannot be deleted, because delete.topic.enable is false"}
                                     : error_of(ErrorCode::TOPIC_DELETION_DISABLED);
     const auto answer = [&](std::optional<std::string> name, const Uuid& id) {
       DeletionResult& result = response.responses.emplace_back();

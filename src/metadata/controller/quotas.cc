@@ -31,7 +31,7 @@ constexpr QuotaKey quota_keys[] = {
 Result<void> check_entity(const image::QuotaEntity& entity) {
   if (entity.empty()) return fail(ErrorCode::INVALID_REQUEST, "Invalid empty client quota entity");
   for (const auto& [type, name] : entity) {
-    if (type != "user" && type != "client-id" && type != "ip") return fail(ErrorCode::INVALID_REQUEST, "Unhandled client quota entity type: {}", type);
+    if (type != "user" && type != "client-id" && type != "ip") return fail(ErrorCode::INVALID_REQUEST, "The quota entity type '{}' is unknown. Use user, client-id or ip", type);
     if (name && name->empty()) return fail(ErrorCode::INVALID_REQUEST, "Empty {} not supported", type);
   }
   const auto ip = entity.find("ip");
@@ -63,7 +63,7 @@ Result<MetadataRecords> alter_entity(const Context& context, const image::QuotaE
   MetadataRecords records;
   std::set<std::string_view> seen;
   for (const auto& op : entry.ops) {
-    if (!seen.insert(op.key).second) return fail(ErrorCode::INVALID_REQUEST, "Duplicate quota key {} not updating quota for this entity", op.key);
+    if (!seen.insert(op.key).second) return fail(ErrorCode::INVALID_REQUEST, "The request has the quota {} more than once, so this entity was not changed", op.key);
     const auto now = current.find(op.key);
     if (!op.remove) {
       TRY_VOID(check_value(entity, op.key, op.value));

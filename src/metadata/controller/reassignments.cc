@@ -34,7 +34,7 @@ Changed cancel(const Context& context, const image::Topic& topic, const Partitio
   target.adding.clear();
   // Before a comparison of the logs, an added replica may have the only copy.
   if (target.isr.empty() || (has_no_complete_replica(now) && !now.adding.empty())) {
-    if (target.replicas.empty()) return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "Invalid replica assignment: addingReplicas contains all replicas.");
+    if (target.replicas.empty()) return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT, "The reassignment cannot be cancelled, because the partition has only replicas that are being added");
     if (!unclean_election_enabled(context, topic.name)) {
       return fail(ErrorCode::INVALID_REPLICA_ASSIGNMENT,
                   "Unable to revert partition assignment for {}:{} because it would require an unclean leader election.", topic.name, key.partition);

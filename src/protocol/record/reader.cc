@@ -203,7 +203,7 @@ Result<void> RecordReader::skip_headers(int64_t count, size_t& left) {
     if (count-- == 0) break;
     int32_t length = 0;
     TRY_VOID(field(left, length, nullptr, "header key"));
-    if (length < 0) return invalid("invalid negative header key size");
+    if (length < 0) return invalid("a header key has a negative length");
     TRY_VOID(field(left, length, nullptr, "header value"));
   }
   return {};
@@ -249,14 +249,14 @@ Result<bool> RecordReader::next(Record& record) {
   TRY_VOID(field(left, record.key_size, &record.key, "key"));
   TRY_VOID(field(left, record.value_size, &record.value, "value"));
   TRY(const int64_t header_count, number(false, left));
-  if (header_count < 0) return invalid("found invalid number of record headers {}", header_count);
+  if (header_count < 0) return invalid("a record has {} as its number of headers", header_count);
   if (static_cast<size_t>(header_count) > left)
     return invalid("found invalid number of record headers: {}, more than the {} bytes left", header_count, left);
   record.header_count = static_cast<int32_t>(header_count);
   const uint8_t* headers_begin = at_;
   TRY_VOID(skip_headers(header_count, left));
   record.header_bytes = detail_ == Detail::whole ? BytesView(headers_begin, at_) : BytesView{};
-  if (left != 0) return invalid("invalid record size: expected to read {} bytes, but {} of them are left over", size, left);
+  if (left != 0) return invalid("a record declares {} bytes, but {} of them are left over", size, left);
   --left_;
   return true;
 }
@@ -264,7 +264,7 @@ Result<bool> RecordReader::next(Record& record) {
 Result<void> RecordReader::finish() {
   if (left_ != 0) return invalid("{} records were not read", left_);
   TRY(const bool more, need(1));
-  if (more) return invalid("incorrect declared batch size: records still remaining behind the last one");
+  if (more) return invalid("the batch has bytes after its last declared record");
   return {};
 }
 

@@ -39,24 +39,24 @@ std::expected<BatchView, ProduceFailure> check_shape(BytesView records, const Pr
   BatchScanner scanner(records);
   auto first = scanner.next();
   if (!first) return refuse(std::move(first).error(), rules);
-  if (!*first) return refuse(ErrorCode::INVALID_RECORD, "Produce requests must have at least one record batch per partition, {} has none", rules.topic_partition);
+  if (!*first) return refuse(ErrorCode::INVALID_RECORD, "The request has no record batch for {}. Send exactly one", rules.topic_partition);
   const BatchView batch = **first;
   if (batch.compression() == Compression::zstd && !rules.zstd_allowed)
-    return refuse(ErrorCode::UNSUPPORTED_COMPRESSION_TYPE, "Produce requests before version 7 are not allowed to use ZStandard compression");
+    return refuse(ErrorCode::UNSUPPORTED_COMPRESSION_TYPE, "zstd needs Produce version 7 or later. Upgrade the client, or use another codec");
   auto second = scanner.next();  // a tail too short for a batch is ignored, as Kafka ignores it
   if (!second) return refuse(std::move(second).error(), rules);
   if (*second)
-    return refuse(ErrorCode::INVALID_RECORD, "Produce requests are only allowed to contain exactly one record batch per partition, {} has more",
+    return refuse(ErrorCode::INVALID_RECORD, "The request has several record batches for {}. Send exactly one",
                   rules.topic_partition);
 
   if (from_client && batch.base_offset() != 0)
     return refuse(ErrorCode::INVALID_RECORD, "The base offset of the record batch in the append to {} should be 0, but it is {}", rules.topic_partition,
                   batch.base_offset());
   if (batch.size() > static_cast<uint32_t>(rules.max_message_bytes))
-    return refuse(ErrorCode::MESSAGE_TOO_LARGE, "The record batch size in the append to {} is {} bytes which exceeds the maximum configured value of {}",
+    return refuse(ErrorCode::MESSAGE_TOO_LARGE, "The batch for {} has {} bytes, and the limit is {}. Send smaller batches, or raise max.message.bytes",
                   rules.topic_partition, batch.size(), rules.max_message_bytes);
   if (!batch.crc_valid())
-    return refuse(ErrorCode::CORRUPT_MESSAGE, "Record is corrupt (stored crc = {}, computed crc = {}) in topic partition {}", batch.crc(),
+    return refuse(ErrorCode::CORRUPT_MESSAGE, "The batch is corrupt: it states the CRC {}, but its bytes give {}. Its partition is {}", batch.crc(),
                   batch.computed_crc(), rules.topic_partition);
   if (batch.codec_number() > static_cast<int>(Compression::zstd))
     return refuse(ErrorCode::CORRUPT_MESSAGE, "The codec number {} in the append to {} names no codec", batch.codec_number(), rules.topic_partition);
@@ -66,17 +66,17 @@ std::expected<BatchView, ProduceFailure> check_shape(BytesView records, const Pr
   if (!from_client) return batch;
 
   if (batch.last_offset_delta() < 0)
-    return refuse(ErrorCode::INVALID_RECORD, "Batch has an invalid offset range: [{}, {}] in topic partition {}", batch.base_offset(), batch.last_offset(),
+    return refuse(ErrorCode::INVALID_RECORD, "The batch's offsets {} to {} are not a valid range. Its partition is {}", batch.base_offset(), batch.last_offset(),
                   rules.topic_partition);
   if (batch.records_count() <= 0)
-    return refuse(ErrorCode::INVALID_RECORD, "Invalid reported count for record batch: {} in topic partition {}", batch.records_count(), rules.topic_partition);
+    return refuse(ErrorCode::INVALID_RECORD, "The batch declares {} records, and it needs at least one. Its partition is {}", batch.records_count(), rules.topic_partition);
   if (static_cast<int64_t>(batch.last_offset_delta()) + 1 != batch.records_count())
-    return refuse(ErrorCode::INVALID_RECORD, "Inconsistent batch offset range [{}, {}] and count of records {} in topic partition {}", batch.base_offset(),
+    return refuse(ErrorCode::INVALID_RECORD, "The batch's offsets {} to {} do not match its {} records. Its partition is {}", batch.base_offset(),
                   batch.last_offset(), batch.records_count(), rules.topic_partition);
   if (batch.is_control())
-    return refuse(ErrorCode::INVALID_RECORD, "Clients are not allowed to write control records in topic partition {}", rules.topic_partition);
+    return refuse(ErrorCode::INVALID_RECORD, "The batch for {} is a control batch, which only a broker may write", rules.topic_partition);
   if (batch.has_producer_id() && batch.base_sequence() < 0)
-    return refuse(ErrorCode::INVALID_RECORD, "Invalid sequence number {} in record batch with producer id {} in topic partition {}", batch.base_sequence(),
+    return refuse(ErrorCode::INVALID_RECORD, "The batch has the sequence number {}, but producer {} needs one of 0 or more. Its partition is {}", batch.base_sequence(),
                   batch.producer_id(), rules.topic_partition);
   return batch;
 }
@@ -91,7 +91,7 @@ void check_record(const BatchView& batch, const Record& record, int32_t index, c
     const __int128 age = static_cast<__int128>(now) - record.timestamp;
     if (age > rules.timestamp_before_max_ms || -age > rules.timestamp_after_max_ms) {
       inspection.timestamp_error = true;
-      inspection.errors.push_back({index, fmt::format("Timestamp {} of message with offset {} is out of range. The timestamp should be within [{}, {}]",
+      inspection.errors.push_back({index, fmt::format("The timestamp {} of the record at offset {} is outside the allowed range [{}, {}]. Check the producer's clock, or message.timestamp.before.max.ms and message.timestamp.after.max.ms",
                                                       record.timestamp, record.offset, saturating_subtract(now, rules.timestamp_before_max_ms),
                                                       saturating_add(now, rules.timestamp_after_max_ms))});
     }
@@ -228,11 +228,11 @@ std::expected<ValidatedBatch, ProduceFailure> ProduceValidator::conclude() {
     result.rebuilt = builder_->finish();
     result.batch = result.rebuilt;
     if (result.rebuilt.size() > static_cast<uint32_t>(rules_.max_message_bytes))
-      return refuse(ErrorCode::MESSAGE_TOO_LARGE, "Message batch size is at least {} bytes in append to partition {} which exceeds the maximum configured size of {}",
+      return refuse(ErrorCode::MESSAGE_TOO_LARGE, "The batch has at least {} bytes as {} would store it, and the limit is {}. Send smaller batches, or raise max.message.bytes",
                     result.rebuilt.size(), rules_.topic_partition, rules_.max_message_bytes);
   }
   if (result.batch.size() > static_cast<uint32_t>(rules_.segment_bytes))
-    return refuse(ErrorCode::RECORD_LIST_TOO_LARGE, "Message batch size is {} bytes in append to partition {}, which exceeds the maximum configured segment size of {}",
+    return refuse(ErrorCode::RECORD_LIST_TOO_LARGE, "The batch has {} bytes, but a segment of {} holds only {}. Send smaller batches, or raise segment.bytes",
                   result.batch.size(), rules_.topic_partition, rules_.segment_bytes);
   return result;
 }

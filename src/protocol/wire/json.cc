@@ -120,7 +120,7 @@ class JsonReader {
       const auto found = json.find(std::string(field.name));
       if (found == json.end()) {
         if (field.versions.contains(version_) && !field.tagged)
-          return fail(ErrorCode::INVALID_REQUEST, "{}: unable to locate field '{}', which is mandatory in version {}", structure.name, field.name,
+          return fail(ErrorCode::INVALID_REQUEST, "{}: the field '{}' is missing, and version {} requires it", structure.name, field.name,
                       version_);
         continue;
       }

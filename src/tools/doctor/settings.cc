@@ -22,7 +22,7 @@ struct ConfigAdvice {
   std::string_view remedy;
 };
 
-// The server's messages keep Apache Kafka's wording, which often lacks a remedy.
+// Some of the server's messages keep Apache Kafka's wording, which often lacks a remedy.
 ConfigAdvice advice_for(config::Rule rule) {
   using enum config::Rule;
   switch (rule) {

@@ -147,7 +147,7 @@ class SaslTest(SecuredNodeTest):
 
     def test_a_login_ends_with_its_lifetime_and_is_renewed_only_as_it_was(self):
         for other in (("PLAIN", "dave", "word"), ("SCRAM-SHA-512", "alice", PASSWORD)):
-            self.assertRaisesRegex(Refused, "re-authentication", secure.log_in, self.connect("AGAIN", ALICE), *other)
+            self.assertRaisesRegex(Refused, "re-authenticat", secure.log_in, self.connect("AGAIN", ALICE), *other)
         self.assertRaisesRegex(Refused, "34", secure.log_in, self.connect(login=ALICE), *ALICE)
         renewed, left = self.connect("AGAIN", ALICE), self.connect("AGAIN", ALICE)
         self.assertEqual(left.lifetime_ms, 2000)

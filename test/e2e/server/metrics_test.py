@@ -65,7 +65,7 @@ class OneNode(MetricsCase):
         for _ in range(200):
             self.assertEqual(self.client.produce("b", 0, TEN)[0], 10)
         most = time.monotonic() - begun + 3
-        line = r"a batch for b-0 from client \S+ at 127.0.0.1 is refused with MESSAGE_TOO_LARGE: .*exceeds"
+        line = r"a batch for b-0 from client \S+ at 127.0.0.1 is refused with MESSAGE_TOO_LARGE: .*the limit is"
         found = wait_until(lambda: re.findall(line, self.node.log_text()), 30, self.node.log_tail)
         self.assertLess(len(found), most)
 

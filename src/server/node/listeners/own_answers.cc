@@ -125,7 +125,7 @@ struct OwnAnswers::Table {
   static wire::SaslAuthenticateResponse answer(const OwnAnswers&, const Asked&, const wire::SaslAuthenticateRequest&) {
     wire::SaslAuthenticateResponse response;
     response.error_code = number(ErrorCode::ILLEGAL_SASL_STATE);
-    response.error_message = "SaslAuthenticate request received after successful authentication";
+    response.error_message = "This connection expects no SaslAuthenticate. To re-authenticate, send SaslHandshake first";
     return response;
   }
 

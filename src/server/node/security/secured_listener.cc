@@ -40,7 +40,9 @@ Result<void> SecuredListener::validate(const tls::Renewal::Source& source, const
   if (!has_sasl()) return {};
   TRY(const auto settings, source());
   const auto mechanisms = settings.list("sasl.enabled.mechanisms");
-  if (mechanisms.empty()) return settings.refuse("sasl.enabled.mechanisms", "No SASL mechanisms are enabled");
+  if (mechanisms.empty())
+    return settings.refuse("sasl.enabled.mechanisms",
+                           "The listener has no SASL mechanism. Set sasl.enabled.mechanisms");
   for (const std::string& mechanism : mechanisms) {
     const auto module = sasl::login_module(settings.of_mechanism(mechanism), mechanism);
     const bool has_module = module && !module->name.empty();
