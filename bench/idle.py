@@ -32,5 +32,7 @@ for _ in range(rounds(3)):
         figures.add("CPU of one core", kind, 100 * (node.cpu_seconds() - cpu) / seconds)
         figures.add("context switches", kind, (switches(node.process.pid) - count) / seconds)
         figures.add("resident memory", kind, node.resident_kib() / 1024)
-figures.report({"CPU of one core": "%", "context switches": "per s", "resident memory": "MiB"}, dict.fromkeys(figures.order, "less"),
+        figures.add("anonymous memory", kind, node.anonymous_kib() / 1024)
+figures.report({"CPU of one core": "%", "context switches": "per s", "resident memory": "MiB", "anonymous memory": "MiB"},
+               dict.fromkeys(figures.order, "less"),
                {"resident memory": 15})

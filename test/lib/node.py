@@ -260,6 +260,10 @@ class Node:
     def resident_kib(self):
         return self._status("VmRSS")
 
+    def anonymous_kib(self):
+        """The resident memory without the pages of files, which the kernel can drop and processes share."""
+        return self._status("RssAnon")
+
     def resident_peak_kib(self):
         return self._status("VmHWM")
 

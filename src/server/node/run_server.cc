@@ -11,14 +11,11 @@
 #include "server/node/logging/server_log.h"
 #include "server/node/observability/service_manager.h"
 #include "server/node/server.h"
-#include "server/node/start_up_code.h"
 #include "server/node/stop_signals.h"
 
 namespace castellan::node {
 namespace {
 
-// By then a node has found or elected its leader and loaded the metadata, or waits for others.
-constexpr std::chrono::seconds start_is_over{5};
 constexpr std::chrono::milliseconds readiness_poll{100};
 
 // Returns false if a stop signal comes before the node is ready.
@@ -50,10 +47,7 @@ int run_server(const config::ServerConfig& config, config::ConfigMap unresolved)
   }
   server.start();
   ServiceManager manager;
-  if (report_readiness(server, manager, signals) && !signals.wait_for(start_is_over)) {
-    give_back_start_up_code();
-    signals.wait();
-  }
+  if (report_readiness(server, manager, signals)) signals.wait();
   const std::string failure = server.failure();
   if (!failure.empty()) {
     spdlog::error("{}", failure);
