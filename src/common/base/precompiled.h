@@ -25,6 +25,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>  // It has fmt::join since fmt 11.
 
 // fmt 9 has all its formatting compiled again in each file that calls format_to, or logs. common/base/precompiled.cc has it once.
 #if FMT_VERSION / 10000 == 9

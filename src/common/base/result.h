@@ -18,6 +18,7 @@
 #include <fmt/format.h>
 
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,18 @@ struct [[nodiscard]] Result : std::expected<T, Error> {
 template <class Left, class Right>
 bool operator==(const Result<Left>& left, const Result<Right>& right) {
   return static_cast<const std::expected<Left, Error>&>(left) == static_cast<const std::expected<Right, Error>&>(right);
+}
+
+// Compares with a value or an error. The inherited operator of libstdc++ 12 is ambiguous with its own reversed form.
+template <class Left, class Right>
+bool operator==(const Result<Left>& left, const Right& right) {
+  return static_cast<const std::expected<Left, Error>&>(left) == right;
+}
+
+// Without this overload, the previous one is ambiguous with the operator of std::optional.
+template <class Left, class Right>
+bool operator==(const Result<Left>& left, const std::optional<Right>& right) {
+  return left.has_value() && *left == right;
 }
 
 inline std::unexpected<Error> unexpected(Error error) { return std::unexpected<Error>(std::move(error)); }

@@ -21,4 +21,15 @@ TEST(Result, equals_a_result_with_the_same_value_or_error) {
   EXPECT_FALSE(write_to_full_disk() == Result<>());
 }
 
+TEST(Result, equals_its_value_or_its_error_in_either_order) {
+  EXPECT_TRUE(Result<int>(3) == 3);
+  EXPECT_TRUE(4 != Result<int>(3));
+  EXPECT_TRUE(Result<std::string>("a") == "a");
+  EXPECT_TRUE(Result<std::optional<int>>() == std::optional<int>());
+  const auto error = unexpected(write_to_full_disk().error());
+  EXPECT_TRUE(Result<int>(error) != 3);
+  EXPECT_TRUE(Result<int>(error) == error);
+  EXPECT_TRUE(error != Result<>());
+}
+
 }  // namespace castellan::result_test

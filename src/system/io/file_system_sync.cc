@@ -3,7 +3,6 @@
 
 #include "system/io/file_system_sync.h"
 
-#include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <sys/vfs.h>
@@ -15,12 +14,14 @@ namespace castellan::io {
 
 namespace {
 
+constexpr long fuse_magic = 0x65735546;  // FUSE_SUPER_MAGIC, which the headers of older kernels lack
+
 // FUSE does not pass syncfs on to most of its servers.
 bool can_trust_syncfs(int descriptor) {
   utsname system{};
   struct statfs volume{};
   return ::uname(&system) == 0 && syncfs_reports_errors(system.release) && ::fstatfs(descriptor, &volume) == 0 &&
-         volume.f_type != FUSE_SUPER_MAGIC;
+         volume.f_type != fuse_magic;
 }
 
 }  // namespace
