@@ -8,12 +8,16 @@
 
 #include <iostream>
 
+#include "common/base/crash.h"
+#include "common/base/version.h"
+#include "server/node/build_commit.h"
 #include "tools/terminal.h"
 #include "tools/tools.h"
 #include "system/io/posix/posix_file_system.h"
 
 int main(int count, char** arguments) {
   castellan::cli::guard_standard_streams();
+  castellan::install_crash_handler(fmt::format("castellan {} commit {}", castellan::program_version, castellan::build_commit()));
   // A library that logs must not mix its lines into the output of a tool. The server sets up its own log.
   spdlog::default_logger_raw()->sinks() = {std::make_shared<spdlog::sinks::stderr_sink_mt>()};
   auto files = castellan::io::make_posix_file_system();

@@ -5,7 +5,8 @@
 
 #include <atomic>
 #include <cstdio>
-#include <cstdlib>
+
+#include "common/base/crash.h"
 
 namespace castellan {
 namespace {
@@ -22,7 +23,7 @@ void check_failed(const char* file, int line, const char* condition, const std::
   std::fflush(stderr);
   // Exchanged, so that a hook which itself fails a CHECK does not run again.
   if (CheckFailureHook hook = failure_hook.exchange(nullptr)) hook(message);
-  std::abort();
+  abort_with_stack_trace();
 }
 
 }  // namespace castellan

@@ -13,6 +13,7 @@
 #include <system_error>
 #include <thread>
 
+#include "common/base/crash.h"
 #include "common/logging/logger.h"
 
 namespace castellan::stores {
@@ -21,7 +22,7 @@ namespace castellan::stores {
 inline std::thread start_store_thread(const std::string& name, std::function<void()> work) {
   try {
     return std::thread([name, work = std::move(work)] {
-      pthread_setname_np(pthread_self(), name.c_str());
+      begin_thread(name);
       sigset_t signals;
       sigemptyset(&signals);
       sigaddset(&signals, SIGPIPE);

@@ -8,6 +8,7 @@
 #include <future>
 
 #include "common/base/address_text.h"
+#include "common/base/crash.h"
 #include "metadata/image/image.h"
 #include "server/node/logging/server_log.h"
 #include "server/node/observability/readiness.h"
@@ -56,13 +57,13 @@ void Server::start() {
   metadata_thread_.start(*clock_, &metadata_->metadata_loop());
   if (broker_) {
     reactor_thread_ = std::thread([this] {
-      pthread_setname_np(pthread_self(), "reactor-0");
+      begin_thread("reactor-0");
       io::WriteBehindFiles::set_event_loop(true);
       reactor_.run();
     });
   }
   quorum_reactor_thread_ = std::thread([this] {
-    pthread_setname_np(pthread_self(), "raft");
+    begin_thread("raft");
     quorum_reactor_.run();
   });
   quorum_reactor_.post([this] {

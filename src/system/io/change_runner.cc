@@ -3,10 +3,10 @@
 
 #include "system/io/change_runner.h"
 
-#include <pthread.h>
-
 #include <condition_variable>
 #include <thread>
+
+#include "common/base/crash.h"
 
 namespace castellan::io {
 
@@ -51,7 +51,7 @@ class ChangeThread final : public ChangeRunner {
 
  private:
   void work(std::mutex& mutex, const RunNext& run_next) {
-    ::pthread_setname_np(::pthread_self(), name_.c_str());
+    begin_thread(name_);
     Lock lock(mutex);
     for (;;) {
       const Progress progress = run_next(lock);

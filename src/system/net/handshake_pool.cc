@@ -3,7 +3,7 @@
 
 #include "system/net/handshake_pool.h"
 
-#include <pthread.h>
+#include "common/base/crash.h"
 
 namespace castellan::net {
 
@@ -46,7 +46,7 @@ bool HandshakePool::is_busy() {
 void HandshakePool::work() {
   // More than any login has steps. Who sends byte by byte has endless ones, and must not keep newcomers out.
   constexpr size_t begun_in_a_row = 8;
-  pthread_setname_np(pthread_self(), "greeter");
+  begin_thread("greeter");
   for (std::unique_lock lock(mutex_);; lock.lock()) {
     wanted_.wait(lock, [this] { return ending_ || !begun_.empty() || !new_.empty(); });
     if (ending_) return;

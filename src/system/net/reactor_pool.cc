@@ -3,12 +3,12 @@
 
 #include "system/net/reactor_pool.h"
 
-#include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <fstream>
 
+#include "common/base/crash.h"
 #include "common/logging/logger.h"
 #include "system/net/reactor_core.h"
 
@@ -72,7 +72,7 @@ bool ReactorPool::start(size_t index) {
     auto reactor = std::make_unique<Reactor>();
     if (options_.prepare) options_.prepare(index, *reactor);
     slot.thread = std::thread([reactor = reactor.get(), name = fmt::format("reactor-{}", index)] {
-      ::pthread_setname_np(::pthread_self(), name.c_str());
+      begin_thread(name);
       reactor->run();
     });
     slot.reactor = std::move(reactor);

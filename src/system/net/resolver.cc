@@ -3,10 +3,10 @@
 
 #include "system/net/resolver.h"
 
-#include <pthread.h>
-
 #include <system_error>
 #include <thread>
+
+#include "common/base/crash.h"
 
 namespace castellan::net {
 
@@ -33,7 +33,7 @@ void Resolver::start_queued() {
   for (; !queued_.empty() && callbacks_.size() - queued_.size() < max_threads_; queued_.pop_front()) {
     try {
       std::thread([owner = owner_, lookup = lookup_, host = queued_.front()] {
-        ::pthread_setname_np(::pthread_self(), "resolver");
+        begin_thread("resolver");
         post_result(owner, host, lookup(host));
       }).detach();
     } catch (const std::system_error& error) {

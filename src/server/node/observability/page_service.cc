@@ -3,6 +3,7 @@
 
 #include "server/node/observability/page_service.h"
 
+#include "common/base/crash.h"
 #include "common/base/upper_case.h"
 #include "common/config/http_address.h"
 #include "metadata/authorizer/authorizer.h"
@@ -125,7 +126,7 @@ void PageService::handle(const net::HttpRequest& request, net::HttpListener::Ans
   };
   if (!thread_.joinable()) {
     thread_ = std::jthread([this] {
-      pthread_setname_np(pthread_self(), "page");
+      begin_thread("page");
       reactor_.run();
     });
   }

@@ -6,6 +6,7 @@
 #include <condition_variable>
 
 #include "auth/tls/tls_transport.h"
+#include "common/base/crash.h"
 #include "common/base/upper_case.h"
 #include "common/config/dynamic_listeners.h"
 #include "common/logging/logger.h"
@@ -134,7 +135,7 @@ void ListenerSecurity::start_keeper_if_needed() {
 
 // Looked at and not watched: inotify sees neither a network's file system nor what becomes of a link's target.
 void ListenerSecurity::keep_up(const std::stop_token& stop) const {
-  pthread_setname_np(pthread_self(), "keys");
+  begin_thread("keys");
   std::mutex mutex;
   std::unique_lock lock(mutex);
   for (std::condition_variable_any pause;

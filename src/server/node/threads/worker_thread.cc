@@ -3,13 +3,13 @@
 
 #include "server/node/threads/worker_thread.h"
 
-#include <pthread.h>
+#include "common/base/crash.h"
 
 namespace castellan::node {
 
 void WorkerThread::start(const io::Clock& clock, quorum::Loop* loop) {
   thread_ = std::thread([this, &clock, loop] {
-    pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
+    begin_thread(name_);
     mailbox_.run(clock, loop);
   });
 }
