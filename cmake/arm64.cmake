@@ -22,4 +22,4 @@ set(ENV{PKG_CONFIG_PATH} "")
 set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
 # The compiler preloads this library (CMakeLists.txt), so it must be this machine's.
-find_file(MIMALLOC libmimalloc.so.2 PATHS /usr/lib/x86_64-linux-gnu NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
+find_file(MIMALLOC NAMES libmimalloc.so.2 libmimalloc.so.3 PATHS /usr/lib/x86_64-linux-gnu NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)

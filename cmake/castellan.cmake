@@ -21,7 +21,7 @@ set(CASTELLAN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or th
 # What a header costs is paid once for so many files of a folder: the build takes a third of the time. 0 compiles each file alone,
 # which an editor's tools and a check for missing includes want.
 set(CASTELLAN_FILES_AT_ONCE 16 CACHE STRING "files of one folder that are compiled together; 0: none")
-option(CASTELLAN_PLANTED_FAULTS "keep the hooks of common/base/planted_fault.h, which the simulator needs" ON)
+option(CASTELLAN_PLANTED_FAULTS "keep the hooks of common/base/planted_fault.h, which the simulator needs" OFF)
 option(CASTELLAN_BUILD_SOON "leave out the passes of gcc's -O1 that cost more time than they win" OFF)
 
 # Files that include so many of LIST's each, in their place. They name them as includes do, not by this checkout's path: so
@@ -195,11 +195,12 @@ function(castellan_library NAME)
   endif()
   list(TRANSFORM CASTELLAN_USED_BY_${NAME} PREPEND castellan_ OUTPUT_VARIABLE USED)
   target_link_libraries(castellan_${NAME} ${KIND} castellan_flags ${USED} ${A_LINK})
-  if(TESTS)
+  if(TESTS AND BUILD_TESTING)
     unset(CASTELLAN_FILES_AT_ONCE)   # the cache's value applies again
     castellan_compile_together(${NAME}_test TESTS)
     add_executable(${NAME}_test ${TESTS})
     target_compile_options(${NAME}_test PRIVATE -O0)   # their time goes by in the libraries, and in the compiler
+    set_target_properties(${NAME}_test PROPERTIES CASTELLAN_UNOPTIMISED ON)
     target_compile_definitions(${NAME}_test PRIVATE CASTELLAN_SOURCE_DIR="${CMAKE_SOURCE_DIR}")   # tests find their data by it
     if(NAME STREQUAL "base")
       castellan_precompile(base_test precompiled_for_tests.h)
@@ -214,6 +215,7 @@ function(castellan_library NAME)
       target_link_libraries(castellan_${NAME}_for_tests PRIVATE castellan_${NAME})
       target_link_libraries(${NAME}_test PRIVATE castellan_${NAME}_for_tests)
     endif()
+    add_test(NAME ${NAME}_test COMMAND ${NAME}_test --gtest_brief=1 WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
     set_property(GLOBAL APPEND PROPERTY CASTELLAN_TESTS ${NAME}_test)
   endif()
 endfunction()

@@ -2,7 +2,7 @@
 # Castellan authors
 # What each library of src/layers.txt needs from outside.
 
-castellan_library(base LINK fmt::fmt PkgConfig::ISAL)
+castellan_library(base LINK fmt::fmt PkgConfig::ISAL ${CMAKE_DL_LIBS})
 castellan_library(metrics LINK fmt::fmt)
 
 # What common/config/typed_key.h checks names against.
@@ -44,7 +44,7 @@ endif()
 target_sources(castellan_wire PRIVATE ${MESSAGE_TABLES})
 set_source_files_properties(${MESSAGE_TABLES} PROPERTIES GENERATED TRUE)
 add_dependencies(castellan_wire castellan_messages)
-castellan_library(record LINK ZLIB::ZLIB PkgConfig::DEFLATE PkgConfig::LZ4 zstd::libzstd_shared PkgConfig::SNAPPY)
+castellan_library(record LINK castellan::xxhash ZLIB::ZLIB PkgConfig::DEFLATE PkgConfig::LZ4 zstd::libzstd_shared ${SNAPPY} castellan::snappy)
 castellan_library(raft COLD FOR_TESTS explorer)
 castellan_library(client_metrics COLD LINK PkgConfig::RE2)
 castellan_library(image)
@@ -76,7 +76,7 @@ castellan_library(coordinator COLD LINK spdlog::spdlog)
 castellan_library(share_fetch)
 castellan_library(tier COLD LINK spdlog::spdlog)
 castellan_library(broker RELEASE_FILES_AT_ONCE 24 LINK spdlog::spdlog)
-castellan_library(net LINK Boost::headers spdlog::spdlog Threads::Threads)
+castellan_library(net LINK castellan::boost spdlog::spdlog Threads::Threads)
 file(GLOB WEB_FILES CONFIGURE_DEPENDS server/web_ui/web/*)
 castellan_embed(server/web_ui/embedded.inc ${WEB_FILES})
 castellan_library(web_ui COLD LINK nlohmann_json::nlohmann_json)
@@ -85,9 +85,11 @@ castellan_library(node COLD LINK spdlog::spdlog Threads::Threads)
 add_custom_target(castellan_commit BYPRODUCTS ${GENERATED}/build_commit.cc COMMENT "Reading the commit" VERBATIM
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${GENERATED}/build_commit.cc -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 target_sources(castellan_node PRIVATE ${GENERATED}/build_commit.cc)
-castellan_library(leadership)
-castellan_library(sim EXCLUDE main.cc command_line.cc
-  APART cluster workloads tiered)
+if(BUILD_TESTING OR CASTELLAN_PLANTED_FAULTS)
+  castellan_library(leadership)
+  castellan_library(sim EXCLUDE main.cc command_line.cc
+    APART cluster workloads tiered)
+endif()
 set(EXAMPLES ${CMAKE_SOURCE_DIR}/config)
 castellan_embed(tools/dev/embedded.inc ${EXAMPLES}/combined.properties ${EXAMPLES}/cluster.properties ${EXAMPLES}/tiered.properties)
 castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json

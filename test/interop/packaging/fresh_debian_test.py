@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""The README's commands in a fresh Debian 12 with only git, make and sudo. Only with FRESH_DEBIAN=1, as root.
+"""The README's commands in a fresh Debian 12 and 13 with only git, make and sudo. Only with FRESH_DEBIAN=1, as root.
 
-It clones the last commit, so changes that are not committed are not tried. It builds everything, which takes an hour.
+It clones the last commit, so changes that are not committed are not tried. It builds everything, an hour for each.
 """
 
 import os
@@ -37,12 +37,15 @@ until grep -q 'Kafka Server started' /tmp/run.log; do kill -0 $! || { cat /tmp/r
 kcat -b localhost:9092 -t hello -P <<< "a first record"; kcat -b localhost:9092 -t hello -C -e"""
 
 
-class FreshDebian(unittest.TestCase):
+class Debian12(unittest.TestCase):
+    suite, python = "bookworm", "Python 3.11."
+
     @classmethod
     def setUpClass(cls):
         if not os.environ.get("FRESH_DEBIAN"):
             skip("scripts/proof debian runs these")
-        cls.root = debootstrap(Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "root", "git,make,sudo")
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.root = debootstrap(folder / "root", "git,make,sudo", cls.suite)
         for name in ("hosts", "resolv.conf"):
             shutil.copy(f"/etc/{name}", cls.root / "etc")
         # A mirror of the registries may have a certificate of a local authority.
@@ -73,7 +76,7 @@ class FreshDebian(unittest.TestCase):
         self.assertIn("a first record\n", self.shell(QUICKSTART, namespaces=["--net"]))
 
     def test_2_the_tests_load_with_debians_python(self):
-        self.assertIn("Python 3.11.2", self.shell("scripts/setup build test; python3 --version"))
+        self.assertIn(self.python, self.shell("scripts/setup build test; python3 --version"))
         self.shell(IMPORT_ALL)
 
     def test_3_make_test_passes_without_other_toolchains(self):
@@ -84,6 +87,10 @@ class FreshDebian(unittest.TestCase):
 
     def test_4_make_interop_passes(self):
         self.assertRegex(self.shell(f"{SYSTEM_AUTHORITIES} make interop", AS_ROOT), r"\d+ passed, 0 failed")
+
+
+class Debian13(Debian12):
+    suite, python = "trixie", "Python 3.13."
 
 
 if __name__ == "__main__":
