@@ -9,7 +9,7 @@
 #   make soak                 real nodes and clients under power failures and other faults; as root (test/soak/README.md)
 #   make install PREFIX=DIR   DIR/bin/castellan, and Kafka's script names beside it
 #   make sim                  the optimised simulator, build/sim/castellan-sim
-#   make package              a .deb and a .tar.gz for each of ARCHITECTURES, in build/packages
+#   make package              a .deb, a .tar.gz and the debug symbols for each of ARCHITECTURES, in build/packages
 #   make image                one container image for all ARCHITECTURES, in build/packages
 #   make release              the packages, the image, the chart and the sources with SHA256SUMS, in build/packages/VERSION
 # HACKING.md has the rest.
@@ -29,7 +29,9 @@ PROGRAMS = $(PRESETS:%=--program build/%/castellan)
 .PHONY: run cluster build test interop test-all test-programs test-server test-peers soak sim install package-programs package image release check asan tsan fuzz bench proof lint clean
 
 # The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
-test interop test-all soak asan tsan proof: export PATH := /usr/bin:$(PATH)
+# A conda environment with a compiler (environment.yml) stays first, because the build must use it.
+CONDA_COMPILER = $(and $(CONDA_PREFIX),$(wildcard $(CONDA_PREFIX)/bin/c++))
+test interop test-all soak asan tsan proof: export PATH := $(if $(CONDA_COMPILER),,/usr/bin:)$(PATH)
 
 run:
 	@scripts/run
@@ -90,6 +92,7 @@ package: package-programs
 	@scripts/setup package
 	@packaging/deb/build $(PROGRAMS)
 	@packaging/tarball/build $(PROGRAMS)
+	@packaging/symbols/build $(PROGRAMS)
 
 image: package-programs
 	@scripts/setup image

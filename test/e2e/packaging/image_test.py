@@ -11,6 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import containers, secure
+from lib.licence import assert_licence_in
 from lib.node import CLUSTER_ID, wait_until
 
 STARTED, RUNNING = "Kafka Server started", "Transitioning from RECOVERY to RUNNING"
@@ -42,6 +43,11 @@ def node(number=1, roles="broker,controller", voters=("kafka",), host="kafka"):
 
 def wait_until_healthy(container):
     wait_until(lambda: container.execute(*image.config["Healthcheck"]["Test"][1:]) == (0, "ready\n"), 60, container.log)
+
+
+class Files(unittest.TestCase):
+    def test_it_has_the_licence(self):
+        assert_licence_in(image.root / "usr/share/doc/castellan")
 
 
 class OneContainer(unittest.TestCase):

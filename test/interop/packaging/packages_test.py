@@ -19,6 +19,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import conda, containers, secure
 from lib.debian import debootstrap
+from lib.licence import assert_licence_in
 from lib.node import CLUSTER_ID, wait_until
 from lib.paths import INTEROP, ROOT, castellan_binary, need_program, skip
 from lib.secure import run
@@ -117,6 +118,7 @@ class Deb(OnAMachine):
 
         package = containers.build("deb", folder)
         self.install(package)
+        assert_licence_in(self.machine.root / "usr/share/doc/castellan")
         self.assertIn(self.shell("dpkg-query -W -f '${Version}' castellan"), package.name)
         self.assertEqual(self.shell("systemd-analyze verify /lib/systemd/system/castellan-*"), "")
         self.assertEqual(self.shell("stat -c %G:%a /etc/castellan /var/lib/castellan").split(), ["castellan:750"] * 2)
@@ -151,6 +153,7 @@ class Tarball(OnAMachine):
         home = self.machine.root / "any folder"
         home.mkdir()
         run("tar", "-xf", self.archive, "-C", home, "--strip-components=1")
+        assert_licence_in(home)
         self.assertIn("OpenSSL", (home / "share/doc/castellan/licences/libssl3").read_text())
         self.shell(f"""cd '/any folder'; ln -s "$PWD"/bin/* /usr/bin; echo '{TLS}' >> config/server.properties
             bin/kafka-storage.sh format --standalone -t $(castellan storage random-uuid) -c config/server.properties
@@ -194,8 +197,8 @@ class Release(unittest.TestCase):
         self.assertEqual(built.returncode, 0, built.stderr)
         files = Path(built.stdout.strip())
         checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=files, text=True).splitlines()
-        self.assertEqual(len(checked), 5)
-        self.assertEqual(len(list(files.iterdir())), 6)
+        self.assertEqual(len(checked), 6)
+        self.assertEqual(len(list(files.iterdir())), 7)
 
 
 if __name__ == "__main__":
