@@ -92,7 +92,7 @@ if(BUILD_TESTING OR CASTELLAN_PLANTED_FAULTS)
 endif()
 set(EXAMPLES ${CMAKE_SOURCE_DIR}/config)
 castellan_embed(tools/dev/embedded.inc ${EXAMPLES}/combined.properties ${EXAMPLES}/cluster.properties ${EXAMPLES}/tiered.properties)
-castellan_library(cli COLD LINK CLI11::CLI11 nlohmann_json::nlohmann_json
+castellan_library(cli COLD LINK CLI11::CLI11 Iconv::Iconv nlohmann_json::nlohmann_json
   APART admin balance container dev doctor groups pod records restore usage HOT records)
 
 add_executable(castellan main.cc)

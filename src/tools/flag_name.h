@@ -13,6 +13,8 @@
 
 #pragma once
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <initializer_list>
 #include <string_view>
@@ -47,3 +49,7 @@ using FlagNames = std::initializer_list<FlagName>;
 using OptionNames = std::initializer_list<OptionName>;
 
 }  // namespace castellan::cli
+
+// Since fmt 10, fmt::join does not format a class that only derives from std::string_view.
+template <size_t dashes>
+struct fmt::formatter<castellan::cli::DeclaredName<dashes>> : fmt::formatter<std::string_view> {};
