@@ -142,17 +142,8 @@ ControllerResult begin_elections(const Context& context, const std::vector<Parti
   return begin_sweep(context, {}, {}, std::move(sweep), {}, nullptr);
 }
 
-ControllerResult begin_restart(const Context& context, NodeId broker, PreviousShutdown shutdown, bool can_report,
-                               Finish finish) {
+ControllerResult begin_restart(const Context& context, NodeId broker, bool is_clean, bool can_report, Finish finish) {
   SlicedChange change{.kind = ChangeKind::departure, .broker = broker};
-  if (shutdown == PreviousShutdown::outdated && can_report) {
-    const auto is_affected = [broker](const Context& now, const image::Partition& partition) {
-      return has_in_isr_or_elr(broker)(now, partition) || image::contains(partition.last_known_elr(), broker);
-    };
-    return begin_sweep(context, std::move(change), {}, sweep_of_broker(broker, is_affected),
-                       {.unclean_shutdown = broker, .has_old_copy = true}, std::move(finish));
-  }
-  const bool is_clean = shutdown == PreviousShutdown::clean;
   if (!is_clean && (context.elr_enabled() || can_report)) {
     return begin_sweep(context, std::move(change), {}, sweep_of_broker(broker, has_in_isr_or_elr(broker)),
                        {.unclean_shutdown = broker}, std::move(finish));

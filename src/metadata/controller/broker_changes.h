@@ -20,13 +20,6 @@ namespace castellan::controller {
 // Adds the records and the reply that follow the last partition, in the same slice.
 using Finish = std::function<void(const Context&, ControllerResult&)>;
 
-// What the log directories of a new incarnation show of the previous one.
-enum class PreviousShutdown : uint8_t {
-  clean,
-  unclean,
-  outdated,  // They record the clean shutdown of an earlier incarnation, as a restored backup does.
-};
-
 // False only if the broker is known to lead nothing. It looks at no more partitions than a slice does.
 bool may_lead_something(const Context& context, NodeId broker);
 
@@ -40,8 +33,7 @@ ControllerResult begin_elections(const Context& context, const image::BrokerRegi
 // The same for these partitions, whose logs are due to be compared.
 ControllerResult begin_elections(const Context& context, const std::vector<image::PartitionKey>& partitions);
 // A new incarnation takes over from the old one. `can_report`: it reports its logs (unclean_recovery.h).
-ControllerResult begin_restart(const Context& context, NodeId broker, PreviousShutdown shutdown, bool can_report,
-                               Finish finish);
+ControllerResult begin_restart(const Context& context, NodeId broker, bool is_clean, bool can_report, Finish finish);
 ControllerResult begin_unregistration(const Context& context, NodeId broker, Finish finish);
 // `failed` are directories of the registration.
 ControllerResult begin_directory_failure(const Context& context, const image::BrokerRegistration& broker,

@@ -171,13 +171,6 @@ void append_registration(const Context& context, Heartbeats& heartbeats, const w
   result.reply = Reply::of(std::move(response));
 }
 
-// `closed_at` is the broker epoch in the marker of a clean shutdown, or -1.
-PreviousShutdown previous_shutdown(const BrokerRegistration* existing, int64_t closed_at) {
-  if (planted(Fault::lost_power_in_sync)) return PreviousShutdown::clean;
-  if (existing == nullptr || closed_at < 0 || closed_at > existing->epoch.value) return PreviousShutdown::unclean;
-  return closed_at == existing->epoch.value ? PreviousShutdown::clean : PreviousShutdown::outdated;
-}
-
 // Nothing if the broker is fenced, has another epoch, or is about to be fenced anyway.
 std::optional<ControllerResult> fence_without_request(const Context& context, NodeId id, BrokerEpoch epoch, std::string_view reason) {
   const BrokerRegistration* broker = context.image.cluster.broker(id);
@@ -211,13 +204,11 @@ ControllerResult register_broker(const Context& context, Heartbeats& heartbeats,
     append_registration(context, heartbeats, request, result);
     return result;
   }
-  const PreviousShutdown shutdown = previous_shutdown(existing, version >= 3 ? request.previous_broker_epoch : -1);
+  // Stored "none" is -2 where the request's is -1, so that none never counts as a clean shutdown.
+  const int64_t previous = existing != nullptr ? existing->epoch.value : -2;
+  const bool clean = (version >= 3 && previous == request.previous_broker_epoch) || planted(Fault::lost_power_in_sync);
   const auto reports = wire::decode_log_reports(request.unknown_tagged_fields);
-  return begin_restart(context, id, shutdown, reports && reports->has_value(), [&heartbeats, request, shutdown](const Context& now, ControllerResult& last) {
-    if (shutdown == PreviousShutdown::outdated) {
-      last.notes.push_back(fmt::format("The log directories of broker {} were closed at broker epoch {}, before its previous registration. They may be an old copy",
-                                       request.broker_id, request.previous_broker_epoch));
-    }
+  return begin_restart(context, id, clean, reports && reports->has_value(), [&heartbeats, request](const Context& now, ControllerResult& last) {
     // Of all that was checked, only the owner of a directory can change between two slices.
     const auto checked = now.metadata_version().directory_assignment_supported() ? check_directories(now, request) : Result<void>();
     if (checked) return append_registration(now, heartbeats, request, last);

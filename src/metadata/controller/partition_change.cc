@@ -129,7 +129,7 @@ class Change {
 
   void record_last_known_leader() {
     if (!rules_.elr_enabled) return;
-    if (record_.leader == no_node.value && now_.last_known_elr.empty() && !target_.forgets_last_leader) record_.last_known_elr.emplace({now_.leader.value});
+    if (record_.leader == no_node.value && now_.last_known_elr.empty()) record_.last_known_elr.emplace({now_.leader.value});
     else if ((record_.leader >= 0 || target_.forgets_last_leader) && !now_.last_known_elr.empty()) record_.last_known_elr.emplace();
   }
 

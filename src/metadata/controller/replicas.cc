@@ -52,8 +52,6 @@ void append_leader_and_isr_changes(const Context& context, std::span<const Parti
     topic->partition(key.partition)->copy_to(now);
     PartitionTarget target(now);
     if (going.unclean_shutdown != no_node) target.unclean_shutdown = {going.unclean_shutdown};
-    target.forgets_last_leader =
-        going.has_old_copy && (now.leader == going.unclean_shutdown || image::contains(now.last_known_elr, going.unclean_shutdown));
     std::erase_if(target.isr, [&](NodeId id) { return id == going.removed || id == going.unclean_shutdown; });
     // Without ELR the last member stays in the ISR. This records that it may have lost records.
     if (going.unclean_shutdown != no_node && target.isr.empty() && !rules.elr_enabled) target.recovery = image::LeaderRecoveryState::RECOVERING;

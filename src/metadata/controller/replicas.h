@@ -15,7 +15,6 @@ struct BrokerGoing {
   NodeId removed = no_node;           // leaves ISRs, leads nothing
   NodeId added = no_node;             // counts as active although it is still marked fenced
   NodeId unclean_shutdown = no_node;  // leaves ISRs and ELRs: its disk may lack what it had acknowledged
-  bool has_old_copy = false;          // That broker may lack synced records too, so it no longer counts as the last leader.
 };
 
 // The rules for changing one partition, as things stand.

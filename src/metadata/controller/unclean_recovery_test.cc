@@ -42,13 +42,6 @@ class UncleanRecoveryTest : public testing::TestWithParam<bool> {
     if (is_clean) request.previous_broker_epoch = cluster_.heartbeat_of(id).broker_epoch;
     ASSERT_EQ(cluster_.register_broker(request).error_code, 0);
   }
-  void restore_backup(int32_t id, int64_t broker_epoch) {
-    auto request = TestCluster::registration_of(id, ++incarnation_);
-    request.unknown_tagged_fields.push_back(wire::encode_log_reports({}));
-    request.previous_broker_epoch = broker_epoch;
-    ASSERT_EQ(cluster_.register_broker(request).error_code, 0);
-    EXPECT_TRUE(cluster_.last.notes.front().ends_with("They may be an old copy"));
-  }
   wire::LogReport report_of(int64_t end) const {
     return {.partition = {cluster_.image.topics.by_name("t")->id, 0},
             .leader_epoch = cluster_.partition("t").leader_epoch().value,
@@ -132,34 +125,6 @@ TEST_P(UncleanRecoveryTest, a_new_disk_with_the_old_directory_id_waits_for_every
   EXPECT_EQ(leader(), -1);
   start_with(2, 100);
   EXPECT_EQ(leader(), 2);
-}
-
-TEST_P(UncleanRecoveryTest, a_last_leader_with_a_restored_backup_waits_for_every_other_replica_if_elr_is_enabled) {
-  const int64_t epoch_of_backup = cluster_.heartbeat_of(3).broker_epoch;
-  stop_all();
-  restart(3, true, {}, true);
-  pass(10s);
-  restore_backup(3, epoch_of_backup);
-  report(3, 80);
-  fail_over();
-  start_with(1, 90);
-  report(3, 80);
-  pass(600s, {1, 3});
-  EXPECT_EQ(leader(), GetParam() ? -1 : 1);
-  start_with(2, 100);
-  EXPECT_EQ(leader(), GetParam() ? 2 : 1);
-}
-
-TEST_P(UncleanRecoveryTest, a_backup_on_another_replica_leaves_the_last_leader_known) {
-  const int64_t epoch_of_backup = cluster_.heartbeat_of(1).broker_epoch;
-  stop_all();
-  restart(1);
-  pass(10s);
-  restore_backup(1, epoch_of_backup);
-  report(1, 10);
-  start_with(3, 100);
-  pass(31s, {1, 3});
-  EXPECT_EQ(leader(), 3);
 }
 
 TEST_P(UncleanRecoveryTest, a_reassignment_removes_no_replica_before_the_comparison) {

@@ -38,7 +38,7 @@ class LostBrokers {
       // Its disks are gone, so it is eligible for nothing.
       const auto context = [&] { return controller.context(replay_.tip(), {.wall = now_}, next_); };
       auto result =
-          controller::begin_restart(context(), id, controller::PreviousShutdown::unclean, true, [lost = *broker](const auto& /*context*/, auto& last) {
+          controller::begin_restart(context(), id, false, true, [lost = *broker](const auto& /*context*/, auto& last) {
             controller::append_fence_record(lost, last.records);
           });
       for (; result.rest; result = controller.next_slice(context())) {

@@ -93,26 +93,6 @@ class LogComparison(unittest.TestCase):
         self.wait_for_values(b"first", b"second")
         wait_until(lambda: not (first.data / "t-0" / "castellan.records-lost").exists(), 60, first.log_tail)
 
-    def test_a_last_leader_with_a_restored_backup_is_not_elected_by_the_timeout(self):
-        self.begin(**{"castellan.unclean.recovery.timeout.ms": "0"})
-        first, second, third = self.brokers
-        third.stop()
-        first.stop()
-        shutil.copytree(first.data, first.folder / "backup")
-        first.start()
-        self.write(b"second", acks=-1)
-        self.kill_in_turn(second, first)
-        second.start()  # It leaves the ELR.
-        second.stop()
-        self.controller.restart()  # It forgets that report.
-        shutil.rmtree(first.data)
-        (first.folder / "backup").rename(first.data)
-        self.start(first, third)
-        self.wait_for_line(self.controller, "waits for broker 2: replica 1 ends at offset 1")
-        second.start()
-        self.cluster.wait_all_in_sync()
-        self.wait_for_values(b"first", b"second")
-
     def wait_for_line(self, node, text):
         wait_until(lambda: text in node.log_text(), 60, node.log_tail)
 
