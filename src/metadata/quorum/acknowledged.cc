@@ -85,8 +85,10 @@ Result<void> AcknowledgedFile::write(const Acknowledged& acknowledged) {
 }
 
 Result<void> AcknowledgedFile::sync() {
-  TRY(const auto file, files_.open(path_, io::OpenMode::read_write));
-  return file->sync();
+  if (!file_) {
+    TRY(file_, files_.open(path_, io::OpenMode::read_write));
+  }
+  return file_->sync();
 }
 
 }  // namespace castellan::quorum

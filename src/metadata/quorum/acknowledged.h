@@ -42,8 +42,10 @@ class AcknowledgedFile {
   // Nothing when the file is absent. One that holds no whole record is CORRUPT_MESSAGE, named.
   Result<std::optional<Acknowledged>> read();
   Result<void> write(const Acknowledged& acknowledged);
-  // What is in the file, which is there, outlives a power cut from here on. Any thread.
+  // What is in the file, which is there, outlives a power cut from here on. The file stays open.
   Result<void> sync();
+  // For a sync on another thread. It is null only if no write waits for a sync.
+  std::shared_ptr<io::File> open_file() const { return file_; }
   const std::string& path() const { return path_; }
 
  private:
@@ -58,7 +60,7 @@ class AcknowledgedFile {
 
   io::FileSystem& files_;
   std::string path_;
-  std::unique_ptr<io::File> file_;
+  std::shared_ptr<io::File> file_;
   std::optional<int64_t> sequence_;  // of the newest place; none: not read yet
 };
 

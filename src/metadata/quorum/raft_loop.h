@@ -183,7 +183,6 @@ class RaftLoop final : public Loop {
   bool check_position_file(const Result<void>& done);
   std::optional<raft::LogPosition> position_at(Offset end) const;
   bool write_acknowledged(Offset end);
-  void check_acknowledged_sync(const Result<void>& synced);
   void acknowledge(int64_t sync_id, Offset end);
   void record_acknowledged();
 

@@ -19,9 +19,10 @@ Result<void> RaftLoop::create_position_files() {
     return unless_shortage(file.write({cluster_id_, core_config_.directory, position}));
   };
   if (core_config_.can_become_voter) {
-    // The previous process may have been killed between a write and its sync.
-    if (surroundings_.files.exists(acknowledged_file_.path())) TRY_VOID(unless_shortage(acknowledged_file_.sync()));
     TRY_VOID(create(acknowledged_file_, recovered_.log.last()));
+    // The previous process may have been killed between a write and its sync. This also opens the file, so that a
+    // commit needs no free descriptor.
+    if (surroundings_.files.exists(acknowledged_file_.path())) TRY_VOID(unless_shortage(acknowledged_file_.sync()));
   }
   return create(committed_file_, {});
 }
@@ -60,17 +61,12 @@ bool RaftLoop::write_acknowledged(Offset end) {
   return true;
 }
 
-void RaftLoop::check_acknowledged_sync(const Result<void>& synced) {
-  // An operator may have removed the file.
-  if (!synced && !io::is_not_found(synced.error())) check_position_file(synced);
-}
-
 // The core learns of a sync of the log only when the position is on disk too.
 void RaftLoop::acknowledge(int64_t sync_id, Offset end) {
-  if (!write_acknowledged(end)) return finish_sync(sync_id);
-  surroundings_.log_sync.post([this, sync_id] {
-    surroundings_.raft.post([this, sync_id, synced = acknowledged_file_.sync()] {
-      check_acknowledged_sync(synced);
+  if (!write_acknowledged(end) || !acknowledged_file_.open_file()) return finish_sync(sync_id);
+  surroundings_.log_sync.post([this, sync_id, file = acknowledged_file_.open_file()] {
+    surroundings_.raft.post([this, sync_id, synced = file->sync()] {
+      check_position_file(synced);
       finish_sync(sync_id);
     });
   });
@@ -82,7 +78,7 @@ void RaftLoop::record_acknowledged() {
   const Offset synced = core_->log().synced_end;
   const bool is_being_synced =
       acknowledged_ && acknowledged_->offset > synced && position_at(acknowledged_->offset) == acknowledged_;
-  if (!is_being_synced && write_acknowledged(synced)) check_acknowledged_sync(acknowledged_file_.sync());
+  if (!is_being_synced && write_acknowledged(synced)) check_position_file(acknowledged_file_.sync());
 }
 
 }  // namespace castellan::quorum

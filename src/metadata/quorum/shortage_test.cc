@@ -118,5 +118,18 @@ TEST_F(ShortageTest, a_new_controller_without_room_for_what_it_acknowledges_serv
   EXPECT_TRUE(files.exists(node.directory + "/" + std::string(acknowledged_name)));
 }
 
+TEST_F(ShortageTest, the_acknowledged_position_is_synced_without_a_free_descriptor) {
+  start();
+  files.fail_when([](Operation operation, const std::string& /*path*/) {
+    return operation == Operation::open ? std::optional(EMFILE) : std::nullopt;
+  });
+  const Offset before = node.node().view().high_watermark;
+  ASSERT_TRUE(world.run_until([&] { return node.node().view().high_watermark > before; }));
+  const Offset committed = node.node().view().high_watermark;
+  node.kill();
+  files.fail_when(nullptr);
+  EXPECT_GE((*AcknowledgedFile(files, node.directory).read())->position.offset, committed);
+}
+
 }  // namespace shortage_test
 }  // namespace castellan::quorum
