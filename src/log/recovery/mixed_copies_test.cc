@@ -139,16 +139,29 @@ TEST(MixedCopies, a_segment_that_is_restored_after_its_loss_was_accepted_stays) 
 }
 
 TEST(MixedCopies, a_restored_segment_stays_although_an_earlier_release_has_extended_an_entry_over_it) {
-  Copied replica;
-  replica.append_up_to(15);
-  auto manifest = replica.back_up(manifest_suffix);
-  auto content = decode_manifest(manifest.begin()->second).value();
-  content.segments.erase(4);
-  content.segments.at(0).end_offset = 8;
-  manifest.begin()->second = encode_manifest(content);
-  replica.restore(manifest, true);
-  replica.start();
-  EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
+  for (const int64_t compacted_end : {0, 12}) {
+    for (const bool is_predecessor_damaged : {false, true}) {
+      Copied replica;
+      replica.append_up_to(15);
+      auto manifest = replica.back_up(manifest_suffix);
+      auto content = decode_manifest(manifest.begin()->second).value();
+      content.segments.erase(4);
+      content.segments.at(0).end_offset = 8;
+      manifest.begin()->second = encode_manifest(content);
+      auto predecessor = replica.back_up(segment_file_name(0, log_suffix));
+      Bytes& bytes = predecessor.begin()->second;
+      constexpr size_t magic_position = 16;
+      if (is_predecessor_damaged) bytes[bytes.size() / 4 * 3 + magic_position] = 0x7f;  // in its last batch
+      manifest.merge(predecessor);
+      replica.restore(manifest, true);
+      replica.options.compacted_end = compacted_end;
+      replica.start();
+      EXPECT_TRUE(replica.log->segments().contains(4)) << compacted_end << " " << is_predecessor_damaged;
+      if (!is_predecessor_damaged) {
+        EXPECT_EQ(replica.read_all(*replica.log).size(), 15U);
+      }
+    }
+  }
 }
 
 TEST(MixedCopies, the_copy_of_a_repair_stays_beside_the_manifest_from_before_it) {

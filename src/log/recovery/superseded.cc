@@ -10,17 +10,25 @@ namespace castellan::log {
 
 namespace {
 
-// Returns the offset behind the segment's batches if they reach into the next segment, and otherwise that segment's
-// base offset. One batch is not enough, because no checksum covers its offset.
-Result<int64_t> overlapping_end(Segment& segment) {
+// The valid batches of a sealed segment that reach into the next one.
+struct Overlap {
+  int64_t batches = 0;
+  int64_t end = 0;
+  bool has_invalid_bytes = false;
+};
+
+Result<Overlap> find_overlap(Segment& segment) {
   const int64_t base = segment.base_offset(), next_base = segment.limit_offset();
   TRY(const int64_t end_within_limit, segment.read_next_offset());
-  if (end_within_limit <= next_base) return next_base;
+  Overlap overlap;
+  if (end_within_limit <= next_base) return overlap;
   TRY(const auto file, segment.file());
   SegmentScanner scanner(*file, 0, segment.size(), base, base, INT64_MAX, ScanDepth::checksums);
-  int64_t beyond = 0;
-  TRY_VOID(scanner.for_each([&](const record::BatchView& batch) { beyond += batch.last_offset() >= next_base; }));
-  return beyond >= 2 && scanner.bad().empty() ? scanner.next_offset() : next_base;
+  TRY_VOID(
+      scanner.for_each([&](const record::BatchView& batch) { overlap.batches += batch.last_offset() >= next_base; }));
+  overlap.end = scanner.next_offset();
+  overlap.has_invalid_bytes = !scanner.bad().empty();
+  return overlap;
 }
 
 // The sealed segment replaces all others below the result. The manifest or the cleaner's checkpoint must record that.
@@ -32,16 +40,15 @@ Result<int64_t> superseded_end(const LogParts& log, const OpenOptions& options, 
       entry && entry->size == segment.size() && !log.manifest.content().damaged.contains(segment.base_offset());
   const int64_t recorded_end = is_recorded ? entry->end_offset : options.compacted_end;
   if (recorded_end <= next_base) return next_base;
-  // A segment that reaches beyond the entry may be the copy of a repair that has ended before it changed the manifest.
-  if (is_recorded && may_be_compacted(options, log.config) && log.segments.contains(recorded_end)) {
-    // Release 1.0.0 also extends an entry over a lost segment, which an operator may have restored.
-    if (recorded_end <= options.compacted_end) return recorded_end;
-    TRY(const int64_t batches_end, segment.read_next_offset());
-    if (batches_end > next_base) return recorded_end;
-  }
-  TRY(const int64_t end, overlapping_end(segment));
+  // Release 1.0.0 also extends an entry over a lost segment, which an operator may have restored. Only overlapping
+  // batches show a merge.
+  TRY(const Overlap overlap, find_overlap(segment));
   segment.let_go();
-  return end <= recorded_end ? end : next_base;
+  if (overlap.batches == 0) return next_base;
+  // A segment that reaches beyond the entry may be the copy of a repair that has ended before it changed the manifest.
+  if (is_recorded && may_be_compacted(options, log.config) && log.segments.contains(recorded_end)) return recorded_end;
+  // Without that entry one batch is not enough, because no checksum covers its offset.
+  return overlap.batches >= 2 && !overlap.has_invalid_bytes && overlap.end <= recorded_end ? overlap.end : next_base;
 }
 
 Result<void> set_superseded_aside(LogParts& log, SegmentSet::Iterator at, WallTime now, Findings& findings) {
