@@ -17,9 +17,12 @@ size_t common_length(const Records& left, const Records& right) {
 
 size_t World::committed_in(const ExploredBroker& each) const { return common_length(committed_, each.disk.records); }
 
+// A replica has a record that a comparison has given up, and knows it as committed.
 bool World::has_copy_of_given_up() const {
-  return std::ranges::any_of(brokers_, [this](const ExploredBroker& each) {
-    return common_length(given_up_, each.disk.records) > committed_in(each);
+  return std::ranges::any_of(controller_.partition().replicas(), [this](NodeId id) {
+    const ExploredBroker& each = broker(id);
+    const size_t high_watermark = each.is_serving() ? each.hosted->state.high_watermark() : each.disk.high_watermark;
+    return std::min(common_length(given_up_, each.disk.records), high_watermark) > committed_in(each);
   });
 }
 
