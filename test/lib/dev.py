@@ -7,8 +7,11 @@ with Dev("--topic", "t") as dev:
 """
 
 import json
+import os
 import select
 import subprocess
+import tempfile
+import unittest
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +20,8 @@ from lib.messages import ask
 from lib.paths import castellan_binary
 
 TIMEOUT = 120
+BATCH = wire.record_batch([(b"k", b"v")])
+RECORDS = [(0, b"k", b"v")]
 
 
 def port_of(address: str) -> int:
@@ -85,3 +90,34 @@ class Dev:
     def stop(self) -> tuple[int, str, str]:
         self.process.terminate()
         return self.wait()
+
+
+class DevCase(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.temporary, self.data = self.folder / "tmp", self.folder / "my data"
+        self.temporary.mkdir()
+
+    def launch(self, *options: object, **popen_options: Any) -> Dev:
+        variables = {**os.environ, "TMPDIR": str(self.temporary)}
+        return self.enterContext(Dev(*options, **{"env": variables, "cwd": self.folder, **popen_options}))
+
+    def start(self, *options: object, **popen_options: Any) -> Dev:
+        dev = self.launch(*options, **popen_options)
+        dev.wait_ready()
+        return dev
+
+    def assert_serves(self, dev: Dev) -> None:
+        """No request is retried."""
+        with dev.connect() as connection:
+            connection.init_producer_id()
+            self.assertEqual(connection.produce("t", 0, BATCH), (0, 0))
+            self.assertEqual(read_in_group(connection, "g", "t"), RECORDS)
+
+    def assert_refused(self, words: str, *options: object, **popen_options: Any) -> None:
+        dev = self.launch(*options, **popen_options)
+        dev.process.wait(120)
+        code, output, errors = dev.wait()
+        self.assertEqual((code, output), (1, ""), errors)
+        self.assertIn(words, errors)
+        self.assertEqual(list(self.temporary.iterdir()), [])

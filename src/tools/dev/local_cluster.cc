@@ -4,10 +4,13 @@
 #include "tools/dev/local_cluster.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <filesystem>
+#include <ostream>
 #include <sstream>
 #include <system_error>
 #include <thread>
@@ -16,6 +19,7 @@
 #include "common/base/trimmed.h"
 #include "log/directory/meta_properties.h"
 #include "tools/dev/node_plan.h"
+#include "tools/dev/own_directories.h"
 #include "tools/exceptions.h"
 #include "tools/input_file.h"
 #include "tools/storage/format.h"
@@ -59,10 +63,26 @@ Result<std::unique_ptr<io::FileLock>> lock_folder(const std::string& folder, int
   return mistake("another castellan dev is running in {}. Stop it, or use another folder", folder);
 }
 
+// The file may hold passwords, so its replacement has its mode before it has content.
+Result<void> replace_keeping_mode(const std::string& path, std::string_view text, io::FileSystem& files) {
+  struct stat old{};
+  if (::stat(path.c_str(), &old) != 0) return files.replace_file(path, as_bytes(text));
+  const std::string temporary = path + ".tmp";
+  TRY_VOID(files.remove(temporary));
+  TRY(const auto file, files.open(temporary, io::OpenMode::create_new));
+  [[maybe_unused]] const int needs_root = ::chown(temporary.c_str(), old.st_uid, old.st_gid);
+  if (::chmod(temporary.c_str(), old.st_mode & ALLPERMS) != 0)
+    return unexpected(io::storage_error("set the mode of", temporary, errno));
+  TRY_VOID(file->write_at(0, as_bytes(text)));
+  TRY_VOID(file->sync());
+  TRY_VOID(files.rename(temporary, path));
+  return files.sync_directory(io::parent(path));
+}
+
 Result<void> write_settings(const LocalNode& node, io::FileSystem& files) {
   TRY_VOID(files.make_directories(node.folder));
   if (const auto stored = read_input(node.settings_file(), files); stored && *stored == node.settings) return {};
-  return files.replace_file(node.settings_file(), as_bytes(node.settings));
+  return replace_keeping_mode(node.settings_file(), node.settings, files);
 }
 
 // The id in a file. A missing file gets a new id.
@@ -73,12 +93,6 @@ Result<Uuid> stored_id(const std::string& path, Environment& environment) {
   const auto id = Uuid::parse(trimmed(text, " \r\n"));
   if (!id) return mistake("{} does not hold an id: {}. Restore the file", path, id.error().message);
   return *id;
-}
-
-bool is_formatted(const LocalNode& node, const io::FileSystem& files) {
-  return std::ranges::any_of(node.config.all_directories(), [&](const std::string& directory) {
-    return files.exists(io::join(directory, log::meta_properties_name));
-  });
 }
 
 Result<InitialVoters> initial_voters(const LocalCluster& cluster, const LocalNode& node, Environment& environment) {
@@ -160,10 +174,17 @@ Result<LocalCluster> prepare_cluster(const Options& options, const std::string& 
   io::FileSystem& files = environment.files;
   LocalCluster cluster;
   TRY(cluster.folder, absolute_folder(folder));
+  TRY_VOID(check_stored_nodes(options, cluster.folder, files));  // a refused folder gets no lock file either
   TRY(cluster.lock, lock_folder(cluster.folder, node_count_of(options, cluster.folder, files), files));
   TRY(cluster.nodes, plan_nodes(options, cluster.folder, ports, files));
   if (options.has_tiered_storage) TRY_VOID(files.make_directories(io::join(cluster.folder, "bucket")));
-  for (const LocalNode& node : cluster.nodes) TRY_VOID(write_settings(node, files));
+  for (const LocalNode& node : cluster.nodes) {
+    TRY_VOID(write_settings(node, files));
+    if (node.former_folder.empty()) continue;
+    environment.err << fmt::format(
+        "castellan dev: the folder was copied or moved from {}. {} now uses the data in {}\n", node.former_folder,
+        node.settings_file(), cluster.folder);
+  }
   for (const LocalNode& node : cluster.nodes) {
     if (!is_formatted(node, files)) TRY_VOID(format_node(cluster, node, environment));
   }

@@ -2,7 +2,7 @@
 // Castellan authors
 
 // Prepares the data folder of `castellan dev`: chooses the ports, writes each node's settings, and formats new nodes.
-// It deletes nothing, and it formats no node that has a meta.properties file.
+// It deletes nothing, and it formats no node that has a meta.properties file or a directory outside its folder.
 //
 //   one node                      three nodes
 //   server.properties, log/       cluster-id, node-N/server.properties, node-N/directory-id, node-N/log/
@@ -30,6 +30,7 @@ struct LocalNode {
   config::ConfigMap overrides;  // the user's, and those for the web page
   config::ServerConfig config;  // the settings with the overrides
   std::string web_page;         // the URL; empty if it is off, or if the file configures it
+  std::string former_folder;    // the data folder that its file named before it was copied or moved; otherwise empty
 
   std::string settings_file() const;
   std::string output_file() const;

@@ -11,6 +11,7 @@
 #include "client/endpoint.h"
 #include "common/config/table.h"
 #include "tools/dev/node_settings.h"
+#include "tools/dev/own_directories.h"
 #include "tools/directory_spelling.h"
 #include "tools/exceptions.h"
 #include "tools/input_file.h"
@@ -47,9 +48,20 @@ Result<LocalNode> read_node(std::string folder, const io::FileSystem& files) {
   return node;
 }
 
+Result<std::vector<LocalNode>> read_nodes(int count, const std::string& folder, const io::FileSystem& files) {
+  std::vector<LocalNode> nodes;
+  for (int id = 1; id <= count; ++id) {
+    TRY(LocalNode node, read_node(count == 1 ? folder : io::join(folder, fmt::format("node-{}", id)), files));
+    nodes.push_back(std::move(node));
+  }
+  TRY_VOID(follow_moved_folder(folder, nodes, files));
+  return nodes;
+}
+
 Result<std::vector<LocalNode>> plan_single_node(const Options& options, const std::string& folder,
                                                 PortReservations& ports, const io::FileSystem& files) {
-  TRY(LocalNode node, read_node(folder, files));
+  TRY(auto nodes, read_nodes(1, folder, files));
+  LocalNode& node = nodes.front();
   const auto stored = addresses_in(node.settings);
   if (node.settings.empty()) {
     TRY(const NodeAddresses addresses, reserve_addresses(options.port.value_or(default_port), ports));
@@ -61,7 +73,7 @@ Result<std::vector<LocalNode>> plan_single_node(const Options& options, const st
     TRY(const NodeAddresses addresses, reserve_addresses(*options.port, ports));
     node.settings = with_ports(node.settings, *stored, addresses.client_port, addresses.controller_port);
   }
-  return std::vector{std::move(node)};
+  return nodes;
 }
 
 // The voters' addresses are stored in the metadata, so a cluster keeps its ports.
@@ -85,11 +97,7 @@ Result<void> complete_cluster(const Options& options, const std::string& folder,
 
 Result<std::vector<LocalNode>> plan_three_nodes(const Options& options, const std::string& folder,
                                                 PortReservations& ports, const io::FileSystem& files) {
-  std::vector<LocalNode> nodes;
-  for (int id = 1; id <= cluster_size; ++id) {
-    TRY(LocalNode node, read_node(io::join(folder, fmt::format("node-{}", id)), files));
-    nodes.push_back(std::move(node));
-  }
+  TRY(auto nodes, read_nodes(cluster_size, folder, files));
   const auto existing = std::ranges::find_if(nodes, [](const LocalNode& node) { return !node.settings.empty(); });
   if (existing != nodes.end()) {
     TRY_VOID(complete_cluster(options, folder, *existing, nodes, ports));
@@ -108,7 +116,10 @@ Result<std::vector<LocalNode>> plan_three_nodes(const Options& options, const st
   return nodes;
 }
 
-Result<void> parse_settings(LocalNode& node, const io::FileSystem& files) {
+Result<void> configure_node(const Options& options, const std::string& folder, LocalNode& node,
+                            const io::FileSystem& files) {
+  if (options.has_tiered_storage) node.settings = with_tiered_storage(node.settings, io::join(folder, "bucket"));
+  node.overrides = options.overrides;
   TRY(auto properties, config::parse_properties(node.settings, node.settings_file()));
   for (const auto& [key, value] : node.overrides) properties.insert_or_assign(key, value);
   auto parsed = config::ServerConfig::parse(java_compat::resolve_providers_leniently(properties));
@@ -118,7 +129,7 @@ Result<void> parse_settings(LocalNode& node, const io::FileSystem& files) {
   }
   settle_directory_names(*parsed, files);
   node.config = std::move(*parsed);
-  return {};
+  return check_own_directories(node, files);
 }
 
 // The ports of an existing file. The node itself reports a conflict on another interface.
@@ -157,14 +168,20 @@ int node_count_of(const Options& options, const std::string& folder, const io::F
   return options.node_count.value_or(has_only_cluster ? cluster_size : 1);
 }
 
+Result<void> check_stored_nodes(const Options& options, const std::string& folder, const io::FileSystem& files) {
+  TRY(auto nodes, read_nodes(node_count_of(options, folder, files), folder, files));
+  for (LocalNode& node : nodes) {
+    if (!node.settings.empty()) TRY_VOID(configure_node(options, folder, node, files));
+  }
+  return {};
+}
+
 Result<std::vector<LocalNode>> plan_nodes(const Options& options, const std::string& folder, PortReservations& ports,
                                           const io::FileSystem& files) {
   const bool is_single = node_count_of(options, folder, files) == 1;
   TRY(auto nodes, (is_single ? plan_single_node : plan_three_nodes)(options, folder, ports, files));
   for (LocalNode& node : nodes) {
-    if (options.has_tiered_storage) node.settings = with_tiered_storage(node.settings, io::join(folder, "bucket"));
-    node.overrides = options.overrides;
-    TRY_VOID(parse_settings(node, files));
+    TRY_VOID(configure_node(options, folder, node, files));
     TRY_VOID(reserve_listeners(node, is_single, ports));
   }
   // Last, so that the search for a page's port skips the ports of all listeners.

@@ -16,6 +16,9 @@ namespace castellan::cli::dev {
 // The options' count. Without one, 3 if the folder has only a cluster, and otherwise 1.
 int node_count_of(const Options& options, const std::string& folder, const io::FileSystem& files);
 
+// Fails if an existing server.properties is invalid, or names directories that must not be used.
+Result<void> check_stored_nodes(const Options& options, const std::string& folder, const io::FileSystem& files);
+
 // Errors name the port, the file or the setting, and the remedy.
 Result<std::vector<LocalNode>> plan_nodes(const Options& options, const std::string& folder, PortReservations& ports,
                                           const io::FileSystem& files);

@@ -77,6 +77,17 @@ std::string with_tiered_storage(std::string text, std::string_view bucket) {
   return text;
 }
 
+std::string with_setting(std::string_view text, const std::string& key, std::string_view value) {
+  const config::ConfigMap present{{key, properties_in(text)[key]}};
+  std::string result;
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    result += properties_in(line) == present ? config::format_property(key, value) : std::string(line);
+    text.remove_prefix(line.size());
+  }
+  return result;
+}
+
 std::optional<NodeAddresses> addresses_in(std::string_view text) {
   const std::string listeners = properties_in(text)["listeners"];
   for (const std::string_view host : {"localhost", "127.0.0.1"}) {

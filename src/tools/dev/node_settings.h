@@ -29,6 +29,9 @@ std::string cluster_node_settings(int id, const NodeAddresses& addresses, std::s
 // Unchanged if the text already enables or disables tiered storage.
 std::string with_tiered_storage(std::string text, std::string_view bucket);
 
+// Replaces each line that gives the key its present value. A value that continues on another line is not replaced.
+std::string with_setting(std::string_view text, const std::string& key, std::string_view value);
+
 // Nothing unless the first listener is PLAINTEXT on localhost or 127.0.0.1, as in a new file.
 std::optional<NodeAddresses> addresses_in(std::string_view text);
 // Replaces both ports wherever they follow the host.

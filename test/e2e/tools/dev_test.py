@@ -7,20 +7,15 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib import wire
-from lib.dev import Dev, port_of, read_in_group
+from lib.dev import BATCH, RECORDS, DevCase, port_of
 from lib.messages import ask
 from lib.node import free_ports, wait_until
 from lib.paths import ROOT, castellan_binary
-
-BATCH = wire.record_batch([(b"k", b"v")])
-RECORDS = [(0, b"k", b"v")]
 
 
 def is_running(pid):
@@ -29,37 +24,6 @@ def is_running(pid):
         return Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z"
     except OSError:
         return False
-
-
-class DevCase(unittest.TestCase):
-    def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.temporary, self.data = self.folder / "tmp", self.folder / "my data"
-        self.temporary.mkdir()
-
-    def launch(self, *options, **popen_options):
-        variables = {**os.environ, "TMPDIR": str(self.temporary)}
-        return self.enterContext(Dev(*options, **{"env": variables, "cwd": self.folder, **popen_options}))
-
-    def start(self, *options, **popen_options):
-        dev = self.launch(*options, **popen_options)
-        dev.wait_ready()
-        return dev
-
-    def assert_serves(self, dev):
-        """No request is retried."""
-        with dev.connect() as connection:
-            connection.init_producer_id()
-            self.assertEqual(connection.produce("t", 0, BATCH), (0, 0))
-            self.assertEqual(read_in_group(connection, "g", "t"), RECORDS)
-
-    def assert_refused(self, words, *options, **popen_options):
-        dev = self.launch(*options, **popen_options)
-        dev.process.wait(120)
-        code, output, errors = dev.wait()
-        self.assertEqual((code, output), (1, ""), errors)
-        self.assertIn(words, errors)
-        self.assertEqual(list(self.temporary.iterdir()), [])
 
 
 class Starting(DevCase):
