@@ -30,14 +30,19 @@ using std::chrono::milliseconds;
 constexpr milliseconds check_interval_min{2};
 constexpr milliseconds check_interval_max{200};
 constexpr size_t log_lines_shown = 5;
+constexpr size_t crash_lines_max = 1000;  // other threads may log during a stack trace
 
+// After a crash they begin shortly before the stack trace, where the node has printed the reason.
 std::string last_lines(const std::string& path) {
   std::deque<std::string> lines;
   std::ifstream file(path);
   for (std::string line; std::getline(file, line);) {
     lines.push_back(line);
-    if (lines.size() > log_lines_shown) lines.pop_front();
+    if (lines.size() > crash_lines_max) lines.pop_front();
   }
+  const auto trace = std::find(lines.rbegin(), lines.rend(), "Stack trace:");
+  const size_t trace_lines = trace == lines.rend() ? 0 : static_cast<size_t>(trace - lines.rbegin()) + 1;
+  while (lines.size() > trace_lines + log_lines_shown) lines.pop_front();
   std::string text;
   for (const std::string& line : lines) text += "\n  " + line;
   return text;

@@ -132,6 +132,20 @@ class Stopping(DevCase):
         os.kill(dev.ready["nodes"][0]["pid"], signal.SIGKILL)
         self.assertEqual(dev.process.wait(60), 1)
 
+    def test_the_reason_and_the_whole_stack_trace_of_a_crash_are_shown(self):
+        dev = self.start()
+        node = dev.ready["nodes"][0]
+        report = ["CHECK failed: the reason", "Stack trace:", *(f"  #{frame} castellan" for frame in range(64))]
+        os.kill(node["pid"], signal.SIGSTOP)
+        with open(node["log"], "a") as log:
+            log.write("\n".join(["an early line", *["a later line"] * 100, *report, ""]))
+        os.kill(node["pid"], signal.SIGVTALRM)  # the node prints no report of its own for this signal
+        os.kill(node["pid"], signal.SIGCONT)
+        code, _, errors = dev.wait()
+        self.assertEqual(code, 1)
+        self.assertIn("\n  ".join(["a later line", *report]), errors)
+        self.assertLess(errors.count("a later line"), 10)
+
     def test_it_stops_if_nobody_can_read_its_line(self):
         with open("/dev/full", "w") as full:
             command = [castellan_binary(), "dev", "--port", "0", "--json"]
