@@ -43,8 +43,8 @@ std::vector<CatalogEntry> record_tools() {
                     {"Write a record with a key",
                      "echo alice:book | castellan console-producer --topic orders --reader-property parse.key=true "
                      "--reader-property key.separator=:"}}},
+      // A consumer also commits offsets without --group, if a property sets group.id.
       {.tool = "console-consumer",
-       .changes_cluster = with("--group"),
        .examples = {{"Print the first record of a topic",
                      "castellan console-consumer --topic orders --from-beginning --max-messages 1"},
                     {"Read in a group, which remembers its position",
@@ -204,7 +204,6 @@ std::vector<CatalogEntry> test_tools() {
            {{"Send 1,000 records of 100 bytes without a rate limit",
              "castellan producer-perf-test --topic orders --num-records 1000 --record-size 100 --throughput -1"}}},
       {.tool = "consumer-perf-test",
-       .changes_cluster = with("--group"),
        .examples = {{"Read 1,000 records", "castellan consumer-perf-test --topic orders --num-records 1000"}}},
       {.tool = "share-consumer-perf-test",
        .examples = {{"Read 1,000 records in a share group",

@@ -136,7 +136,8 @@ TEST(PreparedCall, variables_do_not_change_what_a_command_means) {
 
 TEST(PreparedCall, a_changing_command_names_the_cluster_of_a_variable) {
   for (const char* line : {"topics delete --topic t", "console-producer --topic t", "balance drain --brokers 1",
-                           "features --upgrade-all", "consumer-groups reset-offsets --execute"})
+                           "features --upgrade-all", "consumer-groups reset-offsets --execute",
+                           "console-consumer --topic t --command-property group.id=g", "consumer-perf-test --topic t"})
     EXPECT_EQ(prepare(line, address).notice, "Using the cluster at a:1 (CASTELLAN_BOOTSTRAP_SERVER).\n") << line;
   for (const char* line : {"topics list", "balance drain --brokers 1 --dry-run", "features describe", "get-offsets"}) {
     EXPECT_EQ(prepare(line, address).notice, "") << line;
