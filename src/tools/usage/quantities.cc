@@ -49,6 +49,10 @@ Result<int64_t> parse_size(std::string_view text) {
   const auto bytes = scaled(text, size_units);
   if (!bytes)
     return mistake("'{}' is not a size. Give a whole number of bytes, or one with a unit: 500kB, 50MB, 1GiB", text);
+  if (text.ends_with('b') && text != words::lower_case(text)) {
+    return mistake("'{}' is ambiguous, because b can mean bits. For bytes, write {}B", text,
+                   text.substr(0, text.size() - 1));
+  }
   if (*bytes == INT64_MAX) return mistake("'{}' is too large. The limit is {} bytes", text, INT64_MAX);
   return *bytes;
 }
@@ -58,6 +62,10 @@ Result<int64_t> parse_time(std::string_view text, std::chrono::milliseconds unit
   auto count = parse_number<int64_t>(text);
   bool is_whole = true;
   if (const auto milliseconds = scaled(text, time_units)) {
+    if (text.ends_with('M')) {
+      return mistake("'{}' is ambiguous, because M can mean months. For minutes, write {}", text,
+                     words::lower_case(text));
+    }
     count = *milliseconds / unit.count();
     is_whole = *milliseconds % unit.count() == 0;
   }

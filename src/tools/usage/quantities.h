@@ -17,11 +17,12 @@
 
 namespace castellan::cli::usage {
 
-// In bytes. kB, MB, GB and TB are powers of 1000. KiB, MiB, GiB and TiB are powers of 1024. Case is ignored.
+// In bytes. kB, MB, GB and TB are powers of 1000. KiB, MiB, GiB and TiB are powers of 1024.
+// Case is ignored, but a spelling of bits such as Mb is refused.
 Result<int64_t> parse_size(std::string_view text);
 
 // In multiples of `unit`, which is one second or one millisecond. The units are ms, s, m, h and d.
-// The result fits 32 bits.
+// Case is ignored, but M is refused. The result fits 32 bits.
 Result<int64_t> parse_time(std::string_view text, std::chrono::milliseconds unit);
 
 }  // namespace castellan::cli::usage

@@ -40,6 +40,14 @@ TEST(Quantities, times_are_converted_to_the_unit_of_their_option) {
     EXPECT_TRUE(text_of(parse_time(text, second)).contains("is not a time")) << text;
 }
 
+TEST(Quantities, spellings_of_bits_and_months_are_refused) {
+  EXPECT_EQ(text_of(parse_size("50Mb")), "'50Mb' is ambiguous, because b can mean bits. For bytes, write 50MB");
+  EXPECT_TRUE(text_of(parse_size("1Gib")).ends_with("write 1GiB"));
+  EXPECT_EQ(text_of(parse_time("1M", second)), "'1M' is ambiguous, because M can mean months. For minutes, write 1m");
+  EXPECT_EQ(text_of(parse_size("50KB")), "50000");
+  EXPECT_EQ(text_of(parse_time("1H", second)), "3600");
+}
+
 TEST(Quantities, the_parser_hands_the_tool_plain_numbers) {
   using enum Option::Type;
   const auto option = [](std::string_view name, Option::Type type) {
