@@ -159,7 +159,9 @@ Result<void> complete(ContainerPlan& plan, const config::ConfigMap& variables, c
   if (!has_mounted_file(root, files)) {  // then that image derives nothing
     for (const std::string_view key : keys_that_default_to_one) plan.set_default(std::string(key), "1");
     plan.set_default("controller.listener.names", "CONTROLLER");
-    if (is_controller && !has_static_voters) plan.set_default("controller.quorum.bootstrap.servers", "localhost:9093");
+    plan.has_default_bootstrap_server =
+        is_controller && !has_static_voters && !plan.settings.contains("controller.quorum.bootstrap.servers");
+    if (plan.has_default_bootstrap_server) plan.set("controller.quorum.bootstrap.servers", default_bootstrap_server);
     TRY_VOID(secure_listeners(plan, variables, root, files));
   }
   choose_cluster_id(plan, variables, files);

@@ -10,6 +10,8 @@
 
 namespace castellan::cli::bitnami {
 
+inline constexpr std::string_view default_bootstrap_server = "localhost:9093";
+
 // Whether the container was written for that image. A stray KAFKA_CFG_* variable beside KAFKA_PROCESS_ROLES does not
 // make it one: it must not get that image's default accounts.
 bool is_meant(const config::ConfigMap& variables, const std::string& root, const io::FileSystem& files);

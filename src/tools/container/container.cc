@@ -10,7 +10,9 @@
 
 #include "common/base/words.h"
 #include "tools/command_line.h"
+#include "tools/container/first_voters.h"
 #include "tools/container/properties.h"
+#include "tools/input_file.h"
 #include "tools/tools.h"
 
 namespace castellan::cli {
@@ -28,10 +30,12 @@ CommandLine container_command_line() {
       {"--secrets-dir", "", value, false, 0,
        "The folder with the files that KAFKA_SSL_* name. Default: /etc/kafka/secrets."},
       {"--root-dir", "", value, false, 0, "The folder with the volumes var/lib/kafka/data and bitnami. Default: /."}};
+  std::vector<Option> format_options = folders;
+  format_options.push_back({"--config", "", value, false, 0, "The file that the node will run, if it is another one."});
   return {"castellan container",
           "Prepares a node from KAFKA_* variables, as the images apache/kafka, cp-kafka and bitnami/kafka do.",
           {{"configure", "Writes server.properties.", folders},
-           {"format", "Formats new directories for the server.properties that was written.", folders},
+           {"format", "Formats new directories for the server.properties that was written.", format_options},
            {"setup",
             "Writes server.properties, and formats new directories with $CLUSTER_ID and $CASTELLAN_FORMAT_OPTIONS.",
             folders}}};
@@ -53,7 +57,12 @@ Result<ContainerPlan> prepare_container(const std::string& path, const Parsed& p
                                  .secrets = parsed.value("--secrets-dir").value_or("/etc/kafka/secrets"),
                                  .root = parsed.value("--root-dir").value_or("")};
   TRY(ContainerPlan plan, plan_container(variables, folders, files));
-  if (parsed.command == "format") return plan;
+  if (parsed.command == "format") {
+    TRY(const std::string text, read_input(path, files));
+    TRY(plan.settings, config::parse_properties(text, path));
+    plan.warnings.clear();  // `configure` has printed them
+    return plan;
+  }
   // In place: it may be a mount point, and each start writes it again.
   TRY(const auto file, files.open(path, io::OpenMode::create));
   TRY_VOID(file->truncate(0));
@@ -69,13 +78,15 @@ int run_container(std::span<const std::string> arguments, Environment& environme
   const Parsed parsed = container_command_line().parse(arguments, environment.files);
   if (parsed.exit_code) return end_with(*parsed.exit_code, parsed.message, environment);
   config::ConfigMap variables = process_variables();
-  const auto path = io::join(parsed.value("--final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
-  const auto plan = prepare_container(path, parsed, variables, environment.files);
+  auto path = io::join(parsed.value("--final-configs-dir").value_or("/opt/kafka/config"), "server.properties");
+  if (parsed.command == "format") path = parsed.value("--config").value_or(path);
+  auto plan = prepare_container(path, parsed, variables, environment.files);
   if (!plan) return end_with(Result<void>(unexpected(plan.error())), environment);
-  if (parsed.command != "format") {  // `configure` has printed them
-    for (const std::string& warning : plan->warnings) environment.err << "WARN " << warning << "\n";
-  }
-  if (parsed.command == "configure" || !plan->formats) return 0;
+  const bool formats = parsed.command != "configure" && plan->formats;
+  const Result<void> chosen = formats ? choose_first_voters(*plan, variables, environment.files) : Result<void>();
+  for (const std::string& warning : plan->warnings) environment.err << "WARN " << warning << "\n";
+  if (!chosen) return end_with(chosen, environment);
+  if (!formats) return 0;
 
   if (plan->cluster_id.empty())
     return end_with(1, "CLUSTER_ID is not set: give all nodes the same one.\n", environment);

@@ -154,40 +154,6 @@ Result<void> check_zookeeper(ContainerPlan& plan, const config::ConfigMap& varia
   return {};
 }
 
-// A new controller of a dynamic quorum needs a format option that says who the first voters are.
-Result<void> choose_first_voters(ContainerPlan& plan, const config::ConfigMap& variables, bool is_bitnami,
-                                 const io::FileSystem& files) {
-  const auto chooses_voters = [](std::string_view word) {
-    return word == "-s" || word == "-N" || word.starts_with("-I") || word == "--standalone" ||
-           word.contains("initial-controllers") || word.starts_with("--controller-quorum-voters");
-  };
-  if (!plan.formats || !text_at(plan.settings, "process.roles").contains("controller") ||
-      !text_at(plan.settings, "controller.quorum.voters").empty() ||
-      std::ranges::any_of(words::split(text_at(variables, "CASTELLAN_FORMAT_OPTIONS"), ' '), chooses_voters) ||
-      std::ranges::any_of(plan.format_options, chooses_voters))
-    return {};
-  // With this variable cp-kafka formats a controller that joins a running quorum.
-  if (words::lower_case(text_at(variables, "IS_DYNAMIC_QUORUM")) == "true") {
-    plan.format_options.emplace_back("--no-initial-controllers");
-    return {};
-  }
-  if (!is_bitnami) return {};
-  if (text_at(variables, "KAFKA_KRAFT_VERSION") == "0") {
-    return fail(ErrorCode::INVALID_CONFIG,
-                "KAFKA_KRAFT_VERSION=0 asks for a static quorum, which needs its voters. Set "
-                "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS, or remove KAFKA_KRAFT_VERSION");
-  }
-  plan.format_options.emplace_back("--standalone");
-  const std::string_view servers = text_at(plan.settings, "controller.quorum.bootstrap.servers");
-  if (servers.contains(',') && !is_formatted(plan, files)) {
-    plan.warnings.push_back(fmt::format(
-        "this controller starts a quorum of its own, although its bootstrap servers are {}. To form one quorum, give "
-        "all controllers KAFKA_INITIAL_CONTROLLERS. To join one, set CASTELLAN_FORMAT_OPTIONS=--no-initial-controllers",
-        servers));
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<ContainerPlan> plan_container(config::ConfigMap variables, const ContainerFolders& folders,
@@ -195,6 +161,8 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
   ContainerPlan plan;
   const bool is_bitnami = bitnami::is_meant(variables, folders.root, files);
   if (is_bitnami) TRY_VOID(bitnami::prepare(variables, files));
+  plan.is_bitnami = is_bitnami;
+  plan.kraft_version = text_at(variables, "KAFKA_KRAFT_VERSION");
   config::ConfigMap settings = settings_of_variables(variables, is_bitnami);
   TRY(std::string beneath, mounted_text(folders, files));
   // The defaults keep one replica of everything: they must not shine through on a node of a cluster.
@@ -219,7 +187,6 @@ Result<ContainerPlan> plan_container(config::ConfigMap variables, const Containe
     choose_data_directory(plan, folders.root, is_bitnami, describes_node, files);
   if (is_bitnami) TRY_VOID(bitnami::complete(plan, variables, folders.root, files));
   TRY_VOID(check_zookeeper(plan, variables, describes_node, files));
-  TRY_VOID(choose_first_voters(plan, variables, is_bitnami, files));
   return plan;
 }
 

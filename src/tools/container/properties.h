@@ -25,7 +25,10 @@ struct ContainerPlan {
   std::string properties;      // the text of server.properties
   config::ConfigMap settings;  // the same, parsed
   std::string cluster_id;
+  bool is_bitnami = false;
+  std::string kraft_version;  // Bitnami's variable
   bool formats = true;
+  bool has_default_bootstrap_server = false;
   std::vector<std::string> format_options;
   std::vector<std::string> warnings;
 
