@@ -17,6 +17,8 @@ constexpr int64_t mebibyte = 1 << 20;
 constexpr int64_t ample_bytes = 10'240 * mebibyte;  // however large the disk is
 // A throttle pauses a copy for up to its window, which is 11 s by default.
 constexpr std::chrono::seconds max_throttle_pause{60};
+// A throttle does not explain a pause if its rate allows the missing bytes so many times per second.
+constexpr int64_t ample_rate_factor = 10;
 
 std::string with_runbook(std::string_view action, std::string_view page) {
   return fmt::format("{}. See doc/operations/runbooks/{}.md.", action, page);
@@ -41,7 +43,12 @@ Explanation explain_unopened(const Broker& broker, NodeId id) {
           with_runbook("Search that broker's log for the partition's name", "offline-replicas")};
 }
 
-std::optional<Explanation> throttle_of(const Cluster& cluster, const Replica& leader, const Replica& follower) {
+struct Throttle {
+  int64_t rate = no_throttle;
+  Explanation explanation;
+};
+
+std::optional<Throttle> throttle_of(const Cluster& cluster, const Replica& leader, const Replica& follower) {
   const int64_t sending = leader.is_throttled_as_leader ? cluster.broker(leader.broker).leader_rate : no_throttle;
   const int64_t receiving =
       follower.is_throttled_as_follower ? cluster.broker(follower.broker).follower_rate : no_throttle;
@@ -50,22 +57,31 @@ std::optional<Explanation> throttle_of(const Cluster& cluster, const Replica& le
   const bool is_at_leader = sending < receiving;
   const NodeId owner = is_at_leader ? leader.broker : follower.broker;
   const std::string key = fmt::format("{}.replication.throttled.rate", is_at_leader ? "leader" : "follower");
-  return Explanation{
+  Explanation explanation{
       follower.broker, reason::throttle,
       fmt::format("A replication throttle limits the copy to broker {}: {} is {} on broker {}.", follower.broker, key,
                   rate == hidden_rate ? "set" : fmt::format("{} bytes per second", rate), owner),
       fmt::format("If that is too slow, raise or delete it: kafka-configs.sh --alter --entity-type brokers "
                   "--entity-name {} --delete-config {}. For a cluster-wide default, use --entity-default.",
                   owner, key)};
+  return Throttle{rate, std::move(explanation)};
 }
 
 // The follower and its leader are running, and both can append.
 Explanation explain_copy(const Cluster& cluster, const Replica& leader, const Replica& follower) {
   const NodeId id = follower.broker;
   const bool is_behind = follower.bytes >= 0 && follower.bytes < leader.bytes;
-  const auto throttle = throttle_of(cluster, leader, follower);
+  auto throttle = throttle_of(cluster, leader, follower);
   const Duration idle_for = is_behind ? cluster.broker(id).idle_for : Duration();
-  if (throttle && idle_for < max_throttle_pause) return *throttle;
+  if (throttle && idle_for < confirmation_time) return throttle->explanation;
+  if (throttle && idle_for < max_throttle_pause &&
+      (throttle->rate == hidden_rate || throttle->rate / ample_rate_factor < cluster.missing_bytes)) {
+    throttle->explanation.cause +=
+        " The replica does not grow: the throttle has paused the copy, or the copy is stalled.";
+    throttle->explanation.remedy +=
+        " If it still does not grow, search the follower's log for \"is not copied from broker\".";
+    return throttle->explanation;
+  }
   if (idle_for >= confirmation_time) {
     return {id, reason::stalled,
             fmt::format("Broker {} is behind the leader, broker {}, and its replica does not grow. The admin APIs do "
@@ -75,7 +91,7 @@ Explanation explain_copy(const Cluster& cluster, const Replica& leader, const Re
                          "the ACLs between both brokers",
                          "under-replicated")};
   }
-  if (follower.is_adding) {
+  if (follower.is_adding && !cluster.lacks_quorum_leader) {
     return {id, reason::reassignment, fmt::format("A reassignment is adding a replica on broker {}.", id),
             "Wait until it ends. kafka-reassign-partitions.sh --list shows the reassignments."};
   }
@@ -84,6 +100,7 @@ Explanation explain_copy(const Cluster& cluster, const Replica& leader, const Re
             with_runbook("Wait while it catches up. If the lag grows, check its disk, network and CPU",
                          "under-replicated")};
   }
+  if (cluster.lacks_quorum_leader) return explain_lost_quorum();
   const bool has_both_sizes = follower.bytes >= 0 && leader.bytes >= 0;
   return {id, reason::unknown,
           fmt::format("The reason is unknown: broker {} is running, and {}.", id,
@@ -115,6 +132,15 @@ bool is_full(const Directory& directory) {
 
 bool is_filling(const Directory& directory) {
   return has_sizes(directory) && directory.free_bytes < std::min(directory.total_bytes / 10, ample_bytes);
+}
+
+Explanation explain_lost_quorum() {
+  return {
+      no_node, reason::no_quorum_leader,
+      "The quorum has no leader, or its leader cannot be reached. No partition can change its leader or its ISR, and "
+      "the brokers' metadata may be outdated.",
+      with_runbook("Start a majority of the voters. If they are running, run the doctor on their configurations",
+                   "no-active-controller")};
 }
 
 Explanation explain_space(NodeId broker, const Directory& directory) {
@@ -200,6 +226,7 @@ Explanation why_not_leader(const Cluster& cluster, const Partition& partition, c
         with_runbook("Bring back a replica of the ISR or the ELR. An unclean election can lose records",
                      "offline-partitions")};
   }
+  if (cluster.lacks_quorum_leader) return explain_lost_quorum();
   return {id, reason::unknown,
           fmt::format("Broker {} is running, and it is unknown why it does not lead. The controller may be waiting to "
                       "compare the replicas' logs.",

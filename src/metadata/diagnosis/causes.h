@@ -15,6 +15,7 @@ namespace castellan::diagnosis {
 bool is_full(const Directory& directory);
 bool is_filling(const Directory& directory);
 
+Explanation explain_lost_quorum();
 Explanation explain_space(NodeId broker, const Directory& directory);
 Explanation explain_offline_directory(NodeId broker, const Directory& directory);
 

@@ -88,6 +88,9 @@ struct Cluster {
   size_t default_replication_factor = 1;
   std::map<NodeId, Broker> brokers;
   std::vector<Partition> partitions;  // Those for which is_healthy() holds may be left out.
+  bool lacks_quorum_leader = false;   // The quorum has no leader, or the brokers cannot reach it.
+  // From History: by how much all replicas outside an ISR are smaller than their leaders'. They may share a throttle.
+  int64_t missing_bytes = 0;
 
   // An unlisted broker for an unknown id.
   const Broker& broker(NodeId id) const;

@@ -25,6 +25,7 @@ struct EffectText {
 EffectText text_of(Effect effect) {
   using enum Effect;
   switch (effect) {
+    case no_quorum_leader: return {"no_quorum_leader"};
     case no_leader: return {"no_leader", "These partitions have no leader"};
     case refuses_writes: return {"refuses_writes", "These partitions have their leader there, and refuse writes"};
     case under_min_isr: return {"under_min_isr", "These partitions refuse writes with acks=all"};
@@ -115,7 +116,8 @@ bool needs_confirmation(const Cluster& cluster, const Partition& partition) {
     if (replica.missing_for) return !replica.is_offline && *replica.missing_for < confirmation_time;
     if (replica.is_in_sync || partition.leader == no_node) return false;
     const std::string_view found = why_out_of_sync(cluster, partition, replica).reason;
-    return found == reason::lagging || found == reason::reassignment || found == reason::unknown;
+    return found == reason::lagging || found == reason::reassignment || found == reason::throttle ||
+           found == reason::unknown;
   });
 }
 
@@ -145,6 +147,7 @@ Diagnosis diagnose(const Cluster& cluster) {
   Diagnosis diagnosis;
   std::map<Problem, std::vector<TopicPartition>> found;
   std::vector<Problem> general = broker_problems(cluster);
+  if (cluster.lacks_quorum_leader) general.push_back({Effect::no_quorum_leader, explain_lost_quorum()});
   if (auto cordon = cordon_problem(cluster)) general.push_back(std::move(*cordon));
   for (const Problem& problem : general) {
     found.try_emplace(problem);

@@ -24,6 +24,7 @@ namespace castellan::diagnosis {
 // The worst comes first.
 enum class Effect : uint8_t {
   // Errors.
+  no_quorum_leader,
   no_leader,
   refuses_writes,
   under_min_isr,
@@ -45,6 +46,7 @@ std::string_view name_of(Effect effect);
 
 // Scripts read these names.
 namespace reason {
+inline constexpr std::string_view no_quorum_leader = "no-quorum-leader";
 inline constexpr std::string_view broker_down = "broker-down";
 inline constexpr std::string_view broker_fenced = "broker-fenced";
 inline constexpr std::string_view broker_stopping = "broker-stopping";

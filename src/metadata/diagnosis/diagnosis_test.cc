@@ -165,6 +165,43 @@ TEST(Diagnosis, a_copy_is_stalled_when_it_is_behind_and_keeps_its_size) {
   EXPECT_EQ(observed(70s, 30), "reassignment_blocked stalled 2");
 }
 
+TEST(Diagnosis, a_throttle_explains_a_pause_only_if_its_rate_is_low) {
+  Case test;
+  test.replica(2).bytes = 200;
+  test.broker(2).follower_rate = 1'000'000;
+  test.throttle("follower", "*");
+  History history;
+  history.observe(test.cluster, MonotonicTime{});
+  EXPECT_EQ(test.lines(), Lines{"under_replicated throttle 2"});
+  EXPECT_TRUE(diagnose(test.cluster).is_provisional);
+  EXPECT_FALSE(test.cause().contains("stalled"));
+  history.observe(test.cluster, MonotonicTime{} + confirmation_time);
+  EXPECT_EQ(test.lines(), Lines{"under_replicated stalled 2"});
+  for (const int64_t rate : {int64_t{1000}, hidden_rate}) {
+    test.broker(2).follower_rate = rate;
+    EXPECT_EQ(test.lines(), Lines{"under_replicated throttle 2"});
+    EXPECT_TRUE(test.cause().ends_with("the throttle has paused the copy, or the copy is stalled.")) << test.cause();
+  }
+  test.broker(2).follower_rate = 1'000'000;
+  test.cluster.partitions.push_back(Partition(test.partition()));
+  test.cluster.partitions.back().replicas.front().bytes = 100 * mebibyte;
+  test.cluster.partitions.back().replicas.back().bytes = 0;
+  history.observe(test.cluster, MonotonicTime{} + 2 * confirmation_time);
+  EXPECT_EQ(test.lines(), Lines{"under_replicated throttle 2"}) << "a large copy shares the rate";
+}
+
+TEST(Diagnosis, a_quorum_without_a_leader_is_an_error_and_replaces_unknown_reasons) {
+  Case test;
+  test.cluster.lacks_quorum_leader = true;
+  const std::string quorum = "no_quorum_leader no-quorum-leader -1";
+  EXPECT_EQ(test.lines(), (Lines{quorum, "under_replicated no-quorum-leader -1"}));
+  test.partition().leader = no_node;
+  EXPECT_EQ(test.lines(), (Lines{quorum, "no_leader no-quorum-leader -1", "no_leader not-eligible 2"}));
+  test.cluster.partitions.clear();
+  EXPECT_EQ(test.lines(), Lines{quorum});
+  EXPECT_TRUE(is_error(Effect::no_quorum_leader));
+}
+
 TEST(Diagnosis, a_partition_below_its_minimum_isr_names_the_setting_and_the_missing_replica) {
   Case test;
   test.broker(2).state = fenced;

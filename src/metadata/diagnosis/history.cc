@@ -10,11 +10,15 @@ namespace castellan::diagnosis {
 void History::observe(Cluster& cluster, MonotonicTime measured) {
   const auto copied_before = std::exchange(copied_, {});
   const auto missing_before = std::exchange(missing_since_, {});
+  cluster.missing_bytes = 0;
   for (Partition& partition : cluster.partitions) {
+    const Replica* leader = partition.replica(partition.leader);
     for (Replica& replica : partition.replicas) {
       if (!replica.is_in_sync && replica.bytes >= 0) {
         int64_t& sum = copied_[replica.broker].bytes;
         sum = saturating_add(sum, replica.bytes);
+        if (leader != nullptr && leader->bytes > replica.bytes)
+          cluster.missing_bytes = saturating_add(cluster.missing_bytes, leader->bytes - replica.bytes);
       }
       if (!replica.missing_for) continue;
       const std::pair key(partition.name, replica.broker);

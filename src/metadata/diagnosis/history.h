@@ -21,7 +21,8 @@ inline constexpr std::chrono::seconds confirmation_time{3};
 
 class History {
  public:
-  // Sets Broker::idle_for and Replica::missing_for. `measured` is the time of the cluster's sizes.
+  // Sets Broker::idle_for, Replica::missing_for and Cluster::missing_bytes.
+  // `measured` is the time of the cluster's sizes.
   void observe(Cluster& cluster, MonotonicTime measured);
 
  private:

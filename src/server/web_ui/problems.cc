@@ -88,14 +88,18 @@ diagnosis::Partition partition_in(const image::Image& image, const TopicHealth::
 bool Problems::update(const Facts& facts, const TopicHealth& topics, const Logs& logs,
                       const std::function<Standing(NodeId)>& standing_of) {
   auto brokers = brokers_in(facts, logs, standing_of);
-  if (image_ == topics.image && surveyed_at_ == logs.begun && brokers_ == brokers) return false;
+  const bool lacks_quorum_leader = facts.leader == no_node || standing_of(facts.leader).reach == Reach::down;
+  if (image_ == topics.image && surveyed_at_ == logs.begun && brokers_ == brokers &&
+      cluster_.lacks_quorum_leader == lacks_quorum_leader)
+    return false;
   image_ = topics.image;
   surveyed_at_ = logs.begun;
   brokers_ = brokers;
   cluster_ = {.listener = facts.config->inter_broker_listener_name,
               .default_replication_factor =
                   static_cast<size_t>(std::max<int64_t>(1, facts.config->values.integer("default.replication.factor"))),
-              .brokers = std::move(brokers)};
+              .brokers = std::move(brokers),
+              .lacks_quorum_leader = lacks_quorum_leader};
   for (const TopicHealth::Row& row : topics.rows) {
     for (const auto& [index, state] : row.topic->partitions) {
       diagnosis::Partition partition = partition_in(*facts.image, row, index, logs, cluster_);

@@ -48,6 +48,7 @@ struct Subject {
   UnreachableBrokers unreachable_brokers = {};
   // From check_quorum(): the voters and observers that the leader knows.
   size_t quorum_members = 0;
+  bool lacks_quorum_leader = false;  // it has reported no-leader
 };
 
 // The addresses of live brokers.
@@ -95,7 +96,9 @@ void check_request_size(std::string_view limited, std::string_view key, int64_t 
                         Report& report);
 
 // Why replicas are outside the ISR and why partitions refuse writes. It can take a few seconds.
-void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable, Report& report);
+void report_lost_quorum(Report& report);
+void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable, bool lacks_quorum_leader,
+                  Report& report);
 void report_incomplete(std::string_view what, const Error& error, const client::admin::Admin& admin, Report& report);
 // A running cluster of either program, through its brokers or its controllers.
 void check_cluster(const client::ClusterOptions& options, Report& report);

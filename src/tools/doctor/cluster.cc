@@ -188,7 +188,7 @@ void check_topics(Admin& admin, size_t brokers, ClusterNotes& notes, Report& rep
   if (topics->by_name.contains(std::string(catalog::metadata_topic))) check_remote_metadata_settings(admin, report);
 }
 
-void check_voters(Admin& admin, Report& report) {
+Result<QuorumDescription> describe_quorum(Admin& admin) {
   wire::DescribeQuorumRequest request;
   request.topics.emplace_back().topic_name = metadata_topic_name;
   request.topics.front().partitions.emplace_back();
@@ -198,10 +198,21 @@ void check_voters(Admin& admin, Report& report) {
   };
   const auto response = admin.ask<wire::DescribeQuorumResponse>("describeMetadataQuorum",
                                                                 client::admin::Route::controller(), request, code_of);
-  const auto outcome = response ? client::outcome(code_of(*response)) : unexpected(response.error());
-  if (!outcome) return report_incomplete("The quorum", outcome.error(), admin, report);
-  if (response->topics.empty()) return;
-  const QuorumDescription& quorum = response->topics.front().partitions.front();
+  if (!response) return unexpected(response.error());
+  TRY_VOID(client::outcome(code_of(*response)));
+  if (response->topics.empty()) return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the response has no partition");
+  return response->topics.front().partitions.front();
+}
+
+// The admin client retries a response that says "no leader" until its timeout.
+bool shows_no_leader(const Result<QuorumDescription>& quorum) {
+  if (quorum) return quorum->leader_id < 0;
+  const ErrorCode code = quorum.error().code;
+  return code == ErrorCode::REQUEST_TIMED_OUT || code == ErrorCode::NOT_LEADER_OR_FOLLOWER ||
+         code == ErrorCode::NOT_CONTROLLER;
+}
+
+void check_voters(const QuorumDescription& quorum, Report& report) {
   for (const auto& voter : quorum.current_voters) {
     if (voter.last_fetch_timestamp >= time_of(quorum) - silent_voter_ms) continue;
     report.warning("voter-down", fmt::format("The voter {} does not fetch from the quorum leader", voter.replica_id),
@@ -228,12 +239,16 @@ void check_cluster(const client::ClusterOptions& options, Report& report) {
   if (distinct < nodes->size()) return;  // Further requests would reach the wrong node.
   ClusterNotes notes;
   for (const client::admin::Node& node : *nodes) check_node(admin, node, notes, report);
+  const auto quorum = describe_quorum(admin);
+  const bool lacks_quorum_leader = notes.unreachable.size() < nodes->size() && shows_no_leader(quorum);
+  if (lacks_quorum_leader) report_lost_quorum(report);
+  else if (!quorum) report_incomplete("The quorum", quorum.error(), admin, report);
   if (!options.controllers) {
-    check_health(admin, notes.unreachable, report);
+    check_health(admin, notes.unreachable, lacks_quorum_leader, report);
     check_topics(admin, nodes->size(), notes, report);
   }
   check_throttles(admin, notes, report);
-  check_voters(admin, report);
+  if (quorum && !lacks_quorum_leader) check_voters(*quorum, report);
 }
 
 }  // namespace castellan::cli::doctor

@@ -17,6 +17,7 @@ using diagnosis::Effect;
 
 std::string_view check_of(Effect effect) {
   switch (effect) {
+    case Effect::no_quorum_leader: return "no-leader";
     case Effect::no_leader: return "offline-partitions";
     case Effect::refuses_writes: return "writes-refused";
     case Effect::under_min_isr: return "under-min-isr";
@@ -49,12 +50,16 @@ struct Examination {
 };
 
 // It observes a second time if that can tell a stalled copy from a slow one, or an offline replica from a new one.
-Result<Examination> examine_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable) {
+Result<Examination> examine_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable,
+                                   bool lacks_quorum_leader) {
   diagnosis::History history;
   const auto examine = [&](MonotonicTime time) -> Result<Examination> {
     TRY(Observation observation, observe_cluster(admin, unreachable));
+    observation.cluster.lacks_quorum_leader = lacks_quorum_leader;
     history.observe(observation.cluster, time);
     diagnosis::Diagnosis found = diagnose(observation.cluster);
+    // The check that has asked the quorum reports it.
+    std::erase_if(found.findings, [](const auto& finding) { return finding.effect == Effect::no_quorum_leader; });
     return Examination{std::move(observation), std::move(found)};
   };
   TRY(Examination first, examine(MonotonicTime{}));
@@ -69,11 +74,20 @@ void report_incomplete(std::string_view what, const Error& error, const client::
   report.warning(
       "incomplete",
       fmt::format("{} could not be checked: {}", what, admin.trouble().empty() ? error.message : admin.trouble()),
-      "Use a principal with Describe and DescribeConfigs on the cluster and on all topics, or raise --timeout-ms");
+      error.code == ErrorCode::REQUEST_TIMED_OUT
+          ? "Check that the nodes are running and that the quorum has a leader, or raise --timeout-ms"
+          : "Use a principal with Describe and DescribeConfigs on the cluster and on all topics, or raise "
+            "--timeout-ms");
 }
 
-void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable, Report& report) {
-  const auto examined = examine_health(admin, unreachable);
+void report_lost_quorum(Report& report) {
+  const diagnosis::Diagnosis found = diagnosis::diagnose({.lacks_quorum_leader = true});
+  for (const diagnosis::Finding& finding : found.findings) report_finding(finding, report);
+}
+
+void check_health(client::admin::Admin& admin, const UnreachableBrokers& unreachable, bool lacks_quorum_leader,
+                  Report& report) {
+  const auto examined = examine_health(admin, unreachable, lacks_quorum_leader);
   if (!examined) return report_incomplete("The topics", examined.error(), admin, report);
   for (const diagnosis::Finding& finding : examined->diagnosis.findings) report_finding(finding, report);
   for (const auto& [what, error] : examined->observation.gaps) report_incomplete(what, error, admin, report);
@@ -87,7 +101,7 @@ void check_health_through_node(const Subject& subject, Report& report) {
                               .one_attempt = subject.timeout,
                               .make_transport = *subject.to_brokers});
   // A node needs no right to describe the cluster, so a gap is no finding here.
-  const auto examined = examine_health(admin, subject.unreachable_brokers);
+  const auto examined = examine_health(admin, subject.unreachable_brokers, subject.lacks_quorum_leader);
   if (!examined) return;
   for (const diagnosis::Finding& finding : examined->diagnosis.findings) {
     // check_capacity() and check_brokers() report these.

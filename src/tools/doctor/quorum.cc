@@ -182,6 +182,7 @@ class QuorumChecks {
                     "List the existing controllers in controller.quorum.bootstrap.servers. For a new cluster, empty "
                     "the directories and format one controller with --standalone");
     } else if (!has_refusal_ && (subject_.running || !config_.is_controller)) {
+      subject_.lacks_quorum_leader = true;
       report_.error("no-leader",
                     fmt::format("No quorum leader was found. Controllers that responded: {} of {}", responses_,
                                 addresses_.size()),

@@ -74,6 +74,20 @@ class RunningCluster(DoctorCase):
 
         wait_until(lambda: reasons() == [("under_min_isr", "broker-down")], 30, reasons)
 
+    def test_the_only_controller_is_killed(self):
+        watched(self.second)
+        self.start()
+        self.first.kill()
+        target = ["--bootstrap-server", self.second.bootstrap, "--timeout-ms", "2000"]
+        finding = self.assert_doctor_names(target, "no-leader", "no-quorum-leader", "The quorum has no leader")
+        self.assertEqual(finding["severity"], "error")
+        self.assertNotIn("principal", str(self.last))
+
+        def rows():
+            return [(row["effect"], row["reason"]) for row in state(self.second)["problems"]["rows"]]
+
+        wait_until(lambda: ("no_quorum_leader", "no-quorum-leader") in rows(), 30, rows)
+
     def test_a_log_directory_is_offline(self):
         spare = self.second.folder / "spare"
         self.second.properties |= {"log.dirs": f"{self.second.data},{spare}", "cordoned.log.dirs": self.second.data}

@@ -78,6 +78,7 @@ const troublesIn = (trouble) => TROUBLES.filter(([kind]) => trouble[kind]);
 // The banner takes the effects without a sentence from TROUBLES.
 const directories = (count) => `${number(count)} log ${count === 1 ? "directory is" : "directories are"}`;
 const EFFECTS = {
+  no_quorum_leader: ["no quorum leader", "bad"],
   no_leader: ["offline", "bad"],
   refuses_writes: ["refusing writes", "bad", (count) => `${counted(count, "partition")} refusing writes.`],
   under_min_isr: ["below min ISR", "bad"],
