@@ -52,4 +52,8 @@ using OptionNames = std::initializer_list<OptionName>;
 
 // Since fmt 10, fmt::join does not format a class that only derives from std::string_view.
 template <size_t dashes>
-struct fmt::formatter<castellan::cli::DeclaredName<dashes>> : fmt::formatter<std::string_view> {};
+struct fmt::formatter<castellan::cli::DeclaredName<dashes>> : fmt::formatter<std::string_view> {
+  auto format(std::string_view name, format_context& context) const {
+    return fmt::formatter<std::string_view>::format(name, context);
+  }
+};

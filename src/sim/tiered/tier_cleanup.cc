@@ -48,7 +48,8 @@ std::string_view reason_to_delete(Cluster& cluster, BrokerMachine& metadata_lead
   if (!cluster.image()->topics.topic(segment.partition.topic))
     return may_keep_objects(cluster, metadata_leader, segment.partition) ? "" : "its topic is deleted";
   if (segment.state == catalog::SegmentState::delete_started) return "its deletion has begun";
-  const log::Log& log = leader_log(cluster, {segment.topic, segment.partition.index});
+  const TopicPartition partition{segment.topic, segment.partition.index};
+  const log::Log& log = leader_log(cluster, partition);
   if (segment.end_offset <= log.log_start_offset()) return "it ends before the log start";
   const bool is_replaced =
       segment.state == catalog::SegmentState::copy_started && segment.end_offset <= log.segments().start_offset();

@@ -23,8 +23,9 @@ Result<Separator> Separator::compile(const std::string& expression) {
 void Separator::cut(std::string_view text, std::vector<std::string_view>& pieces) const {
   pieces.clear();
   const char* begin = text.begin();
+  const re2::StringPiece all(text.data(), text.size());  // With Debian 13's RE2, a string_view does not convert.
   re2::StringPiece match;
-  for (size_t from = 0; from < text.size() && compiled_->Match(text, from, text.size(), RE2::UNANCHORED, &match, 1);) {
+  for (size_t from = 0; from < text.size() && compiled_->Match(all, from, text.size(), RE2::UNANCHORED, &match, 1);) {
     from = static_cast<size_t>(match.end() - text.begin()) + (match.empty() ? 1 : 0);
     if (match.end() != begin) pieces.emplace_back(std::exchange(begin, match.end()), match.begin());
   }

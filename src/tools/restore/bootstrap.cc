@@ -21,7 +21,7 @@ wire::PartitionRecord restored_partition(const Plan& plan, const Plan::Topic& to
   record.partition_id = index;
   for (size_t i = 0; i < plan.brokers.size(); ++i)
     record.replicas.push_back(plan.brokers[(rotation + i) % plan.brokers.size()]);
-  record.isr = {plan.restored_broker};
+  record.isr.push_back(plan.restored_broker);
   record.leader = no_node.value;
   record.leader_epoch = topic.leader_epoch;
   record.partition_epoch = 0;
