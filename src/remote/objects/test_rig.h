@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+
 #include "protocol/record/builder.h"
 #include "remote/objects/reader.h"
 #include "remote/objects/writer.h"

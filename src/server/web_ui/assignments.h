@@ -6,6 +6,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "metadata/image/image.h"
 #include "protocol/wire/messages/describe_groups_response.h"
 #include "protocol/wire/messages/streams_group_describe_response.h"

@@ -5,6 +5,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "common/config/server_config.h"
 #include "metadata/image/image.h"
 #include "system/io/channel.h"

@@ -12,6 +12,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "common/base/topic_partition.h"
 #include "server/web_ui/contacts.h"
 #include "server/web_ui/facts.h"

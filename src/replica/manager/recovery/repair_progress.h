@@ -6,6 +6,8 @@
 
 #pragma once
 
+#include <algorithm>
+
 #include "common/base/ids.h"
 #include "log/log.h"
 

@@ -12,6 +12,8 @@
 
 #pragma once
 
+#include <set>
+
 #include "metadata/image/image.h"
 #include "server/web_ui/contacts.h"
 #include "server/web_ui/records/partition_scan.h"
