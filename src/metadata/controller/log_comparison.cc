@@ -59,6 +59,7 @@ class LogComparison {
       if (has_records(other) && !is_proven_to_cover(*best, records_to_keep(other)))
         return {Action::wait_for_operator, other.id};
     }
+    if (differs_from_last_leader(*best)) return {Action::wait_for_operator, last_leader_->id};
     return {Action::elect, best->id};
   }
 
@@ -118,6 +119,18 @@ class LogComparison {
 
   bool diverges_from_last_leader(const Candidate& candidate) const {
     return last_leader_ && coverage(candidate, last_leader_->log.whole()) == Coverage::contradicts;
+  }
+
+  // A high watermark proves nothing against the last leader's log: an earlier election may have given up the records
+  // below it. The last leader may also be the outdated one, if it has an old copy. No report tells these cases apart.
+  bool differs_from_last_leader(const Candidate& candidate) const {
+    if (!last_leader_ || !has_records(*last_leader_)) return false;
+    const LogPrefix last = last_leader_->log.whole();
+    const int32_t epoch = candidate.log.end.last_epoch;
+    if (last.last_epoch < 0 || epoch <= last.last_epoch || epoch == input_.leader_epoch - 1) return false;
+    // A log that ends earlier has its last epoch at the offsets where the last leader has an older one.
+    return candidate.log.epoch_at(std::min(last.end, candidate.log.end.offset) - 1).value_or(last.last_epoch) !=
+           last.last_epoch;
   }
 
   // A higher rank wins.

@@ -108,6 +108,10 @@ const Case cases[] = {
   {"a stale log below the watermark",    safe, {committed(50, log(5, 60, 50)), log(2, 20), replaced},      3, 0, elect(1)},
   {"a commit beyond the last leader",    safe, {log(5, 30, 10, {{4, 0}}), committed(20, log(4, 20)), log(4, 5)}, 3, 0, manual(2)},
   {"an abandoned commit does not count", safe, {committed(90, log(4, 90)), log(5, 30, 10)},                2, 0, elect(2)},
+  {"nor does one of a later epoch",      safe, {committed(15, log(5, 15, 10)), log(4, 20)},                2, 0, manual(2)},
+  {"also before its last epoch",         safe, {committed(40, log(6, 40, 30, {{4, 0}, {5, 10}})), log(4, 20)}, 2, 0, manual(2)},
+  {"a commit that continues the log",    safe, {committed(40, log(6, 40, 30, {{4, 0}, {5, 20}})), log(4, 20)}, 2, 0, elect(1)},
+  {"the last leader's own lost epoch",   safe, {committed(15, log(9, 15, 10)), log(4, 20)},                2, 0, elect(1)},
   {"no history, no proof",               safe, {log(6, 40, 30), log(4, 20)},                               2, 0, manual(2)},
   {"another report has the proof",       safe, {log(6, 40, 30), log(4, 20), log(6, 35, 30, {{4, 0}})},     2, 0, elect(1)},
 

@@ -49,8 +49,10 @@ wire::LogReport report_log(const Replica& replica, const std::optional<LogOutlin
   if (log->start >= log->end && log->end > 0 && !log->epochs.empty())
     report.history.earlier_epochs = {log->epochs.back()};
   if (log->start >= log->end || last < 0) return report;
-  const ptrdiff_t first = std::max<ptrdiff_t>(
-      {0, epochs_below(report.history.high_watermark) - 1, last - ptrdiff_t{wire::LogHistory::max_epochs}});
+  // These show the controller that an earlier election has given up the committed records.
+  constexpr ptrdiff_t committed_epochs = 20;
+  const ptrdiff_t first = std::max<ptrdiff_t>({0, epochs_below(report.history.high_watermark) - committed_epochs,
+                                               last - ptrdiff_t{wire::LogHistory::max_epochs}});
   report.end.last_epoch = log->epochs[last].epoch;
   report.end.last_epoch_start = log->epochs[last].offset;
   report.history.earlier_epochs.assign(log->epochs.begin() + first, log->epochs.begin() + last);

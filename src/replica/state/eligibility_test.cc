@@ -21,16 +21,18 @@ TEST(Eligibility, a_member_of_the_elr_without_a_folder_registers_as_after_a_cras
   }
 }
 
-TEST(Eligibility, a_report_has_the_epochs_from_the_last_committed_record_to_the_last_record) {
+TEST(Eligibility, a_report_has_the_epochs_up_to_the_last_record) {
   const auto report = report_log({}, LogOutline{0, 20, 40, {{0, 0}, {1, 10}, {3, 20}, {4, 30}, {7, 40}}});
   EXPECT_EQ(report.end, (wire::LogEnd{4, 30, 40}));
-  EXPECT_EQ(report.history.earlier_epochs, (Epochs{{1, 10}, {3, 20}}));
+  EXPECT_EQ(report.history.earlier_epochs, (Epochs{{0, 0}, {1, 10}, {3, 20}}));
 }
 
 TEST(Eligibility, a_report_omits_the_oldest_of_too_many_epochs) {
   LogOutline log{.end = 500};
   for (int32_t epoch = 0; epoch < 500; ++epoch) log.epochs.push_back({epoch, epoch});
   EXPECT_EQ(report_log({}, log).history.earlier_epochs, Epochs(log.epochs.begin() + 399, log.epochs.end() - 1));
+  log.high_watermark = 490;
+  EXPECT_EQ(report_log({}, log).history.earlier_epochs, Epochs(log.epochs.begin() + 470, log.epochs.end() - 1));
 }
 
 TEST(Eligibility, a_shortened_log_is_reported_as_incomplete_until_it_is_in_sync) {

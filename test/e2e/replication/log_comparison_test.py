@@ -196,6 +196,30 @@ class LogComparison(unittest.TestCase):
         while_leaderless(first)
         self.start(second, third)
 
+    def test_committed_records_that_an_unclean_election_gave_up_do_not_beat_the_last_leaders(self):
+        self.begin()
+        first, second, third = self.brokers
+        third.stop()
+        second.stop()
+        self.write(b"committed later")
+        first.stop()
+        self.start(second, third)
+        self.write(b"given up", acks=-1)
+        self.wait_for_values(b"first", b"given up")
+        third.stop()
+        second.stop()
+        shutil.rmtree(third.data / "t-0")
+        first.start()
+        self.force_election(first)
+        third.start()
+        self.wait_for_values(b"first", b"committed later")
+        self.kill_in_turn(third, first)
+        self.start(*self.brokers)
+        self.wait_for_line(self.controller, "waits for an operator, because broker 1 may have")
+        second.stop()
+        self.force_election(first)
+        self.wait_for_values(b"first", b"committed later")
+
     def test_an_emptied_log_that_an_unclean_election_has_abandoned_does_not_beat_later_records(self):
         self.begin()
         self.abandon_an_emptied_log(lambda node: node.restart())
