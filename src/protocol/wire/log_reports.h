@@ -53,7 +53,7 @@ struct LogHistory {
 
   bool is_incomplete = false;  // The broker knows that this replica has lost records.
   int64_t high_watermark = 0;
-  // The epochs before the last one, in order, from that of the last committed record on. The oldest may be missing.
+  // The epochs before the last one, in order. The oldest may be missing.
   std::vector<EpochStart> earlier_epochs;
 
   friend bool operator==(const LogHistory&, const LogHistory&) = default;
