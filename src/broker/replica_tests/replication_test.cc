@@ -202,6 +202,27 @@ TEST(Replication, a_diverged_replica_follows_a_leader_whose_log_starts_inside_a_
   EXPECT_EQ(cluster.isr("t").size(), 2U);
 }
 
+TEST(Replication, a_replica_forgets_an_uncommitted_batch_at_offsets_that_the_leader_has_deleted) {
+  for (const bool has_later_record : {false, true}) {
+    TestCluster cluster(2);
+    cluster.create_topic("t", {1, 2});
+    cluster.produce(1, "t", "a");
+    cluster.cut_off(2);
+    cluster.produce(1, "t", "diverged", 1);
+    cluster.cut_off(1);
+    cluster.reconnect(2);
+    cluster.elect("t", 2, {2});
+    cluster.produce(2, "t", "b");
+    if (has_later_record) cluster.produce(2, "t", "c");
+    ASSERT_TRUE(cluster.partition(2, "t").log()->advance_log_start(2));
+    cluster.reconnect(1);
+    for (int i = 0; i < 10; ++i) cluster.pass(milliseconds(500));
+    EXPECT_EQ(cluster.partition(1, "t").log()->segments().first_offset(), 2);
+    EXPECT_EQ(cluster.partition(1, "t").log()->log_end_offset(), has_later_record ? 3 : 2);
+    EXPECT_EQ(cluster.isr("t").size(), 2U);
+  }
+}
+
 TEST(Replication, a_refusal_by_the_controller_leaves_the_isr_as_it_is_and_is_tried_again_without_haste) {
   TestCluster cluster(2);
   cluster.create_topic("t", {1, 2});

@@ -40,6 +40,13 @@ Result<void> make_room_for_first_batch(log::Log& log, BytesView records, int64_t
   return log.truncate_fully_and_start_at(first.base_offset());
 }
 
+// The leader has deleted its own records of these offsets, so it cannot show where the logs diverge.
+bool has_unverifiable_tail(Partition& partition, int64_t leader_log_start) {
+  const log::Log& log = *partition.log();
+  return !partition.replica().matches_leader_in(partition.leader_epoch()) &&
+         log.high_watermark() < log.log_end_offset() && log.log_end_offset() <= leader_log_start;
+}
+
 // The leader sends each high watermark and log start offset once per session. It repeats them only in a new session.
 bool has_only_new_offsets(const wire::FetchResponse::PartitionData& data, Partition* follower) {
   if (!follower || follower->offline() || data.error_code != 0 || !data.records.view.empty()) return false;
@@ -125,6 +132,12 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
 
 Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bool is_appended) {
   log::Log& log = *partition.log();
+  // Its producer states could acknowledge a retry as the duplicate of a batch that was never committed.
+  if (has_unverifiable_tail(partition, data.log_start_offset)) {
+    TRY_VOID(log.truncate_fully_and_start_at(log.log_end_offset()));
+    partitions_.after_truncation(partition);
+    if (partition.offline()) return {};
+  }
   partition.step(store::Replica::MatchedLeader{partition.leader_epoch()});
   auto appended = [&]() -> Result<void> {
     if (data.records.view.empty() || is_appended) return {};
