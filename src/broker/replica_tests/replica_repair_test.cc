@@ -69,6 +69,20 @@ TEST(ReplicaRepair, the_scrub_finds_a_followers_damage_and_the_leader_supplies_i
   cluster.expect_whole({1, 2});
 }
 
+TEST(ReplicaRepair, a_follower_that_resigns_for_damage_which_no_caller_has_noted_is_repaired) {
+  Replicas cluster;
+  auto& follower = cluster.partition(2, "t");
+  cluster.flip_at(2, 3, 16);  // the magic byte
+  follower.log()->integrity().forget_verified();
+  std::ignore = follower.log()->read(3, 1, 10, true);
+  ASSERT_FALSE(follower.damage().empty());
+  cluster.at(2).partitions().update_resignation(follower);
+  ASSERT_EQ(cluster.resignations(2), 1U);
+  EXPECT_EQ(cluster.at(2).context().metrics.damage_found.value(), 1U);
+  cluster.run_for(milliseconds(5000));
+  cluster.expect_whole({1, 2});
+}
+
 TEST(ReplicaRepair, a_follower_that_has_not_heard_of_its_place_in_the_isr_keeps_its_records) {
   Replicas cluster;
   cluster.grants = false;

@@ -73,6 +73,8 @@ void ReplicaManager::decide_resignation(Partition& partition) {
                          actions.resign == Resign::until_writable ? "it can be written again" : "it is repaired");
     context_.metrics.resignations.add();
   }
+  // Any read of the log can find damage. Only noted damage starts a repair, and a review when it is gone.
+  if (actions.resign == Resign::until_repaired) note_damage(partition);
   if (actions.resign) report(partition, directory_lost);
   if (actions.review_at) {
     context_.deadlines.add(*actions.review_at, [this, id = partition.log_id()] {
