@@ -124,7 +124,7 @@ class LogComparison {
   // A high watermark proves nothing against the last leader's log: an earlier election may have given up the records
   // below it. The last leader may also be the outdated one, if it has an old copy. No report tells these cases apart.
   bool differs_from_last_leader(const Candidate& candidate) const {
-    if (!last_leader_ || !has_records(*last_leader_)) return false;
+    if (!last_leader_ || !has_records(*last_leader_) || planted(Fault::only_last_epoch_compared)) return false;
     const LogPrefix last = last_leader_->log.whole();
     const int32_t epoch = candidate.log.end.last_epoch;
     if (last.last_epoch < 0 || epoch <= last.last_epoch || epoch == input_.leader_epoch - 1) return false;
