@@ -69,8 +69,10 @@ TEST(LogReporter, reports_a_leaderless_log_at_once_and_then_with_each_heartbeat_
   set_leader(test, topic, 1);  // an epoch without records
   EXPECT_EQ(take_reports(test), Reports{});
   set_leader(test, topic, -1);
-  const Reports expected{
-      {.partition = {topic, 0}, .leader_epoch = 3, .end = {1, 1, 3}, .history = {.high_watermark = 3}}};
+  const Reports expected{{.partition = {topic, 0},
+                          .leader_epoch = 3,
+                          .end = {1, 1, 3},
+                          .history = {.high_watermark = 3, .earlier_epochs = {{0, 0}}}}};
   EXPECT_EQ(take_reports(test), expected);
   test.publish();
   EXPECT_EQ(take_reports(test), Reports{});
