@@ -20,10 +20,13 @@ class Recovery {
 
   void check() {
     workloads_.clients.calm = true;
-    await(environment_, "recovery", [&] {
-      cluster_.start_all();
-      return workloads_.admin.idle() ? cluster_.unhealthy_because() : "an admin request has no response";
-    });
+    await(
+        environment_, "recovery",
+        [&] {
+          cluster_.start_all();
+          return workloads_.admin.idle() ? cluster_.unhealthy_because() : "an admin request has no response";
+        },
+        [&] { return restart_after_failed_read_back(); });
     await(environment_, "recovery", [&] { return tier_.resume_uploads(); });
     await(environment_, "recovery", [&] { return tier_.delete_missing_offsets(); });
     workloads_.expect_progress();
@@ -70,6 +73,22 @@ class Recovery {
     await_files("equal producers", [&] { return tier_.different_producers(); });
     if (environment_.report.clean()) tier_.reader.read_everything();
     await(environment_, "progress", [&] { return tier_.reader.unfinished(); });
+  }
+
+  // A flipped bit in unsynced bytes fails the sync that reads them back. If an acknowledgement waits for that sync, the
+  // log directory goes offline as after EIO (decision 7), and the operator restarts the broker.
+  bool restart_after_failed_read_back() {
+    bool has_restarted = false;
+    for (const auto& broker : cluster_.brokers) {
+      if (!broker->running() || broker->ending() || !broker->ready()) continue;
+      const auto has_failed = [](const auto& directory) {
+        return directory->offline_reason.starts_with("the disk does not have what was written");
+      };
+      if (std::ranges::none_of(broker->process().broker().partitions().directories().all(), has_failed)) continue;
+      broker->stop([] {});
+      has_restarted = true;
+    }
+    return has_restarted;
   }
 
   void restart_brokers() {
