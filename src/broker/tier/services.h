@@ -36,6 +36,8 @@ struct Services {
   std::function<void(const TopicIdPartition&, Duration)> visit_after;
   // These segments have failed a verification, or their deletion has begun. Nothing may rely on them.
   std::map<TopicIdPartition, std::set<Uuid>> distrusted;
+  // While it returns false, this broker changes nothing in the bucket and deletes no uploaded local segment.
+  std::function<bool()> owns_bucket = [] { return true; };
   bool is_stopped = false;
 
   const catalog::PartitionCatalog& segments_of(const TopicIdPartition& id) const { return metadata.catalog().of(id); }
