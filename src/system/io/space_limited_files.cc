@@ -46,12 +46,13 @@ class SpaceLimitedFiles::LimitedFile final : public ForwardingFile {
   }
 
  private:
-  // An upload frees space, but needs two records in __remote_log_metadata first. They may use half of the reserve.
+  // An upload frees space, but needs two records in __remote_log_metadata first. They may use most of the reserve,
+  // because the metadata log and the checkpoints can take a large part of it during a long outage of the store.
   Result<void> admit(uint64_t position, uint64_t length) {
     auto admitted = files_.admit(directory_, *this, position, length);
     if (admitted || !path().contains("/__remote_log_metadata-")) return admitted;
     const auto space = files_.disk_space(files_.directories_[directory_]);
-    const bool fits = space && space->usable_bytes >= space_for_append(position, length) + reserve_bytes(*space) / 2;
+    const bool fits = space && space->usable_bytes >= space_for_append(position, length) + reserve_bytes(*space) / 8;
     return fits ? Result<void>{} : admitted;
   }
 

@@ -92,12 +92,12 @@ TEST_F(SpaceLimitedFilesTest, has_no_limit_where_the_file_system_does_not_tell_i
 
 TEST(Reserve, is_bounded_on_a_large_volume) { EXPECT_EQ(reserve_bytes({.total_bytes = 1ULL << 40}), 256U << 20); }
 
-TEST_F(SpaceLimitedFilesTest, the_metadata_of_remote_segments_may_use_half_of_the_reserve) {
+TEST_F(SpaceLimitedFilesTest, the_metadata_of_remote_segments_may_use_most_of_the_reserve) {
   ASSERT_TRUE(disk.make_directories("/a/__remote_log_metadata-3"));
   while (append("/a/t.log-0/0.log", 4096)) continue;
   while (append("/a/__remote_log_metadata-3/0.log", 4096)) continue;
-  EXPECT_GE(free_bytes(), reserve / 2);
-  EXPECT_LT(free_bytes(), reserve / 2 + 4096);
+  EXPECT_GE(free_bytes(), reserve / 8);
+  EXPECT_LT(free_bytes(), reserve / 8 + 4096);
 }
 
 }  // namespace space_limited_files_test
