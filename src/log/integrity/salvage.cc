@@ -54,12 +54,28 @@ struct StandIns {
     return transaction.last_offset < range.first_offset && range.first_offset < transaction.next_batch;
   }
 
+  // The result is by producer id. The snapshot of a compacted log may have transactions whose markers are removed.
+  std::map<int64_t, Interrupted> open_in_remote_tier() const {
+    std::map<int64_t, Interrupted> open;
+    const int64_t first = log.segments().first_offset();
+    if (log.log_start_offset() >= first || log.integrity().was_compacted()) return open;
+    const LogFolder& folder = log.folder();
+    const std::string path = folder.path(segment_file_name(first, snapshot_suffix));
+    const auto snapshot = folder.files().read_file(path, max_snapshot_bytes);
+    ProducerStates producers;
+    if (!snapshot || !producers.decode_snapshot(*snapshot, 0, INT64_MAX)) return open;
+    for (const auto& [id, state] : producers.all()) {
+      if (state.current_transaction_first_offset >= 0) open[id] = {id, state.epoch, state.last_offset()};
+    }
+    return open;
+  }
+
   Result<std::vector<Interrupted>> scan() {
     std::vector<Interrupted> found;
     const auto note = [&](const Interrupted& one) {
       if (std::ranges::any_of(damage, [&](const auto& range) { return interrupts(range, one); })) found.push_back(one);
     };
-    std::map<int64_t, Interrupted> open;  // by producer id
+    auto open = open_in_remote_tier();
     for (const auto& [base, segment] : log.segments()) {
       TRY(const auto* entries, segment->aborted());
       aborted.insert(aborted.end(), entries->begin(), entries->end());

@@ -17,8 +17,10 @@ Survived what_survived(const Findings& findings, const OpenOptions& options, con
   return config.is_partition ? Survived::synced_bytes : Survived::every_append;
 }
 
-void compare_segments(const Findings& findings, const OpenOptions& options, Plan& plan) {
-  const int64_t active = findings.segments.empty() ? -1 : findings.segments.rbegin()->first;
+void compare_segments(const Findings& findings, const OpenOptions& options, const LogConfig& config, Plan& plan) {
+  int64_t active = findings.segments.empty() ? -1 : findings.segments.rbegin()->first;
+  // No leader refills the end of an only replica, but the remote tier may have the sealed segments that it has lost.
+  if (config.is_tiered && options.only_replica && active >= 0) active = INT64_MAX;
   for (const auto& [base, entry] : findings.manifest->segments) {
     if (base >= active || entry.end_offset <= options.log_start_offset) continue;
     const auto file = findings.segments.find(base);
@@ -60,7 +62,7 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
   plan.synced_end = std::max(plan.recovery_point, options.compacted_end);
   // After a power failure a gap above the cleaner's checkpoint is more likely a loss, which another replica can fill.
   plan.keeps_gaps = !findings.manifest && (options.only_replica || !config.is_partition);
-  if (findings.manifest) compare_segments(findings, options, plan);
+  if (findings.manifest) compare_segments(findings, options, config, plan);
   compare_ages(findings, options, config, plan);
   const auto rebuild_from = [&plan](int64_t base) {
     plan.rebuild_from = std::min(base, plan.rebuild_from.value_or(base));

@@ -71,6 +71,9 @@ Result<void> Recovery::restore_segments() {
                                    lost.base_offset, lost.end_offset - 1));
     if (!log_.integrity.accepts_loss_of(lost, 0)) to_repair.push_back(lost.base_offset);
   }
+  // An empty active segment would hide the loss, so the log continues behind it.
+  if (!to_repair.empty() && to_repair.back() > segments.active_offset())
+    to_repair.push_back(plan_.lost.back().end_offset);
   TRY_VOID(remove_orphan_indexes());
   for (const int64_t base : to_repair) TRY_VOID(segments.create(base, options_.now));
   // The repair of a lost segment needs its transaction index.

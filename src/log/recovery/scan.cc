@@ -113,7 +113,16 @@ Result<void> Recovery::scan_segments() {
   TRY_VOID(producers_.replay_up_to(first, is_repaired));
   for (auto at = first; at != segments.end(); ++at) {
     TRY_VOID(scan(at));
-    if (segments.is_sealed(at) && is_repaired) TRY_VOID(correct_snapshot(log_, segments.end_of(at), options_.now));
+    // Local retention marks the offset before a snapshot that the remote tier has confirmed. A mark at the base offset
+    // of an intact segment is that of a repair.
+    const int64_t last = segments.end_of(at) - 1;
+    const bool is_intact = bad_.empty() && at->second->size() > 0;
+    const bool is_confirmed =
+        log_.config.is_tiered && findings_.rescans.contains(last) && (last > at->first || !is_intact);
+    if (segments.is_sealed(at) && is_repaired) {
+      TRY_VOID(is_confirmed ? producers_.replay_up_to(std::next(at), false)
+                            : correct_snapshot(log_, last + 1, options_.now));
+    }
     at->second->let_go();
   }
   if (options_.has_unsynced_truncation) {
