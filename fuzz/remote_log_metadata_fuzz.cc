@@ -5,6 +5,7 @@
 // and every lookup survives the catalog that results.
 
 #include "fuzz.h"
+#include "remote/catalog/log_start.h"
 #include "remote/catalog/retention.h"
 
 namespace castellan::catalog {

@@ -3,17 +3,17 @@
 
 #include "log/damage_testing.h"
 #include "log/local_tier_testing.h"
+#include "log/start_mark.h"
 
 namespace castellan::log {
 namespace local_tier_test {
 
 using Epochs = std::vector<EpochEntry>;
 
-TEST_F(LocalTierTest, retention_leaves_segments_that_await_their_upload_until_the_log_start_passes_them) {
-  EXPECT_EQ(log_->delete_old_segments(now), 0);
+TEST_F(LocalTierTest, total_retention_does_not_wait_for_uploads) {
   EXPECT_EQ(log_->local().expired_end(now, -1, 1), 4);
-  ASSERT_TRUE(log_->advance_log_start(3));
-  EXPECT_EQ(log_->delete_old_segments(now), 1);
+  EXPECT_EQ(log_->delete_old_segments(now), 2);
+  EXPECT_EQ(log_->log_start_offset(), 4);
 }
 
 TEST_F(LocalTierTest, a_local_deletion_keeps_the_log_start_the_epochs_and_the_producers_across_a_crash) {
@@ -44,7 +44,7 @@ TEST_F(LocalTierTest, a_transaction_that_begins_in_the_remote_prefix_holds_back_
   EXPECT_EQ(log_->last_stable_offset(), 6);
 }
 
-TEST_F(LocalTierTest, without_uploads_an_old_local_segment_does_not_expire_the_remote_prefix) {
+TEST_F(LocalTierTest, an_old_local_segment_does_not_expire_the_remote_prefix) {
   ASSERT_TRUE(log_->local().delete_below(4, now));
   log_->set_config({.retention_ms = 1, .is_partition = true, .is_tiered = true});
   const WallTime later{INT64_MAX / 2};
@@ -138,20 +138,24 @@ TEST_F(LocalTierTest, a_damaged_snapshot_is_not_installed) {
   EXPECT_EQ(other.open()->log_end_offset(), 0);
 }
 
-TEST_F(LocalTierTest, segments_await_their_upload_after_a_truncation_has_removed_the_damage) {
-  Bytes batch = bench_.batch(2);
-  ASSERT_TRUE(log_->append_as_leader(batch, 3, now));
-  log_->set_high_watermark(8);
-  flip_bits(bench_.files, bench_.path(segment_file_name(6, log_suffix)), record::batch_header_size, 1);
-  ASSERT_TRUE(log_->integrity().verify_now(log_->segments().holding(6)));
-  ASSERT_TRUE(log_->advance_log_start(7) && log_->delete_old_segments(now) && log_->truncate_to(7, now));
-  for (int i = 0; i < 3; ++i) {
-    batch = bench_.batch(2);
-    ASSERT_TRUE(log_->append_as_leader(batch, 4, now) && log_->flush() && log_->roll(now));
-  }
-  log_->set_high_watermark(log_->log_end_offset());
-  EXPECT_EQ(log_->delete_old_segments(now).value(), 0);
-  EXPECT_EQ(log_->log_start_offset(), 7);
+TEST_F(LocalTierTest, a_start_mark_needs_no_new_file_and_counts_until_the_log_restarts_below_it) {
+  bench_.files.fail_when([](auto operation, const std::string& path) {
+    const bool creates = operation != io::MemoryFileSystem::Operation::rename && path.ends_with(".start");
+    return creates ? std::optional(ENOSPC) : std::nullopt;
+  });
+  ASSERT_TRUE(log_->advance_log_start(1));
+  EXPECT_FALSE(write_start_mark(*log_));
+  ASSERT_TRUE(log_->advance_log_start(2));
+  EXPECT_EQ(write_start_mark(*log_), true);
+  ASSERT_TRUE(log_->advance_log_start(4));
+  EXPECT_EQ(write_start_mark(*log_), false);
+  bench_.files.fail_when(nullptr);
+  ASSERT_TRUE(log_->delete_old_segments(now) && log_->flush());
+  crash_and_open();
+  EXPECT_EQ(log_->log_start_offset(), 4);
+  ASSERT_TRUE(log_->truncate_fully_and_start_at(0) && log_->flush());
+  crash_and_open();
+  EXPECT_EQ(log_->log_start_offset(), 0);
 }
 
 }  // namespace local_tier_test

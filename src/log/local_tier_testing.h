@@ -14,7 +14,7 @@ class LocalTierTest : public LogTest {
  protected:
   // Segments begin at 0, 2, 4 and 6. Producer 7 has written offsets 0 and 1. Epoch 3 begins at offset 4.
   LocalTierTest() {
-    bench_.config = {.retention_bytes = 1, .is_partition = true, .is_tiered = true, .awaits_upload = true};
+    bench_.config = {.retention_bytes = 1, .is_partition = true, .is_tiered = true};
     log_ = bench_.open();
     for (int segment = 0; segment < 3; ++segment) {
       Bytes batch = segment == 0 ? first_batch() : bench_.batch(2);

@@ -10,6 +10,7 @@
 #include "log/recovery/recovery.h"
 #include "log/recovery/superseded.h"
 #include "log/recovery/survey.h"
+#include "log/start_mark.h"
 #include "protocol/record/builder.h"
 
 namespace castellan::log {
@@ -27,10 +28,15 @@ Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, std::string direct
 
 Result<void> Log::recover(const OpenOptions& options) {
   TRY(const auto entries, remove_leftovers(folder().files(), folder().directory()));
+  const int64_t marked_start = find_start_mark(entries);
+  if (marked_start >= 0 && marked_start <= options.log_start_offset && !options.is_reopened)
+    TRY_VOID(remove_start_mark(folder()));
+  OpenOptions marked = options;
+  marked.log_start_offset = std::max(options.log_start_offset, marked_start);
   TRY(Findings findings, survey(parts_, entries, options.now));
-  TRY_VOID(set_superseded_segments_aside(parts_, options, findings));
-  const Plan plan = decide(findings, options, config());
-  Recovery recovery(parts_, options, findings, plan);
+  TRY_VOID(set_superseded_segments_aside(parts_, marked, findings));
+  const Plan plan = decide(findings, marked, config());
+  Recovery recovery(parts_, marked, findings, plan);
   TRY_VOID(recovery.restore());
   last_flush_ms_ = options.now.milliseconds;
   if (log_end_offset() < log_start_offset()) {

@@ -8,6 +8,7 @@
 #include "log/log.h"
 #include "log/recovery/producer_replay.h"
 #include "log/segment.h"
+#include "log/start_mark.h"
 #include "log/truncation.h"
 
 namespace castellan::log {
@@ -127,6 +128,7 @@ Result<void> Log::truncate_fully_and_start_at(int64_t offset) {
   parts_.is_unchanged_since_clean_stop = false;
   const auto cut = [&]() -> Result<void> {
     TRY_VOID(offset >= parts_.segments.active_offset() ? parts_.manifest.void_below(offset) : parts_.manifest.clear());
+    if (parts_.config.is_partition && offset < log_start_offset()) TRY_VOID(remove_start_mark(folder()));
     PendingRemoval removal;
     // The last segment goes first, so that a crash leaves no hole.
     while (parts_.segments.count() > 0) {

@@ -64,9 +64,7 @@ Result<void> remove_segments_below(LogParts& log, int64_t base_offset, WallTime 
 }
 
 Result<int> LocalTier::count_old_segments(WallTime now, bool disk_full) const {
-  // Damage stops the uploads, and there may be no replica to repair it from.
-  const bool awaits_upload = log_.config.awaits_upload && log_.integrity.damaged_ranges().empty();
-  const bool expires = log_.config.cleanup_delete && !awaits_upload;
+  const bool expires = log_.config.cleanup_delete;
   // The remote segments before an old local one may be younger. They expire first.
   const int64_t retention_ms = expires && !has_remote_prefix() ? log_.config.retention_ms : -1;
   TRY(const auto end, first_retained_segment(log_, now, retention_ms, expires ? log_.config.retention_bytes : -1, disk_full));

@@ -147,6 +147,14 @@ Result<void> check_first_checksum(log::Log& log, const log::FetchData& data) {
   return fail(ErrorCode::CORRUPT_MESSAGE, "{} has a damaged batch at byte {}", data.file->path(), data.position);
 }
 
+// Whether the offset is in a lost local segment that has a remote copy, or may have one.
+bool is_offloaded_gap(store::RemoteTier& tier, Partition& partition, const store::RemoteFetch& fetch) {
+  const auto has_offset = [&](const log::DamagedRange& range) { return range.is_gap() && range.overlaps(fetch.offset, fetch.offset + 1); };
+  if (std::ranges::none_of(partition.damage(), has_offset)) return false;
+  const auto copy = tier.read_copy(partition, fetch);
+  return copy ? copy->data.length > 0 || copy->data.first_batch_too_large : copy.error().code != ErrorCode::RESOURCE_NOT_FOUND;
+}
+
 PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
   if (target.denied || has_unknown_id(target, limits)) {
     result.at_once = true;
@@ -241,7 +249,9 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     auto may_copy = store::check_gap_copying(partition, processor.image().cluster, NodeId{limits.replica_id}, target.offset, *read, !copies);
     if (!may_copy) read = unexpected(std::move(may_copy).error());
   }
-  if (!read && read.error().code == ErrorCode::CORRUPT_MESSAGE && copies && log.config().is_tiered && !log.integrity().check_readable(target.offset, target.offset + 1)) {
+  const bool fills_gap = copies && log.config().is_tiered && is_offloaded_gap(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first});
+  if (fills_gap) read = fail(ErrorCode::CORRUPT_MESSAGE, "its segment is lost, and the remote copy cannot be read");
+  if (fills_gap || (!read && read.error().code == ErrorCode::CORRUPT_MESSAGE && copies && log.config().is_tiered && !log.integrity().check_readable(target.offset, target.offset + 1))) {
     broker.partitions().on_read_error(partition, read.error());
     read = read_remote_copy(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first}, read.error());
     result.at_once |= read && read->length > 0;

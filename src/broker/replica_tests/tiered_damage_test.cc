@@ -120,6 +120,22 @@ TEST_F(TieredDamage, a_follower_gets_the_remote_copy_of_a_batch_that_is_damaged_
   EXPECT_EQ(log(1).leader_epochs().epoch_for_offset(0), 0);
 }
 
+TEST_F(TieredDamage, a_follower_gets_the_remote_copy_of_a_segment_that_its_leader_has_lost) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  leave_out(2);
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
+  fail_store(StoreFault::error);
+  cluster_->restart(1, [&] { ASSERT_TRUE(cluster_->disk(1).remove(segment_path(1))); });
+  cluster_->elect("t", 1, {1});
+  cluster_->reconnect(2);
+  cluster_->run_for(5s);
+  EXPECT_EQ(log(2).log_end_offset(), 1);
+  fail_store(StoreFault::error, StoreOperation::head);  // Local retention cannot delete the gap.
+  rejoin(2);
+  EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "b", "c", "-"}));
+}
+
 TEST_F(TieredDamage, a_segment_is_repaired_and_uploaded_after_a_leader_epoch_before_the_log_start_has_changed) {
   begin({1, 2}, {{"remote.log.copy.disable", "true"}});
   append("a");

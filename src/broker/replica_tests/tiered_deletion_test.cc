@@ -49,7 +49,8 @@ TEST_F(TieredDeletion, retention_by_time_empties_both_tiers_unless_the_cleanup_p
 
 // Retention sums up all remote segments. Each record of the catalog brings a visit, so that would be quadratic.
 TEST_F(TieredDeletion, retention_runs_once_per_pass_and_not_at_each_upload) {
-  begin({1}, {{"retention.bytes", "1"}}, {{"remote.log.manager.task.interval.ms", "50000"}});
+  begin({1}, {{"retention.bytes", "1"}},
+        {{"remote.log.manager.task.interval.ms", "50000"}, {"log.retention.check.interval.ms", "50000"}});
   write_segments({"a", "b", "c"});
   ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
   EXPECT_EQ(log(1).log_start_offset(), 0);
@@ -141,6 +142,15 @@ TEST_F(TieredDeletion, an_only_replica_never_passes_over_a_lost_segment_that_has
     heal_store();
     EXPECT_TRUE(eventually([&] { return cluster_->partition(1, "t").damage().empty(); }));
   }
+}
+
+TEST_F(TieredDeletion, an_only_replica_serves_an_uploaded_segment_that_it_has_lost_with_its_active_one) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
+  restart({segment_path(1), segment_path(2)});
+  EXPECT_TRUE(eventually([&] { return consume(1) == Values{"a", "b"}; }));
+  EXPECT_TRUE(eventually([&] { return cluster_->partition(1, "t").damage().empty(); }));
 }
 
 TEST_F(TieredDeletion, a_consumer_passes_over_a_lost_segment_that_has_no_remote_copy) {
@@ -256,6 +266,17 @@ TEST_F(TieredDeletion, any_broker_takes_over_if_the_leader_of_the_metadata_parti
   fail_store(StoreFault::error);
   cluster_->delete_topic("t");
   for (const int32_t broker : {1, 3}) cluster_->restart(broker, [] {});
+  cluster_->elect("__remote_log_metadata", 3, {3});
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
+TEST_F(TieredDeletion, a_recorded_topic_deletion_goes_on_after_all_brokers_have_restarted) {
+  offload();
+  fail_store(StoreFault::error);
+  cluster_->delete_topic("t");
+  ASSERT_TRUE(eventually([&] { return metadata_records() > 6; }));
+  for (const int32_t broker : {1, 2, 3}) cluster_->restart(broker, [] {});
   cluster_->elect("__remote_log_metadata", 3, {3});
   heal_store();
   EXPECT_TRUE(eventually([&] { return keys().empty(); }));

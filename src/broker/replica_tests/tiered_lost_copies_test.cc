@@ -26,7 +26,7 @@ class TieredLostCopies : public TieredTest {
   void retain_two_batches() { cluster_->set_config("t", "local.retention.bytes", "100"); }
 };
 
-TEST_F(TieredLostCopies, the_leader_replaces_the_copy_of_a_segment_that_only_the_follower_may_delete) {
+TEST_F(TieredLostCopies, a_follower_replaces_the_copy_of_a_segment_that_only_it_may_delete) {
   cluster_->bucket.objects.clear();
   retain_two_batches();
   ASSERT_TRUE(eventually([&] { return log(2).local().start_offset() == 1; }));
@@ -35,7 +35,7 @@ TEST_F(TieredLostCopies, the_leader_replaces_the_copy_of_a_segment_that_only_the
   EXPECT_EQ(values_of(fetch_at(2, 0)).at(0), "a");
 }
 
-TEST_F(TieredLostCopies, the_leader_verifies_that_copy_again_after_a_store_error) {
+TEST_F(TieredLostCopies, the_follower_verifies_that_copy_again_after_a_store_error) {
   cluster_->bucket.objects.clear();
   fail_store(StoreFault::error);
   retain_two_batches();
@@ -45,32 +45,33 @@ TEST_F(TieredLostCopies, the_leader_verifies_that_copy_again_after_a_store_error
   EXPECT_TRUE(eventually([&] { return log(2).local().start_offset() == 1; }));
 }
 
-TEST_F(TieredLostCopies, the_leader_verifies_ever_more_rarely_and_only_above_the_size_limit) {
-  int verifications = 0;
-  cluster_->store_faults = [&](StoreOperation operation, const std::string& key) {
-    verifications += operation == StoreOperation::head && key.ends_with(".log");
-    return StoreFault::none;
-  };
-  cluster_->set_config("t", "local.retention.bytes", "1000");
-  cluster_->run_for(30s);
-  EXPECT_EQ(verifications, 0);
-  retain_two_batches();
-  cluster_->run_for(30s);
-  verifications = 0;
-  cluster_->run_for(200s);
-  EXPECT_EQ(verifications, 3);
-  heal_store();
-}
-
-TEST_F(TieredLostCopies, a_follower_keeps_offsets_that_only_it_has_and_uploads_them_as_the_leader) {
+TEST_F(TieredLostCopies, a_follower_uploads_the_offsets_that_only_it_has) {
   ASSERT_TRUE(log(1).local().delete_below(2, cluster_->at(1).now().wall));
   cluster_->bucket.objects.clear();
-  retain_two_batches();
-  cluster_->run_for(60s);
-  EXPECT_EQ(log(2).local().start_offset(), 0);
-  cluster_->elect("t", 2, {1, 2});
-  ASSERT_TRUE(eventually([&] { return log(2).local().start_offset() == 1; }));
-  EXPECT_EQ(consume(2), (Values{"a", "b", "-"}));
+  fail_store(StoreFault::error, StoreOperation::put);
+  roll(2);
+  append("z");
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  cluster_->run_for(10s);
+  EXPECT_GT(overdue_bytes(2, "bad_copy"), 0);
+  heal_store();
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+  EXPECT_EQ(consume(1), (Values{"a", "b", "-", "z"}));
+}
+
+TEST_F(TieredLostCopies, a_follower_that_restarts_behind_the_remote_tier_keeps_only_records_whose_copy_is_lost) {
+  for (const bool is_lost : {false, true}) {
+    begin({1, 2});
+    append("precious");
+    roll(1);
+    leave_out(2);
+    write_segments({"b"});
+    ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+    if (is_lost) cluster_->bucket.objects.erase(keys(".log").front());
+    rejoin(2);
+    const auto files = cluster_->disk(2).list("/data/t-0").value();
+    EXPECT_EQ(std::ranges::any_of(files, [](const auto& file) { return file.name.contains(".truncated"); }), is_lost);
+  }
 }
 
 using TieredReplacement = TieredTest;
@@ -153,11 +154,11 @@ TEST_F(UnreadableReplacement, holds_up_no_upload_after_a_deletion_was_slow_to_fa
   cluster_->run_for(5s);
   fail_store(StoreFault::error, std::nullopt, unreadable_);
   cluster_->run_for(30s);
-  EXPECT_EQ(keys(".rsm-manifest").size(), 2U);
+  EXPECT_EQ(list_offset(2, -6), 3);
 }
 
 TEST_F(UnreadableReplacement, holds_up_no_other_deletion_and_no_upload) {
-  // An outage leaves failed uploads, and the next upload waits for their deletion.
+  // An outage leaves failed uploads.
   fail_store(StoreFault::error);
   write_segments({"b"});
   cluster_->run_for(20s);
@@ -170,11 +171,10 @@ TEST_F(UnreadableReplacement, holds_up_no_other_deletion_and_no_upload) {
   };
   cluster_->run_for(30s);
   EXPECT_GT(removals, 0);
-  EXPECT_EQ(keys(".rsm-manifest").size(), 2U);
+  EXPECT_EQ(keys(".rsm-manifest").size(), 3U);  // The unreadable copy is replaced.
   EXPECT_LT(verifications, 60);
-  EXPECT_TRUE(cluster_->bucket.objects.contains(attempt_));
+  EXPECT_FALSE(cluster_->bucket.objects.contains(attempt_));
   heal_store();
-  EXPECT_TRUE(eventually([&] { return !cluster_->bucket.objects.contains(attempt_); }));
 }
 
 TEST_F(TieredReplacement, a_failed_verification_is_repeated_if_no_upload_can_replace_the_segment) {
@@ -185,8 +185,9 @@ TEST_F(TieredReplacement, a_failed_verification_is_repeated_if_no_upload_can_rep
   const std::string attempt = keys(".log").front();
   int downloads = 0;
   // The first download is for the deletion of the attempt, and the second is for local retention.
-  cluster_->store_faults = [&](StoreOperation operation, const std::string& /*key*/) {
-    return operation == StoreOperation::get && ++downloads != 2 ? StoreFault::error : StoreFault::none;
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& key) {
+    const bool fails = operation == StoreOperation::get && (!key.ends_with("manifest") || ++downloads != 2);
+    return fails ? StoreFault::error : StoreFault::none;
   };
   cluster_->elect("t", 2, {2});
   cluster_->cut_off(1);

@@ -23,7 +23,7 @@ TEST_F(TieredReplication, a_follower_deletes_what_the_leader_has_uploaded_and_se
   EXPECT_EQ(keys(".log").size(), 3U);
 }
 
-TEST_F(TieredReplication, a_new_leader_with_other_segments_uploads_the_one_that_is_uploaded_in_part) {
+TEST_F(TieredReplication, a_new_leader_with_other_segments_uploads_only_the_pending_offsets) {
   begin({1, 2});
   append("a");
   roll(1);
@@ -32,6 +32,7 @@ TEST_F(TieredReplication, a_new_leader_with_other_segments_uploads_the_one_that_
   cluster_->elect("t", 2, {1, 2});
   write_segments({"c"});
   ASSERT_TRUE(eventually([&] { return is_offloaded(1) && is_offloaded(2); }));
+  EXPECT_TRUE(keys(".log").at(1).contains("/00000000000000000001-"));
   EXPECT_EQ(consume(1), (Values{"a", "b", "c", "-"}));
 }
 

@@ -5,6 +5,7 @@
 
 #include "broker/testing/test_tiered_cluster.h"
 #include "log/damage_testing.h"
+#include "log/integrity/salvage.h"
 #include "log/segment.h"
 
 namespace castellan::broker {
@@ -166,13 +167,77 @@ TEST_F(TieredSnapshot, a_rescan_does_not_end_a_transaction_whose_only_batch_is_d
   EXPECT_EQ(log(1).segments().active().aborted().value()->size(), 1U);
 }
 
-TEST_F(TieredSnapshot, no_rescan_begins_at_a_snapshot_that_the_remote_copy_cannot_confirm) {
+TEST_F(TieredSnapshot, the_remote_batches_are_replayed_if_the_remote_snapshot_is_unreadable) {
   begin({1}, {{"local.retention.bytes", "-1"}});
-  write_transaction(0, true);
+  const uint64_t marker = write_transaction(0, true);
   write_segments({"b"});
   ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
+  recover_across_damage(marker);
+  ASSERT_EQ(log(1).last_stable_offset(), 0);
   fail_store(StoreFault::flip, StoreOperation::get, ".indexes");
-  EXPECT_FALSE(reopens_after_damage());
+  EXPECT_TRUE(eventually([&] { return is_online() && is_offloaded(1) && log(1).last_stable_offset() == 4; }));
+}
+
+TEST_F(TieredSnapshot, a_lost_first_snapshot_is_rebuilt_where_no_remote_segment_ends) {
+  begin({2, 1});
+  append("a", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0});
+  roll(2);
+  append("b", {.producer_id = 8, .producer_epoch = 0, .base_sequence = 0});
+  roll(1);
+  append("c");
+  roll(2);
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  fail_store(StoreFault::error);
+  cluster_->restart(1, [&] { ASSERT_TRUE(cluster_->disk(1).remove(segment_path(2, log::snapshot_suffix))); });
+  cluster_->run_for(3s);
+  ASSERT_TRUE(is_online() && log(1).producers().all().empty());
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return is_online() && log(1).producers().all().size() == 2; }));
+}
+
+TEST_F(TieredSnapshot, a_scan_that_includes_the_damaged_segment_continues_from_the_confirmed_snapshot) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  const uint64_t marker = write_transaction(0, true);
+  write_segments({"b"});
+  ASSERT_TRUE(log(1).local().request_rescan(3));
+  recover_across_damage(marker);
+  write_transaction(1, false);
+  EXPECT_EQ(log(1).segments().active().aborted().value()->at(0).first_offset, 4);
+}
+
+TEST_F(TieredSnapshot, a_postponed_rescan_runs_when_retention_has_deleted_the_other_damage) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_transaction(0, true);
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return metadata_records() == 2; }));
+  fail_store(StoreFault::error);
+  write_segments({"b"});
+  for (const int base : {0, 3}) log::flip_bits(cluster_->disk(1), segment_path(base), 66, 1);
+  cluster_->at(1).partitions().suspect_damage(cluster_->partition(1, "t"));
+  ASSERT_TRUE(eventually([&] { return cluster_->partition(1, "t").damage().size() == 2; }));
+  heal_store();
+  const auto awaits_rescan = [&] { return cluster_->disk(1).exists(segment_path(2, log::rescan_suffix)); };
+  ASSERT_TRUE(eventually(awaits_rescan));
+  ASSERT_TRUE(log(1).advance_log_start(5));
+  EXPECT_TRUE(eventually([&] { return !awaits_rescan(); }));
+}
+
+TEST_F(TieredSnapshot, a_salvage_commits_a_transaction_that_begins_in_the_remote_tier) {
+  begin();
+  append("x", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  roll(1);
+  ASSERT_TRUE(cluster_->at(1).partitions().append_marker(cluster_->partition(1, "t"), 7, 0, {true, 0}, 0));
+  append("a");
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  cluster_->set_config("t", "remote.log.copy.disable", "true");
+  write_segments({"b"});
+  ASSERT_TRUE(log(1).flush());
+  cluster_->restart(1, [&] {
+    log::flip_bits(cluster_->disk(1), segment_path(1), 66, 1);
+    ASSERT_TRUE(log::salvage(cluster_->disk(1), "/data/t-0", {.recovery_point = 5, .now = {first_timestamp}}, true));
+  });
+  ASSERT_TRUE(eventually([&] { return is_online(); }));
+  EXPECT_EQ(log(1).last_stable_offset(), 5);
 }
 
 TEST_F(TieredSnapshot, a_rescan_that_finds_the_active_segment_lost_keeps_the_log_end_and_the_remote_tier) {

@@ -72,9 +72,8 @@ TEST_F(TieredUpload, a_long_outage_adds_few_segments_to_the_catalog_and_does_not
   fail_store(StoreFault::error);
   write_segments({"a"});
   cluster_->run_for(120s);
-  EXPECT_EQ(metadata_records(), 3 * 2);
+  EXPECT_EQ(metadata_records(), 3);
   fail_store(StoreFault::error, StoreOperation::remove);
-  cluster_->run_for(540s);
   EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
 }
 

@@ -4,6 +4,7 @@
 #include "broker/testing/test_cluster.h"
 
 #include "broker/tier/settings.h"
+#include "common/metrics/registry.h"
 #include "log/directory/meta_properties.h"
 #include "protocol/wire/messages/allocate_producer_ids_request.h"
 #include "protocol/wire/messages/allocate_producer_ids_response.h"
@@ -84,6 +85,7 @@ class TestCluster::Channel : public io::Channel {
 struct TestCluster::Node {
   Node(TestCluster& cluster, int32_t id) : controller(cluster.loop_), brokers(cluster, id) {}
 
+  std::optional<metrics::Registry> registry;
   io::MemoryFileSystem disk;
   TestController controller;
   Channel brokers;
@@ -175,6 +177,7 @@ void TestCluster::add_remote_storage(Node& node, Options& options) {
   });
   options.remote_storage = std::make_shared<tier::Settings>(
       tier::Settings{.store = node.store, .metadata = {.partitions = 1, .replication_factor = 1, .min_isr = 1}});
+  options.metrics = &node.registry.emplace();
   options.seed *= 1000;  // A segment id must not repeat after a restart.
 }
 
@@ -242,8 +245,12 @@ void TestCluster::create_topic(const std::string& name, std::vector<int32_t> rep
   apply(wire::TopicRecord{.name = name, .topic_id = id}, 0);
   for (const auto& [key, value] : settings)
     apply(wire::ConfigRecord{.resource_type = 2, .resource_name = name, .name = key, .value = value}, 0);
-  wire::PartitionRecord partition{.partition_id = 0,
-                                  .topic_id = id,
+  add_partition(name, 0, std::move(replicas));
+}
+
+void TestCluster::add_partition(const std::string& topic, int32_t index, std::vector<int32_t> replicas) {
+  wire::PartitionRecord partition{.partition_id = index,
+                                  .topic_id = image.topics.by_name(topic)->id.value,
                                   .replicas = replicas,
                                   .isr = replicas,
                                   .leader = replicas.front(),

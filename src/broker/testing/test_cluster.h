@@ -32,6 +32,7 @@ class TestCluster {
   void set_metadata_version(int16_t level);
   int32_t leader(const std::string& topic) const;
   void create_topic(const std::string& name, std::vector<int32_t> replicas, const config::ConfigMap& settings = {});
+  void add_partition(const std::string& topic, int32_t index, std::vector<int32_t> replicas);
   void delete_topic(const std::string& name);
   void set_config(const std::string& topic, const std::string& name, const std::string& value);
   // Another leader, in the next leader epoch; and other in-sync replicas.

@@ -3,6 +3,7 @@
 
 #include "broker/testing/test_tiered_cluster.h"
 
+#include "common/metrics/registry.h"
 #include "protocol/wire/messages/list_offsets_request.h"
 #include "protocol/wire/messages/list_offsets_response.h"
 
@@ -82,6 +83,12 @@ void TieredTest::fail_store(StoreFault fault, std::optional<StoreOperation> oper
   cluster_->store_faults = [=](StoreOperation asked, const std::string& key) {
     return operation.value_or(asked) == asked && key.ends_with(suffix) ? fault : StoreFault::none;
   };
+}
+
+int64_t TieredTest::overdue_bytes(int32_t broker, std::string_view reason) {
+  const std::string text = cluster_->at(broker).options().metrics->text();
+  const std::string series = fmt::format("castellan_remote_overdue_bytes{{reason=\"{}\"}} ", reason);
+  return text.contains(series) ? std::stoll(text.substr(text.find(series) + series.size())) : -1;
 }
 
 void TieredTest::heal_store() {

@@ -45,6 +45,8 @@ class TieredTest : public testing::Test {
   void fail_store(StoreFault fault, std::optional<StoreOperation> operation = {}, const std::string& suffix = "");
   void heal_store();
   std::vector<std::string> keys(std::string_view suffix = "") const;
+  // castellan_remote_overdue_bytes of that broker.
+  int64_t overdue_bytes(int32_t broker, std::string_view reason);
   // The number of records in the metadata topic.
   int64_t metadata_records() { return cluster_->partition(3, "__remote_log_metadata").log()->log_end_offset(); }
 

@@ -23,7 +23,8 @@ bool DeletedTopics::is_deleted(const TopicIdPartition& id) {
 }
 
 void DeletedTopics::on_changed(const TopicIdPartition& id) {
-  if (services_.context.image().topics.partition({id.topic, 0})) topics_[id.topic].has_existed = true;
+  if (services_.context.image().topics.partition({id.topic, 0}) || services_.segments_of(id).is_topic_deleted())
+    topics_[id.topic].has_existed = true;
 }
 
 void DeletedTopics::on_leader_removed(const TopicIdPartition& id) {
@@ -36,13 +37,13 @@ void DeletedTopics::run_pass() {
   std::set<TopicId> topics;
   const auto before = std::exchange(progress_, {});
   for (const auto& [id, segments] : services_.metadata.catalog().partitions()) {
-    if (segments.empty()) continue;
+    if (segments.count() == 0 && !loading_.contains(id)) continue;
     topics.insert(id.topic);
     if (!is_deleted(id)) continue;
     const auto earlier = before.find(id);
-    const bool is_stalled = earlier != before.end() && segments.size() >= earlier->second.segments;
+    const bool is_stalled = earlier != before.end() && segments.count() >= earlier->second.segments;
     const int stalled_passes = is_stalled ? earlier->second.stalled_passes + 1 : 0;
-    progress_[id] = {segments.size(), stalled_passes};
+    progress_[id] = {segments.count(), stalled_passes};
     if (stalled_passes >= (services_.metadata.leads_metadata_of(id) ? 1 : passes_before_any_broker))
       deleted_here_.insert(id);
   }
@@ -54,7 +55,18 @@ void DeletedTopics::run_pass() {
     return now - entry.second.empty_since.value_or(now) > empty_topic_retention;
   });
   std::erase_if(deleted_here_, [&](const TopicIdPartition& id) { return !topics.contains(id.topic); });
-  for (const TopicIdPartition& id : deleted_here_) services_.visit_after(id, {});
+  for (const TopicIdPartition& id : deleted_here_) {
+    if (services_.metadata.is_loaded(id)) services_.visit_after(id, {});
+    else load(id);
+  }
+}
+
+void DeletedTopics::load(const TopicIdPartition& id) {
+  if (!loading_.insert(id).second) return;
+  services_.metadata.catch_up(id, [this, id] {
+    loading_.erase(id);
+    services_.visit_after(id, {});
+  });
 }
 
 void DeletedTopics::search() {

@@ -8,8 +8,8 @@
 // such passes every broker that has it takes over.
 //
 // A topic that the image lacks may also be new, or may have been lost with the end of the metadata log. The bucket may
-// then have its only copy. So this needs evidence: the topic was in an earlier image of this process, or this node's
-// metadata log has its RemoveTopicRecord.
+// then have its only copy. So this needs evidence: the topic was in an earlier image of this process, this node's
+// metadata log has its RemoveTopicRecord, or the catalog records the deletion.
 //
 // Owner: RemoteLogManager. Reactor 0.
 
@@ -46,6 +46,7 @@ class DeletedTopics {
 
   // Without evidence it may begin a search, and a later call has the result.
   bool is_deleted(const TopicIdPartition& id);
+  void load(const TopicIdPartition& id);
   void search();
   void on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicIdPartition>& deleted);
 
@@ -53,6 +54,7 @@ class DeletedTopics {
   std::map<TopicId, Topic> topics_;
   std::set<TopicIdPartition> deleted_here_;
   std::map<TopicIdPartition, Progress> progress_;  // of deleted partitions
+  std::set<TopicIdPartition> loading_;
   std::set<TopicIdPartition> unsearched_;
   bool is_searching_ = false;
 };

@@ -3,8 +3,8 @@
 
 // Deletes remote segments: DELETE_SEGMENT_STARTED, the objects, DELETE_SEGMENT_FINISHED.
 //
-// The segments of one partition go one at a time, in the order of their ends. A leader that takes over in between
-// therefore finds no gap. A failure ends the partition's queue, and the next pass adds the segments again.
+// The first record has the cause and the leader's log start, so both are durable before an object is removed. The
+// segments of one partition go one at a time. A failure ends the partition's queue, and the next pass adds them again.
 //
 // A former leader's attempt may still finish, and a replica may then delete its local segment. So the attempt goes only
 // after the store has confirmed the segments that replace it. A store error there postpones only that attempt.
@@ -21,11 +21,12 @@ namespace castellan::tier {
 
 class Deletions {
  public:
-  explicit Deletions(Services& services) : services_(services) {}
+  explicit Deletions(Services& services);
 
   // It does nothing while the partition has a queue, and takes only the first few segments.
   // `kept` is the leader's history, unless all segments of the partition go.
-  void add(const TopicIdPartition& id, std::vector<SegmentPtr> segments, const catalog::History* kept = nullptr);
+  void add(const TopicIdPartition& id, std::vector<SegmentPtr> segments, const catalog::Headers& headers,
+           const catalog::History* kept = nullptr);
   bool has_queue(const TopicIdPartition& id) const { return queues_.contains(id); }
   // For an upload of this process that has ended without COPY_SEGMENT_FINISHED.
   void add_failed_upload(SegmentPtr segment);
@@ -35,10 +36,10 @@ class Deletions {
  private:
   struct Deletion {
     SegmentPtr segment;
+    catalog::Headers headers;
     std::vector<SegmentPtr> unverified_replacements;
   };
 
-  void start_queues();
   void delete_next(const TopicIdPartition& id);
   void verify_replacement(Deletion& deletion);
   void remove_objects(const SegmentPtr& segment);
@@ -46,7 +47,7 @@ class Deletions {
 
   Services& services_;
   std::map<TopicIdPartition, std::deque<Deletion>> queues_;
-  std::deque<TopicIdPartition> waiting_;  // These queues have not begun. All others are running.
+  Slots removals_;  // A deletion that waits for the catalog has no slot.
 };
 
 }  // namespace castellan::tier

@@ -3,8 +3,10 @@
 
 #include "broker/tier/local_retention.h"
 
+#include "broker/tier/remote_producers.h"
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
+#include "replica/manager/tiered_log_start.h"
 
 namespace castellan::tier {
 
@@ -28,7 +30,7 @@ std::string kept_line(const catalog::RemoteSegment& segment, const Error& reason
 
 // A move copies the producer snapshot at the local start only once.
 bool LocalRetention::may_delete(const Partition& partition) const {
-  return partition.log()->config().is_tiered && !partition.replica().is_moving() &&
+  return partition.log()->config().is_tiered && services_.owns_bucket() && !partition.replica().is_moving() &&
          !partition.log()->has_unsynced_change() && !partition.log()->failed() && !waits_for_log_start(partition);
 }
 
@@ -40,6 +42,15 @@ bool LocalRetention::waits_for_log_start(const Partition& partition) const {
   auto& directories = services_.partitions.directories();
   return !services_.partitions.logs().checkpoints().failure(partition.directory()) ||
          !directories.is_full(*directories.by_path(partition.directory()));
+}
+
+Stall LocalRetention::obstacle(const Partition& partition) const {
+  if (partition.replica().is_moving()) return Stall::moving;
+  const log::SegmentSet& local = partition.log()->segments();
+  const int64_t first_end = local.end_of(local.holding(local.start_offset()));
+  const auto progress = progress_.find(partition.id());
+  if (progress != progress_.end() && may_delete(partition)) return progress->second.obstacle;
+  return !may_delete(partition) || partition.log()->recovery_point() < first_end ? Stall::disk : Stall::backlog;
 }
 
 Result<int64_t> LocalRetention::expired_end(Partition& partition) const {
@@ -66,6 +77,7 @@ std::vector<SegmentPtr> LocalRetention::copies_below(const Partition& partition,
 
 void LocalRetention::start(Partition& partition, int64_t expired_end) {
   constexpr size_t max_verified_at_once = 16;
+  constexpr std::chrono::hours max_verification_age{1};
   if (expired_end < 0 || running_.contains(partition.id()) || !may_delete(partition)) return;
   log::Log& log = *partition.log();
   const log::SegmentSet& local = log.segments();
@@ -82,50 +94,64 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
   const int64_t local_start = local.holding(std::min(expired_end, copies.back()->end_offset))->first;
   if (local_start <= local.start_offset()) return;
 
-  const auto round = std::make_shared<Round>(partition.log_id(), local.truncations(), local_start,
-                                             copies_below(partition, local_start));
-  round->deletes_damage = !partition.damage().empty() && partition.damage().front().first_offset < local_start;
-  running_.insert(partition.id());
-  const bool verifies = !planted(Fault::local_deletion_unverified) && !planted(Fault::local_deletion_at_copy_started);
-  round->unfinished_checks = 1 + (verifies ? round->copies.size() : 0);
-  for (const SegmentPtr& copy : round->copies) {
-    if (verifies) services_.writer.verify(copy, std::bind_front(&LocalRetention::on_verified, this, round, copy));
+  Progress& progress = progress_[partition.id()];
+  if (const MonotonicTime now = services_.context.now().monotonic; now > progress.verified_until) {
+    progress.verified.clear();
+    progress.verified_until = now + max_verification_age;
   }
+  const auto round = std::make_shared<Round>(partition.log_id(), local.truncations(), local_start);
+  copies = copies_below(partition, local_start);
+  if (planted(Fault::local_deletion_unverified) || planted(Fault::local_deletion_at_copy_started))
+    for (const SegmentPtr& copy : copies) progress.verified.insert(copy->id);
+  std::erase_if(copies, [&](const SegmentPtr& copy) { return progress.verified.contains(copy->id); });
+  round->is_partial = copies.size() > max_verified_at_once;
+  copies.resize(std::min(copies.size(), max_verified_at_once));
+  round->deletes_damage = !partition.damage().empty() && partition.damage().front().first_offset < local_start;
+  round->unfinished_checks = copies.size() + (round->is_partial ? 0 : 1);
+  running_.insert(partition.id());
+  for (const SegmentPtr& copy : copies)
+    services_.verifier.verify(copy, std::bind_front(&LocalRetention::on_verified, this, round, copy));
+  if (round->is_partial) return;
+  round->verified = progress.verified;
   services_.read_snapshot(partition, log.local().begin_snapshot(local_start),
                           std::bind_front(&LocalRetention::on_local_snapshot, this, round));
 }
 
-void LocalRetention::verify_copies(const Partition& partition, int64_t end) {
-  if (verifying_.insert(partition.id()).second) verify_copies_from(partition.log_id(), 0, end);
+void LocalRetention::verify_copies(const Partition& partition) {
+  if (verifying_.insert(partition.id()).second) verify_copies_from(partition.log_id(), 0);
 }
 
-void LocalRetention::verify_copies_from(const store::LogId& log, int64_t offset, int64_t end) {
+void LocalRetention::verify_copies_from(const store::LogId& log, int64_t offset) {
   std::optional<catalog::Readable> next;
   if (const Partition* partition = services_.partitions.still_with(log)) {
     offset = std::max(offset, partition->log()->segments().start_offset());
     next = services_.segments_of(log.partition).next_from(services_.trusted_history(*partition), offset);
   }
-  if (!next || std::max(offset, next->segment->start_offset) >= end) {
+  if (!next) {
     verifying_.erase(log.partition);
     return;
   }
-  services_.writer.verify(next->segment, [this, log, end, copy = *next](const Result<void>& verified) {
+  services_.verifier.verify(next->segment, [this, log, copy = *next](const Result<void>& verified) {
     if (!verified && verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
       verifying_.erase(log.partition);
       return;
     }
     if (!verified) distrust(*copy.segment, verified.error());
-    verify_copies_from(log, copy.end_offset, end);
+    verify_copies_from(log, copy.end_offset);
   });
 }
 
 void LocalRetention::on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified) {
-  if (!verified && verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR) {
-    distrust(*segment, verified.error());
-  } else if (!verified && services_.find(*segment, SegmentState::copy_finished)) {
-    if (!std::exchange(round->store_is_down, true)) services_.context.lines.warn(kept_line(*segment, verified.error()));
+  if (verified) {
+    round->verified.insert(segment->id);
+    return on_checked(round, std::nullopt);
   }
-  on_checked(round, verified.has_value());
+  if (verified.error().code != ErrorCode::KAFKA_STORAGE_ERROR) {
+    distrust(*segment, verified.error());
+    return on_checked(round, Stall::bad_copy);
+  }
+  if (round->obstacle != Stall::store) services_.context.lines.warn(kept_line(*segment, verified.error()));
+  on_checked(round, Stall::store);
 }
 
 void LocalRetention::distrust(const catalog::RemoteSegment& segment, const Error& reason) {
@@ -138,18 +164,21 @@ void LocalRetention::distrust(const catalog::RemoteSegment& segment, const Error
 }
 
 // A snapshot behind damage may lack the damaged batches. The other replicas may have deleted them, so the snapshot of
-// the remote copy takes the place of a repair.
+// the remote tier takes the place of a repair.
 void LocalRetention::on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& local) {
   const bool is_behind_damage = local ? round->deletes_damage : local.error().code == ErrorCode::CORRUPT_MESSAGE;
-  if (!is_behind_damage || round->copies.back()->end_offset != round->local_start) return on_snapshot(round, local);
-  services_.download_indexes(round->copies.back(), [this, round, local](const auto& indexes) {
-    if (!indexes && indexes.error().code == ErrorCode::KAFKA_STORAGE_ERROR)
-      return on_verified(round, round->copies.back(), unexpected(indexes.error()));
+  const Partition* damaged = is_behind_damage ? unchanged(*round) : nullptr;
+  if (!damaged) return on_snapshot(round, local);
+  rebuild_remote_snapshot(services_, *damaged, round->local_start, [this, round, local](const Result<Bytes>& rebuilt) {
     Partition* partition = unchanged(*round);
-    if (!partition) return on_checked(round, false);
-    const bool is_readable = indexes && (*indexes)->stable_end;
-    if (!is_readable) return on_snapshot(round, local);
-    const Bytes& remote = (*indexes)->producer_snapshot;
+    if (!partition) return on_checked(round, Stall::backlog);
+    if (!rebuilt && rebuilt.error().code != ErrorCode::KAFKA_STORAGE_ERROR) return on_snapshot(round, local);
+    if (!rebuilt) {
+      services_.context.lines.warn(
+          fmt::format("{} keeps its damaged segment: {}", partition->name(), rebuilt.error().message));
+      return on_checked(round, Stall::store);
+    }
+    const Bytes& remote = *rebuilt;
     const int64_t expiration_ms = partition->log()->config().producer_id_expiration_ms;
     if (!local || !log::have_same_producers(local->bytes, remote, services_.context.now().wall, expiration_ms))
       return on_snapshot(round, log::SnapshotTask::Snapshot{.bytes = remote, .was_rebuilt = true});
@@ -171,13 +200,18 @@ void LocalRetention::on_snapshot(const RoundPtr& round, const Result<log::Snapsh
     services_.context.lines.complain(fmt::format("{} keeps its uploaded segments, for lack of a producer snapshot: {}",
                                                  partition->name(), problem.error().message));
   }
-  on_checked(round, snapshot && !snapshot->was_rebuilt);
+  on_checked(round, snapshot && !snapshot->was_rebuilt ? std::nullopt : std::optional(Stall::disk));
 }
 
-void LocalRetention::on_checked(const RoundPtr& round, bool has_passed) {
-  round->has_failed |= !has_passed;
+void LocalRetention::on_checked(const RoundPtr& round, std::optional<Stall> obstacle) {
+  CHECK(round->unfinished_checks > 0);
+  if (obstacle && round->obstacle != Stall::store) round->obstacle = obstacle;
   if (--round->unfinished_checks > 0) return;
-  if (round->store_is_down) {
+  if (const auto progress = progress_.find(round->log.partition); progress != progress_.end()) {
+    progress->second.obstacle = round->obstacle.value_or(Stall::backlog);
+    if (round->is_partial) progress->second.verified.merge(round->verified);
+  }
+  if (round->obstacle == Stall::store) {
     store::Context& context = services_.context;
     const Duration pause = context.server().milliseconds("remote.log.manager.task.interval.ms");
     context.deadlines.add(context.now().monotonic + pause, [this, id = round->log.partition] {
@@ -187,12 +221,13 @@ void LocalRetention::on_checked(const RoundPtr& round, bool has_passed) {
     return;
   }
   running_.erase(round->log.partition);
-  if (round->has_failed) return;
-  Partition* partition = unchanged(*round);
+  if (round->obstacle) return;
+  Partition* partition = round->is_partial ? nullptr : unchanged(*round);
   const auto deleted = partition ? delete_segments(*partition, *round) : Result<void>{};
   if (deleted) return services_.visit_after(round->log.partition, {});
   services_.context.lines.complain(
       fmt::format("local retention of {}: {}", partition->name(), deleted.error().message));
+  progress_[round->log.partition].obstacle = Stall::disk;
   services_.partitions.on_storage_error(*partition, deleted.error());
   services_.visit_after(round->log.partition, std::chrono::seconds(1));
 }
@@ -206,21 +241,20 @@ Partition* LocalRetention::unchanged(const Round& round) const {
 
 Result<void> LocalRetention::delete_segments(Partition& partition, const Round& round) {
   const auto copies = copies_below(partition, round.local_start);
-  const auto was_verified = [&round](const SegmentPtr& copy) {
-    return std::ranges::any_of(round.copies, [&](const SegmentPtr& one) { return one->id == copy->id; });
-  };
+  const auto was_verified = [&round](const SegmentPtr& copy) { return round.verified.contains(copy->id); };
   if (copies.empty() || copies.back()->end_offset < round.local_start || !std::ranges::all_of(copies, was_verified))
     return {};
   store::ReplicaManager& partitions = services_.partitions;
   const bool was_damaged = !partition.damage().empty();
-  if (round.rescans) TRY_VOID(partition.log()->local().request_rescan(round.local_start));
+  progress_.erase(partition.id());
+  if (partitions.logs().checkpoints().failure(partition.directory())) store::mark_log_start(partitions, partition);
+  if (round.rescans) TRY_VOID(snapshots_.request_rescan(partition, round.local_start));
   auto deleted = partition.log()->local().delete_below(round.local_start, services_.context.now().wall);
   partitions.collect_removals(partition);
   if (!deleted) return deleted;
   logging::server.info("local retention of {}: the local log starts at {} now", partition.name(), round.local_start);
   if (was_damaged) partitions.note_damage(partition);
-  // A scan across other damage would miss its batches. The mark waits for that repair.
-  if (round.rescans && !partition.offline() && partition.damage().empty()) partitions.rescan(partition);
+  if (round.rescans && !partition.offline()) snapshots_.check(partition);
   return {};
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/logging/logger.h"
 #include "log/segment.h"
+#include "remote/catalog/log_start.h"
 #include "remote/catalog/retention.h"
 
 namespace castellan::tier {
@@ -85,12 +86,13 @@ int64_t covered_end(const catalog::PartitionCatalog& segments, const catalog::Hi
 }  // namespace
 
 bool reconcile_log_start(Services& services, Partition& partition) {
-  if (!partition.log()->local().has_remote_prefix()) return true;
+  if (!partition.config().remote.is_enabled) return true;
   if (!restore_epochs(services, partition) || partition.offline()) return false;
   log::Log& log = *partition.log();
-  const int64_t start =
-      catalog::start_after_deletions(services.segments_of(partition.id()), history_of(log), log.local().start_offset());
-  raise_log_start(services, partition, start, "a leader has deleted the remote segments before it");
+  const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
+  const int64_t start = std::max(catalog::recorded_start(segments, history_of(log)),
+                                 catalog::start_after_deletions(segments, history_of(log), log.local().start_offset()));
+  raise_log_start(services, partition, start, "a leader has deleted the records before it");
   return !partition.offline();
 }
 
@@ -135,6 +137,16 @@ void apply_total_retention(Services& services, Partition& partition) {
     input.local_bytes_not_uploaded += at->second->size();
   raise_log_start(services, partition, catalog::retained_start(segments, history, input),
                   "the remote segments before it have expired");
+}
+
+void record_log_start(Services& services, const Partition& leader) {
+  const catalog::PartitionCatalog& segments = services.segments_of(leader.id());
+  const catalog::History history = services.trusted_history(leader);
+  if (!segments.has_finished_between(0, history.log_start)) return;
+  if (catalog::recorded_start(segments, history) >= history.log_start) return;
+  // A repeated record of an earlier segment could hide a later one from Apache Kafka.
+  if (const auto last = segments.holding(history, segments.uploaded_end(history) - 1))
+    services.metadata.publish(*last->segment, [](const Result<void>& /*published*/) {}, {log_start_of(leader)});
 }
 
 int64_t count_missing_offsets(const Services& services, const Partition& partition) {

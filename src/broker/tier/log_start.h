@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Where a tiered log starts. The start moves only for a recorded reason: retention, DeleteRecords, or a deletion in the
+// Where a tiered log starts. The start moves only for a recorded reason: retention, DeleteRecords, or a record in the
 // catalog. It never moves because remote segments are merely unknown.
 //
 // The catalog must have all committed records. Reactor 0. An error of the disk can take the partition offline.
@@ -23,6 +23,9 @@ void adopt_uploaded_epochs(Services& services, Partition& partition);
 
 // For a leader: retention.ms and retention.bytes over both tiers.
 void apply_total_retention(Services& services, Partition& partition);
+
+// For a leader whose log starts inside a remote segment. No deletion records such a start, so it repeats a record.
+void record_log_start(Services& services, const Partition& leader);
 
 // The offsets between the log start and the local start that no remote segment has.
 int64_t count_missing_offsets(const Services& services, const Partition& partition);

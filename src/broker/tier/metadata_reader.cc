@@ -32,6 +32,22 @@ void MetadataReader::await(const TopicIdPartition& partition, std::optional<int6
   schedule();
 }
 
+void MetadataReader::rewind(int32_t index) {
+  Cursor& read = cursor(index);
+  if (read.position > read.replay_end) {
+    read.replay_end = read.position;
+    read.replay_epoch = read.last_epoch;
+  }
+  read.position = 0;
+  read.last_epoch = -1;
+  for (auto& [broker, source] : sources_) {
+    if (!source.fetching.contains(index)) continue;
+    source.fetching.clear();
+    ++source.last_fetch;
+  }
+  schedule();
+}
+
 void MetadataReader::schedule() {
   if (std::exchange(is_scheduled_, true)) return;
   context_.loop.post([this] {

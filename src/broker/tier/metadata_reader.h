@@ -21,7 +21,8 @@ class Peers;
 }
 namespace castellan::record {
 class BatchView;
-}
+struct Record;
+}  // namespace castellan::record
 namespace castellan::wire {
 struct FetchResponse;
 struct ListOffsetsResponse;
@@ -35,7 +36,8 @@ class MetadataReader {
    public:
     virtual ~Listener() = default;
     // A record with an error is logged and skipped.
-    virtual Result<void> on_record(BytesView value) = 0;
+    // `is_replayed` means that the listener has had it before a rewind.
+    virtual Result<void> on_record(const record::Record& record, bool is_replayed) = 0;
     virtual void on_loaded(int32_t index) = 0;
     // The records of that partition, or of all partitions, are void. They are read again from the start.
     virtual void on_lost(std::optional<int32_t> index) = 0;
@@ -55,6 +57,8 @@ class MetadataReader {
   void schedule();
   // Calls `done` when the metadata partition of `partition` has been read up to `end`, or to its present end.
   void await(const TopicIdPartition& partition, std::optional<int64_t> end, std::function<void()> done);
+  // Reads that metadata partition again from its start. Its waiters wait for the replay too.
+  void rewind(int32_t index);
 
  private:
   struct Waiter {
@@ -66,6 +70,8 @@ class MetadataReader {
   struct Cursor {
     int64_t position = 0;
     int32_t last_epoch = -1;
+    int64_t replay_end = 0;  // These two are the position and the epoch before a rewind.
+    int32_t replay_epoch = -1;
     bool is_out_of_range = false;  // The partition's start must be requested.
     std::vector<Waiter> waiters;
   };

@@ -84,6 +84,11 @@ Result<void> MetadataReader::read_batches(int32_t index, BytesView batches, int&
     if (!batch) break;
     TRY_VOID(record::check_batch(batch->bytes()));
     if (batch->next_offset() <= read.position) continue;
+    // A replay's Fetch does not name the epoch before the rewind, so the leader cannot report this divergence.
+    if (batch->base_offset() < read.replay_end && batch->leader_epoch() > read.replay_epoch) {
+      read_again(index);
+      break;
+    }
     read.last_epoch = batch->leader_epoch();
     const Result<void> records = batch->is_control() ? Result<void>() : read_records(index, *batch, records_left);
     if (!records) {
@@ -105,7 +110,7 @@ Result<void> MetadataReader::read_records(int32_t index, const record::BatchView
     if (record.offset < read.position || record.offset > batch.last_offset()) continue;
     read.position = saturating_add(record.offset, 1);
     --records_left;
-    if (const auto applied = listener_.on_record(record.value.value_or(BytesView())); !applied) {
+    if (const auto applied = listener_.on_record(record, record.offset < read.replay_end); !applied) {
       leaders_.complain(fmt::format("the record at offset {} of {}-{} is skipped: {}", record.offset,
                                     catalog::metadata_topic, index, applied.error().message));
     }

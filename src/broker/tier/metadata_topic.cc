@@ -26,7 +26,9 @@ MetadataTopic::MetadataTopic(store::Context& context, coordinator::Peers& peers,
       create_topic_(std::move(create_topic)),
       leaders_(context),
       reader_(context, peers, leaders_, *this),
-      writer_(context, peers, leaders_, reader_) {}
+      writer_(context, peers, leaders_, reader_) {
+  catalog_.needs_segments = std::bind_front(&MetadataTopic::needs_segments, this);
+}
 
 void MetadataTopic::start() {
   leaders_.start();
@@ -85,27 +87,88 @@ void MetadataTopic::create_if_missing() {
 }
 
 void MetadataTopic::catch_up(const TopicIdPartition& partition, std::function<void()> done) {
-  reader_.await(partition, std::nullopt, std::move(done));
+  reader_.await(partition, std::nullopt, [this, partition, done = std::move(done)] {
+    if (!incomplete_.contains(partition)) return done();
+    waiting_loads_.emplace(partition, done);
+    context_.loop.post([this] { start_loads(); });
+  });
+}
+
+// A topic that the image lacks may be new, or its segments may have to be deleted.
+bool MetadataTopic::needs_segments(const TopicIdPartition& partition) const {
+  const image::Partition* known = context_.image().topics.partition({partition.topic, partition.index});
+  // After partitions were added to the metadata topic, a replay of one would not find all records.
+  if (leaders_.count() != settings_.partitions) return true;
+  return !known || image::contains(known->replicas(), context_.node_id) || running_loads_.contains(partition);
+}
+
+// One replay serves all partitions that wait. A running replay is not interrupted, or it might never end.
+void MetadataTopic::start_loads() {
+  if (!leaders_.is_running()) return;
+  std::set<int32_t> replaying;
+  for (const auto& [partition, done] : running_loads_) replaying.insert(index_of(partition));
+  std::map<int32_t, std::vector<TopicIdPartition>> started;
+  for (auto& [partition, done] : std::exchange(waiting_loads_, {})) {
+    if (!incomplete_.contains(partition)) {
+      catch_up(partition, std::move(done));
+    } else if (replaying.contains(index_of(partition))) {
+      waiting_loads_.emplace(partition, std::move(done));
+    } else {
+      running_loads_.emplace(partition, std::move(done));
+      started[index_of(partition)].push_back(partition);
+      const std::lock_guard guard(catalog_mutex_);
+      catalog_.reset(partition);
+    }
+  }
+  for (const auto& [index, partitions] : started) {
+    reader_.rewind(index);
+    reader_.await(partitions.front(), std::nullopt, std::bind_front(&MetadataTopic::finish_loads, this, partitions));
+  }
+}
+
+void MetadataTopic::finish_loads(const std::vector<TopicIdPartition>& partitions) {
+  for (const TopicIdPartition& partition : partitions) {
+    catch_up(partition, std::move(running_loads_.extract(partition).mapped()));
+    const std::lock_guard guard(loaded_mutex_);
+    incomplete_.erase(partition);
+  }
+  start_loads();
+}
+
+void MetadataTopic::unload(const std::function<bool(const TopicIdPartition&)>& is_in_use) {
+  for (const auto& [partition, segments] : catalog_.partitions()) {
+    if (segments.is_summary() || needs_segments(partition) || is_in_use(partition)) continue;
+    const std::scoped_lock guard(catalog_mutex_, loaded_mutex_);
+    catalog_.summarize(partition);
+    incomplete_.insert(partition);
+  }
+}
+
+int32_t MetadataTopic::index_of(const TopicIdPartition& partition) const {
+  return leaders_.count() > 0 ? leaders_.index_of(partition) : 0;
 }
 
 bool MetadataTopic::is_loaded(const TopicIdPartition& partition) const {
   const std::lock_guard guard(loaded_mutex_);
-  if (loaded_.empty()) return false;
+  if (loaded_.empty() || incomplete_.contains(partition)) return false;
   return loaded_[static_cast<size_t>(catalog::metadata_partition(partition, static_cast<int32_t>(loaded_.size())))];
 }
 
-void MetadataTopic::publish(const catalog::RemoteSegment& segment, io::Done<> done) {
-  writer_.write(segment.partition, catalog::encode_event(segment), std::move(done));
+void MetadataTopic::publish(const catalog::RemoteSegment& segment, io::Done<> done, const catalog::Headers& headers) {
+  writer_.write(segment.partition, catalog::encode_event(segment), headers, std::move(done));
 }
 
 bool MetadataTopic::leads_metadata_of(const TopicIdPartition& partition) const {
   return leaders_.count() > 0 && leaders_.of(leaders_.index_of(partition)).id == context_.node_id;
 }
 
-Result<void> MetadataTopic::on_record(BytesView value) {
-  const std::lock_guard guard(catalog_mutex_);
-  TRY(const auto partition, catalog_.apply(value));
-  if (partition) changed_.insert(*partition);
+Result<void> MetadataTopic::on_record(const record::Record& record, bool is_replayed) {
+  TRY(catalog::Event event, catalog::decode_event(record.value.value_or(BytesView())));
+  const auto partition = catalog::event_partition(event);
+  if (!partition || (is_replayed && !running_loads_.contains(*partition))) return {};
+  const std::scoped_lock guard(catalog_mutex_, loaded_mutex_);
+  if (catalog_.apply_event(std::move(event), catalog::decode_headers(record))) changed_.insert(*partition);
+  if (catalog_.of(*partition).is_summary()) incomplete_.insert(*partition);
   return {};
 }
 
@@ -119,9 +182,10 @@ void MetadataTopic::on_lost(std::optional<int32_t> index) {
   if (index) loaded_[static_cast<size_t>(*index)] = false;
   else loaded_.assign(static_cast<size_t>(leaders_.count()), false);
   catalog_.forget_if([&](const TopicIdPartition& partition) {
-    const bool is_lost = !index || leaders_.index_of(partition) == *index;
-    if (is_lost) changed_.insert(partition);
-    return is_lost;
+    if (index && leaders_.index_of(partition) != *index) return false;
+    changed_.insert(partition);
+    incomplete_.erase(partition);
+    return true;
   });
 }
 

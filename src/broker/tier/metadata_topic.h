@@ -10,6 +10,9 @@
 // If the topic is deleted or loses committed records, the catalog forgets what the topic no longer has. The affected
 // partitions are then not loaded until the topic has been read again.
 //
+// The catalog has only a summary of a partition whose replicas are on other brokers. catch_up() loads its segments by a
+// replay of its metadata partition.
+//
 // Reactor 0, unless a function says otherwise. No callback runs inside the call that passes it, under the mutex, or
 // after stop().
 
@@ -51,12 +54,16 @@ class MetadataTopic : private MetadataReader::Listener {
   // Calls `done` once the catalog has every record of that partition that is committed now. It keeps trying through
   // leader changes, and has no timeout. Many calls share one request.
   void catch_up(const TopicIdPartition& partition, std::function<void()> done);
-  // Its metadata partition has been read to its end. Any reactor, with or without lock(). The result describes
-  // catalog() only for a caller that already holds lock(), or runs on reactor 0.
+  // Its metadata partition has been read to its end, and it is no summary. Any reactor, with or without lock(). The
+  // result describes catalog() only for a caller that already holds lock(), or runs on reactor 0.
   bool is_loaded(const TopicIdPartition& partition) const;
   // After a success the record is committed, and the catalog has applied it or dropped it as an invalid transition.
   // It retries for 30 s. After an error the record may still be committed later.
-  void publish(const catalog::RemoteSegment& segment, io::Done<> done);
+  void publish(const catalog::RemoteSegment& segment, io::Done<> done, const catalog::Headers& headers = {});
+  // It keeps only a summary of the partitions that have left this broker, unless they are still in use.
+  void unload(const std::function<bool(const TopicIdPartition&)>& is_in_use);
+  // The index of that partition's metadata partition. It is 0 while the topic does not exist.
+  int32_t index_of(const TopicIdPartition& partition) const;
   // This broker leads that partition's metadata partition.
   bool leads_metadata_of(const TopicIdPartition& partition) const;
 
@@ -65,10 +72,16 @@ class MetadataTopic : private MetadataReader::Listener {
   std::shared_lock<std::shared_mutex> lock() const { return std::shared_lock(catalog_mutex_); }
 
  private:
+  // The callers of catch_up() that wait for the segments of a summary.
+  using Loads = std::multimap<TopicIdPartition, std::function<void()>>;
+
   void create_if_missing();
+  bool needs_segments(const TopicIdPartition& partition) const;
+  void start_loads();
+  void finish_loads(const std::vector<TopicIdPartition>& partitions);
 
   // MetadataReader::Listener
-  Result<void> on_record(BytesView value) override;
+  Result<void> on_record(const record::Record& record, bool is_replayed) override;
   void on_loaded(int32_t index) override;
   void on_lost(std::optional<int32_t> index) override;
   void after_records() override;
@@ -82,11 +95,14 @@ class MetadataTopic : private MetadataReader::Listener {
   std::optional<Deadlines::Id> next_creation_;
   int failed_creations_ = 0;
   std::set<TopicIdPartition> changed_;  // on_changed has not run for these yet
+  Loads waiting_loads_;
+  Loads running_loads_;
 
   mutable std::shared_mutex catalog_mutex_;
   catalog::Catalog catalog_;
   mutable std::mutex loaded_mutex_;
-  std::vector<bool> loaded_;  // by metadata partition
+  std::vector<bool> loaded_;               // by metadata partition
+  std::set<TopicIdPartition> incomplete_;  // summaries, and those that are being loaded
 };
 
 }  // namespace castellan::tier

@@ -44,6 +44,12 @@ class MetadataTopicTest : public MetadataTopicFixture {
       outcomes_.push_back(result ? "" : result.error().message);
     });
   }
+  void assign(int32_t index, int32_t broker) {
+    other_topic_ = image::Topic{.name = "orders", .id = catalog::test_partition.topic};
+    other_topic_->partitions.set(served_by(index).index,
+                                 image::Partition(image::PartitionState{.replicas = {NodeId{broker}}}));
+    publish_image();
+  }
 
   std::vector<size_t> caught_up_;  // how many segments each callback saw
   std::vector<std::string> outcomes_;
@@ -74,6 +80,36 @@ TEST_F(MetadataTopicTest, it_is_created_when_enough_brokers_are_unfenced_and_unt
   EXPECT_EQ(creations_.size(), 2U);
   EXPECT_EQ(caught_up_, Counts{0});
   EXPECT_TRUE(topic_.leads_metadata_of(served_by(0)) && !topic_.leads_metadata_of(served_by(1)));
+}
+
+TEST_F(MetadataTopicTest, it_has_the_segments_of_a_partition_only_while_this_broker_needs_them) {
+  assign(1, 2);
+  append(1, 1, 2);
+  start();
+  EXPECT_EQ(known(1), Ids{});
+  EXPECT_FALSE(topic_.is_loaded(served_by(1)));
+  assign(1, 1);
+  catch_up(1);
+  append(1, 3);
+  settle();
+  EXPECT_EQ(caught_up_, Counts{3});
+  EXPECT_TRUE(topic_.is_loaded(served_by(1)));
+  assign(1, 2);
+  for (const bool is_in_use : {true, false}) {
+    topic_.unload([&](const TopicIdPartition& /*partition*/) { return is_in_use; });
+    EXPECT_EQ(topic_.is_loaded(served_by(1)), is_in_use);
+    EXPECT_EQ(known(1).size(), is_in_use ? 3U : 0U);
+  }
+}
+
+TEST_F(MetadataTopicTest, a_partition_that_refuses_records_does_not_delay_the_others_of_its_leader) {
+  start();
+  leaders_.logs[1].errors[produce] = ErrorCode::NOT_ENOUGH_REPLICAS;
+  publish(segment(1, 1));
+  pass(10s);
+  publish(segment(2, 2));
+  settle();
+  EXPECT_EQ(outcomes_, Outcomes{""});
 }
 
 TEST_F(MetadataTopicTest, an_idle_broker_keeps_one_fetch_waiting_at_each_leader) {

@@ -12,13 +12,14 @@
 
 namespace castellan::tier {
 
-void MetadataWriter::write(const TopicIdPartition& partition, Bytes value, io::Done<> done) {
+void MetadataWriter::write(const TopicIdPartition& partition, Bytes value, const catalog::Headers& headers,
+                           io::Done<> done) {
   const uint64_t number = ++last_write_;
   const auto deadline = context_.deadlines.add(context_.now().monotonic + timeout, [this, number] {
     complete(number, fail(ErrorCode::REQUEST_TIMED_OUT, "writing a record to {} takes more than {} s: {}",
                           catalog::metadata_topic, timeout.count(), writes_.at(number).obstacle));
   });
-  writes_.emplace(number, Write{partition, std::move(value), std::move(done), deadline});
+  writes_.emplace(number, Write{partition, std::move(value), headers, std::move(done), deadline});
   schedule();
 }
 
@@ -37,20 +38,20 @@ void MetadataWriter::stop() {
 // A record that a former leader still holds goes to the new leader at once.
 void MetadataWriter::send_due() {
   constexpr size_t max_request_bytes = 256 << 10;
-  std::map<NodeId, Batches> due;
-  std::map<NodeId, size_t> bytes;
+  std::map<Lane, Batches> due;
+  std::map<Lane, size_t> bytes;
   for (const auto& [number, write] : writes_) {
     const int32_t index = leaders_.index_of(write.partition);
-    const NodeId broker = leaders_.of(index).id;
-    if (write.is_committed || broker == no_node || requests_[broker].in_flight > 0) continue;
-    if (bytes[broker] >= max_request_bytes) continue;
-    bytes[broker] += write.value.size();
-    due[broker][index].push_back(number);
+    const Lane lane{leaders_.of(index).id, failing_.contains(index)};
+    if (write.is_committed || lane.first == no_node || requests_[lane].in_flight > 0) continue;
+    if (bytes[lane] >= max_request_bytes) continue;
+    bytes[lane] += write.value.size();
+    due[lane][index].push_back(number);
   }
-  for (auto& [broker, batches] : due) send(broker, std::move(batches));
+  for (auto& [lane, batches] : due) send(lane, std::move(batches));
 }
 
-void MetadataWriter::send(NodeId broker, Batches batches) {
+void MetadataWriter::send(Lane lane, Batches batches) {
   wire::ProduceRequest request{.acks = -1, .timeout_ms = leaders_.max_wait_ms()};
   request.topic_data.push_back({.name = std::string(catalog::metadata_topic), .topic_id = leaders_.topic_id().value});
   for (const auto& [index, batch] : batches) {
@@ -58,18 +59,18 @@ void MetadataWriter::send(NodeId broker, Batches batches) {
     for (const uint64_t number : batch) {
       Write& write = writes_.at(number);
       write.obstacle = "the leader does not respond";
-      builder.append(context_.now().wall.milliseconds, std::nullopt, write.value);
+      catalog::append_record(builder, context_.now().wall.milliseconds, write.value, write.headers);
     }
     request.topic_data[0].partition_data.push_back({index, wire::Records::of_bytes(builder.finish())});
   }
-  ++requests_[broker].in_flight;
-  auto done = [this, broker, batches = std::move(batches),
+  ++requests_[lane].in_flight;
+  auto done = [this, lane, batches = std::move(batches),
                generation = leaders_.generation()](const Result<wire::ProduceResponse>& response) {
     if (!leaders_.is_running()) return;
     const Result<void> result = generation == leaders_.generation() ? on_response(batches, response) : Result<void>();
-    leaders_.finish(requests_[broker], "write to", broker, result, [this] { schedule(); });
+    leaders_.finish(requests_[lane], "write to", lane.first, result, [this] { schedule(); });
   };
-  peers_.ask<wire::ProduceResponse>(broker, std::move(request), std::move(done));
+  peers_.ask<wire::ProduceResponse>(lane.first, std::move(request), std::move(done));
 }
 
 Result<void> MetadataWriter::on_response(const Batches& batches, const Result<wire::ProduceResponse>& response) {
@@ -82,12 +83,14 @@ Result<void> MetadataWriter::on_response(const Batches& batches, const Result<wi
       if (found != partitions.end()) appended = &*found;
     }
     if (appended && appended->error_code == 0) {
+      failing_.erase(index);
       on_committed(batch, appended->base_offset);
       continue;
     }
     const Error error = appended   ? metadata_error(appended->error_code)
                         : response ? Error{ErrorCode::NETWORK_EXCEPTION, "the response lacks a partition"}
                                    : response.error();
+    failing_.insert(index);
     on_failed(batch, error, appended && !error_retriable(error.code));
     result = unexpected(error);
   }

@@ -42,6 +42,7 @@ constexpr std::array<std::pair<const metrics::GaugeDefinition*, int64_t Levels::
 struct Series {
   Counts counts{};
   Levels levels;
+  std::array<uint64_t, stall_texts.size()> overdue{};
 
   void add(const Levels& more) {
     const int64_t longest = std::max(levels.upload_lag_seconds, more.upload_lag_seconds);
@@ -54,16 +55,29 @@ struct Series {
     for (size_t i = 0; i < counts.size(); ++i) to.add(*counter_definitions[i], static_cast<double>(counts[i]), text);
     for (const auto& [definition, field] : gauge_definitions)
       to.add(*definition, static_cast<double>(levels.*field), text);
+    for (size_t i = 0; i < overdue.size(); ++i) {
+      if (overdue[i] == 0 && !labels.empty()) continue;
+      metrics::Labels with_reason = labels;
+      with_reason.emplace(with_reason.begin(), "reason", stall_texts[i].label);
+      to.gauge(metric::castellan_remote_overdue_bytes, static_cast<double>(overdue[i]), with_reason);
+    }
   }
 };
 
 }  // namespace
 
 struct Metrics::State {
+  struct Overdue {
+    std::string topic;
+    Stall reason{};
+    uint64_t bytes = 0;
+  };
+
   std::mutex mutex;
   Counts totals{};
   std::map<std::string, Counts> counts;
   std::map<TopicIdPartition, std::pair<std::string, Levels>> levels;
+  std::map<TopicIdPartition, Overdue> overdue;
 
   void write(metrics::Readings& to, size_t max_series) {
     std::map<std::string, Series> topics;
@@ -75,6 +89,10 @@ struct Metrics::State {
       for (const auto& [id, entry] : levels) {
         topics[entry.first].add(entry.second);
         all.add(entry.second);
+      }
+      for (const auto& [id, entry] : overdue) {
+        for (Series* series : {&all, &topics[entry.topic]})
+          series->overdue[std::to_underlying(entry.reason)] += entry.bytes;
       }
     }
     all.write(to, {});
@@ -103,6 +121,16 @@ void Metrics::set(const std::string& topic, const TopicIdPartition& partition, c
 void Metrics::clear(const TopicIdPartition& partition) {
   const std::lock_guard lock(state_->mutex);
   state_->levels.erase(partition);
+}
+
+void Metrics::set_overdue(const std::string& topic, const TopicIdPartition& partition, Stall reason, uint64_t bytes) {
+  const std::lock_guard lock(state_->mutex);
+  state_->overdue[partition] = {topic, reason, bytes};
+}
+
+void Metrics::clear_overdue(const TopicIdPartition& partition) {
+  const std::lock_guard lock(state_->mutex);
+  state_->overdue.erase(partition);
 }
 
 void Metrics::keep_topics(const std::function<bool(const std::string&)>& exists) {

@@ -8,6 +8,7 @@
 #include <array>
 #include <memory>
 
+#include "broker/tier/stall.h"
 #include "common/base/topic_partition.h"
 #include "common/metrics/registry.h"
 
@@ -48,6 +49,9 @@ class Metrics {
   void add(const std::string& topic, Count count, uint64_t amount = 1);
   void set(const std::string& topic, const TopicIdPartition& partition, const Levels& levels);
   void clear(const TopicIdPartition& partition);
+  // These two are for any replica.
+  void set_overdue(const std::string& topic, const TopicIdPartition& partition, Stall reason, uint64_t bytes);
+  void clear_overdue(const TopicIdPartition& partition);
   // It drops the counters of the other topics. The totals stay.
   void keep_topics(const std::function<bool(const std::string&)>& exists);
 

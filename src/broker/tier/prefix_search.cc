@@ -4,10 +4,12 @@
 #include "broker/tier/prefix_search.h"
 
 #include "common/base/planted_fault.h"
+#include "common/logging/logger.h"
 #include "protocol/wire/messages/list_offsets_request.h"
 #include "protocol/wire/messages/list_offsets_response.h"
 #include "protocol/wire/messages/offset_for_leader_epoch_request.h"
 #include "protocol/wire/messages/offset_for_leader_epoch_response.h"
+#include "remote/catalog/log_start.h"
 
 namespace castellan::tier {
 
@@ -35,6 +37,8 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
       : services(shared),
         peers(brokers),
         id(follower.id()),
+        own_log(follower.log_id()),
+        own_end(follower.log()->log_end_offset()),
         topic(follower.topic()),
         leader(follower.leader()),
         leader_epoch(follower.leader_epoch()),
@@ -112,7 +116,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
 
   // The leader has verified only what it has deleted. A reassignment may remove its replica when this one has joined.
   void verify_skipped(const SegmentPtr& last, log::RemotePrefix prefix) {
-    if (verified_end >= last->end_offset) return finish(std::move(prefix));
+    if (verified_end >= last->end_offset) return verify_discarded(log_start, std::move(prefix));
     const auto epochs = log::LeaderEpochCache::of(prefix.epochs, prefix.end_offset);
     const catalog::History history{epochs, log_start, last->end_offset, &rejected};
     const auto chain = services.segments_of(id).covering(history, verified_end, last->end_offset, max_verified_at_once);
@@ -130,6 +134,49 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
     });
   }
 
+  Partition* unchanged_follower() const {
+    Partition* same = services.partitions.still_with(own_log);
+    return same && same->leader_epoch() == leader_epoch && same->log()->log_end_offset() == own_end ? same : nullptr;
+  }
+
+  // The store may have lost a copy since the leader verified it. The offsets below `from` need no further check.
+  void verify_discarded(int64_t from, log::RemotePrefix prefix) {
+    Partition* follower = unchanged_follower();
+    if (!follower) return finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the replica has changed"));
+    const catalog::PartitionCatalog& segments = services.segments_of(id);
+    catalog::History history = history_of(*follower->log());
+    history.excluded = &rejected;
+    from = std::max({from, follower->log()->segments().start_offset(), catalog::recorded_start(segments, history)});
+    if (from >= own_end || prefix.end_offset <= own_end) return finish(std::move(prefix));
+    const auto chain = segments.covering(history, from, own_end, max_verified_at_once);
+    const auto last = segments.holding(history, from);
+    if (!last) return keep_records(*follower, from, std::move(prefix));
+    const int64_t end = chain.empty() ? last->end_offset : chain.back()->end_offset;
+    const auto then = [self = shared_from_this(), from, end, prefix, bad = rejected.size()](const Result<void>& known) {
+      if (known) self->verify_discarded(self->rejected.size() == bad ? end : from, prefix);
+      else self->finish(unexpected(known.error()));
+    };
+    verify_all(chain.empty() ? std::vector{last->segment} : chain, then);
+  }
+
+  void keep_records(Partition& follower, int64_t from, log::RemotePrefix prefix) {
+    // The copy may have expired or been replaced a moment ago.
+    if (std::exchange(caught_up_for, from) != from) {
+      return services.metadata.catch_up(
+          id, std::bind_front(&PrefixSearch::verify_discarded, shared_from_this(), from, std::move(prefix)));
+    }
+    logging::server.error(
+        "{}: offset {} has no readable remote copy. Offsets {} to {} are kept in the .truncated files of {}. "
+        "castellan resend reads them, and produces them again",
+        follower.name(), from, from, own_end - 1, follower.log()->folder().directory());
+    services.metrics.add(topic, Count::bad_segments);
+    // The leader has offloaded them, so they are committed. A truncation keeps committed records.
+    services.partitions.after_fetch(follower, own_end);
+    if (const auto kept = services.partitions.truncate(follower, from); !kept)
+      services.partitions.on_storage_error(follower, kept.error());
+    finish(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "its records without a remote copy are being set aside"));
+  }
+
   // It rejects the bad ones. An error means that the store has not responded for all of them.
   void verify_all(const std::vector<SegmentPtr>& segments, const io::Done<>& then) {
     const auto round = std::make_shared<std::pair<size_t, Result<void>>>(segments.size(), Result<void>{});
@@ -140,7 +187,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
         else if (!verified) self->rejected.insert(segment->id);
         if (--unfinished == 0) then(result);
       };
-      services.writer.verify(segment, on_verified);
+      services.verifier.verify(segment, on_verified);
     }
   }
 
@@ -155,6 +202,8 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   Services& services;
   coordinator::Peers& peers;
   TopicIdPartition id;
+  store::LogId own_log;
+  int64_t own_end;
   std::string topic;
   NodeId leader;
   int32_t leader_epoch;
@@ -163,7 +212,8 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   std::deque<SegmentPtr> candidates;
   bool skips_uploaded = false;  // KIP-1023
   bool has_asked_pending = false;
-  int64_t verified_end = -1;  // The store has all offsets below it.
+  int64_t verified_end = -1;   // The store has all offsets below it.
+  int64_t caught_up_for = -1;  // The catalog was read to its end after this offset was found without a copy.
   std::set<Uuid> rejected;
 };
 

@@ -7,6 +7,8 @@
 // The follower has no history to compare. So it asks its leader where the last epoch of each candidate ends. A segment
 // whose last offset has the leader's epoch belongs to the leader's log, with all that precedes it.
 //
+// The restart discards the follower's local records. Those without a verified copy are kept in .truncated files first.
+//
 // Reactor 0. Nothing is repeated here: after any error the follower fetches again.
 
 #pragma once

@@ -38,11 +38,13 @@ RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Se
       metadata_(context_, surroundings_.peers, settings_->metadata, surroundings_.create_topic),
       writer_(object_surroundings(surroundings_, *settings_)),
       reader_(object_surroundings(surroundings_, *settings_), cache_directory_of(context_.server())),
+      verifier_(context_, object_surroundings(surroundings_, *settings_), writer_, metadata_.catalog()),
       services_{.context = context_,
                 .partitions = surroundings_.partitions,
                 .metadata = metadata_,
                 .writer = writer_,
                 .reader = reader_,
+                .verifier = verifier_,
                 .metrics = metrics_,
                 .visit_after = std::bind_front(&RemoteLogManager::visit_after, this)},
       uploads_(services_, deletions_, std::bind_front(&RemoteLogManager::uploader, this)) {
@@ -70,16 +72,19 @@ void RemoteLogManager::on_image() {
 void RemoteLogManager::stop() {
   services_.is_stopped = true;
   metadata_.stop();
+  verifier_.stop();
   writer_.stop();
   reader_.stop();
   settings_->store->stop();
 }
 
 void RemoteLogManager::on_replica_changed(const TopicIdPartition& id) {
-  const Partition* partition = online(id);
+  Partition* partition = online(id);
   const bool is_tiered = partition != nullptr && partition->config().remote.is_enabled;
-  if (!is_tiered && !replicas_.contains(id) && services_.segments_of(id).empty()) return;
+  if (!is_tiered && !replicas_.contains(id) && services_.segments_of(id).count() == 0) return;
   deletions_.cancel(id);
+  // Disabling has raised the log start. A follower reports its start to the leader once it is stored.
+  if (partition && !is_tiered) services_.partitions.store_log_start(*partition, [](const Result<void>& /*stored*/) {});
   // The same leader goes on with its upload in a new epoch.
   if (!partition || !partition->leads() || !partition->config().remote.copies()) uploads_.cancel(id);
   visit_after(id, {});
@@ -92,6 +97,14 @@ void RemoteLogManager::on_replica_removed(const TopicIdPartition& id) {
   deletions_.cancel(id);
   uploads_.cancel(id);
   visit_after(id, {});
+}
+
+void RemoteLogManager::forget(const TopicIdPartition& id) {
+  if (replicas_.erase(id) == 0) return;
+  metrics_.clear(id);
+  metrics_.clear_overdue(id);
+  first_snapshots_.forget(id);
+  local_retention_.forget(id);
 }
 
 void RemoteLogManager::on_flushed(const Partition& partition) {
@@ -114,9 +127,14 @@ void RemoteLogManager::run_pass() {
   if (services_.is_stopped) return;
   for (auto& [id, replica] : replicas_) {
     replica.is_in_pass = true;
+    replica.reports_stall = true;
     visit_after(id, {});
   }
   deleted_topics_.run_pass();
+  metadata_.unload([this](const TopicIdPartition& id) {
+    return replicas_.contains(id) || uploads_.is_busy(id) || deletions_.has_queue(id);
+  });
+  verifier_.forget_deleted();
   std::erase_if(services_.distrusted, [this](auto& entry) {
     const auto& segments = services_.segments_of(entry.first);
     return std::ranges::none_of(entry.second, [&](const Uuid& one) { return segments.find(one) != nullptr; });
@@ -202,7 +220,7 @@ void RemoteLogManager::on_prefix_request(Partition& leader) {
     requests = PrefixRequests{.last = now, .verifications = {now, max_verification_pause}};
   requests->last = now;
   if (!requests->verifications.advance(now)) return;
-  local_retention_.verify_copies(leader, INT64_MAX);
+  local_retention_.verify_copies(leader);
   if (requests->needed_segment >= 0) return;
   requests->needed_segment = leader.log()->segments().active_offset();
   visit_after(leader.id(), {});

@@ -66,11 +66,6 @@ class RemoteLogManager final : public store::RemoteTier {
     VerificationSchedule verifications;
     int64_t needed_segment = -1;  // the base offset of the segment that is uploaded for them
   };
-  // The first local segment of a log that exceeds local.retention.bytes.
-  struct OldestSegment {
-    int64_t base_offset = 0;
-    VerificationSchedule verifications;
-  };
   // A replica that is tiered, or whose partition still has remote segments.
   struct Replica {
     enum class Catalog : uint8_t { outdated, loading, current };
@@ -84,7 +79,9 @@ class RemoteLogManager final : public store::RemoteTier {
     std::map<int64_t, MonotonicTime> first_appends;
     std::optional<MonotonicTime> visited_at;
     std::optional<PrefixRequests> prefix_requests;  // for a leader
-    std::optional<OldestSegment> oldest_segment;    // for a leader
+    int passes_without_copy = 0;                    // for a follower: in a row, while a segment was due
+    bool reports_stall = false;                     // at the next visit
+    int64_t expired_end = -1;                       // at the last report
   };
 
   void run_pass();
@@ -95,7 +92,10 @@ class RemoteLogManager final : public store::RemoteTier {
   bool catch_up(Partition& partition, Replica& replica);
   void visit_replica(Partition& partition, Replica& replica, int64_t expired_end);
   void visit_leader(Partition& partition, Replica& replica);
-  void verify_oldest_copies(const Partition& leader, Replica& replica);
+  void visit_follower(Partition& partition, Replica& replica, int64_t expired_end);
+  void report_stall(Partition& partition, Replica& replica, int64_t expired_end);
+  Stall stall_of(Partition& partition, const Replica& replica) const;
+  void forget(const TopicIdPartition& id);
   // Returns the base offset of the last segment that exceeds castellan.remote.upload.lag.max.ms, or -1.
   int64_t track_upload_lag(Partition& partition, Replica& replica);
   void note_levels(const Partition& partition, const Replica& replica, std::span<const SegmentPtr> garbage);
@@ -111,10 +111,12 @@ class RemoteLogManager final : public store::RemoteTier {
   MetadataTopic metadata_;
   objects::Writer writer_;
   objects::Reader reader_;
+  Verifier verifier_;
   Services services_;
   Deletions deletions_{services_};
   Uploads uploads_;
-  LocalRetention local_retention_{services_};
+  FirstSnapshots first_snapshots_{services_};
+  LocalRetention local_retention_{services_, first_snapshots_};
   DeletedTopics deleted_topics_{services_};
   RemoteReads reads_{services_};
 

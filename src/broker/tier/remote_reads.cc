@@ -9,10 +9,6 @@ namespace castellan::tier {
 
 namespace {
 
-bool is_bad_copy(const Error& error) {
-  return error.code == ErrorCode::RESOURCE_NOT_FOUND || error.code == ErrorCode::CORRUPT_MESSAGE;
-}
-
 // Adds the entries that overlap [offset, end_offset). Returns true if no later entry can.
 bool take_aborted(std::span<const log::AbortedTransaction> entries, int64_t offset, int64_t end_offset,
                   std::pair<int64_t, int64_t> markers, std::vector<log::AbortedTransaction>& found) {
@@ -73,7 +69,7 @@ std::invoke_result_t<Use> RemoteReads::with_usable_copy(const Partition& partiti
   std::optional<Error> first_error;
   for (;;) {
     auto result = use();
-    if (result || !is_bad_copy(result.error())) return result;
+    if (result || result.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return result;
     bad_copies.insert(source.segment->id);
     first_error = first_error.value_or(result.error());
     const auto other = holding(partition, offset, &bad_copies);

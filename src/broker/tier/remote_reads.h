@@ -35,7 +35,7 @@ class RemoteReads {
   void count_read(const Partition& partition, uint32_t bytes);
   Result<catalog::Readable> holding(const Partition& partition, int64_t offset, const std::set<Uuid>* excluded = {});
   std::optional<catalog::Readable> next_from(const Partition& partition, int64_t offset);
-  // Calls `use`, which looks into `source`. While that segment is missing or damaged, `source` becomes another one that
+  // Calls `use`, which looks into `source`. While that segment cannot be read, `source` becomes another one that
   // has `offset`, and `use` is called again.
   template <class Use>
   std::invoke_result_t<Use> with_usable_copy(const Partition& partition, int64_t offset, catalog::Readable& source,

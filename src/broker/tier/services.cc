@@ -18,16 +18,21 @@ int64_t Services::first_pending_upload(const Partition& partition) const {
   return chain.empty() ? local.start_offset() : chain.back()->end_offset;
 }
 
+bool Services::lacks_copy(const Partition& partition) const {
+  return first_pending_upload(partition) < segments_of(partition.id()).uploaded_end(history_of(*partition.log()));
+}
+
 SegmentPtr Services::find(const catalog::RemoteSegment& segment, SegmentState state) const {
   SegmentPtr found = segments_of(segment.partition).find(segment.id);
   return found && found->state == state ? found : nullptr;
 }
 
-void Services::publish(catalog::RemoteSegment segment, SegmentState state, io::Done<> done) const {
+void Services::publish(catalog::RemoteSegment segment, SegmentState state, io::Done<> done,
+                       const catalog::Headers& headers) const {
   segment.state = state;
   segment.broker = context.node_id;
   segment.event_timestamp = context.now().wall.milliseconds;
-  metadata.publish(segment, std::move(done));
+  metadata.publish(segment, std::move(done), headers);
 }
 
 void Services::read_snapshot(const Partition& partition, log::SnapshotTask task,

@@ -9,6 +9,7 @@
 
 #include "broker/tier/metadata_topic.h"
 #include "broker/tier/metrics.h"
+#include "broker/tier/verifier.h"
 #include "remote/objects/reader.h"
 #include "remote/objects/writer.h"
 #include "replica/manager/context.h"
@@ -25,12 +26,19 @@ inline catalog::History history_of(const log::Log& log) {
   return {.epochs = log.leader_epochs(), .log_start = log.log_start_offset(), .log_end = log.log_end_offset()};
 }
 
+// What a record of this replica says about the log start. Only a leader records it.
+inline std::optional<catalog::LogStart> log_start_of(const Partition& partition) {
+  if (!partition.leads()) return std::nullopt;
+  return catalog::LogStart{partition.log()->log_start_offset(), partition.leader_epoch()};
+}
+
 struct Services {
   store::Context& context;
   store::ReplicaManager& partitions;
   MetadataTopic& metadata;
   objects::Writer& writer;
   objects::Reader& reader;
+  Verifier& verifier;
   Metrics& metrics;
   // RemoteLogManager looks at that partition again after the delay, or earlier.
   std::function<void(const TopicIdPartition&, Duration)> visit_after;
@@ -45,10 +53,13 @@ struct Services {
   catalog::History trusted_history(const Partition& partition) const;
   // Trusted remote segments have all local offsets below this one.
   int64_t first_pending_upload(const Partition& partition) const;
+  // The uploads have passed that offset, so its copy is bad or absent.
+  bool lacks_copy(const Partition& partition) const;
   // It is null if the catalog has dropped the segment, or has it in another state.
   SegmentPtr find(const catalog::RemoteSegment& segment, SegmentState state) const;
   // Publishes that this broker changes the segment's state now.
-  void publish(catalog::RemoteSegment segment, SegmentState state, io::Done<> done) const;
+  void publish(catalog::RemoteSegment segment, SegmentState state, io::Done<> done,
+               const catalog::Headers& headers = {}) const;
   // Runs the task on a thread of the partition's log directory.
   void read_snapshot(const Partition& partition, log::SnapshotTask task,
                      io::Done<log::SnapshotTask::Snapshot> done) const;

@@ -197,6 +197,7 @@ class MetadataTopicFixture : public testing::Test,
       image->topics.ids.set(topic.name, topic.id);
       image->topics.by_id.set(topic.id, topic);
     }
+    if (other_topic_) image->topics.by_id.set(other_topic_->id, *other_topic_);
     context_.metadata = std::move(image);
     topic_.on_image();
   }
@@ -222,6 +223,7 @@ class MetadataTopicFixture : public testing::Test,
 
   std::ostringstream lines_;
   ScriptedLeaders leaders_;
+  std::optional<image::Topic> other_topic_;
   TopicId topic_id_{Uuid{5, 5}};
   std::vector<wire::CreateTopicsRequest::CreatableTopic> creations_;
   std::vector<TopicIdPartition> changed_;

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Uploads the sealed segments of the partitions that this broker leads, one at a time for each partition:
+// Decides when each replica begins its next SegmentUpload, and what follows a failure. A replica has one at a time.
 //
-//   read the producer snapshot -> COPY_SEGMENT_STARTED -> write and check the objects -> COPY_SEGMENT_FINISHED
-//
-// Each attempt has a new segment id. An attempt that fails before the last step is deleted. The last step is repeated
-// until its outcome is known, because a replica may delete its local copy as soon as that record is committed.
+// The first failed attempt is deleted. The second one stays in the catalog, and the retries are trials under its id. An
+// outage of any length therefore adds four records for a segment, and cannot use up the space that its end needs.
 //
 // Owner: RemoteLogManager. Reactor 0.
 
 #pragma once
 
+#include <list>
+
 #include "broker/tier/deletions.h"
+#include "broker/tier/segment_upload.h"
 #include "common/base/byte_rate.h"
 
 namespace castellan::tier {
@@ -24,49 +25,45 @@ class Uploads {
 
   Uploads(Services& services, Deletions& deletions, Uploader uploader);
 
-  // Begins the partition's next upload if one is due, or queues the partition for a free slot.
+  // Begins the partition's next upload if one is due, or queues the partition.
   // Segments that begin at or below `overdue_from` are uploaded whatever the copy lag is.
   void start(Partition& partition, int64_t overdue_from);
-  // An upload that has not reached its last step ends soon.
+  // An upload that has not reached its last stage ends soon.
   void cancel(const TopicIdPartition& id);
   std::optional<Uuid> running(const TopicIdPartition& id) const;
+  // An upload of the partition is queued or running.
+  bool is_busy(const TopicIdPartition& id) const;
+  // Why the partition's pending segment is not uploaded yet.
+  Stall obstacle(const TopicIdPartition& id) const;
 
  private:
-  struct Upload {
-    catalog::RemoteSegment segment;
-    store::LogId log;
-    objects::SegmentSource source;
-    std::shared_ptr<std::atomic<bool>> cancelled = std::make_shared<std::atomic<bool>>(false);
-  };
-  using UploadPtr = std::shared_ptr<Upload>;
-  struct Leader {
-    int64_t overdue_from = -1;
-    int failures = 0;  // in a row
+  struct Replica {
+    SegmentUpload::Options next;
+    int failures = 0;  // Both count the attempts since the last finished one.
+    int deletions = 0;
+    Stall obstacle = Stall::backlog;
     MonotonicTime retry_at{INT64_MIN};
-    std::optional<Uuid> failed_attempt;  // the last one
     bool is_waiting = false;
   };
 
+  int64_t max_transfers() const;
   void start_waiting();
+  bool exceeds_quota();
   void begin(Partition& partition);
-  // False if no segment is due.
-  Result<bool> describe(Partition& partition, Upload& upload);
-  Result<bool> has_lagged_enough(Partition& partition, log::SegmentSet::Iterator segment);
-  void publish_start(const UploadPtr& upload, Result<log::SnapshotTask::Snapshot> snapshot);
-  void write_objects(const UploadPtr& upload);
-  void publish_finish(const UploadPtr& upload);
-  void repeat_overlapping(const Upload& upload);
-  void fail_upload(const UploadPtr& upload, const Error& error);
-  void end(const Upload& upload);
-  Duration backoff(int failures);
+  void on_stage(const SegmentUpload& upload);
+  void on_ended(const SegmentUpload& upload);
+  void on_failed(const SegmentUpload& upload, Replica& replica);
+  void delete_attempt(const catalog::RemoteSegment& segment);
+  Duration backoff(int failures, Duration longest) const;
 
   Services& services_;
   Deletions& deletions_;
   Uploader uploader_;
   ByteRate rate_;
-  std::map<TopicIdPartition, UploadPtr> running_;
-  std::map<TopicIdPartition, Leader> leaders_;
-  std::deque<TopicIdPartition> waiting_;
+  Slots transfers_{[this] { return max_transfers(); }};
+  std::map<TopicIdPartition, std::shared_ptr<SegmentUpload>> running_;
+  std::map<TopicIdPartition, Replica> replicas_;
+  std::list<TopicIdPartition> waiting_;
   bool awaits_quota_ = false;
 };
 

@@ -40,23 +40,20 @@ void forget_irreplaceable_distrust(Services& services, const Partition& leader) 
 
 void RemoteLogManager::visit(const TopicIdPartition& id) {
   const catalog::PartitionCatalog& segments = services_.segments_of(id);
-  if (deleted_topics_.is_deleted_here(id) && !deletions_.has_queue(id)) deletions_.add(id, segments.all());
+  if (deleted_topics_.is_deleted_here(id) && metadata_.is_loaded(id) && !deletions_.has_queue(id))
+    deletions_.add(id, segments.all(), {.deletion = catalog::DeletionCause::topic_deleted});
   Partition* partition = online(id);
   if (!partition || !partition->leads()) metrics_.clear(id);
   if (!partition) {
     // The next pass comes back to a replica that is offline or stalled.
     if (services_.partitions.table().find(id)) replicas_.try_emplace(id);
-    else replicas_.erase(id);
+    else forget(id);
     return;
   }
-  if (!partition->config().remote.is_enabled && segments.empty()) {
-    metrics_.clear(id);
-    replicas_.erase(id);
-    return;
-  }
+  if (!partition->config().remote.is_enabled && segments.count() == 0) return forget(id);
   if (partition->config().remote.is_enabled) store_log_start(*partition);
   replicas_[id].leads = partition->leads();
-  if (!catch_up(*partition, replicas_[id])) return;
+  if (!catch_up(*partition, replicas_[id]) && !replicas_[id].reports_stall) return;
 
   // The age of a segment is in its index, which may be cold.
   const auto expired_end = std::make_shared<Result<int64_t>>(-1);
@@ -75,7 +72,9 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
         if (!same) return;
         if (!*expired_end)
           context_.lines.complain(fmt::format("local retention of {}: {}", same->name(), expired_end->error().message));
-        visit_replica(*same, replicas_.at(id), expired_end->value_or(-1));
+        Replica& replica = replicas_.at(id);
+        if (std::exchange(replica.reports_stall, false)) report_stall(*same, replica, expired_end->value_or(-1));
+        if (catch_up(*same, replica)) visit_replica(*same, replica, expired_end->value_or(-1));
       });
 }
 
@@ -105,23 +104,16 @@ void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int
   replica.flushed_segment = log.segments().holding(log.recovery_point())->first;
   if (!reconcile_log_start(services_, partition)) return visit_after(partition.id(), visit_retry_interval);
   if (is_in_pass) adopt_uploaded_epochs(services_, partition);
+  if (!partition.offline()) first_snapshots_.check(partition);
   if (partition.offline()) return;
-  if (partition.leads()) {
-    visit_leader(partition, replica);
-  } else {
-    replica.first_appends.clear();
-    replica.visited_at.reset();
-    replica.prefix_requests.reset();
-    replica.oldest_segment.reset();
-    // Only a leader replaces a bad segment. A follower that has no other copy looks at it again.
-    const int64_t first_end = log.segments().end_of(log.segments().begin());
-    if (is_in_pass && services_.first_pending_upload(partition) < first_end) services_.distrusted.erase(partition.id());
-  }
+  if (partition.leads()) visit_leader(partition, replica);
+  else visit_follower(partition, replica, expired_end);
   replica.is_in_pass = false;
   if (partition.offline()) return;
   // Otherwise a limit of 0 would roll the log after each append.
   if (is_in_pass && expired_end == log.log_end_offset()) roll(partition);
-  if (!partition.offline()) local_retention_.start(partition, expired_end);
+  if (!partition.offline() && !first_snapshots_.obstacle(partition.id()))
+    local_retention_.start(partition, expired_end);
 }
 
 void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
@@ -140,9 +132,10 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   std::vector<SegmentPtr> garbage;
   if (replica.is_in_pass || !deletions_.has_queue(id))
     garbage = deletes_all ? segments.all() : catalog::garbage(segments, history, uploads_.running(id));
-  if (may_delete) deletions_.add(id, garbage, deletes_all ? nullptr : &history);
+  const auto cause = deletes_all ? catalog::DeletionCause::tiering_disabled : catalog::DeletionCause::garbage;
+  if (may_delete) deletions_.add(id, garbage, {log_start_of(partition), cause}, deletes_all ? nullptr : &history);
+  if (may_delete && replica.is_in_pass && garbage.empty()) record_log_start(services_, partition);
   if (config.copies()) {
-    if (replica.is_in_pass) verify_oldest_copies(partition, replica);
     const int64_t needed = replica.prefix_requests ? replica.prefix_requests->needed_segment : -1;
     const int64_t overdue_from = std::max(track_upload_lag(partition, replica), needed);
     if (overdue_from == partition.log()->segments().active_offset()) roll(partition);
@@ -153,20 +146,25 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   if (!partition.offline() && replica.is_in_pass) note_levels(partition, replica, garbage);
 }
 
-// Replicas roll at different offsets, so local.retention.bytes can let a follower delete a part of the leader's oldest
-// segment. Only the leader can replace a lost copy of that part, and without new records its own deletion is never due.
-void RemoteLogManager::verify_oldest_copies(const Partition& leader, Replica& replica) {
-  constexpr std::chrono::hours max_verification_pause{1};
-  const log::SegmentSet& local = leader.log()->segments();
-  const int64_t limit = leader.config().remote.local_retention_bytes;
-  auto& oldest = replica.oldest_segment;
-  if (limit < 0 || std::cmp_less_equal(local.bytes(), limit) || leader.metadata().replicas().size() == 1)
-    return oldest.reset();
-  const MonotonicTime now = context_.now().monotonic;
-  const auto first = local.holding(local.start_offset());
-  if (!oldest || oldest->base_offset != first->first)
-    oldest = OldestSegment{.base_offset = first->first, .verifications = {now, max_verification_pause}};
-  if (oldest->verifications.advance(now)) local_retention_.verify_copies(leader, local.end_of(first));
+void RemoteLogManager::visit_follower(Partition& partition, Replica& replica, int64_t expired_end) {
+  constexpr int passes_for_the_leader = 2;
+  const TopicIdPartition id = partition.id();
+  const log::SegmentSet& local = partition.log()->segments();
+  replica.first_appends.clear();
+  replica.visited_at.reset();
+  replica.prefix_requests.reset();
+  const int64_t pending = services_.first_pending_upload(partition);
+  // The leader replaces a bad copy only if it still has those records, and if its own deletion is due.
+  const bool needs_copy = pending < expired_end && services_.lacks_copy(partition);
+  if (needs_copy && replica.passes_without_copy >= passes_for_the_leader) uploads_.start(partition, INT64_MAX);
+  if (!replica.is_in_pass) return;
+  if (needs_copy) ++replica.passes_without_copy;
+  else if (!local_retention_.is_running(id)) replica.passes_without_copy = 0;
+  // The failure may have been a bad download, so a follower that has no other copy verifies it again.
+  if (!uploads_.is_busy(id) && pending < local.end_of(local.begin())) services_.distrusted.erase(id);
+  // The leader rolls by that bound. One long segment here would span thousands of its uploads.
+  const bool bounds_lag = context_.server().milliseconds("castellan.remote.upload.lag.max.ms").count() >= 0;
+  if (bounds_lag && pending > std::max(local.active_offset(), local.start_offset())) roll(partition);
 }
 
 int64_t RemoteLogManager::track_upload_lag(Partition& partition, Replica& replica) {
@@ -230,7 +228,7 @@ void RemoteLogManager::roll(Partition& partition) {
 Partition* RemoteLogManager::uploader(const TopicIdPartition& id) {
   Partition* partition = online(id);
   const auto found = replicas_.find(id);
-  if (!partition || found == replicas_.end() || !partition->leads() || !partition->config().remote.copies())
+  if (!partition || found == replicas_.end() || !partition->config().remote.copies() || first_snapshots_.obstacle(id))
     return nullptr;
   const bool is_current = found->second.term == term_of(*partition) && metadata_.is_loaded(id) &&
                           found->second.catalog == Replica::Catalog::current;

@@ -5,7 +5,7 @@
 // common/metrics/table.inc explains the rows.
 
 SECTION("Tiered storage",
-    "A broker has these with `remote.log.storage.system.enable=true`. The gauges cover the partitions that it leads. "
+    "A broker has these with `remote.log.storage.system.enable=true`. Most gauges cover the partitions that it leads. "
     "A series without the label `topic` is the broker's total.")
 COUNTER(kafka_server_brokertopicmetrics_remotecopybytes_total, "topic",
     "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyBytesPerSec",
@@ -59,5 +59,8 @@ GAUGE(castellan_remote_upload_lag_seconds, "topic", "",
     "Time since the oldest record that is not uploaded was appended, or since this broker began to lead its partition.")
 GAUGE(castellan_remote_missing_offsets, "topic", "",
     "Offsets at or above the log start that are in neither tier. Healthy: 0.")
+GAUGE(castellan_remote_overdue_bytes, "reason,topic", "",
+    "Bytes that have been past local retention for a task interval, on leaders and followers. The "
+    "[runbook](../operations/runbooks/remote-storage.md#offloading-has-stalled) lists the reasons. Healthy: 0.")
 COUNTER(castellan_remote_bad_segments_total, "topic", "",
     "Remote segments whose objects were missing or damaged before a local deletion. They are uploaded again.")

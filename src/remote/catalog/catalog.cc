@@ -22,6 +22,17 @@ bool is_allowed_update(SegmentState from, SegmentState to) {
   return false;
 }
 
+// Segment ids are random.
+uint64_t hash_of_id(const Uuid& id) { return id.high ^ id.low; }
+
+RemoteSegment updated(RemoteSegment segment, const SegmentUpdate& update) {
+  segment.broker = update.broker;
+  segment.event_timestamp = update.event_timestamp;
+  segment.custom_metadata = update.custom_metadata;
+  segment.state = update.state;
+  return segment;
+}
+
 }  // namespace
 
 bool PartitionCatalog::add(RemoteSegment segment) {
@@ -32,28 +43,76 @@ bool PartitionCatalog::add(RemoteSegment segment) {
   } else if (std::ranges::find(last_deleted_, segment.id) != last_deleted_.end()) {
     return false;
   }
-  insert(std::move(segment));
+  if (!summary_) {
+    insert(std::move(segment));
+    return true;
+  }
+  std::vector<uint64_t>& hashes = summary_->id_hashes;
+  const auto place = std::ranges::lower_bound(hashes, hash_of_id(segment.id));
+  if (place != hashes.end() && *place == hash_of_id(segment.id)) return false;
+  hashes.insert(place, hash_of_id(segment.id));
+  summary_->last_started = std::make_shared<const RemoteSegment>(std::move(segment));
   return true;
 }
 
-bool PartitionCatalog::update(const SegmentUpdate& update) {
+bool PartitionCatalog::update(const SegmentUpdate& update, DeletionCause cause) {
+  if (update.state == SegmentState::delete_started && newest_finished_ && newest_finished_->id == update.id)
+    newest_finished_ = nullptr;
+  if (summary_) return update_summary(*summary_, update);
   const SegmentPtr known = find(update.id);
   if (!known || !is_allowed_update(known->state, update.state)) return false;
   erase(*known);
   if (update.state == SegmentState::delete_finished) {
-    if (last_deleted_.size() == remembered_deletions) last_deleted_.erase(last_deleted_.begin());
-    last_deleted_.push_back(update.id);
+    remember_deletion(update.id);
     return true;
   }
-  if (known->state == SegmentState::copy_finished && update.state == SegmentState::delete_started)
-    note_deletion(*known);
-  RemoteSegment changed = *known;
-  changed.broker = update.broker;
-  changed.event_timestamp = update.event_timestamp;
-  changed.custom_metadata = update.custom_metadata;
-  changed.state = update.state;
-  insert(std::move(changed));
+  const bool ends_copy = known->state == SegmentState::copy_finished && update.state == SegmentState::delete_started;
+  if (ends_copy && cause != DeletionCause::garbage) note_deletion(*known);
+  insert(updated(*known, update));
+  if (update.state == SegmentState::copy_finished) newest_finished_ = find(update.id);
   return true;
+}
+
+bool PartitionCatalog::update_summary(Summary& summary, const SegmentUpdate& update) {
+  const auto known = std::ranges::equal_range(summary.id_hashes, hash_of_id(update.id));
+  if (known.empty()) return false;
+  if (summary.last_started && summary.last_started->id == update.id) {
+    if (update.state == SegmentState::copy_finished)
+      newest_finished_ = std::make_shared<const RemoteSegment>(updated(*summary.last_started, update));
+    summary.last_started = nullptr;
+  }
+  if (update.state == SegmentState::delete_finished) {
+    summary.id_hashes.erase(known.begin());
+    if (summary.id_hashes.empty()) summary.id_hashes.shrink_to_fit();
+    remember_deletion(update.id);
+  }
+  return true;
+}
+
+bool PartitionCatalog::note(const Headers& headers) {
+  bool is_new = headers.deletion == DeletionCause::topic_deleted && !std::exchange(is_topic_deleted_, true);
+  if (!headers.log_start || headers.log_start->offset == 0) return is_new;
+  const LogStart start = *headers.log_start;
+  int64_t& highest = log_starts_[start.leader_epoch];
+  is_new |= start.offset > highest;
+  highest = std::max(highest, start.offset);
+  // This entry passes all that they pass.
+  std::erase_if(log_starts_, [&](auto& one) { return one.first < start.leader_epoch && one.second <= start.offset; });
+  return is_new;
+}
+
+void PartitionCatalog::summarize() {
+  if (summary_) return;
+  Summary& summary = summary_.emplace();
+  for (const auto& [id, segment] : std::exchange(by_id_, {})) summary.id_hashes.push_back(hash_of_id(id));
+  std::ranges::sort(summary.id_hashes);
+  finished_ = {};
+  unfinished_.clear();
+}
+
+void PartitionCatalog::remember_deletion(const Uuid& id) {
+  if (last_deleted_.size() == remembered_deletions) last_deleted_.erase(last_deleted_.begin());
+  last_deleted_.push_back(id);
 }
 
 void PartitionCatalog::insert(RemoteSegment segment) {
@@ -97,16 +156,24 @@ SegmentPtr PartitionCatalog::find(const Uuid& id) const {
   return found == by_id_.end() ? nullptr : found->second;
 }
 
-Result<std::optional<TopicIdPartition>> Catalog::apply(BytesView value) {
+Result<std::optional<TopicIdPartition>> Catalog::apply(BytesView value, const Headers& headers) {
   TRY(Event event, decode_event(value));
-  if (auto* segment = std::get_if<RemoteSegment>(&event); segment && segment->state == SegmentState::copy_started) {
-    const TopicIdPartition partition = segment->partition;
-    if (partitions_[partition].add(std::move(*segment))) return partition;
-  } else if (const auto* update = std::get_if<SegmentUpdate>(&event)) {
-    const auto found = partitions_.find(update->partition);
-    if (found != partitions_.end() && found->second.update(*update)) return update->partition;
-  }
-  return std::nullopt;
+  return apply_event(std::move(event), headers);
+}
+
+std::optional<TopicIdPartition> Catalog::apply_event(Event event, const Headers& headers) {
+  const auto partition = event_partition(event);
+  if (!partition) return std::nullopt;
+  auto* segment = std::get_if<RemoteSegment>(&event);
+  const bool starts = segment != nullptr && segment->state == SegmentState::copy_started;
+  if (!starts && !partitions_.contains(*partition)) return std::nullopt;
+  const auto [entry, is_new] = partitions_.try_emplace(*partition);
+  PartitionCatalog& known = entry->second;
+  if (is_new && needs_segments && !needs_segments(*partition)) known.summarize();
+  const bool has_news = known.note(headers);
+  const bool is_applied =
+      segment ? known.add(std::move(*segment)) : known.update(std::get<SegmentUpdate>(event), headers.deletion);
+  return has_news || is_applied ? partition : std::nullopt;
 }
 
 void Catalog::forget_if(const std::function<bool(const TopicIdPartition&)>& is_lost) {

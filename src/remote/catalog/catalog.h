@@ -11,6 +11,9 @@
 // because replicas roll at different offsets. The catalog keeps them all, and each lookup chooses by the caller's
 // History. Among equal choices it takes the one that finished last.
 //
+// A broker needs the segments of its own replicas only. Of any other partition it keeps a *summary*, which takes eight
+// bytes per segment. The lookups of a summary find nothing.
+//
 // Threads: const functions may run in parallel. The owner excludes them during apply().
 
 #pragma once
@@ -19,6 +22,7 @@
 #include <map>
 
 #include "remote/catalog/events.h"
+#include "remote/catalog/headers.h"
 #include "remote/catalog/history.h"
 #include "remote/catalog/segment_index.h"
 
@@ -34,7 +38,20 @@ class PartitionCatalog {
  public:
   // Each returns false if it has dropped the record.
   bool add(RemoteSegment segment);
-  bool update(const SegmentUpdate& update);
+  bool update(const SegmentUpdate& update, DeletionCause cause = DeletionCause::unknown);
+  // Returns whether the headers say anything new. They count even if their record is dropped.
+  bool note(const Headers& headers);
+  void summarize();
+
+  // --- These also describe a summary.
+  bool is_summary() const { return summary_.has_value(); }
+  // The number of segments that are not delete_finished.
+  size_t count() const { return summary_ ? summary_->id_hashes.size() : size(); }
+  // The segment that finished last. It is null once its deletion has begun.
+  const SegmentPtr& newest_finished() const { return newest_finished_; }
+  // The highest log start that each leader epoch has recorded.
+  const std::map<int32_t, int64_t>& log_starts() const { return log_starts_; }
+  bool is_topic_deleted() const { return is_topic_deleted_; }
 
   // These four know the segments that are not delete_finished. The order is that of the start offsets.
   bool empty() const { return by_id_.empty(); }
@@ -56,8 +73,7 @@ class PartitionCatalog {
   SegmentPtr first_valid_from(const History& history, int64_t from) const;
   // The highest end of a valid segment, or -1 if none ends above the log start.
   int64_t uploaded_end(const History& history) const;
-  // The offset up to which a leader has deleted this history's copy_finished segments, or -1. Duplicates are deleted
-  // too, so start_after_deletions decides what that means for the log start.
+  // The offset up to which this history's copy_finished segments were deleted, other than as garbage, or -1.
   int64_t deleted_end(const History& history) const;
 
   // For a replica without a history: the copy_finished segments that have `offset`, in the order of their ends.
@@ -71,7 +87,13 @@ class PartitionCatalog {
 
  private:
   static constexpr size_t remembered_deletions = 32;
+  struct Summary {
+    std::vector<uint64_t> id_hashes;  // sorted
+    SegmentPtr last_started;
+  };
 
+  bool update_summary(Summary& summary, const SegmentUpdate& update);
+  void remember_deletion(const Uuid& id);
   void insert(RemoteSegment segment);
   void erase(const RemoteSegment& segment);
   void note_deletion(const RemoteSegment& segment);
@@ -81,13 +103,24 @@ class PartitionCatalog {
   SegmentIndex::Ordered unfinished_;
   std::map<int32_t, int64_t> deleted_ends_;  // by leader epoch
   std::vector<Uuid> last_deleted_;           // A producer's late retry must not bring these back.
+  std::map<int32_t, int64_t> log_starts_;
+  SegmentPtr newest_finished_;
+  std::optional<Summary> summary_;
+  bool is_topic_deleted_ = false;
 };
 
 class Catalog {
  public:
+  // It is asked at a partition's first record. Without it, no partition begins as a summary.
+  std::function<bool(const TopicIdPartition&)> needs_segments;
+
   // Returns the partition that has changed, or nothing if the record was skipped or dropped. The errors are those of
   // decode_event, and leave the catalog unchanged.
-  Result<std::optional<TopicIdPartition>> apply(BytesView value);
+  Result<std::optional<TopicIdPartition>> apply(BytesView value, const Headers& headers = {});
+  std::optional<TopicIdPartition> apply_event(Event event, const Headers& headers);
+  void summarize(const TopicIdPartition& partition) { partitions_.at(partition).summarize(); }
+  // The partition is empty and no summary afterwards. The caller applies all its records again.
+  void reset(const TopicIdPartition& partition) { partitions_[partition] = {}; }
   // For partitions whose records the topic has lost.
   void forget_if(const std::function<bool(const TopicIdPartition&)>& is_lost);
 

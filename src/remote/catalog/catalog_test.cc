@@ -99,6 +99,20 @@ TEST(Catalog, a_segment_that_never_finished_is_no_evidence_of_retention) {
   EXPECT_EQ(catalog->deleted_end({epochs, 0, 400}), -1);
 }
 
+TEST(Catalog, a_summary_counts_the_segments_and_keeps_only_the_newest) {
+  TestCatalog catalog;
+  catalog.add(test_segment(1, 0, 100));
+  catalog.whole.summarize(test_partition);
+  for (int repeat = 0; repeat < 2; ++repeat) catalog.add(test_segment(2, 100, 200));
+  EXPECT_TRUE(catalog->empty());
+  EXPECT_EQ(catalog->count(), 2U);
+  EXPECT_EQ(*catalog->newest_finished(), in_state(test_segment(2, 100, 200), copy_finished));
+  for (const uint64_t id : {1, 2}) catalog.add(test_segment(id, 0, 100), delete_finished);
+  catalog.apply(test_segment(2, 100, 200), copy_started);
+  EXPECT_EQ(catalog->count(), 0U);
+  EXPECT_EQ(catalog->newest_finished(), nullptr);
+}
+
 // A search that passed over the earlier segments would take 50,000 * 50,000 steps.
 TEST(Catalog, one_long_segment_does_not_slow_down_lookups_among_many_short_ones) {
   constexpr int64_t count = 50'000, first = int64_t{1} << 40;

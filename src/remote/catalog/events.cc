@@ -152,4 +152,10 @@ Result<Event> decode_event(BytesView value) {
   return Event{};
 }
 
+std::optional<TopicIdPartition> event_partition(const Event& event) {
+  if (const auto* segment = std::get_if<RemoteSegment>(&event)) return segment->partition;
+  if (const auto* update = std::get_if<SegmentUpdate>(&event)) return update->partition;
+  return std::nullopt;
+}
+
 }  // namespace castellan::catalog

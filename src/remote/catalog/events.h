@@ -33,5 +33,6 @@ using Event = std::variant<std::monostate, RemoteSegment, SegmentUpdate>;
 
 // Errors: UNSUPPORTED_VERSION for an unknown type or version, and CORRUPT_MESSAGE for a malformed record.
 Result<Event> decode_event(BytesView value);
+std::optional<TopicIdPartition> event_partition(const Event& event);
 
 }  // namespace castellan::catalog

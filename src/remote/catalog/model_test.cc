@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/prng.h"
+#include "remote/catalog/log_start.h"
 #include "remote/catalog/retention.h"
 #include "remote/catalog/test_segments.h"
 
@@ -193,14 +194,12 @@ TEST_F(CatalogModel, the_deleted_end_has_a_deleted_segment_behind_it) {
   });
 }
 
-TEST_F(CatalogModel, the_start_after_deletions_follows_a_gap_and_hides_no_valid_or_local_offset) {
+TEST_F(CatalogModel, the_start_after_deletions_hides_no_readable_offset) {
   for_each_seed([&](const History& history) {
     const int64_t local_start = prng_.between(log_start_, log_end_);
     const int64_t limit = std::clamp(catalog_->deleted_end(history), log_start_, local_start);
     const int64_t start = start_after_deletions(*catalog_, history, local_start);
-    EXPECT_GE(start, std::min(limit, first_served(log_start_, false)));
-    EXPECT_LE(start, std::min(limit, first_served(log_start_, true)));
-    EXPECT_TRUE(start == log_start_ || reach(start - 1, false) < 0);
+    EXPECT_EQ(start, std::min(limit, first_served(log_start_, false)));
   });
 }
 
@@ -213,12 +212,17 @@ TEST_F(CatalogModel, the_interrupted_retention_of_another_history_leaves_no_gap_
     }
     int64_t local_start = log_start_;
     while (reach(local_start, false) >= 0) ++local_start;
-    std::vector<SegmentPtr> all = catalog_->all();
-    sort_for_deletion(all);
-    for (const SegmentPtr& expired : all) {
-      catalog_.apply(*expired, delete_started);
-      segments_[expired->id.low - 1].value.state = delete_started;
-      for (int64_t offset = start_after_deletions(*catalog_, history, local_start); offset < local_start; ++offset)
+    const LogStart start{prng_.between(0, offsets), 2 * static_cast<int32_t>(prng_.below(6))};
+    const auto leader = epochs_from({{start.leader_epoch, start.offset}});
+    std::vector<SegmentPtr> expired = garbage(*catalog_, {leader, start.offset, offsets}, {});
+    std::ranges::sort(expired, {}, &RemoteSegment::id);  // The order of the deletions does not matter.
+    for (const SegmentPtr& segment : expired) {
+      catalog_.apply(*segment, delete_started, {start, DeletionCause::garbage});
+      segments_[segment->id.low - 1].value.state = delete_started;
+      const int64_t raised = std::max(log_start_, recorded_start(*catalog_, history));
+      for (int64_t offset = log_start_; offset < raised; ++offset)
+        ASSERT_TRUE(offset < start.offset && (own_[offset] <= start.leader_epoch || reach(offset, false) < 0));
+      for (int64_t offset = std::max(raised, first_known_); offset < local_start; ++offset)
         ASSERT_GE(reach(offset, false), 0) << offset;
     }
   });

@@ -76,24 +76,6 @@ int64_t retained_start(const PartitionCatalog& catalog, const History& history, 
   return start;
 }
 
-int64_t start_after_deletions(const PartitionCatalog& catalog, const History& history, int64_t local_start) {
-  const int64_t deleted_end = catalog.deleted_end(history);
-  int64_t limit = std::min(deleted_end, local_start);
-  if (limit <= history.log_start) return history.log_start;
-  if (const SegmentPtr valid = catalog.first_valid_from(history, history.log_start))
-    limit = std::min(limit, valid->start_offset);
-  int64_t start = history.log_start;
-  for (int64_t offset = start; offset < limit;) {
-    const auto kept = catalog.next_from(history, offset);
-    if (!kept || kept->segment->start_offset >= limit) return limit;
-    if (kept->segment->start_offset > offset) start = kept->segment->start_offset;
-    // Retention would have deleted this segment first, so the later deletion had another reason.
-    if (kept->segment->end_offset < deleted_end) break;
-    offset = kept->end_offset;
-  }
-  return start;
-}
-
 std::vector<SegmentPtr> garbage(const PartitionCatalog& catalog, const History& history,
                                 std::optional<Uuid> own_upload) {
   const auto latest = history.epochs.latest();

@@ -23,11 +23,6 @@ struct RetentionInput {
 // must stay ends the search. A segment expires by size if at least retention_bytes lie behind it.
 int64_t retained_start(const PartitionCatalog& catalog, const History& history, const RetentionInput& input);
 
-// The log start of a replica that may have missed a leader's retention. It passes the gaps below deleted_end() and
-// `local_start`. It also passes the agreeing part of another history's segment before such a gap, because retention
-// keeps that segment until its end expires. It never passes a valid segment.
-int64_t start_after_deletions(const PartitionCatalog& catalog, const History& history, int64_t local_start);
-
 struct RemoteSize {
   uint64_t bytes = 0;
   int64_t segments = 0;
@@ -52,7 +47,7 @@ bool is_covered(const PartitionCatalog& catalog, const History& history, const R
 std::vector<SegmentPtr> garbage(const PartitionCatalog& catalog, const History& history,
                                 std::optional<Uuid> own_upload);
 
-// Segments are deleted in the order of their end offsets, so that an interruption leaves no gap. Those in
+// The oldest segments go first, because Apache Kafka takes the first remaining one for the log start. Those in
 // delete_started come last, because objects that cannot be removed must not hold up the others.
 void sort_for_deletion(std::vector<SegmentPtr>& segments);
 

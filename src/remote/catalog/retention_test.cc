@@ -85,35 +85,6 @@ TEST_F(Retention, a_recent_segment_that_is_excluded_is_not_passed) {
   EXPECT_EQ(retained_start(*catalog_, without, older_than(600)), 200);
 }
 
-TEST_F(Retention, a_deletion_above_a_valid_segment_is_no_evidence_of_retention) {
-  catalog_.add(test_segment(1, 0, 100), delete_finished);
-  catalog_.add(test_segment(2, 100, 200));
-  catalog_.add(test_segment(3, 200, 300), delete_finished);
-  EXPECT_EQ(start_after_deletions(*catalog_, history(0), 400), 100);
-}
-
-TEST_F(Retention, the_start_passes_an_abandoned_segment_only_before_a_gap) {
-  epochs_.assign(2, 81);
-  catalog_.add(test_segment(1, 70, 91));
-  catalog_.add(test_segment(2, 70, 90, {{0, 70}, {2, 81}}), delete_finished);
-  EXPECT_EQ(start_after_deletions(*catalog_, history(70), 100), 90);
-  EXPECT_EQ(start_after_deletions(*catalog_, history(70), 85), 85);
-  EXPECT_EQ(start_after_deletions(*catalog_, history(70), 81), 70);
-}
-
-TEST_F(Retention, a_deletion_beyond_the_end_of_an_abandoned_segment_is_no_evidence_of_retention) {
-  epochs_.assign(2, 81);
-  catalog_.add(test_segment(1, 70, 89));
-  catalog_.add(test_segment(2, 81, 90, {{2, 81}}), delete_finished);
-  EXPECT_EQ(start_after_deletions(*catalog_, history(70), 100), 70);
-}
-
-TEST_F(Retention, a_compacted_replica_that_dates_an_epoch_late_passes_the_whole_deleted_segment) {
-  epochs_.assign(2, 95);
-  catalog_.add(test_segment(1, 70, 90, {{0, 70}, {2, 81}}), delete_finished);
-  EXPECT_EQ(start_after_deletions(*catalog_, history(70), 100), 90);
-}
-
 TEST_F(Retention, an_unfinished_upload_is_garbage_once_valid_segments_cover_it) {
   catalog_.add(test_segment(1, 0, 100), copy_started);
   catalog_.add(test_segment(2, 20, 60));

@@ -47,8 +47,8 @@ inline std::vector<uint64_t> ids_of(const std::vector<SegmentPtr>& segments) {
 
 struct TestCatalog {
   // Returns whether the record has changed the catalog.
-  bool apply(const RemoteSegment& segment, SegmentState state) {
-    const auto changed = whole.apply(encode_event(in_state(segment, state)));
+  bool apply(const RemoteSegment& segment, SegmentState state, const Headers& headers = {}) {
+    const auto changed = whole.apply(encode_event(in_state(segment, state)), headers);
     CHECK(changed.has_value(), "{}", changed.error().message);
     return changed->has_value();
   }

@@ -3,12 +3,15 @@
 """Tiered storage with the file system back end: a cluster, an outage of the store, and refused settings."""
 
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 
-from lib import messages, tiered
+from lib import messages, tiered, wire
 from lib.cluster import Cluster
+from lib.failing_disks import mount_small_disk
 from lib.node import Node, wait_until
+from lib.paths import need_program
 from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, local_segments
 
 
@@ -68,6 +71,52 @@ class Tiered(TieredCase):
         node.kill()
         self.assert_serves(node.start(), "t")
         self.assertEqual(node.stop(), 0)
+
+    def test_a_disk_that_has_filled_during_an_outage_empties_by_itself(self):
+        store, away = self.root / "store", self.root / "away"
+        store.mkdir()
+        node = self.enterContext(Node("castellan", folder_settings(store), start=False))
+        mount_small_disk(self, node.data, 12)
+        node.format()
+        node.start().create_topic("t", **tiered.TOPIC)
+        self.write_segments(node, "t", 2)
+        self.wait_offloaded(node, "t")
+
+        store.rename(away)
+        with node.connect() as connection:
+            error = 0
+            while not error:
+                self.timestamp += 2 * 3_600_000
+                batch = wire.record_batch([(None, bytes(200_000))], timestamp=self.timestamp)
+                error, _ = connection.produce("t", 0, batch)
+        wait_until(lambda: "t-0 keeps segments past local retention" in node.log_text(), 30, node.log_tail)
+        # The metadata log may take half of the reserve, which is 8 % of the volume.
+        (node.data / "filler").write_bytes(bytes(shutil.disk_usage(node.data).free - 400_000))
+
+        away.rename(store)
+        wait_until(lambda: len(local_segments(node, "t")) <= 2, 60, node.log_tail)
+
+    def test_local_segments_are_uploaded_again_after_their_key_was_replaced(self):
+        private, public = self.root / "private.pem", self.root / "public.pem"
+
+        def make_key():
+            for arguments in (["genpkey", "-algorithm", "RSA", "-out", private], ["pkey", "-in", private, "-pubout", "-out", public]):
+                subprocess.run([need_program("openssl"), *arguments], check=True, capture_output=True)
+
+        make_key()
+        keys = {"enabled": "true", "key.pair.id": "k", "key.pairs": "k"}
+        keys |= {"key.pairs.k.private.key.file": private, "key.pairs.k.public.key.file": public}
+        settings = folder_settings(self.root) | {f"rsm.config.encryption.{key}": value for key, value in keys.items()}
+        node = self.enterContext(Node("castellan", settings))
+        node.create_topic("t", **tiered.TOPIC | {"local_retention_bytes": 20_000})
+        self.write_segments(node, "t", 4)
+        wait_until(lambda: "offsets 6 to 8 are uploaded" in node.log_text(), 30, node.log_tail)
+
+        make_key()
+        node.restart()
+        self.write_segments(node, "t", 1, size=10_000)
+        self.wait_offloaded(node, "t")
+        self.assert_serves(node, "t")
 
     def test_a_node_without_tiered_storage_has_no_thread_or_library_for_it(self):
         settings = tiered.s3_settings("http://127.0.0.1:9") | {"remote.log.storage.system.enable": "false"}

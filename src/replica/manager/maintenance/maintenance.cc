@@ -9,6 +9,7 @@
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
+#include "replica/manager/tiered_log_start.h"
 #include "system/io/change_queue.h"
 
 namespace castellan::store {
@@ -89,6 +90,7 @@ void Maintenance::delete_old_segments(Partition& partition) {
     // A full disk may have no room for the checkpoint until something is deleted.
     LogDirectories& directories = partitions_.directories();
     const bool lacks_room = !stored && directories.is_full(*directories.by_path(same->directory()));
+    if (lacks_room) mark_log_start(partitions_, *same);
     // What has expired meanwhile waits for the next check. A log that keeps growing would otherwise never lose a
     // segment.
     delete_old_segments_below(*same, lacks_room ? same->log()->log_start_offset() : same->stored_log_start());

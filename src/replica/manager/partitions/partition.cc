@@ -134,7 +134,6 @@ log::LogConfig log_config(const config::TopicConfig& config, int64_t producer_id
   to.cleanup_delete = config.delete_;
   to.cleanup_compact = config.compact;
   to.is_tiered = config.remote.is_enabled;
-  to.awaits_upload = config.remote.copies();
   to.retention_bytes = config.retention_bytes;
   to.retention_ms = config.retention_ms;
   to.file_delete_delay_ms = config.file_delete_delay_ms;

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Offloading that cannot go on says why, costs a bounded amount, and resumes by itself.
+
+#include "broker/testing/test_tiered_cluster.h"
+#include "log/damage_testing.h"
+#include "remote/catalog/events.h"
+
+namespace castellan::broker {
+namespace tiered_stall_test {
+
+using namespace std::chrono_literals;
+
+class TieredStall : public TieredTest {
+ protected:
+  bool reports(int32_t broker, std::string_view reason, int64_t segments) {
+    cluster_->run_for(3s);
+    return eventually([&] { return overdue_bytes(broker, reason) == segments * segment_bytes; });
+  }
+  static constexpr int64_t segment_bytes = 69;
+};
+
+TEST_F(TieredStall, a_long_refusal_of_writes_adds_four_records_to_the_catalog) {
+  for (const char* refused : {"", ".rsm-manifest"}) {
+    begin({1, 2});
+    fail_store(StoreFault::error, StoreOperation::put, refused);
+    write_segments({"a", "b", "c"});
+    cluster_->run_for(60s);
+    EXPECT_EQ(metadata_records(), 4);
+    EXPECT_TRUE(reports(1, "store", 3) && reports(2, "leader", 2));
+    heal_store();
+    EXPECT_TRUE(reports(1, "store", 0) && reports(2, "leader", 0));
+    EXPECT_EQ(keys().size(), 9U);
+    EXPECT_EQ(consume(1), (Values{"a", "b", "c", "-"}));
+  }
+}
+
+TEST_F(TieredStall, total_retention_applies_to_both_tiers_during_an_outage) {
+  begin({1, 2});
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
+  fail_store(StoreFault::error);
+  write_segments({"b", "c"});
+  cluster_->set_config("t", "retention.ms", "1");
+  EXPECT_TRUE(eventually([&] { return log(1).segments().bytes() + log(2).segments().bytes() == 0; }));
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
+TEST_F(TieredStall, without_the_catalog_each_replica_reports_it_and_applies_total_retention) {
+  begin({1, 2});
+  cluster_->cut_off(3);
+  cluster_->elect("t", 1, {1, 2});
+  write_segments({"a", "b"});
+  EXPECT_TRUE(reports(1, "catalog", 2) && reports(2, "catalog", 2));
+  cluster_->set_config("t", "retention.ms", "1");
+  EXPECT_TRUE(reports(1, "catalog", 0) && is_offloaded(1));
+}
+
+TEST_F(TieredStall, an_unavailable_catalog_partition_holds_no_slot_that_another_partition_needs) {
+  begin({1}, {}, {{"remote.log.manager.copier.thread.pool.size", "1"}});
+  cluster_->add_partition("__remote_log_metadata", 1, {2});
+  const auto catalog_broker = [&](const std::string& topic) {
+    return 3 - catalog::metadata_partition(cluster_->partition(1, topic).id(), 2);
+  };
+  std::string other = "t";
+  while (catalog_broker(other) == catalog_broker("t"))
+    cluster_->create_topic(other += "x", {1}, {{"remote.storage.enable", "true"}, {"retention.ms", "-1"}});
+  cluster_->run_for(3s);
+  cluster_->cut_off(catalog_broker(other));
+  ASSERT_EQ(cluster_->produce(1, other, "x"), ErrorCode::NONE);
+  ASSERT_TRUE(cluster_->partition(1, other).log()->roll(WallTime{timestamp_}));
+  cluster_->run_for(2s);
+  write_segments({"a", "b", "c"});
+  cluster_->run_for(2s);
+  EXPECT_TRUE(is_offloaded(1));
+  EXPECT_EQ(keys(".log").size(), 3U);
+}
+
+TEST_F(TieredStall, an_open_transaction_and_damage_and_a_failing_flush_are_named) {
+  begin();
+  append("x", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  write_segments({"a"});
+  EXPECT_TRUE(reports(1, "uncommitted", 2));
+
+  begin({1}, {{"remote.log.copy.disable", "true"}});
+  write_segments({"a"});
+  log::flip_bits(cluster_->disk(1), segment_path(0), 66, 1);
+  cluster_->set_config("t", "remote.log.copy.disable", "false");
+  EXPECT_TRUE(reports(1, "damage", 1));
+
+  begin();
+  cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {
+    return path.contains(".snapshot") ? std::optional(EMFILE) : std::nullopt;
+  });
+  write_segments({"a"});
+  EXPECT_TRUE(reports(1, "disk", 1));
+}
+
+TEST_F(TieredStall, a_copy_that_stays_unreadable_is_replaced_only_if_the_store_works) {
+  begin({1}, {{"local.retention.bytes", "-1"}});
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 1; }));
+  fail_store(StoreFault::error);
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  cluster_->run_for(20s);
+  EXPECT_TRUE(reports(1, "store", 2));
+  EXPECT_EQ(metadata_records(), 4);
+  fail_store(StoreFault::error, std::nullopt, keys(".rsm-manifest").front());
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  EXPECT_EQ(keys(".log").size(), 3U);
+  EXPECT_EQ(consume(1), (Values{"a", "b", "-"}));
+}
+
+TEST_F(TieredStall, an_unreadable_replacement_is_not_replaced_again) {
+  begin();
+  fail_store(StoreFault::error, StoreOperation::get, ".rsm-manifest");
+  write_segments({"a"});
+  cluster_->run_for(30s);
+  EXPECT_EQ(keys(".log").size(), 2U);
+  EXPECT_TRUE(reports(1, "store", 1));
+}
+
+TEST_F(TieredStall, a_segment_with_many_copies_is_verified_in_steps_that_a_store_error_does_not_undo) {
+  constexpr int copies = 60;
+  begin({1, 2});
+  for (int i = 0; i < copies; ++i) {
+    append("a");
+    roll(1);
+  }
+  cluster_->set_config("t", "local.retention.bytes", "-1");
+  roll(2);
+  append("-");
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -6) == copies; }));
+  ASSERT_TRUE(log(1).local().delete_below(copies, cluster_->at(1).now().wall));
+  int downloads = 0;
+  StoreFault usual = StoreFault::hold;
+  cluster_->store_faults = [&](StoreOperation /*operation*/, const std::string& key) {
+    return key.ends_with(".rsm-manifest") && ++downloads == 50 ? StoreFault::error : usual;
+  };
+  cluster_->set_config("t", "local.retention.bytes", "1");
+  cluster_->run_for(2s);
+  EXPECT_EQ(downloads, 8);
+  usual = StoreFault::none;
+  cluster_->release_stores();
+  EXPECT_TRUE(eventually([&] { return is_offloaded(2); }));
+  EXPECT_LT(downloads, copies + 30);
+  heal_store();
+}
+
+TEST_F(TieredStall, a_follower_rolls_by_the_bound_on_the_upload_lag) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}}, {{"castellan.remote.upload.lag.max.ms", "1000"}});
+  for (const char* value : {"a", "b", "c"}) {
+    append(value);
+    cluster_->run_for(3s);
+  }
+  EXPECT_EQ(log(2).segments().count(), 4U);
+}
+
+}  // namespace tiered_stall_test
+}  // namespace castellan::broker
