@@ -105,10 +105,7 @@ DataDisk::Target DataDisk::target(const std::string& path) {
 
 std::unexpected<Error> DataDisk::failure(FileOperation operation, const Target& target, int error_number) {
   ++failures_;
-  if (target.path.contains(log::log_start_name)) {
-    ++environment_.log_start_failures;
-    if (error_number == ENOSPC) outdated_log_starts_[io::parent(target.path)] = LogStartWrite::refused;
-  }
+  if (target.path.contains(log::log_start_name)) ++environment_.log_start_failures;
   environment_.coverage.count(operation, target.kind, true);
   constexpr std::array actions{"open",   "read",  "write", "truncate", "sync", "list", "make the directory",
                                "remove", "rename"};
@@ -214,19 +211,13 @@ Result<void> DataDisk::rename(const std::string& from, const std::string& to) {
   if (environment_.trace && (from.contains(".log") || file.kind == FileKind::partition_folder))
     environment_.trace("disk of broker {}: {} is renamed to {}", environment_.running_broker, from, io::base_name(to));
   release_pages(file.faults, freed);
-  if (to.ends_with(log::log_start_name) && outdated_log_starts_.contains(io::parent(to)))
-    outdated_log_starts_[io::parent(to)] = LogStartWrite::renamed;
   if (from.ends_with(".log.swap")) environment_.coverage.count(Feature::segments_compacted);
   return {};
 }
 
 Result<void> DataDisk::sync_directory(const std::string& path) {
   TRY_VOID(take_descriptor(FileOperation::sync, target(path)));
-  TRY_VOID(memory_.sync_directory(path));
-  const auto outdated = outdated_log_starts_.find(path);
-  if (outdated != outdated_log_starts_.end() && outdated->second == LogStartWrite::renamed)
-    outdated_log_starts_.erase(outdated);
-  return {};
+  return memory_.sync_directory(path);
 }
 
 Result<void> DataDisk::set_modified_ms(const std::string& path, int64_t ms) {

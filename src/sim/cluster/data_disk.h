@@ -34,8 +34,6 @@ class DataDisk final : public io::FileSystem {
   bool is_failing() const;
   int open_files() const { return open_files_; }
   uint64_t failures() const { return failures_; }
-  // The log start checkpoint has found no room, and has not been stored since.
-  bool has_outdated_log_starts() const { return !outdated_log_starts_.empty(); }
 
   std::optional<int> descriptor_limit;
   std::optional<int> changes_until_kill;
@@ -64,7 +62,6 @@ class DataDisk final : public io::FileSystem {
 
  private:
   class OpenFile;
-  enum class LogStartWrite : uint8_t { refused, renamed };
   struct Target {
     const std::string& path;
     FileKind kind;
@@ -84,7 +81,6 @@ class DataDisk final : public io::FileSystem {
   int broker_;
   io::MemoryFileSystem memory_;
   std::map<std::string, Faults, std::less<>> faults_;
-  std::map<std::string, LogStartWrite> outdated_log_starts_;  // by log directory
   int open_files_ = 0;
   uint64_t failures_ = 0;
 };

@@ -43,10 +43,9 @@ class Environment {
   SegmentWrites segment_writes;
   FlippedHeaders flipped_headers;
   Bucket bucket;
-  int log_start_failures = 0;       // failures of the brokers' operations on that checkpoint
-  bool log_start_was_lost = false;  // A broker has started with a checkpoint that had found no room.
-  bool calm = false;                // the storm has ended
-  int running_broker = 0;           // whose code runs now, for its lines in the trace
+  int log_start_failures = 0;  // failures of the brokers' operations on that checkpoint
+  bool calm = false;           // the storm has ended
+  int running_broker = 0;      // whose code runs now, for its lines in the trace
 
  private:
   bool run_one(MonotonicTime until);

@@ -114,7 +114,6 @@ void BrokerMachine::start() {
   may_fail = std::ranges::any_of(environment_.plan.directories(), [&](const std::string& directory) {
     return disk_.faults(directory).io_error > 0 || disk_.faults(directory).sync_failure > 0;
   });
-  environment_.log_start_was_lost |= disk_.has_outdated_log_starts();
   if (environment_.plan.tiered) disk_.metadata_files = &node_.disk().memory();
   process_ = std::make_unique<BrokerProcess>(environment_, node_, disk_, config_,
                                              std::bind_front(&BrokerMachine::on_failure, this));

@@ -28,7 +28,6 @@ class Recovery {
         },
         [&] { return restart_after_failed_read_back(); });
     await(environment_, "recovery", [&] { return tier_.resume_uploads(); });
-    await(environment_, "recovery", [&] { return tier_.delete_missing_offsets(); });
     workloads_.expect_progress();
     await(environment_, "progress", [&] { return workloads_.lacks_progress(); });
     workloads_.finish();
@@ -43,20 +42,19 @@ class Recovery {
       return;  // all copies of what was not synced are gone
     }
     if (environment_.report.clean()) restart_brokers();
-    await_files("cleanup", [&] { return pending_cleanup(); }, [&] { return tier_.elect_follower_for_lost_copy(); });
+    await_files("cleanup", [&] { return pending_cleanup(); });
   }
 
  private:
   // Reading every replica is expensive, so it is done less often.
-  void await_files(std::string_view checker, const std::function<std::string()>& obstacle,
-                   const std::function<bool()>& runbook = nullptr) {
+  void await_files(std::string_view checker, const std::function<std::string()>& obstacle) {
     const auto slow_obstacle = [&] {
       std::string text = cluster_.unhealthy_because();
       if (text.empty()) text = obstacle();
       if (!text.empty()) environment_.run_for(std::chrono::milliseconds(400));
       return text;
     };
-    await(environment_, checker, slow_obstacle, runbook);
+    await(environment_, checker, slow_obstacle);
   }
 
   ReplicaFiles files_of(NodeId broker, const TopicPartition& name) {

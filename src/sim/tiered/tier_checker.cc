@@ -28,7 +28,6 @@ void TierChecker::check() {
     for (const auto& broker : cluster_.brokers) {
       const log::Log* log = cluster_.log_of(broker->id(), name);
       if (!log) continue;
-      highest_log_starts_[name] = std::max(highest_log_starts_[name], log->log_start_offset());
       if (name.topic == events_topic)
         workloads_.ledger(name.topic, name.index).check_log_start(broker->id(), log->log_start_offset());
       check_copies(broker->id(), name, *log, false);
@@ -72,26 +71,6 @@ std::string TierChecker::resume_uploads() {
                                [this, topic] { unresumed_.erase(topic); });
   }
   return fmt::format("the settings of {} cannot be changed", topic);
-}
-
-std::string TierChecker::delete_missing_offsets() {
-  if (!environment_.log_start_was_lost) return {};
-  for (auto& [name, remote] : remote_) {
-    const int leader = cluster_.metadata(name).leader().value;
-    const log::Log* log = leader < 0 ? nullptr : cluster_.log_of(leader, name);
-    if (!log) return fmt::format("{} has no leader", name.text());
-    remote.update();
-    for (int64_t offset = log->segments().start_offset() - 1; offset >= log->log_start_offset(); --offset) {
-      const RemoteRecords::Uploaded* uploaded = remote.find(offset, log->leader_epochs());
-      // The leader epochs may begin at the lost log start. An earlier record can then be in another history's segment.
-      const bool has_left_history =
-          offset < highest_log_starts_[name] && !log->leader_epochs().epoch_for_offset(offset);
-      if (uploaded && uploaded->copies > 0 && !has_left_history) continue;
-      if (workloads_.admin.idle()) workloads_.admin.delete_records_below(name.topic, name.index, offset + 1);
-      return fmt::format("offset {} of {} is in neither tier, and cannot be deleted", offset, name.text());
-    }
-  }
-  return {};
 }
 
 void TierChecker::add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files) {

@@ -27,15 +27,10 @@ class TierChecker {
   // --- after the storm
   // Each call repeats the requests that switch the uploads on again, until they have succeeded.
   std::string resume_uploads();
-  // The runbook for offsets in neither tier. Only a restart after a refused write of the log start may cause them.
-  std::string delete_missing_offsets();
   // Adds the records that this replica has only in the remote tier.
   void add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files);
   std::string different_producers();
   std::string pending_cleanup();
-  // The runbook for a lost object whose offsets have left the leader's disk. Only an unclean election may cause that,
-  // by invalidating the copy that the leader had verified. It returns false if it does not apply.
-  bool elect_follower_for_lost_copy();
 
   TierReader reader;
 
@@ -52,7 +47,6 @@ class TierChecker {
   Cluster& cluster_;
   Workloads& workloads_;
   std::map<TopicPartition, RemoteRecords> remote_;
-  std::map<TopicPartition, int64_t> highest_log_starts_;
   std::set<std::string> unresumed_;  // topics
 };
 

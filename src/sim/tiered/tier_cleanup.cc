@@ -3,7 +3,7 @@
 
 // What tiered storage must have deleted some time after the storm.
 
-#include "broker/tier/services.h"
+#include "log/segment.h"
 #include "remote/catalog/catalog.h"
 #include "remote/objects/format/keys.h"
 #include "replica/manager/directories/deleted_replicas.h"
@@ -19,10 +19,17 @@ log::Log& leader_log(Cluster& cluster, const TopicPartition& name) {
 }
 
 // It reads the leader's files, so it does not depend on what a broker has made of them.
-catalog::Catalog read_catalog(BrokerMachine& leader, log::Log& log, const FlippedHeaders& flipped) {
+catalog::Catalog read_catalog(BrokerMachine& leader, const log::Log& log) {
   catalog::Catalog catalog;
-  for (const auto& [offset, record] : read_replica(leader.disk().memory(), flipped, log).records)
-    CHECK(catalog.apply(as_bytes(record.value.value())).has_value());
+  for (const auto& [base, segment] : log.segments()) {
+    const Bytes bytes = leader.disk().memory().read_file(segment->path()).value();
+    record::BatchScanner scanner(bytes);
+    while (const auto batch = scanner.next().value()) {
+      record::RecordReader reader(*batch);
+      for (record::Record record; reader.next(record).value();)
+        CHECK(catalog.apply(record.value.value(), catalog::decode_headers(record)).has_value());
+    }
+  }
   return catalog;
 }
 
@@ -33,8 +40,8 @@ bool has_only_later_snapshot(BrokerMachine& broker, const TopicIdPartition& dele
          store::find_deleted_replicas(files, folder, Offset{INT64_MAX}, no_node, {deleted}).empty();
 }
 
-// This is a documented limit. Each broker has restarted or has never had the topic in an image, and the leader of its
-// metadata partition has only a later snapshot. Only that leader searches its metadata log for the deletion.
+// No broker has begun the deletion, and none can know of it. Each has restarted or has never had the topic in an image,
+// and the leader of its metadata partition, which searches its metadata log, has only a later snapshot.
 bool may_keep_objects(Cluster& cluster, BrokerMachine& metadata_leader, const TopicIdPartition& deleted) {
   const auto lacks_evidence = [&](const auto& broker) {
     return broker->life() > 1 || (broker->running() && !broker->process().has_seen(deleted.topic));
@@ -56,49 +63,7 @@ std::string_view reason_to_delete(Cluster& cluster, BrokerMachine& metadata_lead
   return is_replaced ? "it is unfinished, and other segments have its offsets" : "";
 }
 
-// An offset of the follower's disk is below the leader's local start, and each of its valid segments lacks an object.
-// A complete segment of another history must have it, or else the leader has deleted it without a copy.
-bool keeps_lost_copy(const log::Log& follower, const log::Log& leader, const catalog::PartitionCatalog& segments,
-                     const Bucket& bucket) {
-  const catalog::History history = tier::history_of(leader);
-  const auto is_complete = [&](const catalog::SegmentPtr& segment) {
-    const auto exists = [&](std::string_view suffix) {
-      return bucket.contents.objects.contains(objects::key_stem(*segment, Bucket::key_prefix).append(suffix));
-    };
-    return exists(objects::log_suffix) && exists(objects::indexes_suffix) && exists(objects::manifest_suffix);
-  };
-  for (int64_t offset = follower.segments().start_offset(); offset < leader.segments().start_offset(); ++offset) {
-    auto copies = segments.finished_holding(offset);
-    if (std::ranges::none_of(copies, is_complete)) return false;
-    std::erase_if(copies, [&](const auto& segment) { return !catalog::is_valid(*segment, history); });
-    if (!copies.empty() && std::ranges::none_of(copies, is_complete)) return true;
-  }
-  return false;
-}
-
 }  // namespace
-
-bool TierChecker::elect_follower_for_lost_copy() {
-  const TopicPartition name{std::string(unclean_topic), 0};
-  if (!remote_.contains(name) || !cluster_.unhealthy_because().empty()) return false;
-  std::vector<int32_t> replicas;
-  for (const NodeId id : cluster_.metadata(name).state().replicas) replicas.push_back(id.value);
-  std::ranges::stable_sort(replicas, {},
-                           [&](int32_t id) { return cluster_.log_of(id, name)->segments().start_offset(); });
-  const auto shows_lost_copy = [&](const TopicPartition& source) {
-    if (source.topic != catalog::metadata_topic) return false;
-    BrokerMachine& leader = cluster_.broker(cluster_.metadata(source).leader().value);
-    const catalog::Catalog catalog = read_catalog(leader, leader_log(cluster_, source), environment_.flipped_headers);
-    return keeps_lost_copy(*cluster_.log_of(replicas.front(), name), leader_log(cluster_, name),
-                           catalog.of({TopicId{workloads_.clients.id_of(name.topic)}, name.index}),
-                           environment_.bucket);
-  };
-  if (std::ranges::none_of(cluster_.partitions(), shows_lost_copy)) return false;
-  workloads_.admin.reassign(name.topic, name.index, replicas);
-  if (!environment_.run_until([&] { return workloads_.admin.idle(); }, std::chrono::seconds(10))) return false;
-  workloads_.admin.elect_preferred_leaders();
-  return true;
-}
 
 std::string TierChecker::pending_cleanup() {
   if (!environment_.plan.tiered) return {};
@@ -128,10 +93,11 @@ std::string TierChecker::orphan() {
   for (const TopicPartition& name : cluster_.partitions()) {
     if (name.topic != catalog::metadata_topic) continue;
     BrokerMachine& leader = cluster_.broker(cluster_.metadata(name).leader().value);
-    const catalog::Catalog catalog = read_catalog(leader, leader_log(cluster_, name), environment_.flipped_headers);
+    const catalog::Catalog catalog = read_catalog(leader, leader_log(cluster_, name));
     for (const auto& [partition, segments] : catalog.partitions()) {
       for (const catalog::SegmentPtr& segment : segments.all()) {
         std::string stem = objects::key_stem(*segment, Bucket::key_prefix);
+        if (segments.is_topic_deleted()) return fmt::format("{} is kept after its topic's recorded deletion", stem);
         if (const std::string_view reason = reason_to_delete(cluster_, leader, *segment); !reason.empty())
           return fmt::format("the remote segment {} is kept, although {}", stem, reason);
         stems.insert(std::move(stem));

@@ -159,12 +159,6 @@ std::optional<int32_t> Admin::epoch_with_full_isr(const RecordLedger& ledger) co
   return partition.partition_epoch();
 }
 
-void Admin::delete_records_below(const std::string& topic, int32_t index, int64_t offset) {
-  wire::DeleteRecordsRequest request{.timeout_ms = 1000};
-  request.topics.push_back({.name = topic, .partitions = {{index, offset}}});
-  send<wire::DeleteRecordsResponse>(clients_.leader_of(topic, index), request, 2);
-}
-
 void Admin::delete_records() {
   for (RecordLedger& ledger : ledgers_) {
     if (ledger.compacted() || clients_.random.chance(0.3)) continue;

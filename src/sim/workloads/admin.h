@@ -29,8 +29,6 @@ class Admin {
   // To a log directory of that broker, which may be the one that has it.
   void move(int broker, const std::string& topic, int32_t index);
   void delete_records();
-  // The ledger does not learn of it, so those records must be due for deletion already.
-  void delete_records_below(const std::string& topic, int32_t index, int64_t offset);
   // This applies to the events and table topics.
   void change_segment_size();
   void configure(const std::string& topic, const std::map<std::string, std::string>& configs,
