@@ -299,6 +299,23 @@ groups:
           description: "Its disks keep what is not uploaded, and consumers of remote offsets wait."
           runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/remote-storage.md
 
+      - alert: CastellanOffloadingStalled
+        expr: sum without (reason) (castellan_remote_overdue_bytes{topic=""}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps {{ $value | humanize1024 }}B of tiered topics past local retention."
+          description: "Its disks fill up. castellan_remote_overdue_bytes has the topics and the reasons."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/remote-storage.md
+
+      - alert: CastellanRemoteCopyLost
+        expr: increase(castellan_remote_bad_segments_total{topic=""}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found lost or unreadable remote segments."
+          description: "It uploads them again if it can. Segments that have left all disks may be lost too."
+          runbook_url: file:///usr/share/doc/castellan/doc/operations/runbooks/remote-storage.md
+
       - alert: CastellanRemoteOffsetsMissing
         expr: castellan_remote_missing_offsets{topic=""} > 0
         for: 5m

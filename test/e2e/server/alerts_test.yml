@@ -107,6 +107,11 @@ tests:
       - {series: 'kafka_server_brokertopicmetrics_remotecopyerrors_total{instance="good"}', values: 0x60 1+1x9}
       - {series: 'kafka_server_brokertopicmetrics_remotecopyerrors_total{instance="bad"}', values: 0+1x70}
       - {series: 'kafka_server_brokertopicmetrics_remotecopyerrors_total{instance="bad",topic="t"}', values: 0+1x70}
+      - {series: 'castellan_remote_overdue_bytes{instance="good",reason="backlog"}', values: 0x50 9x19}
+      - {series: 'castellan_remote_overdue_bytes{instance="bad",reason="store"}', values: 9x60 0x9}
+      - {series: 'castellan_remote_overdue_bytes{instance="bad",reason="catalog"}', values: 0x60 9x9}
+      - {series: 'castellan_remote_bad_segments_total{instance="good"}', values: 1x70}
+      - {series: 'castellan_remote_bad_segments_total{instance="bad"}', values: 0x60 1x9}
       - {series: 'castellan_remote_missing_offsets{instance="good"}', values: 0x67 9x2}
       - {series: 'castellan_remote_missing_offsets{instance="bad"}', values: 9x70}
       - {series: 'castellan_metrics_omitted_series{instance="good"}', values: 0x70}
@@ -129,6 +134,8 @@ tests:
           - {labels: '{alertname="CastellanStrayReplicas",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanBalancerStuck",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanRemoteStorageFailing",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanOffloadingStalled",instance="bad"}', value: 1}
+          - {labels: '{alertname="CastellanRemoteCopyLost",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanRemoteOffsetsMissing",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanSeriesOmitted",instance="bad"}', value: 1}
           - {labels: '{alertname="CastellanEventLoopSaturated",instance="bad"}', value: 1}
