@@ -100,7 +100,10 @@ class Tiered(TieredCase):
         private, public = self.root / "private.pem", self.root / "public.pem"
 
         def make_key():
-            for arguments in (["genpkey", "-algorithm", "RSA", "-out", private], ["pkey", "-in", private, "-pubout", "-out", public]):
+            for arguments in (
+                ["genpkey", "-algorithm", "RSA", "-out", private],
+                ["pkey", "-in", private, "-pubout", "-out", public],
+            ):
                 subprocess.run([need_program("openssl"), *arguments], check=True, capture_output=True)
 
         make_key()
