@@ -18,6 +18,10 @@ constexpr std::string_view no_lease_message =
     "The leader has no lease from the controller, and a replica that may have been elected does not fetch from it.";
 constexpr std::string_view earlier_batch_message =
     "An earlier batch of this producer got this error, and must be sent again first.";
+constexpr std::string_view first_batch_message =
+    "The first batch of this producer may still be in flight to the previous leader. Send the batches again in order.";
+// The Java producer gives up a batch after this time by default (delivery.timeout.ms).
+constexpr std::chrono::minutes max_time_in_flight{2};
 
 // Apache Kafka returns the log start with errors that the log's checks found, but not with these.
 bool hides_log_start(ErrorCode error) {
@@ -57,6 +61,8 @@ class LockedAppend {
       return processor_.is_reactor_0() ? AppendStep::needs_log_end : AppendStep::needs_reactor_0;
     if (const ErrorCode error = error_of_earlier_batch(now); error != ErrorCode::NONE)
       return refuse_with_log_start({error, std::string(earlier_batch_message)});
+    if (may_overtake_first_batch(now))
+      return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(first_batch_message)});
     if (lacks_lease && broker_.lease().is_isolated(partition_, now))
       return refuse({ErrorCode::NOT_LEADER_OR_FOLLOWER, std::string(no_lease_message)});
     if (state_.transactional_id && !verdicts && needs_verification(partition_, batch_.records))
@@ -83,6 +89,18 @@ class LockedAppend {
                 state_.transactional_id && producer->current_transaction_first_offset < 0};
     }
     return refused.check(*batch_.sequenced, logged, now.monotonic);
+  }
+
+  // The Java producer sends new batches to a new leader while earlier ones are in flight to the previous leader. A log
+  // that does not know the producer would append them, and then refuse the earlier ones for ever (KAFKA-14359).
+  // The producer retries a batch only after all earlier ones have ended, so one refusal restores the order. A producer
+  // whose state has only expired loses one round trip. A transaction cannot commit without its first batch.
+  bool may_overtake_first_batch(Now now) const {
+    const auto elected_at = partition_.elected_at();
+    if (!elected_at || now.monotonic - *elected_at >= max_time_in_flight || is_only_replica()) return false;
+    if (!batch_.sequenced || batch_.sequenced->first_sequence == 0 || state_.transactional_id) return false;
+    return state_.acks != 0 && !partition_.log()->producers().find(batch_.sequenced->key.producer_id) &&
+           !broker_.refused_batches().has_entry(*batch_.sequenced);
   }
 
   bool check_leader() {

@@ -7,6 +7,7 @@
 
 #include "broker/produce/refused_batches.h"
 #include "broker/testing/test_broker.h"
+#include "broker/testing/test_cluster.h"
 #include "broker/testing/test_requests.h"
 #include "replica/manager/replica_manager.h"
 
@@ -69,6 +70,46 @@ TEST_F(ProduceOrder, does_not_block_a_producer_that_gives_up_the_refused_batch) 
   EXPECT_EQ(send(1), ErrorCode::KAFKA_STORAGE_ERROR);
   test_.pass(RefusedBatches::wait_on_same_connection);
   EXPECT_EQ(send(1), ErrorCode::NONE);
+}
+
+class ProduceOrderAfterElection : public testing::Test {
+ protected:
+  void SetUp() override { cluster_.create_topic("t", {1, 2}); }
+
+  void elect() { cluster_.elect("t", 2, {1, 2}); }
+  ErrorCode send(int32_t sequence) {
+    const std::string value = std::to_string(sequence);
+    const Bytes records = batch_of({value}, {.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence});
+    return error_of(cluster_.call<wire::ProduceResponse>(cluster_.leader("t"), produce("t", 0, records), 9));
+  }
+
+  TestCluster cluster_{2};
+};
+
+TEST_F(ProduceOrderAfterElection, is_kept_while_the_first_batch_is_in_flight_to_the_previous_leader) {
+  elect();
+  for (const int32_t sequence : {2, 3}) EXPECT_EQ(send(sequence), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  for (const int32_t sequence : {0, 1, 2, 3}) EXPECT_EQ(send(sequence), ErrorCode::NONE);
+  EXPECT_EQ(cluster_.values(2, "t"), (std::vector<std::string>{"0", "1", "2", "3"}));
+}
+
+TEST_F(ProduceOrderAfterElection, costs_a_forgotten_producer_one_retry) {
+  elect();
+  EXPECT_EQ(send(7), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(send(7), ErrorCode::NONE);
+}
+
+TEST_F(ProduceOrderAfterElection, costs_nothing_on_the_first_leader_or_for_a_known_producer) {
+  EXPECT_EQ(send(7), ErrorCode::NONE);
+  cluster_.run_for(std::chrono::seconds(1));
+  elect();
+  EXPECT_EQ(send(8), ErrorCode::NONE);
+}
+
+TEST_F(ProduceOrderAfterElection, costs_nothing_after_two_minutes) {
+  elect();
+  cluster_.run_for(std::chrono::minutes(2));
+  EXPECT_EQ(send(7), ErrorCode::NONE);
 }
 
 }  // namespace produce_order_test

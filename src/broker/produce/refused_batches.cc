@@ -59,6 +59,12 @@ ErrorCode RefusedBatches::check(const SequencedBatch& batch, std::optional<Logge
   return is_retry && now >= entry.first_refused_at + wait ? ErrorCode::NONE : entry.error;
 }
 
+bool RefusedBatches::has_entry(const SequencedBatch& batch) const {
+  const std::scoped_lock lock(mutex_);
+  const auto found = by_key_.find(batch.key);
+  return found != by_key_.end() && found->second->latest.epoch >= batch.epoch;
+}
+
 void RefusedBatches::on_response(const SequencedBatch& batch, ErrorCode error, MonotonicTime now) {
   const bool refused = producer_retries(error);
   if (!refused && empty()) return;

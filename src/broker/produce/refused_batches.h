@@ -74,6 +74,8 @@ class RefusedBatches {
   bool empty() const { return empty_.load(std::memory_order_acquire); }
   // The error for a batch that must not reach the log yet, or NONE.
   ErrorCode check(const SequencedBatch& batch, std::optional<LoggedSequence> logged, MonotonicTime now) const;
+  // True if this batch, or another one of its producer epoch and partition, was refused and has not returned.
+  bool has_entry(const SequencedBatch& batch) const;
   // Takes the final result of each batch, before the next request of its connection is read.
   void on_response(const SequencedBatch& batch, ErrorCode error, MonotonicTime now);
   // True if an entry of this connection was dropped. The caller closes the connection in place of a response.

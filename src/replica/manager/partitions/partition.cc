@@ -100,7 +100,10 @@ partition::Effects Partition::set_metadata(MonotonicTime now, const image::Parti
     to.replicas.push_back({id, broker ? broker->epoch.value : -1, active, image::contains(metadata.adding(), id)});
   }
   if (metadata.partition_epoch() >= metadata_.partition_epoch()) metadata_ = metadata;
-  return state_.apply(now, to);
+  const bool was_leader = leads();
+  auto effects = state_.apply(now, to);
+  if (leads() && !was_leader && leader_epoch() > 0) elected_at_ = now;
+  return effects;
 }
 
 void Partition::retire(MonotonicTime now) {

@@ -96,6 +96,8 @@ class Partition {
   bool offline() const { return !log_; }
   bool leads() const { return state_.is_leader(); }
   int32_t leader_epoch() const { return state_.leader_epoch(); }
+  // When this replica last became the leader. The first leader of a partition has no such time.
+  std::optional<MonotonicTime> elected_at() const { return elected_at_; }
   // The log's start as it is on disk: what lies before will not come back.
   int64_t stored_log_start() const {
     const int64_t shown_by_files = log_->config().is_tiered ? 0 : log_->segments().first_offset();
@@ -228,6 +230,7 @@ class Partition {
   std::string offline_reason_;
   image::Partition metadata_;
   partition::PartitionState state_;
+  std::optional<MonotonicTime> elected_at_;
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;
