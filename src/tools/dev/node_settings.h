@@ -2,7 +2,7 @@
 // Castellan authors
 
 // The text of a node's server.properties. New files come from the examples in config/, which are compiled in.
-// An existing file may have been edited, so it is changed in place and never written anew. Pure.
+// An existing file may have been edited, so it is changed in place and never written again. Pure.
 
 #pragma once
 

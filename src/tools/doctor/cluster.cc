@@ -31,7 +31,7 @@ constexpr int64_t silent_voter_ms = 10'000;
 // What the checks of the nodes and of the topics collect for later checks.
 struct ClusterNotes {
   std::vector<std::string> balancer_throttles;  // the brokers and the topics that have one
-  std::vector<std::string> brokers_with_rate;   // of another throttle
+  std::vector<std::string> rates;               // of another throttle
   std::vector<std::string> topics_with_list;    // of another throttle
   std::vector<std::string> untiered_brokers;
   UnreachableBrokers unreachable;
@@ -91,7 +91,7 @@ bool is_throttle_list(const client::admin::Setting& setting) {
 }
 
 void check_throttles(Admin& admin, const ClusterNotes& notes, Report& report) {
-  const bool has_other_throttle = !notes.brokers_with_rate.empty() && !notes.topics_with_list.empty();
+  const bool has_other_throttle = !notes.rates.empty() && !notes.topics_with_list.empty();
   if (notes.balancer_throttles.empty() && !has_other_throttle) return;
   const auto running = list_reassignments(admin);
   if (!running) return report_incomplete("The reassignments", running.error(), admin, report);
@@ -103,11 +103,14 @@ void check_throttles(Admin& admin, const ClusterNotes& notes, Report& report) {
         "Run castellan balance cancel. They slow down a replica that must catch up");
   }
   if (!has_other_throttle) return;
-  report.warning("stale-throttles",
-                 fmt::format("No reassignment is running, but the brokers [{}] throttle the replication of: {}",
-                             some_of(notes.brokers_with_rate), some_of(notes.topics_with_list)),
-                 "A throttle slows down a replica that must catch up. Run kafka-reassign-partitions.sh --verify with "
-                 "the last plan, or delete the *.replication.throttled.* settings with kafka-configs.sh");
+  report.warning(
+      "stale-throttles",
+      fmt::format(
+          "No reassignment is running, but these topics are throttled: {}. The rates in bytes per second are: {}",
+          some_of(notes.topics_with_list), some_of(notes.rates)),
+      fmt::format("A throttle slows down a replica that must catch up. Remove it from each topic: castellan configs "
+                  "alter --topic {} --delete-config {}",
+                  notes.topics_with_list.front(), fmt::join(balance::throttle_lists, ",")));
 }
 
 void check_node(Admin& admin, const client::admin::Node& node, ClusterNotes& notes, Report& report) {
@@ -125,7 +128,11 @@ void check_node(Admin& admin, const client::admin::Node& node, ClusterNotes& not
   if (!described) return report_incomplete(name, described.error(), admin, report);
   if (std::ranges::any_of(*described, is_balancers_throttle))
     notes.balancer_throttles.push_back(fmt::format("broker {}", node.id));
-  if (std::ranges::any_of(*described, is_throttle_rate)) notes.brokers_with_rate.push_back(std::to_string(node.id));
+  for (const auto& setting : *described) {
+    if (is_throttle_rate(setting))
+      notes.rates.push_back(
+          fmt::format("{}={} on broker {}", setting.name, setting.value.value_or("(hidden)"), node.id));
+  }
   if (!admin.options().controllers) {
     const int64_t request_bytes = number_of(*described, "socket.request.max.bytes").value_or(INT64_MAX);
     check_request_size(name, "message.max.bytes", number_of(*described, "message.max.bytes").value_or(0), request_bytes,
