@@ -14,6 +14,8 @@ constexpr std::string_view name_characters = "abcdefghijklmnopqrstuvwxyz01234567
 
 Result<std::string> required_name(Properties& properties, const std::string& key, std::string_view meaning) {
   TRY(std::string name, properties.required(key, meaning));
+  if (name.starts_with("arn:"))
+    return properties.refuse(key, "an ARN is not supported. Use the bucket's name, or the alias of its access point");
   if (name.find_first_not_of(name_characters) == name.npos) return name;
   return properties.refuse(
       key, fmt::format("'{}' may have only letters, digits, dots, hyphens and underscores", words::printable(name)));

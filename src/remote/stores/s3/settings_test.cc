@@ -32,6 +32,23 @@ TEST(S3Settings, BucketIsInTheHostWhereThatCanWork) {
   EXPECT_EQ(url({}, {{"AWS_ENDPOINT_URL", "http://all"}, {"AWS_ENDPOINT_URL_S3", "http://own"}}), "http://logs.own");
 }
 
+TEST(S3Settings, EndpointFollowsThePartitionAndTheSwitchesOfTheSdk) {
+  EXPECT_EQ(url({{"s3.region", "eusc-de-east-1"}}), "https://logs.s3.eusc-de-east-1.amazonaws.eu");
+  EXPECT_EQ(url({{"s3.region", "us-isob-east-1"}}), "https://logs.s3.us-isob-east-1.sc2s.sgov.gov");
+  Values variables{{"AWS_USE_FIPS_ENDPOINT", "TRUE"}};
+  const auto sts = [&](const char* region) { return service_endpoint(environment_of(variables), "sts", region)->host; };
+  EXPECT_EQ(sts("us-east-2"), "sts-fips.us-east-2.amazonaws.com");
+  EXPECT_EQ(sts("us-gov-west-1"), "sts.us-gov-west-1.amazonaws.com");
+  variables["AWS_USE_DUALSTACK_ENDPOINT"] = "true";
+  EXPECT_EQ(url({}, variables), "https://logs.s3-fips.dualstack.eu-west-1.amazonaws.com");
+  variables["aws.useFipsEndpoint"] = "false";
+  EXPECT_EQ(sts("us-east-2"), "sts.us-east-2.api.aws");
+}
+
+TEST(S3Settings, ArnIsRefusedByName) {
+  EXPECT_ERROR(parse({{"s3.bucket.name", "arn:aws:s3:eu-west-1:1:accesspoint/a"}}), INVALID_CONFIG, "an ARN is not");
+}
+
 TEST(S3Settings, InvalidValueIsRefusedWithItsKey) {
   for (const auto& [key, value] :
        std::vector<std::pair<std::string, std::string>>{{"s3.bucket.name", ""},
