@@ -12,9 +12,7 @@
 #include "common/base/words.h"
 
 namespace castellan::java_compat {
-namespace {
 
-// A pattern may begin or end with a star.
 bool host_matches(std::string_view pattern, std::string_view host) {
   const bool open_start = words::skip(pattern, "*"), open_end = pattern.ends_with('*');
   if (open_end) pattern.remove_suffix(1);
@@ -29,8 +27,6 @@ bool is_reached_directly(std::string_view host) {
   const std::string name = words::lower_case(host.contains(':') ? fmt::format("[{}]", host) : std::string(host));
   return std::ranges::any_of(words::split(patterns, '|'), [&](auto pattern) { return host_matches(pattern, name); });
 }
-
-}  // namespace
 
 std::string proxy_for(std::string_view scheme, std::string_view host) {
   if (is_reached_directly(host)) return "";

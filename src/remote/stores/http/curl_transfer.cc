@@ -5,10 +5,10 @@
 
 #include <openssl/err.h>
 
-#include "auth/java_compat/proxy.h"
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
+#include "remote/stores/http/store_proxy.h"
 
 namespace castellan::stores {
 namespace {
@@ -100,9 +100,9 @@ Result<CURL*> CurlTransfer::prepare() {
   // Otherwise a request that ends waits for its name lookup, and all others wait with it. An older library refuses it.
   curl_.set(handle_, CURLOPT_QUICK_EXIT, 1L);
 #endif
-  // Both are always set, so that libcurl ignores http_proxy and no_proxy.
-  const std::string_view scheme = request_.url.is_https ? "https" : "http";
-  set(CURLOPT_PROXY, request_.may_use_proxy ? java_compat::proxy_for(scheme, request_.url.host).c_str() : "");
+  // Both are always set, so that libcurl does not apply its own rule for the variables.
+  TRY(const std::string proxy, request_.may_use_proxy ? store_proxy(request_.url) : Result<std::string>());
+  set(CURLOPT_PROXY, proxy.c_str());
   set(CURLOPT_NOPROXY, "");
   if (!request_.checks_certificate) {
     set(CURLOPT_SSL_VERIFYPEER, 0L);
