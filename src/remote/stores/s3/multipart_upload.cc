@@ -9,8 +9,8 @@ namespace {
 // Its functions run on the transport's thread. Each request in flight keeps it alive.
 class UploadState : public std::enable_shared_from_this<UploadState> {
  public:
-  UploadState(std::shared_ptr<S3Client> client, std::string key, std::function<Checksum()> choose)
-      : client_(std::move(client)), key_(std::move(key)), choose_(std::move(choose)) {}
+  UploadState(std::shared_ptr<S3Client> client, std::string key, ChecksumPolicy policy)
+      : client_(std::move(client)), key_(std::move(key)), policy_(std::move(policy)) {}
 
   // If this fails, ObjectStore::abort_uploads finds the upload later.
   ~UploadState() {
@@ -44,7 +44,7 @@ class UploadState : public std::enable_shared_from_this<UploadState> {
                       .headers = {{"content-type", "application/xml"}},
                       .body = std::make_shared<Bytes>(completion_document(parts_)),
                       .result = "CompleteMultipartUploadResult"};
-    client_->call(std::move(request), [this, self = shared_from_this(), done](const S3Reply& reply) {
+    call(std::move(request), [this, done](const S3Reply& reply) {
       is_completed_ = reply.has_value();
       done(reply ? Result<void>() : client_->failure("complete the upload of", key_, reply.error()));
     });
@@ -57,14 +57,21 @@ class UploadState : public std::enable_shared_from_this<UploadState> {
     io::Done<> done;
   };
 
+  void call(S3Request request, std::function<void(const S3Reply&)> done) {
+    client_->call(std::move(request), [this, self = shared_from_this(), done = std::move(done)](const S3Reply& reply) {
+      if (!reply && checksum_ == Checksum::crc32c) policy_.on_crc32c_failure(reply.error());
+      done(reply);
+    });
+  }
+
   void create() {
-    checksum_ = choose_();
+    checksum_ = policy_.choose();
     S3Request request{
         .method = "POST", .key = key_, .query = {{"uploads", ""}}, .result = "InitiateMultipartUploadResult"};
     if (checksum_ == Checksum::crc32c) request.headers["x-amz-checksum-algorithm"] = "CRC32C";
     if (const auto& name = client_->settings().storage_class; !name.empty())
       request.headers["x-amz-storage-class"] = name;
-    client_->call(std::move(request), [this, self = shared_from_this()](const S3Reply& reply) {
+    call(std::move(request), [this](const S3Reply& reply) {
       const auto id =
           reply ? parse_upload_id(reply->body) : fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", reply.error().text);
       if (id) id_ = *id;
@@ -81,7 +88,7 @@ class UploadState : public std::enable_shared_from_this<UploadState> {
                       .query = {{"partNumber", std::to_string(part.index + 1)}, {"uploadId", id_}},
                       .headers = {{checksum_header(checksum_), checksum}},
                       .body = std::move(part.body)};
-    client_->call(std::move(request), [this, self = shared_from_this(), part](const S3Reply& reply) {
+    call(std::move(request), [this, part](const S3Reply& reply) {
       if (reply) parts_[part.index].etag = reply->header("etag");
       if (!parts_[part.index].etag.empty()) return part.done({});
       const Refusal refusal{.text = reply ? "the response has no ETag" : reply.error().text};
@@ -92,7 +99,7 @@ class UploadState : public std::enable_shared_from_this<UploadState> {
 
   std::shared_ptr<S3Client> client_;
   std::string key_;
-  std::function<Checksum()> choose_;
+  ChecksumPolicy policy_;
   Checksum checksum_ = Checksum::md5;
   std::string id_;
   std::vector<UploadedPart> parts_;
@@ -125,9 +132,9 @@ class MultipartUpload final : public io::ObjectUpload {
 }  // namespace
 
 std::shared_ptr<io::ObjectUpload> make_multipart_upload(std::shared_ptr<S3Client> client, std::string key,
-                                                        std::function<Checksum()> choose) {
+                                                        ChecksumPolicy policy) {
   return std::make_shared<MultipartUpload>(
-      std::make_shared<UploadState>(std::move(client), std::move(key), std::move(choose)));
+      std::make_shared<UploadState>(std::move(client), std::move(key), std::move(policy)));
 }
 
 S3Request abort_request(const std::string& key, const std::string& id) {

@@ -10,9 +10,14 @@
 
 namespace castellan::stores {
 
-// `choose` runs once, on the transport's thread.
+// Both run on the transport's thread.
+struct ChecksumPolicy {
+  std::function<Checksum()> choose;  // It runs once.
+  std::function<void(const Refusal&)> on_crc32c_failure;
+};
+
 std::shared_ptr<io::ObjectUpload> make_multipart_upload(std::shared_ptr<S3Client> client, std::string key,
-                                                        std::function<Checksum()> choose);
+                                                        ChecksumPolicy policy);
 
 S3Request abort_request(const std::string& key, const std::string& id);
 

@@ -47,6 +47,21 @@ TEST_F(S3Upload, PartsJoinInTheOrderOfTheCalls) {
                     "</Part><Part><PartNumber>2</PartNumber><ETag>\"two\"</ETag>"));
 }
 
+TEST_F(S3Upload, StoreThatRefusesCrcOnlyInPartsGetsMd5ForThem) {
+  settings.uses_only_md5 = false;
+  script({s3_error(400, "BadDigest"), respond(200)});
+  ASSERT_TRUE(put());
+  for (const auto& refusal : {s3_error(503, "ServiceUnavailable"), s3_error(400, "InvalidArgument")}) {
+    script({created, refusal});
+    EXPECT_FALSE(add("part"));
+    EXPECT_TRUE(net.requests[1].headers.contains("x-amz-checksum-crc32c"));
+    drop();
+  }
+  script({created, stored("one")});
+  EXPECT_TRUE(add("part"));
+  EXPECT_TRUE(net.requests[1].headers.contains("content-md5"));
+}
+
 TEST_F(S3Upload, ErrorInsideASuccessfulResponseIsAFailure) {
   script({created, stored("e"), s3_error(200, "InternalError"), respond(200, "   "), completed});
   EXPECT_TRUE(add("1") && complete());

@@ -18,6 +18,12 @@ using Listed = std::vector<ListedObject>;
 // The object exists, and ends at or before the first byte of the range.
 bool is_behind_end(const S3Reply& reply) { return !reply && reply.error().code == "InvalidRange"; }
 
+// The store may not support the request's checksum. Some stores leave its header out of their signature.
+bool may_refuse_checksum(const Refusal& refusal) {
+  return refusal.status == 501 || refusal.code == "SignatureDoesNotMatch" ||
+         (refusal.status == 400 && !refusal.code.contains("Token") && refusal.code != "RequestTimeout");
+}
+
 // Tasks and callbacks refer to `this`: the destructor stops the transport.
 class S3Store final : public io::ObjectStore {
  public:
@@ -41,7 +47,10 @@ class S3Store final : public io::ObjectStore {
   }
 
   std::shared_ptr<io::ObjectUpload> begin_upload(std::string key) override {
-    return make_multipart_upload(client_, std::move(key), [this] { return choose_checksum(); });
+    return make_multipart_upload(
+        client_, std::move(key),
+        {.choose = [this] { return refuses_multipart_crc32c_ ? Checksum::md5 : choose_checksum(); },
+         .on_crc32c_failure = [this](const Refusal& refusal) { on_multipart_failure(refusal); }});
   }
 
   uint64_t part_bytes() const override { return client_->settings().part_bytes; }
@@ -211,8 +220,7 @@ class S3Store final : public io::ObjectStore {
     const Refusal refusal = reply ? Refusal() : reply.error();
     if (refusal.code == "BadDigest" || refusal.code == "XAmzContentChecksumMismatch") {
       probe_ = Probe::checks_crc32c;
-    } else if (reply || refusal.status == 501 || refusal.code == "AccessDenied" ||
-               (refusal.status == 400 && !refusal.code.contains("Token") && refusal.code != "RequestTimeout")) {
+    } else if (reply || refusal.code == "AccessDenied" || may_refuse_checksum(refusal)) {
       probe_ = Probe::needs_md5;
       logging::server.info("the object store has not rejected a wrong CRC-32C, so uploads use MD5");
       if (reply) client_->call({.method = "DELETE", .key = probe_key_}, [](const S3Reply&) {});
@@ -221,9 +229,16 @@ class S3Store final : public io::ObjectStore {
     }
   }
 
+  void on_multipart_failure(const Refusal& refusal) {
+    if (!may_refuse_checksum(refusal) || std::exchange(refuses_multipart_crc32c_, true)) return;
+    logging::server.info("the object store has refused a multipart upload with CRC-32C, so later ones use MD5");
+  }
+
   const std::shared_ptr<S3Client> client_;
   const std::string probe_key_;
-  Probe probe_ = Probe::due;  // It belongs to the transport's thread.
+  // These two belong to the transport's thread.
+  Probe probe_ = Probe::due;
+  bool refuses_multipart_crc32c_ = false;
   std::once_flag warned_of_uploads_;
 };
 

@@ -49,6 +49,13 @@ TEST_F(S3Objects, StoreThatAcceptsAWrongCrcGetsMd5) {
   EXPECT_TRUE(net.requests[3].headers.contains("content-md5"));
 }
 
+TEST_F(S3Objects, ProbeWhoseSignatureIsRefusedIsNotRepeated) {
+  settings.uses_only_md5 = false;
+  script({s3_error(403, "SignatureDoesNotMatch"), respond(200)});
+  EXPECT_TRUE(put() && put());
+  EXPECT_EQ(net.requests.size(), 3U);
+}
+
 TEST_F(S3Objects, GetReturnsOnlyTheRangeThatWasAskedFor) {
   script({range("345", "bytes 2-4/9")});
   EXPECT_EQ(get(2, 3), to_bytes("345"));
