@@ -11,6 +11,7 @@
 #include "common/config/table.h"
 #include "metadata/controller/topics.h"
 #include "metadata/controller/topics.h"
+#include "metadata/controller/catalog_protection.h"
 #include "protocol/wire/messages/alter_configs_request.h"
 #include "protocol/wire/messages/alter_configs_response.h"
 #include "protocol/wire/messages/incremental_alter_configs_request.h"
@@ -88,6 +89,7 @@ Result<MetadataRecords> alter(const Context& context, const Alteration& alterati
   const std::vector<std::string> touched = keys_of(alteration.changes);
   TRY_VOID(check_change_allowed(context, resource, before, after, touched));
   TRY_VOID(check_exists(context, resource));
+  if (resource.type == ResourceType::TOPIC) TRY_VOID(check_catalog_settings(context, resource.name, before, after));
   MetadataRecords records;
   append_config_records(context, resource, before, after, records, touched);
   return records;

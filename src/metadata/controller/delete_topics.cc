@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "metadata/controller/catalog_protection.h"
 #include "metadata/controller/sliced_change.h"
 #include "metadata/controller/topics.h"
 #include "protocol/wire/messages/delete_topics_request.h"
@@ -142,6 +143,10 @@ ControllerResult delete_topics(const Context& context, const wire::DeleteTopicsR
   for (const auto& [id, name] : deletion.topics()) {
     if (deleted.size() == records_per_request_max) {
       deletion.answer(name, id.value, error_of(ErrorCode::POLICY_VIOLATION));
+      continue;
+    }
+    if (const auto unused = check_catalog_deletion(context, name); !unused) {
+      deletion.answer(name, id.value, unused.error());
       continue;
     }
     if (const auto charged = context.charge_mutations(context.image.topics.topic(id)->partitions.size()); !charged) {

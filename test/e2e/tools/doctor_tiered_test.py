@@ -78,6 +78,7 @@ class DoctorTiered(TieredCase, DoctorCase):
         node.properties["rlmm.config.remote.log.metadata.topic.num.partitions"] = 50
         self.assert_finds(node, "warning remote-metadata", "3 partitions", options=["--offline"])
         with node.connect() as connection:
+            self.assertEqual(connection.set_configs(TOPIC_RESOURCE, "t", {"retention.ms": "3600000"}), 0)
             self.assertEqual(
                 connection.set_configs(TOPIC_RESOURCE, "__remote_log_metadata", {"retention.ms": "86400000"}), 0
             )
