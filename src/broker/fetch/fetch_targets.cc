@@ -5,6 +5,7 @@
 
 #include "broker/fetch/fetch.h"
 #include "broker/processor.h"
+#include "broker/record_rights.h"
 
 namespace castellan::broker {
 
@@ -46,9 +47,7 @@ void check_rights(const security::Rights& rights, const FetchLimits& limits, std
   for (FetchTarget& target : targets) {
     if (last && (as_follower || last->topic == target.topic)) target.denied = last->denied;
     else if (as_follower) target.denied = !rights.allow(AclOperation::CLUSTER_ACTION);
-    else
-      target.denied =
-          !has_unknown_id(target, limits) && !rights.allow(AclOperation::READ, Resource::topic(target.topic));
+    else target.denied = !has_unknown_id(target, limits) && !allows_records(rights, AclOperation::READ, target.topic);
     last = &target;
   }
 }

@@ -6,6 +6,7 @@
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
 #include "broker/processor.h"
+#include "broker/record_rights.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/list_offsets_request.h"
@@ -114,7 +115,7 @@ wire::ListOffsetsResponse list_offsets(Broker& broker, const Rights& rights, int
   for (const auto& topic : body.topics) {
     auto& topic_response = response.topics.emplace_back();
     topic_response.name = topic.name;
-    const bool allowed = rights.allow(AclOperation::DESCRIBE, Resource::topic(topic.name));
+    const bool allowed = allows_records(rights, AclOperation::DESCRIBE, topic.name);
     for (const auto& asked : topic.partitions) {
       int& left = times[{topic.name, asked.partition_index}];
       if (left == 0) continue;  // a duplicate that has been refused

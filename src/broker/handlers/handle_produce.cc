@@ -9,6 +9,7 @@
 #include "broker/produce/produce_claim.h"
 #include "broker/produce/produce_job.h"
 #include "broker/produce/produce_shape.h"
+#include "broker/record_rights.h"
 #include "protocol/wire/messages/produce_request.h"
 
 namespace castellan::broker {
@@ -29,9 +30,9 @@ size_t place_of(wire::ProduceResponse& response, const wire::ProduceRequest::Top
 
 // An id that names no topic is answered as that.
 bool may_write(Processor& processor, const Rights& rights, int16_t version, const wire::ProduceRequest::TopicProduceData& topic, store::SharedPartition partition) {
-  if (partition || version < 13) return rights.allow(AclOperation::WRITE, Resource::topic(partition ? partition.topic() : topic.name));
+  if (partition || version < 13) return allows_records(rights, AclOperation::WRITE, partition ? partition.topic() : topic.name);
   const auto* known = processor.image().topics.topic(TopicId{topic.topic_id});
-  return !known || rights.allow(AclOperation::WRITE, Resource::topic(known->name));
+  return !known || allows_records(rights, AclOperation::WRITE, known->name);
 }
 
 // The records may have any shape.

@@ -36,6 +36,21 @@ void check_partition_count(const Subject& subject, int32_t configured, Report& r
                  "partitions to that topic");
 }
 
+// Apache Kafka's client for the catalog has its own listener and login, so its ACLs may be another principal's.
+void check_catalog_principal(const Subject& subject, Report& report) {
+  const config::ConfigMap& given = subject.config.given;
+  const auto authorizer = given.find("authorizer.class.name");
+  if (authorizer == given.end() || authorizer->second.empty() ||
+      !given.contains("remote.log.metadata.manager.listener.name"))
+    return;
+  report.warning("remote-metadata",
+                 fmt::format("Castellan ignores remote.log.metadata.manager.listener.name, and uses {} with the "
+                             "principal of the listener {}",
+                             catalog::metadata_topic, subject.config.inter_broker_listener_name),
+                 "While the cluster has a broker of Apache Kafka, that principal needs Read and Write on the topic, or "
+                 "must be a super user. Afterwards, remove the setting");
+}
+
 }  // namespace
 
 void check_remote_metadata_settings(client::admin::Admin& admin, Report& report) {
@@ -72,6 +87,7 @@ void check_tiered_storage(const Subject& subject, std::optional<client::ClusterO
                 "Change or remove the setting. The node starts with it");
   }
   check_partition_count(subject, settings.metadata.partitions, report);
+  check_catalog_principal(subject, report);
   if (subject.offline) return;
 
   std::optional<std::string> probe;

@@ -7,12 +7,14 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from lib import messages, tiered, wire
+from lib import acls, messages, tiered, wire
 from lib.cluster import Cluster
 from lib.failing_disks import mount_small_disk
 from lib.node import Node, wait_until
 from lib.paths import need_program
 from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, local_segments
+
+TOPIC_AUTHORIZATION_FAILED = 29
 
 
 def thread_names(node):
@@ -42,6 +44,19 @@ class Tiered(TieredCase):
         self.assertEqual(local_segments(first, "t"), [15])
         self.assertEqual(cluster.ask(lambda connection: [connection.delete_topic("t")]), [0])
         wait_until(lambda: not self.objects(), 60, self.objects)
+
+    def test_cluster_action_suffices_for_the_catalog(self):
+        settings = folder_settings(self.root, replicas=3) | acls.AUTHORIZER | {"allow.everyone.if.no.acl.found": "true"}
+        cluster = self.enterContext(Cluster(properties=settings))
+        catalog = "__remote_log_metadata"
+        leader = cluster.leader(catalog)
+        with leader.connect() as admin:
+            acls.grant(admin, "all cluster", f"create topic {catalog}", host="127.0.0.1")
+        with acls.ConnectionFrom("127.0.0.2", leader.port) as client:
+            self.assertEqual(client.fetch(catalog, 0, 0)[0], TOPIC_AUTHORIZATION_FAILED)
+        self.write_segments(cluster.leader(cluster.create("t", **tiered.TOPIC)), "t", 2)
+        for node in cluster.nodes:
+            wait_until(lambda node=node: local_segments(node, "t") == [3], 60, node.log_tail)
 
     def test_no_client_creates_the_metadata_topic_automatically(self):
         asked = [{"Name": "__remote_log_metadata"}, {"Name": "other"}]

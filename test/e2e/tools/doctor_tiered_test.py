@@ -7,7 +7,7 @@ import socket
 import threading
 import unittest
 
-from lib import tiered
+from lib import acls, tiered
 from lib.doctor import DoctorCase, doctor
 from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, s3_settings
 
@@ -83,6 +83,12 @@ class DoctorTiered(TieredCase, DoctorCase):
                 connection.set_configs(TOPIC_RESOURCE, "__remote_log_metadata", {"retention.ms": "86400000"}), 0
             )
         self.wait_until_found(["--bootstrap-server", node.bootstrap], "remote-metadata")
+
+    def test_the_catalog_may_have_acls_for_another_principal(self):
+        listener = {"remote.log.metadata.manager.listener.name": "PLAINTEXT", "super.users": acls.ANONYMOUS}
+        node = self.node(folder_settings(self.root) | acls.AUTHORIZER | listener)
+        [found] = [one for one in self.findings(node, "--offline") if one["check"] == "remote-metadata"]
+        self.assertIn("Read and Write", found["remedy"])
 
     def test_a_store_that_is_down_or_silent(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
