@@ -11,6 +11,8 @@
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/partitions/partition.h"
+#include "replica/manager/remote_tier.h"
+#include "replica/manager/replica_manager.h"
 
 namespace castellan::share_fetch {
 
@@ -37,18 +39,35 @@ class Post : public std::enable_shared_from_this<Post> {
   void attempt() {
     settings_ = surroundings_.settings_of(key_.group);
     store::look_up_without_waiting(
-        context_, [this] { read_originals(); }, [self = shared_from_this()] { self->send(); });
+        context_, [this] { originals_ = read_originals(); }, [self = shared_from_this()] { self->on_read(); });
   }
 
  private:
-  void read_originals() {
-    originals_.clear();
+  Result<Bytes> read_originals() {
     const auto origin = surroundings_.led({key_.topic, key_.partition});
-    if (!origin || !settings_.dead_letters_copy) return;
+    if (!origin || !settings_.dead_letters_copy || letters_.front().first_offset == unreadable_offset_) return {};
     log::Log& log = *(*origin)->log();
-    const int64_t offset = std::max(letters_.front().first_offset, log.local().start_offset());
-    if (const auto data = log.read(offset, originals_bytes, log.log_end_offset(), true))
-      originals_ = data->load_checked().value_or(Bytes{});
+    const int64_t offset = std::max(letters_.front().first_offset, log.log_start_offset());
+    if (offset > letters_.back().last_offset || offset >= log.log_end_offset()) return {};
+    if (offset >= store::remote_read_end(log)) {
+      TRY(const log::FetchData local, log.read(offset, originals_bytes, log.log_end_offset(), true));
+      return local.load_checked();
+    }
+    const store::RemoteFetch fetch{offset, originals_bytes, log.high_watermark(), true};
+    TRY(const store::RemoteRecords remote, surroundings_.partitions.remote_tier()->read(**origin, fetch));
+    return remote.data.load_checked();
+  }
+
+  // A download, a repair or the end of an outage may bring the originals.
+  void on_read() {
+    if (originals_) return send();
+    if (!has_timed_out()) return attempt_later();
+    unreadable_offset_ = letters_.front().first_offset;
+    context_.lines.complain(fmt::format(
+        "share partition {}: dead-letter records from offset {} lack their key and value, which cannot be read: {}",
+        key_.coordinator_key(), unreadable_offset_, originals_.error().message));
+    progressed_ = context_.now().monotonic;
+    attempt_later();
   }
 
   void send() {
@@ -72,7 +91,7 @@ class Post : public std::enable_shared_from_this<Post> {
     const int64_t max_bytes =
         given.contains(max_bytes_key) ? own->of_topic(max_bytes_key) : broker.integer("message.max.bytes");
     produce(*topic,
-            share::dead_letter_batch({key_.group, (*origin)->topic(), key_.partition}, letters_, originals_,
+            share::dead_letter_batch({key_.group, (*origin)->topic(), key_.partition}, letters_, *originals_,
                                      static_cast<size_t>(std::min(max_bytes, max_letters_bytes)), context_.now().wall));
   }
 
@@ -122,9 +141,14 @@ class Post : public std::enable_shared_from_this<Post> {
   }
 
   void retry(ErrorCode error) {
-    const MonotonicTime now = context_.now().monotonic;
-    if (!error_retriable(error) || now - progressed_ >= post_timeout) return give_up(error_name(error));
-    context_.deadlines.add(now + post_pause, [self = shared_from_this()] { self->attempt(); });
+    if (!error_retriable(error) || has_timed_out()) return give_up(error_name(error));
+    attempt_later();
+  }
+
+  bool has_timed_out() const { return context_.now().monotonic - progressed_ >= post_timeout; }
+
+  void attempt_later() {
+    context_.deadlines.add(context_.now().monotonic + post_pause, [self = shared_from_this()] { self->attempt(); });
   }
 
   void give_up(std::string_view reason) {
@@ -143,7 +167,8 @@ class Post : public std::enable_shared_from_this<Post> {
   std::function<void()> done_;
   MonotonicTime progressed_;
   share::Settings settings_;
-  Bytes originals_;
+  Result<Bytes> originals_;
+  int64_t unreadable_offset_ = -1;  // The batch of letters that begins here has no originals.
 };
 
 }  // namespace

@@ -12,6 +12,7 @@ from lib.cluster import Cluster
 from lib.failing_disks import mount_small_disk
 from lib.node import Node, wait_until
 from lib.paths import need_program
+from lib.sharing import REJECT, Queue
 from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, local_segments
 
 TOPIC_AUTHORIZATION_FAILED = 29
@@ -57,6 +58,22 @@ class Tiered(TieredCase):
         self.write_segments(cluster.leader(cluster.create("t", **tiered.TOPIC)), "t", 2)
         for node in cluster.nodes:
             wait_until(lambda node=node: local_segments(node, "t") == [3], 60, node.log_tail)
+
+    def test_a_dead_letter_has_the_value_of_a_remote_record(self):
+        settings = {"share.coordinator.state.topic.num.partitions": 1}
+        node = self.enterContext(Node("castellan", folder_settings(self.root) | settings))
+        node.create_topic("t", **tiered.TOPIC)
+        node.create_topic("dlq.t", errors_deadletterqueue_group_enable="true")
+        self.write_segments(node, "t", 1)
+        copies = {"errors_deadletterqueue_topic_name": "dlq.t", "errors_deadletterqueue_copy_record_enable": "true"}
+        queue = Queue(node, "t", create=False, **copies)
+        with queue.member() as member:
+            member.take()
+            self.write_segments(node, "t", 1)
+            self.wait_offloaded(node, "t")
+            member.acknowledge((0, 2, REJECT))
+            queue.wait_done(3)
+            self.assertEqual(member.read_all("dlq.t", 0), self.written[:3])
 
     def test_no_client_creates_the_metadata_topic_automatically(self):
         asked = [{"Name": "__remote_log_metadata"}, {"Name": "other"}]
