@@ -113,7 +113,10 @@ Result<Reader::Read> Reader::read(const catalog::SegmentPtr& segment, int64_t of
   data.segment_base_offset = segment->start_offset;
   data.segment_end_offset = segment->end_offset;
   data.first_batch_too_large = first.size > max_bytes && !min_one_batch;
-  if (data.first_batch_too_large) return read;
+  if (data.first_batch_too_large) {
+    state_->downloads.keep(segment->id, from);
+    return read;
+  }
   data.file = piece->place.file->file;
   data.position = piece->place.position + first.position;
   data.first_offset = piece->from_offset + first.base_offset;
@@ -127,6 +130,7 @@ Result<Reader::Read> Reader::read(const catalog::SegmentPtr& segment, int64_t of
       break;
     }
   }
+  if (read.end_offset < limit) state_->downloads.keep(segment->id, read.end_offset);
   return read;
 }
 

@@ -41,6 +41,7 @@ Result<PieceCache::PiecePtr> Downloads::piece(const catalog::SegmentPtr& segment
     wake();
   }
   stream->wanted_offset = std::max(stream->wanted_offset, offset);
+  if (std::exchange(stream->is_dormant, false)) wake();
   stream->used_at = context_.now();
   return pending();
 }
@@ -140,7 +141,8 @@ void Downloads::drop_idle_streams() {
   const MonotonicTime now = context_.now();
   std::erase_if(streams_, [&](const auto& entry) {
     const Stream& stream = *entry.second;
-    return !stream.is_awaited() && stream.reserved_bytes() == 0 && now - stream.used_at >= stream_idle_time;
+    return (!stream.is_awaited() || stream.is_dormant) && stream.reserved_bytes() == 0 &&
+           now - stream.used_at >= stream_idle_time;
   });
   std::erase_if(read_at_, [&](const auto& entry) { return now - entry.second >= reader_idle_time; });
 }

@@ -24,6 +24,8 @@ class Downloads {
   Result<PieceCache::PiecePtr> piece(const catalog::SegmentPtr& segment, int64_t offset);
   // It begins no download, and returns null instead.
   PieceCache::PiecePtr cached(const Uuid& segment, int64_t offset) const { return pieces_.holding(segment, offset); }
+  // A consumer will continue at that offset.
+  void keep(const Uuid& segment, int64_t offset) { pieces_.renew(segment, offset, context_.now() + protection_time); }
   // A consumer has read from that piece. `next` may be null.
   void read_ahead(const catalog::SegmentPtr& segment, const Piece& piece, const catalog::SegmentPtr& next);
 
@@ -33,6 +35,8 @@ class Downloads {
   void forget(const Uuid& segment);
 
  private:
+  static constexpr Duration protection_time = std::chrono::seconds(2);
+
   struct Stream {
     catalog::SegmentPtr segment;
     std::shared_ptr<const StoredSegment> stored;  // It is null until the manifest has arrived.
@@ -47,6 +51,7 @@ class Downloads {
     std::optional<uint64_t> doubted_position;   // The first download had a damaged batch here.
     std::optional<Failure> failure;
     MonotonicTime used_at;
+    bool is_dormant = false;  // Its partition got a look, and no lookup has followed.
 
     bool is_awaited() const { return wanted_offset >= scan.cursor.offset; }
     uint64_t reserved_bytes() const { return requested_end - scanned_end; }
@@ -65,6 +70,7 @@ class Downloads {
 
   // --- downloads_streams.cc: on the loop
   void request_blocks();
+  bool is_still_awaited(Stream& stream);
   bool has_manifest(const StreamPtr& stream);
   bool request_block(const StreamPtr& stream, uint64_t& reserved, bool is_urgent);
   void scan_next(const StreamPtr& stream);

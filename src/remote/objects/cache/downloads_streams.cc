@@ -12,10 +12,10 @@ namespace {
 // Blocks are in memory from their request until their scan. Read-ahead leaves room for those that lookups wait for.
 constexpr uint64_t max_read_ahead_in_flight = 64 << 20;
 constexpr uint64_t max_bytes_in_flight = 96 << 20;
-// Idle streams keep the beginning of their next batch.
-constexpr uint64_t max_idle_bytes = 32 << 20;
+// Idle streams keep the beginning of their next batch, or its block would be downloaded again. They may take half of
+// the cache's capacity in memory, within these bounds.
+constexpr uint64_t least_idle_bytes = 32 << 20, most_idle_bytes = 256 << 20;
 constexpr uint64_t idle_stream_bytes = 4 << 10;
-constexpr Duration protection_time = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -31,6 +31,7 @@ void Downloads::request_blocks() {
   std::vector<StreamPtr> active;
   uint64_t reserved = 0;
   uint64_t idle_bytes = 0;
+  const uint64_t max_idle_bytes = std::clamp(pieces_.capacity() / 2, least_idle_bytes, most_idle_bytes);
   std::erase_if(streams_, [&](const auto& entry) {
     const Stream& stream = *entry.second;
     reserved += stream.reserved_bytes();
@@ -44,13 +45,22 @@ void Downloads::request_blocks() {
   std::erase_if(active, [&](const StreamPtr& stream) { return !has_manifest(stream); });
   std::ranges::sort(active, {}, [](const StreamPtr& stream) { return stream->turn; });
   for (const StreamPtr& stream : active) {
-    if (stream->is_awaited() && stream->reserved_bytes() == 0 && !request_block(stream, reserved, true)) return;
+    if (stream->reserved_bytes() == 0 && is_still_awaited(*stream) && !request_block(stream, reserved, true)) return;
   }
   while (!active.empty()) {
     std::erase_if(active, [&](const StreamPtr& stream) {
       return stream->requested_end >= stream->horizon || !request_block(stream, reserved, false);
     });
   }
+}
+
+// While a consumer pauses, its protections expire. Its own earlier lookups must not evict the pieces that it has yet to
+// read. A request that is still waiting repeats its lookup after the look.
+bool Downloads::is_still_awaited(Stream& stream) {
+  if (!stream.is_awaited()) return false;
+  if (context_.now() - stream.used_at < protection_time / 2) return true;
+  if (!std::exchange(stream.is_dormant, true)) context_.progress(stream.segment->partition);
+  return false;
 }
 
 bool Downloads::has_manifest(const StreamPtr& stream) {

@@ -7,6 +7,7 @@ namespace castellan::objects {
 namespace {
 
 constexpr uint64_t capacity_in_memory = 64 << 20;
+constexpr Duration max_renewal = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -57,7 +58,17 @@ void PieceCache::insert(const Uuid& segment, PiecePtr piece) {
 
 void PieceCache::protect(const Uuid& segment, int64_t offset, MonotonicTime until) {
   const auto found = find(segment, offset);
-  if (found != pieces_.end()) files_[found->second->place.file->number].protected_until[found->first] = until;
+  if (found == pieces_.end()) return;
+  FileUse& use = files_[found->second->place.file->number];
+  use.protected_until[found->first] = until;
+  use.renewable_until = until + max_renewal;
+}
+
+void PieceCache::renew(const Uuid& segment, int64_t offset, MonotonicTime until) {
+  const auto found = find(segment, offset);
+  if (found == pieces_.end()) return;
+  FileUse& use = files_[found->second->place.file->number];
+  if (until <= use.renewable_until) use.protected_until[found->first] = until;
 }
 
 bool PieceCache::unprotect(const Uuid& segment, int64_t offset) {

@@ -3,8 +3,9 @@
 
 // The pieces of all segments, by offset. It evicts whole cache files, the oldest first.
 //
-// A piece that a lookup has waited for is protected until it has been read, or for a short time. Downloads wait for
-// room instead. So readers make progress however small the cache is.
+// A piece that a lookup has waited for is protected for a short time, which its reader renews until it has read all
+// of it. Downloads wait for room instead. So readers make progress however small the cache is, and a consumer of more
+// partitions than the cache holds reads them in turns.
 //
 // Owner: Reader, under its mutex.
 
@@ -36,6 +37,8 @@ class PieceCache {
   void insert(const Uuid& segment, PiecePtr piece);
   // These refer to the piece that holds `offset`. unprotect() returns whether it was protected.
   void protect(const Uuid& segment, int64_t offset, MonotonicTime until);
+  // Renewals end 30 s after the last protect() in the piece's file, so that a slow reader cannot hold the cache.
+  void renew(const Uuid& segment, int64_t offset, MonotonicTime until);
   bool unprotect(const Uuid& segment, int64_t offset);
 
   // It evicts until `bytes` more fit, or until only protected files are left. It returns whether they fit.
@@ -50,6 +53,7 @@ class PieceCache {
     uint64_t charge = 0;
     std::set<Key> pieces;
     std::map<Key, MonotonicTime> protected_until;
+    MonotonicTime renewable_until;
   };
 
   Pieces::const_iterator find(const Uuid& segment, int64_t offset) const;
