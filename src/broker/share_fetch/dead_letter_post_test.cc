@@ -71,6 +71,24 @@ TEST(DeadLetterPost, a_record_names_its_origin_and_has_the_value_only_if_the_gro
   }
 }
 
+TEST(DeadLetterPost, an_unreadable_original_is_awaited_until_the_timeout) {
+  for (const bool recovers : {true, false}) {
+    Post post;
+    post.configure_group({{"errors.deadletterqueue.copy.record.enable", "true"}});
+    post.create_topic("dlq.a", 1, enabled);
+    post.append(1);
+    post.files().fail_when([](auto operation, const std::string&) {
+      return operation == io::MemoryFileSystem::Operation::read ? std::optional(EMFILE) : std::nullopt;
+    });
+    post.send();
+    post.pass(29s);
+    ASSERT_TRUE(post.pending().empty());
+    if (recovers) post.files().fail_when(nullptr);
+    for (int second = 0; second < 3; ++second) post.pass(1s);
+    EXPECT_TRUE(post.produced().at(0).starts_with(recovers ? "v0|" : "null|"));
+  }
+}
+
 TEST(DeadLetterPost, the_partition_follows_from_that_of_the_origin) {
   for (const auto& [count, expected] : {std::pair(1, 0), {3, 1}}) {
     Post post;

@@ -78,6 +78,7 @@ class TestSurroundings {
 
   SharePartitionManager& manager() { return manager_; }
   const Metrics& metrics() { return manager_.surroundings().metrics; }
+  io::MemoryFileSystem& files() { return files_; }
   Now now() const { return loop_.time; }
   TopicIdPartition partition(int32_t index = 0) const { return {topic_, index}; }
 
