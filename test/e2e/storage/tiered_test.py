@@ -47,17 +47,25 @@ class Tiered(TieredCase):
         wait_until(lambda: not self.objects(), 60, self.objects)
 
     def test_cluster_action_suffices_for_the_catalog(self):
-        settings = folder_settings(self.root, replicas=3) | acls.AUTHORIZER | {"allow.everyone.if.no.acl.found": "true"}
-        cluster = self.enterContext(Cluster(properties=settings))
-        catalog = "__remote_log_metadata"
-        leader = cluster.leader(catalog)
-        with leader.connect() as admin:
-            acls.grant(admin, "all cluster", f"create topic {catalog}", host="127.0.0.1")
-        with acls.ConnectionFrom("127.0.0.2", leader.port) as client:
-            self.assertEqual(client.fetch(catalog, 0, 0)[0], TOPIC_AUTHORIZATION_FAILED)
-        self.write_segments(cluster.leader(cluster.create("t", **tiered.TOPIC)), "t", 2)
-        for node in cluster.nodes:
-            wait_until(lambda node=node: local_segments(node, "t") == [3], 60, node.log_tail)
+        node = acls.guarded(self.enterContext(Node("castellan", folder_settings(self.root), start=False)))
+        node.create_topic("t", **tiered.TOPIC)
+        self.write_segments(node, "t", 2)
+        self.wait_offloaded(node, "t")
+        with node.connect() as admin:
+            acls.grant(admin, "cluster_action cluster", host="127.0.0.2")
+        batch = wire.record_batch([(None, b"v")])
+
+        def errors(host, topic):
+            with acls.ConnectionFrom(host, node.port) as client:
+                return {
+                    client.fetch(topic, 0, 0)[0],
+                    client.list_offset(topic, 0)[0],
+                    client.produce(topic, 0, batch)[0],
+                }
+
+        self.assertEqual(errors("127.0.0.2", "__remote_log_metadata"), {0})
+        self.assertEqual(errors("127.0.0.2", "t"), {TOPIC_AUTHORIZATION_FAILED})
+        self.assertEqual(errors("127.0.0.3", "__remote_log_metadata"), {TOPIC_AUTHORIZATION_FAILED})
 
     def test_a_dead_letter_has_the_value_of_a_remote_record(self):
         settings = {"share.coordinator.state.topic.num.partitions": 1}
