@@ -58,5 +58,18 @@ TEST_F(TieredLogStart, disabling_moves_it_to_the_highest_local_start_so_that_no_
   EXPECT_EQ(list_offset(2, -2), 3);
 }
 
+TEST_F(TieredLogStart, a_later_start_of_one_follower_deletes_no_other_copy) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  cluster_->set_config("t", "remote.log.delete.on.disable", "true");
+  cluster_->set_config("t", "remote.storage.enable", "false");
+  write_segments({"a", "b", "c"});
+  cluster_->run_for(10s);
+  ASSERT_TRUE(log(2).advance_log_start(2));
+  cluster_->at(2).partitions().store_log_start(cluster_->partition(2, "t"), [](const Result<void>& /*stored*/) {});
+  append("d");
+  ASSERT_TRUE(eventually([&] { return cluster_->partition(1, "t").state().follower(NodeId{2})->log_start == 2; }));
+  EXPECT_EQ(list_offset(1, -2), 0);
+}
+
 }  // namespace tiered_log_start_test
 }  // namespace castellan::broker

@@ -211,6 +211,8 @@ void ReplicaManager::apply_config(Partition& partition) {
                       config.remote.deletes_on_disable);
   };
   const auto traits_before = traits();
+  if (partition.config().remote.is_enabled && !last_config_.config.remote.is_enabled)
+    partition.set_tiering_disabled_at(context_.now().monotonic);
   partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
   if (traits() != traits_before) {
     partition.waiting.look();  // compaction may be due

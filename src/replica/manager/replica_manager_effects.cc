@@ -17,8 +17,7 @@ void ReplicaManager::act(Partition& partition, partition::Effects effects) {
   }
   if (effects.high_watermark_moved || effects.isr_changed || effects.low_watermark_moved) partition.waiting.look();
   else if (effects.followers_changed) partition.waiting.look_at_log_end();
-  if (const auto& remote = partition.config().remote;
-      effects.low_watermark_moved && remote.deletes_on_disable && !remote.is_enabled)
+  if (effects.low_watermark_moved && is_ending_tiering(partition, context_.clock.monotonic()))
     post(partition, [this](Partition& same) { take_highest_log_start(*this, same); });
   if (!effects.alter) return;
   if (!partition.mutex.held_elsewhere()) return listener_.on_isr_wanted(partition, *effects.alter);

@@ -21,9 +21,16 @@ void mark_log_start(ReplicaManager& partitions, Partition& partition) {
   partitions.store_log_start(partition, on_stored, Checkpoints::Wait::until_stored);
 }
 
+bool is_ending_tiering(const Partition& partition, MonotonicTime now) {
+  constexpr std::chrono::seconds report_time{10};
+  const auto& remote = partition.config().remote;
+  const auto disabled_at = partition.tiering_disabled_at();
+  return disabled_at && now - *disabled_at < report_time && remote.deletes_on_disable && !remote.is_enabled;
+}
+
 void take_highest_log_start(ReplicaManager& partitions, Partition& leader) {
   log::Log& log = *leader.log();
-  for (const NodeId replica : leader.metadata().replicas()) {
+  for (const NodeId replica : leader.metadata().isr()) {
     const auto* follower = leader.leads() ? leader.state().follower(replica) : nullptr;
     const int64_t start = follower ? std::min(follower->log_start, log.high_watermark()) : -1;
     if (start <= log.log_start_offset()) continue;

@@ -183,6 +183,9 @@ class Partition {
   // The topic's settings name this replica as one whose copying may be slowed down (KIP-73).
   bool is_throttled_as_leader() const { return throttled_.first; }
   bool is_throttled_as_follower() const { return throttled_.second; }
+  // When this process saw the topic's tiering end (replica/manager/tiered_log_start.h).
+  std::optional<MonotonicTime> tiering_disabled_at() const { return tiering_disabled_at_; }
+  void set_tiering_disabled_at(MonotonicTime time) { tiering_disabled_at_ = time; }
   const FetchPermit& fetch_permit() const { return fetch_permit_; }
   void set_fetch_permit(const FetchPermit& permit) { fetch_permit_ = permit; }
   RepairProgress& repairs() { return repairs_; }
@@ -231,6 +234,7 @@ class Partition {
   image::Partition metadata_;
   partition::PartitionState state_;
   std::optional<MonotonicTime> elected_at_;
+  std::optional<MonotonicTime> tiering_disabled_at_;
   bool internal_ = false;
   config::TopicConfig config_;
   std::shared_ptr<const record::ProduceRules> rules_;
