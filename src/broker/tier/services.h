@@ -29,7 +29,9 @@ inline catalog::History history_of(const log::Log& log) {
 // What a record of this replica says about the log start. Only a leader records it.
 inline std::optional<catalog::LogStart> log_start_of(const Partition& partition) {
   if (!partition.leads()) return std::nullopt;
-  return catalog::LogStart{partition.log()->log_start_offset(), partition.leader_epoch()};
+  const int64_t start = partition.log()->log_start_offset();
+  return catalog::LogStart{start,
+                           partition.log()->leader_epochs().epoch_for_offset(start).value_or(partition.leader_epoch())};
 }
 
 struct Services {

@@ -55,7 +55,7 @@ bool PartitionCatalog::add(RemoteSegment segment) {
   return true;
 }
 
-bool PartitionCatalog::update(const SegmentUpdate& update, DeletionCause cause) {
+bool PartitionCatalog::update(const SegmentUpdate& update, const Headers& headers) {
   if (update.state == SegmentState::delete_started && newest_finished_ && newest_finished_->id == update.id)
     newest_finished_ = nullptr;
   if (summary_) return update_summary(*summary_, update);
@@ -67,7 +67,8 @@ bool PartitionCatalog::update(const SegmentUpdate& update, DeletionCause cause) 
     return true;
   }
   const bool ends_copy = known->state == SegmentState::copy_finished && update.state == SegmentState::delete_started;
-  if (ends_copy && cause != DeletionCause::garbage) note_deletion(*known);
+  const bool has_expired = headers.log_start && known->end_offset <= headers.log_start->offset;
+  if (ends_copy && (has_expired || headers.deletion != DeletionCause::garbage)) note_deletion(*known);
   insert(updated(*known, update));
   if (update.state == SegmentState::copy_finished) newest_finished_ = find(update.id);
   return true;
@@ -172,7 +173,7 @@ std::optional<TopicIdPartition> Catalog::apply_event(Event event, const Headers&
   if (is_new && needs_segments && !needs_segments(*partition)) known.summarize();
   const bool has_news = known.note(headers);
   const bool is_applied =
-      segment ? known.add(std::move(*segment)) : known.update(std::get<SegmentUpdate>(event), headers.deletion);
+      segment ? known.add(std::move(*segment)) : known.update(std::get<SegmentUpdate>(event), headers);
   return has_news || is_applied ? partition : std::nullopt;
 }
 

@@ -38,7 +38,7 @@ class PartitionCatalog {
  public:
   // Each returns false if it has dropped the record.
   bool add(RemoteSegment segment);
-  bool update(const SegmentUpdate& update, DeletionCause cause = DeletionCause::unknown);
+  bool update(const SegmentUpdate& update, const Headers& headers = {});
   // Returns whether the headers say anything new. They count even if their record is dropped.
   bool note(const Headers& headers);
   void summarize();
@@ -49,7 +49,7 @@ class PartitionCatalog {
   size_t count() const { return summary_ ? summary_->id_hashes.size() : size(); }
   // The segment that finished last. It is null once its deletion has begun.
   const SegmentPtr& newest_finished() const { return newest_finished_; }
-  // The highest log start that each leader epoch has recorded.
+  // The highest log start that is recorded in each leader epoch.
   const std::map<int32_t, int64_t>& log_starts() const { return log_starts_; }
   bool is_topic_deleted() const { return is_topic_deleted_; }
 
@@ -73,7 +73,7 @@ class PartitionCatalog {
   SegmentPtr first_valid_from(const History& history, int64_t from) const;
   // The highest end of a valid segment, or -1 if none ends above the log start.
   int64_t uploaded_end(const History& history) const;
-  // The offset up to which this history's copy_finished segments were deleted, other than as garbage, or -1.
+  // The offset up to which this history's copy_finished segments were deleted, other than as duplicates, or -1.
   int64_t deleted_end(const History& history) const;
 
   // For a replica without a history: the copy_finished segments that have `offset`, in the order of their ends.

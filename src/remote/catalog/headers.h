@@ -12,7 +12,7 @@ namespace castellan::catalog {
 
 struct LogStart {
   int64_t offset = 0;
-  int32_t leader_epoch = 0;  // of the leader whose log started there
+  int32_t leader_epoch = 0;  // of that offset in the leader's log
 
   friend bool operator==(const LogStart&, const LogStart&) = default;
 };

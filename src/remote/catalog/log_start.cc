@@ -29,6 +29,9 @@ int64_t recorded_start(const PartitionCatalog& catalog, const History& history) 
         if (segment->start_offset >= start) break;
         start = end_of_epoch(segment->epochs, epoch, start);
       }
+    } else if (start > history.log_start && !std::ranges::binary_search(own, epoch, {}, &log::EpochEntry::epoch)) {
+      // That leader may have had other records. Only its deleted segments show how far the two logs agreed.
+      start = std::min(start, catalog.deleted_end(history));
     }
     highest = std::max(highest, start);
   }

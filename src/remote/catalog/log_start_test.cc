@@ -50,6 +50,12 @@ TEST_F(RecordedStart, passes_no_record_of_a_later_epoch_even_after_the_loss_of_t
     EXPECT_EQ(recorded_start(*catalog_, {known, 0, 300}), 50);
 }
 
+TEST_F(RecordedStart, of_an_abandoned_history_passes_only_the_records_that_both_had) {
+  epochs_.assign(2, 18);
+  collect(test_segment(1, 0, 21, {{0, 0}, {1, 6}}), {21, 1});
+  EXPECT_EQ(recorded_start(*catalog_, history()), 6);
+}
+
 TEST_F(RecordedStart, is_not_lowered_by_a_late_record_or_by_a_leader_that_has_missed_it) {
   collect(test_segment(1, 0, 10), {100, 0});
   collect(test_segment(2, 0, 10), {20, 0});
