@@ -152,7 +152,8 @@ bool is_offloaded_gap(store::RemoteTier& tier, Partition& partition, const store
   const auto has_offset = [&](const log::DamagedRange& range) { return range.is_gap() && range.overlaps(fetch.offset, fetch.offset + 1); };
   if (std::ranges::none_of(partition.damage(), has_offset)) return false;
   const auto copy = tier.read_copy(partition, fetch);
-  return copy ? copy->data.length > 0 || copy->data.first_batch_too_large : copy.error().code != ErrorCode::RESOURCE_NOT_FOUND;
+  if (copy) return copy->data.length > 0 || copy->data.first_batch_too_large;
+  return copy.error().code != ErrorCode::RESOURCE_NOT_FOUND && copy.error().code != ErrorCode::CORRUPT_MESSAGE;
 }
 
 PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {

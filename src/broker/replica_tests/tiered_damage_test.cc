@@ -136,6 +136,18 @@ TEST_F(TieredDamage, a_follower_gets_the_remote_copy_of_a_segment_that_its_leade
   EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "b", "c", "-"}));
 }
 
+TEST_F(TieredDamage, a_follower_does_not_wait_for_a_segment_that_both_tiers_have_lost) {
+  begin({1, 2}, {{"local.retention.bytes", "-1"}});
+  leave_out(2);
+  write_segments({"a", "b", "c"});
+  ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
+  cluster_->bucket.objects.erase(keys(".log").at(1));
+  cluster_->restart(1, [&] { ASSERT_TRUE(cluster_->disk(1).remove(segment_path(1))); });
+  cluster_->elect("t", 1, {1});
+  rejoin(2);
+  EXPECT_EQ(cluster_->values(2, "t"), (Values{"a", "c", "-"}));
+}
+
 TEST_F(TieredDamage, a_segment_is_repaired_and_uploaded_after_a_leader_epoch_before_the_log_start_has_changed) {
   begin({1, 2}, {{"remote.log.copy.disable", "true"}});
   append("a");

@@ -104,7 +104,10 @@ Result<store::RemoteCopy> RemoteReads::read_copy(Partition& partition, const sto
   // Local damage without a remote copy is no failure of the remote tier, so it is not reported.
   if (!source) return fail(ErrorCode::RESOURCE_NOT_FOUND, "no remote segment has offset {}", fetch.offset);
   auto read = read_segment(partition, *source, fetch.offset, fetch);
-  if (!read) return unexpected(report(partition, std::move(read).error()));
+  if (!read) {
+    const Error reported = report(partition, read.error());
+    return unexpected(read.error().code == ErrorCode::RESOURCE_NOT_FOUND ? read.error() : reported);
+  }
   count_read(partition, read->data.length);
   store::RemoteCopy copy{source->segment->id, source->end_offset, std::move(read->data), read->end_offset,
                          partition.log()->leader_epochs()};

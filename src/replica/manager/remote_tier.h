@@ -56,7 +56,7 @@ class RemoteTier {
   // Any reactor. THROTTLING_QUOTA_EXCEEDED brings no look.
   virtual Result<RemoteRecords> read(Partition& partition, const RemoteFetch& fetch) = 0;
   // Any reactor. It reads a local offset from a remote segment, and never from the log. The quota does not delay it.
-  // RESOURCE_NOT_FOUND means that no remote segment of the log's history covers the offset.
+  // RESOURCE_NOT_FOUND means that no remote segment of the log's history covers the offset, or that its object is lost.
   virtual Result<RemoteCopy> read_copy(Partition& partition, const RemoteFetch& fetch) = 0;
   // The next read of that segment downloads it again.
   virtual void evict(const Uuid& segment) = 0;
