@@ -37,8 +37,6 @@ struct LogConfig {
   bool is_partition = false;
   // remote.storage.enable: the log may start below its first segment (log/local_tier.h).
   bool is_tiered = false;
-  // Segments are uploaded, so retention leaves them until the log start has passed them.
-  bool awaits_upload = false;
 
   // A segment that is older is rolled: what is to be compacted by a certain time must be in a closed one by then (KIP-354).
   int64_t roll_after_ms() const { return cleanup_compact && max_compaction_lag_ms > 0 ? std::min(segment_ms, max_compaction_lag_ms) : segment_ms; }
