@@ -66,7 +66,8 @@ void add_follower_problems(const Cluster& cluster, const Partition& partition, s
     Explanation explanation = why_out_of_sync(cluster, partition, replica);
     problems.push_back({effect_outside_isr(replica, explanation), explanation});
     // A leader caps the minimum at the number of replicas. This one is outside the ISR, so the cap cannot be met.
-    if (in_sync >= partition.min_isr) continue;
+    // A new replica counts only after it has been in sync.
+    if (in_sync >= partition.min_isr || (replica.is_adding && !replica.is_eligible)) continue;
     explanation.cause = fmt::format("{} The ISR has {} of {} replicas, and min.insync.replicas is {}.",
                                     explanation.cause, in_sync, partition.replicas.size(), partition.min_isr);
     explanation.remedy += " A lower min.insync.replicas also allows writes, but they then have fewer copies.";

@@ -249,5 +249,14 @@ TEST(Diagnosis, partitions_with_one_cause_share_a_finding_that_names_the_first_t
   EXPECT_TRUE(describe_partitions(diagnosis.findings[0]).ends_with("t-18, t-19 and 5 more."));
 }
 
+TEST(Diagnosis, a_replica_that_is_being_copied_does_not_raise_the_minimum_isr) {
+  Case test;
+  test.partition().min_isr = 2;
+  test.replica(2).is_adding = true;
+  EXPECT_FALSE(diagnose(test.cluster).counts.contains(Effect::under_min_isr));
+  test.replica(2).is_eligible = true;
+  EXPECT_TRUE(diagnose(test.cluster).counts.contains(Effect::under_min_isr));
+}
+
 }  // namespace diagnosis_test
 }  // namespace castellan::diagnosis

@@ -161,6 +161,8 @@ Effects PartitionState::on_altered(MonotonicTime now, const AlterPartition& aske
       if (result.leader_epoch > metadata_.leader_epoch) return effects;  // stays pending until the metadata of that epoch comes
       pending_.reset();
       effects.isr_changed = metadata_.isr != result.isr;
+      // The response omits the ELR. Until the metadata shows it, it may have each member of the previous ISR.
+      for (ReplicaInfo& replica : metadata_.replicas) replica.may_be_in_elr |= in_isr(replica.id);
       metadata_.isr = result.isr;
       metadata_.partition_epoch = result.partition_epoch;
       metadata_.is_recovering = false;
@@ -229,7 +231,11 @@ std::optional<ErrorCode> PartitionState::check_replicated(int64_t end) const {
   return static_cast<int32_t>(maximal_isr().size()) < min_isr() ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode::NONE;
 }
 
-int32_t PartitionState::min_isr() const { return std::min(metadata_.min_insync_replicas, static_cast<int32_t>(metadata_.replicas.size())); }
+// A member of the ELR counts, so nothing is committed without it. That holds under Apache Kafka's controllers too.
+int32_t PartitionState::min_isr() const {
+  const auto counts = [this](const ReplicaInfo& replica) { return !replica.is_added || replica.may_be_in_elr || in_isr(replica.id); };
+  return std::min(metadata_.min_insync_replicas, static_cast<int32_t>(std::ranges::count_if(metadata_.replicas, counts)));
+}
 
 bool PartitionState::in_isr(NodeId replica) const { return contains(metadata_.isr, replica); }
 

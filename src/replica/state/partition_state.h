@@ -29,6 +29,7 @@ struct ReplicaInfo {
   int64_t broker_epoch = -1;  // of its registration; -1 unknown
   bool is_active = true;      // registered, not fenced, not shutting down
   bool is_added = false;      // by a reassignment that is in progress
+  bool may_be_in_elr = false;
 };
 
 // What the metadata says of the partition, with what it says of the brokers of its replicas.
@@ -156,7 +157,7 @@ class PartitionState {
   ErrorCode check_append() const;
   // After it, for the records below `end`: none while they are not committed, then NONE or NOT_ENOUGH_REPLICAS_AFTER_APPEND.
   std::optional<ErrorCode> check_replicated(int64_t end) const;
-  // min.insync.replicas, or the number of replicas where that is less.
+  // min.insync.replicas, or the number of replicas where that is less. A new replica counts once it is in the ISR or the ELR.
   int32_t min_isr() const;
 
  private:

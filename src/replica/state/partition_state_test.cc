@@ -65,6 +65,42 @@ TEST(PartitionState, a_replica_that_is_being_added_joins_only_near_the_log_end) 
   EXPECT_EQ(ids(leader.fetch(third, 100).alter), (std::vector{1, 3}));
 }
 
+// The only replica gets two more, and min.insync.replicas is 2.
+PartitionMetadata growing(int32_t partition_epoch, std::vector<NodeId> isr) {
+  PartitionMetadata result = metadata(self, 5, partition_epoch, std::move(isr));
+  result.min_insync_replicas = 2;
+  result.replicas[1].is_added = result.replicas[2].is_added = true;
+  return result;
+}
+
+TEST(PartitionState, a_replica_that_is_being_copied_does_not_raise_the_minimum_isr) {
+  Leader leader({self});
+  leader.state.apply(leader.now, growing(9, {self}));
+  EXPECT_EQ(leader.state.check_append(), ErrorCode::NONE);
+  leader.state.on_log_end(leader.now, 100);
+  EXPECT_EQ(leader.state.check_replicated(100), ErrorCode::NONE);
+  PartitionMetadata with_old_follower = growing(10, {self});
+  with_old_follower.replicas[1].is_added = false;
+  leader.state.apply(leader.now, with_old_follower);
+  EXPECT_EQ(leader.state.check_append(), ErrorCode::NOT_ENOUGH_REPLICAS);
+}
+
+TEST(PartitionState, nothing_is_committed_without_a_new_replica_that_may_be_in_the_elr) {
+  Leader leader({self, second});
+  leader.state.apply(leader.now, growing(9, {self, second}));
+  leader.state.on_log_end(leader.now, 100);
+  leader.pass(2 * lag_max);
+  ASSERT_EQ(ids(leader.look().alter), std::vector{1});
+  leader.altered({ErrorCode::NONE, 5, 10, {self}});
+  EXPECT_EQ(leader.state.high_watermark(), 10);
+  PartitionMetadata with_elr = growing(10, {self});
+  with_elr.replicas[1].may_be_in_elr = true;
+  leader.state.apply(leader.now, with_elr);
+  EXPECT_EQ(leader.state.high_watermark(), 10);
+  leader.state.apply(leader.now, growing(11, {self}));
+  EXPECT_EQ(leader.state.high_watermark(), 100);
+}
+
 TEST(PartitionState, SoleReplicaCommitsWhatItAppends) {
   PartitionState state(self, lag_max);
   PartitionMetadata alone = metadata(self, 0, 0, {self});

@@ -32,7 +32,10 @@ void Trouble::operator+=(const Trouble& more) {
 
 Trouble trouble_of(const image::Partition& partition, size_t min_isr) {
   if (partition.leader() == no_node) return {.offline = 1};
-  return {.under_min_isr = partition.isr().size() < std::min(min_isr, partition.replicas().size()),
+  const size_t being_copied = std::ranges::count_if(partition.adding(), [&](NodeId id) {
+    return !image::contains(partition.isr(), id) && !image::contains(partition.elr(), id);
+  });
+  return {.under_min_isr = partition.isr().size() < std::min(min_isr, partition.replicas().size() - being_copied),
           .under_replicated = partition.isr().size() < replication_factor_of(partition),
           .reassigning = partition.is_reassigning()};
 }

@@ -27,6 +27,7 @@ TEST(TopicHealth, a_partition_is_classified_by_its_isr) {
            {"123", "", "", 2, {.offline = 1}},
            {"1", "1", "", 2, {}},  // the effective minimum is at most the number of replicas
            {"1234", "123", "4", 2, {.reassigning = 1}},
+           {"12", "1", "2", 2, {.reassigning = 1}},
            {"1234", "12", "4", 2, {.under_replicated = 1, .reassigning = 1}},
        }) {
     image::PartitionState state;

@@ -24,7 +24,7 @@ partition::PartitionMetadata metadata_of(const ExploredController& controller) {
   for (const NodeId id : known.replicas()) {
     const image::BrokerRegistration& broker = controller.broker(id);
     metadata.replicas.push_back({id, broker.epoch.value, broker.active() && known.directory_of(id) != directory_lost,
-                                 image::contains(known.adding(), id)});
+                                 image::contains(known.adding(), id), image::contains(known.elr(), id)});
   }
   return metadata;
 }

@@ -29,6 +29,7 @@ const Search short_searches[] = {
     {"power", {{.lost_records = 2, .unnoticed_crashes = 1}}},
     {"failover", {{.lost_disks = 1, .failovers = 1}}},
     {"reassignment", {{.reassignments = 1}}},
+    {"growth", {.budget = {.records = 1}, .starts_with_record = false, .starts_growing = true}},
 };
 
 const Search long_searches[] = {
@@ -39,6 +40,14 @@ const Search long_searches[] = {
     {"power_and_disks", {{.lost_records = 1, .lost_disks = 2, .unnoticed_crashes = 1}}},
     {"reassignment_and_disks", {{.lost_disks = 1, .reassignments = 1}}},
     {"reassignment_without_elr", {.budget = {.lost_disks = 1, .reassignments = 1}, .has_elr = false}},
+    // A cancellation leaves one replica, and no promise covers the loss of its disk.
+    {"growth_and_disks",
+     {.budget = {.records = 1, .lost_disks = 1},
+      .starts_with_record = false,
+      .starts_growing = true,
+      .has_cancellations = false}},
+    {"growth_without_elr",
+     {.budget = {.records = 2}, .starts_with_record = false, .has_elr = false, .starts_growing = true}},
 };
 
 std::vector<Search> searches() {

@@ -30,6 +30,10 @@ World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr
     if (id != spare_broker) directories.push_back(added.disk.directory);
   }
   controller_.create_topic(directories);
+  if (bounds.starts_growing) {
+    controller_.reassign(std::vector{1});
+    controller_.reassign(std::vector{1, 2, 3});
+  }
   settle();
   if (!bounds.starts_with_record) return;
   brokers_.front().append({controller_, now_});
@@ -41,7 +45,7 @@ World::World(const Bounds& bounds) : bounds_(bounds), controller_(bounds.has_elr
 std::vector<Event> World::possible_events() const {
   std::vector<Event> events;
   for (const ExploredBroker& each : brokers_) add_events_of(each, events);
-  if (controller_.partition().is_reassigning()) events.push_back({cancel_reassignment});
+  if (bounds_.has_cancellations && controller_.partition().is_reassigning()) events.push_back({cancel_reassignment});
   if (controller_.partition().leader() != no_node) return events;
   events.push_back({timeout});
   // The controller keeps nothing in memory about a partition with a leader.

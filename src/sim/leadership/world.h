@@ -32,6 +32,8 @@ struct Bounds {
   bool has_elr = true;
   bool has_clean_stops = true;
   bool keeps_high_watermarks = true;  // Otherwise each start finds a checkpoint of 0.
+  bool starts_growing = false;        // Broker 1 has the only replica, and a reassignment adds 2 and 3.
+  bool has_cancellations = true;
 };
 
 struct Event {

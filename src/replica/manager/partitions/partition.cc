@@ -97,7 +97,7 @@ partition::Effects Partition::set_metadata(MonotonicTime now, const image::Parti
     const auto* broker = cluster.broker(id);
     // A replica that has resigned goes on fetching, and says itself when it may be in the ISR again.
     const bool active = broker && broker->active() && metadata.directory_of(id) != directory_lost;
-    to.replicas.push_back({id, broker ? broker->epoch.value : -1, active, image::contains(metadata.adding(), id)});
+    to.replicas.push_back({id, broker ? broker->epoch.value : -1, active, image::contains(metadata.adding(), id), image::contains(metadata.elr(), id)});
   }
   if (metadata.partition_epoch() >= metadata_.partition_epoch()) metadata_ = metadata;
   const bool was_leader = leads();
