@@ -41,11 +41,9 @@ class ControllersGuide(unittest.TestCase):
 
             brokers = f"kafka-cluster.sh list-endpoints {ADMIN_OPTIONS}"
             admin.repeat(brokers, lambda printed: "kafka4" in printed)
-            move, verify, count = page.next("--execute"), page.next("--verify"), page.next("uniq -c")
-            admin.repeat(count, lambda printed: printed.split() == ["53", "1", "53", "2", "53", "3"])
-            admin.run(move)
-            admin.repeat(verify, lambda printed: "Clearing" in printed)
-            admin.repeat(count, lambda printed: printed.split() == ["53", "1", "53", "2", "53", "4"])
+            self.assertIn("Partitions changed: 53.", admin.run(page.next("balance drain")))
+            count = f"kafka-topics.sh {ADMIN_OPTIONS} --describe | grep -o 'Replicas: [0-9,]*' | grep -oE '[0-9]+'"
+            admin.repeat(count, lambda printed: sorted(printed.split()) == sorted("124" * 53))
 
             cluster.nodes["kafka3"].run(page.next("systemctl disable"))
             admin.run(page.next("unregister"))

@@ -28,11 +28,12 @@ class RollingRestartGuide(unittest.TestCase):
             statuses = replicas_of_quorum(admin.run(quorum))
             admin.run(page.next("kafka-verifiable-producer.sh"))
 
-            restart = page.next("systemctl restart")
+            can_stop, restart = page.next("can-stop"), page.next("systemctl restart")
             for node in sorted(statuses, key=lambda node: statuses[node][1] == "Leader"):
                 self.assertEqual(voters(admin.run(quorum)), [1, 2, 3])
                 admin.repeat(under_replicated, lambda printed: not printed)
                 cluster.wait_for_more_acknowledgements()
+                self.assertIn(f"safe to stop {node}", admin.run(can_stop.replace("NODE_ID", str(node))))
                 pid_file = cluster.path(f"kafka{node}", "/run/castellan-combined.pid")
                 before = pid_file.read_text()
                 printed = cluster.nodes[f"kafka{node}"].run(restart)
