@@ -42,6 +42,7 @@ class BalanceCase(unittest.TestCase):
         for broker in self.brokers.values():
             broker.properties.update({**PROPERTIES, **self.properties})
             broker.properties["controller.quorum.bootstrap.servers"] = quorum.bootstrap_controllers
+        self.configure()
         self.nodes = [*quorum.controllers, *self.brokers.values()]
         for node in self.nodes:
             node.format()
@@ -50,6 +51,9 @@ class BalanceCase(unittest.TestCase):
         self.wait_for_brokers(4)
         self.assertEqual(self.admin.create_topic("t", replicas=[[11, 12]] * 8), 0)
         self.fill("t", 8)
+
+    def configure(self) -> None:
+        """A subclass may change the brokers here, before they are formatted."""
 
     def wait_for_brokers(self, count: int) -> None:
         wait_until(lambda: len(self.admin.metadata()[0]) == count, 60, f"{count} brokers are unfenced")
@@ -85,6 +89,15 @@ class BalanceCase(unittest.TestCase):
         self.addCleanup(tool.kill)
         wait_until(self.moving, 60, "a reassignment begins")
         return tool
+
+    def wait_for_line(self, tool: subprocess.Popen[str], words: str) -> None:
+        """Reads the output of a command that has a --timeout."""
+        lines = []
+        for line in tool.stdout or []:
+            if words in line:
+                return
+            lines.append(line)
+        self.fail(f"no line has '{words}': {lines}")
 
     def moving(self) -> list[dict[str, Any]]:
         topics = ask(self.admin, "ListPartitionReassignments", 0, Topics=None)["Topics"]

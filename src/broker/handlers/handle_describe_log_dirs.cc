@@ -8,10 +8,27 @@
 #include "metadata/image/image.h"
 #include "replica/manager/directories/directory_moves.h"
 #include "replica/manager/replica_manager.h"
+#include "protocol/wire/directory_reports.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
 #include "protocol/wire/messages/describe_log_dirs_response.h"
 
 namespace castellan::broker {
+
+namespace {
+
+// The folders come from the disk, because the list of replicas omits offline ones, strays and the metadata log.
+Result<wire::DirectoryDetails> details_of(Broker& broker, const store::LogDirectories::Directory& directory, std::string_view listed_path) {
+  wire::DirectoryDetails details{.deleted_bytes = broker.partitions().logs().file_remover().pending_bytes(directory.path)};
+  if (directory.absolute_path != listed_path) return details;
+  TRY(const auto entries, broker.context().files.list(directory.path));
+  for (const io::DirectoryEntry& entry : entries) {
+    const auto folder = log::parse_folder_name(entry.name);
+    if (folder && folder->kind != log::FolderKind::deleted) details.folders.push_back(entry.name);
+  }
+  return details;
+}
+
+}  // namespace
 
 void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::DescribeLogDirsRequest& body) {
   std::set<std::pair<std::string, int32_t>> wanted;
@@ -26,6 +43,7 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
   if (!body.topics) {
     for (const auto& [id, partition] : broker.partitions().all()) selected.push_back(partition.get());
   }
+  const auto details_request = std::ranges::find(body.unknown_tagged_fields, wire::directory_details_tag, &wire::RawTaggedField::tag);
   wire::DescribeLogDirsResponse response;
   for (const auto& directory : broker.partitions().directories().all()) {
     auto& result = response.results.emplace_back();
@@ -34,6 +52,11 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
     if (!directory->online()) {
       result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);
       continue;
+    }
+    if (details_request != body.unknown_tagged_fields.end()) {
+      const auto details = details_of(broker, *directory, as_text(details_request->bytes));
+      if (details) result.unknown_tagged_fields.push_back(wire::encode_directory_details(*details));
+      else result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);
     }
     if (request->version() >= 4) {
       if (auto space = broker.context().files.disk_space(directory->path)) {

@@ -89,6 +89,7 @@ void Lifecycle::heartbeat() {
   if (!broker_.image().features.elr_enabled()) {
     request.unknown_tagged_fields.push_back(wire::encode_min_isr_report(broker_.static_server().values.integer("min.insync.replicas")));
   }
+  std::ranges::sort(request.unknown_tagged_fields, {}, &wire::RawTaggedField::tag);
   // A starting broker stays fenced until its last report, so that it leads its partitions when it is ready.
   request.want_fence = state_ == State::catching_up || (!was_ready_ && state_ == State::unfencing && log_reporter_.has_unsent());
   request.want_shut_down = state_ == State::leaving;

@@ -5,7 +5,7 @@
 
 #include "broker/broker.h"
 #include "log/segment.h"
-#include "metadata/balance/model.h"
+#include "replica/manager/directories/disk_usage.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
@@ -27,7 +27,9 @@ int64_t free_bytes_for_replicas(store::LogDirectories& directories) {
 
 void LoadReporter::add_report(std::vector<wire::RawTaggedField>& fields) {
   is_first_in_flight_ = has_unsent();
-  if (is_first_in_flight_) fields.push_back(wire::encode_load_report(unsent_.front()));
+  if (!is_first_in_flight_) return;
+  fields.push_back(wire::encode_load_report(unsent_.front()));
+  fields.push_back(wire::encode_directory_loads(directories_));
 }
 
 void LoadReporter::on_response(const std::optional<wire::LoadRequest>& request) {
@@ -60,14 +62,14 @@ void LoadReporter::begin_pass(bool is_listing, int disk_limit_percent) {
 
 void LoadReporter::visit(const Partition& partition, Pass& pass) const {
   // Without a leader, a replica that has lost its folder in a crash stays offline on purpose.
-  if (partition.is_being_added(broker_.node_id()) && partition.metadata().leader() != no_node) {
-    if (partition.offline()) pass.offline_copies.insert(partition.id());
-    else pass.copies[partition.id()] = partition.directory();
-  }
+  const bool is_copy = partition.is_being_added(broker_.node_id()) && partition.metadata().leader() != no_node;
+  if (is_copy && partition.offline()) pass.offline_copies.insert(partition.id());
   if (partition.offline()) return;
   const log::SegmentSet& segments = partition.log()->segments();
   const auto bytes = static_cast<int64_t>(segments.bytes());
-  pass.used_bytes[partition.directory()] += bytes;
+  wire::DirectoryLoad& directory = pass.directories[partition.directory()];
+  directory.replica_bytes += bytes;
+  if (is_copy) directory.copies[partition.id()] = bytes;
   // A replica that catches up has neither the partition's size nor its write rate.
   if (!image::contains(partition.metadata().isr(), broker_.node_id())) return;
   Sample& sample = pass.samples.emplace_back(wire::ReplicaLoad{partition.id(), bytes}, segments.active_offset(),
@@ -88,48 +90,43 @@ void LoadReporter::visit(const Partition& partition, Pass& pass) const {
   if (pass.is_listing || !is_known || sample.load != before->load) pass.changed.push_back(sample.load);
 }
 
-std::optional<int64_t> LoadReporter::room_in(const std::string& directory, int percent) {
+wire::LoadReport LoadReporter::measure_disks() {
   store::LogDirectories& directories = broker_.partitions().directories();
-  const std::optional<uint64_t> free = directories.room(*directories.by_path(directory));
-  if (!free) return std::nullopt;
-  const int64_t used = running_->used_bytes[directory];
-  const balance::Broker disk{.capacity = used + static_cast<int64_t>(std::min<uint64_t>(*free, INT64_MAX / 2))};
-  return disk.disk_limit({.disk_limit_percent = percent}) - used;
+  const store::LogDirectories::Directory* next = directories.emptiest();
+  const int limit = running_->disk_limit_percent;
+  wire::LoadReport report{.free_bytes = free_bytes_for_replicas(directories), .room_bytes = 0};
+  directories_.clear();
+  for (const auto& directory : directories.all()) {
+    if (!directory->online()) continue;
+    const balance::Disk disk = store::measure_disk(broker_.context(), broker_.partitions().logs(), *directory);
+    const wire::DirectoryLoad& visited = running_->directories[directory->path];
+    directories_.push_back({disk.accepts_replicas, disk.total_bytes, disk.free_bytes, disk.reserved_bytes,
+                            disk.deleted_bytes, visited.replica_bytes, visited.copies});
+    // The rest is for a controller of an earlier release, which does not read the directories.
+    report.used_bytes += visited.replica_bytes;
+    if (directory.get() == next) report.room_bytes = std::max<int64_t>(disk.room(limit), 0);
+    if (disk.room_after_deletions((limit + 100) / 2) > 0) continue;
+    for (const auto& [id, bytes] : visited.copies) running_->changed.push_back({.partition = id, .has_failed = true});
+  }
+  return report;
 }
 
-// The controller gives these to other brokers, before they take the last space from the replicas that are in use.
-void LoadReporter::add_failed_copies() {
-  std::map<std::string, bool> is_nearly_full;
-  for (const auto& [id, directory] : running_->copies) {
-    const auto [known, is_new] = is_nearly_full.try_emplace(directory);
-    if (is_new) known->second = room_in(directory, (running_->disk_limit_percent + 100) / 2).value_or(1) <= 0;
-    if (known->second) running_->changed.push_back({.partition = id, .has_failed = true});
-  }
+void LoadReporter::end_pass() {
+  wire::LoadReport report = measure_disks();
   // A replica is offline for a moment while its log is opened again.
   for (const TopicIdPartition& id : running_->offline_copies) {
     if (last_ && last_->offline_copies.contains(id)) running_->changed.push_back({.partition = id, .has_failed = true});
   }
-}
-
-void LoadReporter::end_pass() {
-  add_failed_copies();
-  const store::LogDirectories::Directory* next = broker_.partitions().directories().emptiest();
-  const std::optional<int64_t> room = next ? room_in(next->path, running_->disk_limit_percent) : 0;
   last_ = std::exchange(running_, nullptr);
-  int64_t used_bytes = 0;
-  for (const auto& [directory, bytes] : last_->used_bytes) used_bytes += bytes;
-  const int64_t free_bytes = free_bytes_for_replicas(broker_.partitions().directories());
   const std::vector<wire::ReplicaLoad> changed = std::exchange(last_->changed, {});
   std::span<const wire::ReplicaLoad> rest = changed;
   do {
     const auto part = rest.first(std::min(rest.size(), replicas_per_report));
     rest = rest.subspan(part.size());
-    unsent_.push_back({.begins_listing = last_->is_listing && unsent_.empty(),
-                       .ends_listing = last_->is_listing && rest.empty(),
-                       .used_bytes = used_bytes,
-                       .free_bytes = free_bytes,
-                       .room_bytes = room ? std::max<int64_t>(*room, 0) : -1,
-                       .replicas = {part.begin(), part.end()}});
+    report.begins_listing = last_->is_listing && unsent_.empty();
+    report.ends_listing = last_->is_listing && rest.empty();
+    report.replicas.assign(part.begin(), part.end());
+    unsent_.push_back(report);
   } while (!rest.empty());
 }
 

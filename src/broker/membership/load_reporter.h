@@ -17,6 +17,7 @@
 #include <set>
 
 #include "common/base/time.h"
+#include "protocol/wire/directory_reports.h"
 #include "protocol/wire/load_reports.h"
 
 namespace castellan::store {
@@ -51,23 +52,22 @@ class LoadReporter {
     int disk_limit_percent = 100;
     std::vector<Sample> samples;  // sorted by partition
     std::vector<wire::ReplicaLoad> changed;
-    std::map<std::string, int64_t> used_bytes;       // by log directory
-    std::map<TopicIdPartition, std::string> copies;  // that a reassignment adds, with their directories
+    std::map<std::string, wire::DirectoryLoad> directories;  // by path
     std::set<TopicIdPartition> offline_copies;
   };
 
   void begin_pass(bool is_listing, int disk_limit_percent);
   void visit(const store::Partition& partition, Pass& pass) const;
-  // The bytes by which the directory is below that percentage of its capacity. None if the file system does not tell.
-  std::optional<int64_t> room_in(const std::string& directory, int percent);
-  void add_failed_copies();
+  // Returns the part of a report that concerns the whole broker.
+  wire::LoadReport measure_disks();
   void end_pass();
 
   Broker& broker_;
   std::shared_ptr<Pass> running_;
   std::shared_ptr<Pass> last_;
   std::deque<wire::LoadReport> unsent_;
-  bool is_first_in_flight_ = false;  // of unsent_
+  std::vector<wire::DirectoryLoad> directories_;  // of the last pass. Each of its reports has them.
+  bool is_first_in_flight_ = false;               // of unsent_
 };
 
 }  // namespace castellan::broker

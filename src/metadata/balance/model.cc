@@ -10,7 +10,8 @@
 namespace castellan::balance {
 
 int64_t Broker::disk_limit(const Settings& settings) const {
-  return capacity / 100 * settings.disk_limit_percent + capacity % 100 * settings.disk_limit_percent / 100;
+  const int percent = settings.disk_limit_percent;
+  return std::max<int64_t>(percent_of(capacity, percent) - percent_of(other_bytes, 100 - percent), 0);
 }
 
 void Model::complete_brokers() {

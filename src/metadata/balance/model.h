@@ -25,15 +25,19 @@ struct Broker {
   static constexpr int64_t unknown_capacity = INT64_MAX;
 
   int32_t id = 0;
-  std::string rack;  // All brokers without a rack count as one rack, as in Apache Kafka.
+  std::string rack;  // empty: none
   bool fenced = false;
   bool cordoned = false;
   bool dead = false;                        // It is not expected to return.
   int64_t capacity = unknown_capacity;      // the bytes that its replicas may use in all
   int64_t largest_new_replica = INT64_MAX;  // A replica must fit into one log directory.
+  int64_t other_bytes = 0;                  // of its volumes, outside the capacity
+  // As a leader it counts a replica that is being copied towards the minimum ISR, as Apache Kafka does.
+  bool counts_new_replicas = false;
 
   bool is_leaving() const { return cordoned || dead; }
   bool accepts_replicas() const { return !fenced && !is_leaving(); }
+  // The bytes of replicas with which its volumes are at their limit.
   int64_t disk_limit(const Settings& settings) const;
 
   friend bool operator==(const Broker&, const Broker&) = default;
@@ -70,6 +74,8 @@ struct Model {
   uint32_t find_broker(int32_t id) const;
   std::string name_of(const Partition& partition) const;
 };
+
+inline int64_t percent_of(int64_t bytes, int percent) { return bytes / 100 * percent + bytes % 100 * percent / 100; }
 
 inline bool contains(const BrokerIds& ids, int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
 inline bool has_any(const BrokerIds& ids, const BrokerIds& others) {

@@ -24,11 +24,12 @@ class ModelReader {
 
   bool null() { return member_ == Member::rack || (member_ >= Member::capacity && member_ != Member::other) || skip(); }
   bool boolean(bool value) {
-    bool* field = member_ == Member::fenced     ? &broker_.fenced
-                  : member_ == Member::cordoned ? &broker_.cordoned
-                  : member_ == Member::dead     ? &broker_.dead
-                  : member_ == Member::moving   ? &partition_.moving
-                                                : nullptr;
+    bool* field = member_ == Member::fenced       ? &broker_.fenced
+                  : member_ == Member::cordoned   ? &broker_.cordoned
+                  : member_ == Member::dead       ? &broker_.dead
+                  : member_ == Member::counts_new ? &broker_.counts_new_replicas
+                  : member_ == Member::moving     ? &partition_.moving
+                                                  : nullptr;
     if (field) *field = value;
     return field || skip();
   }
@@ -37,13 +38,15 @@ class ModelReader {
   }
   bool number_integer(int64_t value) {
     if (member_ == Member::other) return skip();
-    const bool is_long = member_ == Member::bytes || member_ == Member::rate || member_ == Member::capacity;
-    if (value < (member_ == Member::leader ? -1 : 0) || (!is_long && value > INT32_MAX))
+    const bool is_long = member_ == Member::rate || (member_ >= Member::bytes && member_ <= Member::largest);
+    if (value < (member_ == Member::leader || member_ == Member::largest ? -1 : 0) || (!is_long && value > INT32_MAX))
       return refuse(fmt::format("{} is out of range for \"{}\"", value, key_));
     const auto small = static_cast<int32_t>(value);
     switch (member_) {
       case Member::id: broker_.id = small; break;
       case Member::capacity: broker_.capacity = value; break;
+      case Member::other_bytes: broker_.other_bytes = value; break;
+      case Member::largest: broker_.largest_new_replica = value; break;
       case Member::partition: partition_.index = small; break;
       case Member::leader: leader_ = small; break;
       case Member::min_isr: min_isr_ = small; break;
@@ -122,6 +125,7 @@ class ModelReader {
     fenced,
     cordoned,
     dead,
+    counts_new,
     topic,
     partition,
     replicas,
@@ -129,6 +133,8 @@ class ModelReader {
     moving,
     bytes,
     capacity,
+    other_bytes,
+    largest,
     leader,
     min_isr,
     rate,
@@ -138,8 +144,15 @@ class ModelReader {
   Member member_named(std::string_view name) const {
     using enum Member;
     using Row = std::pair<std::string_view, Member>;
-    static constexpr Row of_broker[] = {{"id", id},     {"rack", rack},         {"fenced", fenced},
-                                        {"dead", dead}, {"cordoned", cordoned}, {"capacity", capacity}};
+    static constexpr Row of_broker[] = {{"id", id},
+                                        {"rack", rack},
+                                        {"fenced", fenced},
+                                        {"dead", dead},
+                                        {"cordoned", cordoned},
+                                        {"capacity", capacity},
+                                        {"other_bytes", other_bytes},
+                                        {"largest_new_replica", largest},
+                                        {"counts_new_replicas", counts_new}};
     static constexpr Row of_partition[] = {{"topic", topic},     {"partition", partition}, {"replicas", replicas},
                                            {"isr", isr},         {"bytes", bytes},         {"leader", leader},
                                            {"min_isr", min_isr}, {"moving", moving},       {"bytes_per_second", rate}};

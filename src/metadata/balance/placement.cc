@@ -49,7 +49,15 @@ bool Placement::can_take(uint32_t partition, uint32_t broker) const {
   const int64_t bytes = model_.partitions[partition].bytes;
   const auto avoided = model_.avoided.find(partition);
   return has_room(broker, bytes) && bytes <= model_.brokers[broker].largest_new_replica &&
+         !stops_writes_if_copied(partition) &&
          (avoided == model_.avoided.end() || !contains(avoided->second, model_.brokers[broker].id));
+}
+
+bool Placement::stops_writes_if_copied(uint32_t partition) const {
+  const Partition& one = model_.partitions[partition];
+  const auto counts_new = [this](int32_t id) { return model_.brokers[model_.find_broker(id)].counts_new_replicas; };
+  return std::ssize(one.replicas) < model_.topics[one.topic].min_isr && one.leader >= 0 &&
+         one.isr.size() >= one.replicas.size() && std::ranges::any_of(one.replicas, counts_new);
 }
 
 bool Placement::has_leaving_replica(uint32_t partition) const {

@@ -27,12 +27,14 @@ class Placement {
   int64_t replicas_on(uint32_t broker) const { return brokers_[broker].replicas; }
   int64_t disk_limit(uint32_t broker) const { return brokers_[broker].disk_limit; }
   bool has_room(uint32_t broker, int64_t bytes) const { return bytes <= disk_limit(broker) - bytes_on(broker); }
-  // The broker has room for the partition, and has not failed to copy it.
+  // The broker has room for the partition, and has not failed to copy it. The copy stops no writes.
   bool can_take(uint32_t partition, uint32_t broker) const;
 
   std::span<const uint32_t> replicas(uint32_t partition) const { return replicas_[partition]; }
   bool holds(uint32_t partition, uint32_t broker) const;
   bool has_leaving_replica(uint32_t partition) const;
+  // It accepts acks=all now, and would refuse that while a new replica is copied.
+  bool stops_writes_if_copied(uint32_t partition) const;
   // Rules 2 and 3 may change it.
   bool is_movable(uint32_t partition) const;
   // Rules 4 and 5 may change it. They add no load to a partition that lacks in-sync replicas.

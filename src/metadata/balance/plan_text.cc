@@ -22,6 +22,15 @@ std::string reason_of(Problem::Kind kind, const Settings& settings) {
     case no_room:
       return fmt::format("No disk has room below its limit of {} %. Add a broker or disk space, or raise the limit",
                          limit);
+    case loses_rack:
+      return "The partition would lose a rack, because the other brokers of that rack are fenced or lack disk space. "
+             "Start them, add space, or drain them too";
+    case stops_writes:
+      return "A broker of Apache Kafka or of an earlier release would refuse acks=all during the copy, because the "
+             "topic has fewer replicas than min.insync.replicas. Set that to the number of its replicas first";
+    case rack_missing:
+      return "Only the other brokers have a rack, so the cluster is not rebalanced. Set broker.rack on all brokers or "
+             "on none";
     case below_min_isr: return "The replication factor would be below min.insync.replicas. Lower that setting first";
     case no_leader: return "A partition without a leader cannot be copied. Start a broker that has its records";
     case no_room_in_rack:

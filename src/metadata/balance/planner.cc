@@ -30,7 +30,7 @@ class Planner {
       problems_.clear();
       for (const uint32_t partition : largest_first(std::bind_front(&Placement::has_leaving_replica, &placement_)))
         rebuild(partition, model_.partitions[partition].replicas.size(), Rule::evacuate);
-      if (last < Rule::racks || report_fenced_brokers()) return finish();
+      if (last < Rule::racks || report_fenced_brokers() || report_missing_racks()) return finish();
       for (const uint32_t partition : largest_first([this](uint32_t one) { return needs_racks(one); }))
         add_racks(partition);
       for (const uint32_t broker : placement_.receivers()) relieve_disk(broker);
@@ -93,13 +93,20 @@ class Planner {
     return found;
   }
 
+  bool has_rack(uint32_t broker) const { return !model_.brokers[broker].rack.empty(); }
+
+  // A broker without a rack may stand in any.
+  bool may_share_rack(uint32_t one, uint32_t other) const {
+    return placement_.rack_of(one) == placement_.rack_of(other) || !has_rack(one) || !has_rack(other);
+  }
+
   // Racks count before the load. Replicas on leaving brokers cover no rack.
   uint32_t best_of(const std::vector<uint32_t>& receivers, uint32_t partition) const {
     std::pair<int64_t, double> lowest{INT64_MAX, 0};
     uint32_t best = 0;
     for (const uint32_t broker : receivers) {
       const int64_t in_rack = std::ranges::count_if(placement_.replicas(partition), [&](uint32_t other) {
-        return placement_.rack_of(other) == placement_.rack_of(broker) && !model_.brokers[other].is_leaving();
+        return may_share_rack(broker, other) && !model_.brokers[other].is_leaving();
       });
       if (in_rack > lowest.first) continue;
       if (const std::pair rank(in_rack, load_for(partition, broker)); rank < lowest)
@@ -136,6 +143,28 @@ class Planner {
     });
   }
 
+  // With these receivers the partition would lie in fewer racks than now, and than the staying brokers allow.
+  // The replacement of a fenced broker does not wait for that, because a copy in any rack is better than none.
+  bool would_lose_rack(uint32_t partition, size_t factor, const std::vector<uint32_t>& receivers) const {
+    std::vector<bool> now(model_.brokers.size());
+    std::vector<bool> reachable = now;
+    std::vector<bool> staying = now;
+    const auto add = [this](std::vector<bool>& racks, uint32_t broker) {
+      racks[placement_.rack_of(broker)] = has_rack(broker);
+    };
+    for (const uint32_t broker : placement_.replicas(partition)) {
+      add(now, broker);
+      if (!model_.brokers[broker].is_leaving()) add(reachable, broker);
+      else if (model_.brokers[broker].fenced) return false;
+    }
+    for (const uint32_t broker : receivers) add(reachable, broker);
+    for (uint32_t broker = 0; broker < model_.brokers.size(); ++broker) {
+      if (!model_.brokers[broker].is_leaving()) add(staying, broker);
+    }
+    const auto count = [](const std::vector<bool>& racks) -> size_t { return std::ranges::count(racks, true); };
+    return count(reachable) < std::min({count(now), count(staying), factor});
+  }
+
   // Gives the partition `factor` replicas on brokers that stay. It changes nothing unless all of that is possible.
   void rebuild(uint32_t partition, size_t factor, Rule rule) {
     const auto is_leaving = [this](uint32_t broker) { return model_.brokers[broker].is_leaving(); };
@@ -144,8 +173,12 @@ class Planner {
     std::vector<uint32_t> receivers = receivers_with_room(partition);
     if (std::ranges::count_if(placement_.receivers(), lacks_it) < missing)
       return report(Problem::Kind::too_few_brokers, partition);
+    if (missing > 0 && placement_.stops_writes_if_copied(partition))
+      return report(Problem::Kind::stops_writes, partition);
     if (std::ssize(receivers) < missing) return report(Problem::Kind::no_room, partition);
     if (model_.partitions[partition].leader < 0) return report(Problem::Kind::no_leader, partition);
+    if (missing > 0 && would_lose_rack(partition, factor, receivers))
+      return report(Problem::Kind::loses_rack, partition);
 
     while (placement_.replicas(partition).size() > factor)
       placement_.remove(partition, most_dispensable(partition), rule);
@@ -170,11 +203,23 @@ class Planner {
     return problems_.size() > before;
   }
 
+  // Racks are being introduced, or a new broker has forgotten its rack.
+  bool report_missing_racks() {
+    const std::vector<uint32_t>& receivers = placement_.receivers();
+    const int64_t with_rack = std::ranges::count_if(receivers, [this](uint32_t broker) { return has_rack(broker); });
+    if (with_rack == 0 || with_rack == std::ssize(receivers)) return false;
+    for (const uint32_t broker : receivers) {
+      if (!has_rack(broker)) report(Problem::Kind::rack_missing, broker);
+    }
+    return true;
+  }
+
   bool needs_racks(uint32_t partition) const {
     return placement_.lacks_racks(partition) && placement_.is_movable(partition);
   }
 
   void add_racks(uint32_t partition) {
+    if (placement_.stops_writes_if_copied(partition)) return report(Problem::Kind::stops_writes, partition);
     while (placement_.lacks_racks(partition)) {
       std::vector<uint32_t> receivers = receivers_with_room(partition);
       std::erase_if(receivers, [&](uint32_t broker) { return placement_.in_rack_of(partition, broker) > 0; });

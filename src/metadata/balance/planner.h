@@ -29,17 +29,20 @@ struct Problem {
   enum class Kind : uint8_t {
     too_few_brokers,
     no_room,
+    loses_rack,
+    stops_writes,
     below_min_isr,
     no_leader,
     no_room_in_rack,
     disk_over_limit,
+    rack_missing,
     broker_fenced,
   };
 
   Kind kind = Kind::too_few_brokers;
   uint32_t subject = 0;  // the index of a broker or of a partition
 
-  // Such a problem remains however long the caller waits.
+  // Such a problem remains until the operator acts.
   bool is_impossible() const { return kind <= Kind::below_min_isr; }
   bool is_of_broker() const { return kind >= Kind::disk_over_limit; }
 };

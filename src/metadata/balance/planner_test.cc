@@ -224,5 +224,48 @@ TEST(Rebalance, of_a_cluster_without_partitions_or_receivers_is_empty) {
   EXPECT_EQ(kinds_of(plan_rebalance(model, {})), Kinds{too_few_brokers});
 }
 
+TEST(Rebalance, moves_nothing_while_only_some_brokers_have_a_rack) {
+  for (const char* racks : {"---a", "abc-"}) {
+    Model model = model_with(racks);
+    add_partitions(model, 12, {0, 1, 2});
+    const Plan plan = plan_rebalance(model, {});
+    EXPECT_TRUE(plan.moves.empty());
+    EXPECT_EQ(kinds_of(plan), Kinds{rack_missing});
+  }
+}
+
+TEST(Drain, does_not_take_a_missing_rack_for_another_rack) {
+  Model introduced = model_with("---a");
+  add_partitions(introduced, 12, {0, 1});
+  EXPECT_GE(sums_of(after(introduced, drained(introduced, {0})))[2].replicas, 4);
+  Model forgotten = model_with("ab-a");
+  add_partitions(forgotten, 12, {0, 1});
+  EXPECT_EQ(sums_of(after(forgotten, drained(forgotten, {0})))[3].replicas, 12);
+}
+
+TEST(Drain, gives_up_a_rack_only_if_all_of_it_leaves_or_a_copy_is_missing) {
+  for (const bool is_fenced : {false, true}) {
+    Model model = model_with("abcabc");
+    add_partitions(model, 1, {0, 1, 2});
+    model.brokers[3].fenced = is_fenced;
+    model.brokers[3].capacity = is_fenced ? 1000 : 100;
+    EXPECT_EQ(kinds_of(drained(model, {0})), Kinds{loses_rack});
+    model.brokers[0].fenced = true;
+    EXPECT_EQ(drained(model, {0}).moves.size(), 1U);
+    model.brokers[0].fenced = false;
+    EXPECT_EQ(drained(model, {0, 3}).moves.size(), 1U);
+  }
+}
+
+TEST(Drain, is_refused_if_the_leader_would_stop_writes_and_a_rebalance_skips_that_partition) {
+  Model model = model_with("--");
+  add_partitions(model, 10, {0});
+  model.topics[0].min_isr = 2;
+  EXPECT_EQ(plan_rebalance(model, {}).moves.size(), 5U);
+  model.brokers[0].counts_new_replicas = true;
+  EXPECT_TRUE(plan_rebalance(model, {}).moves.empty());
+  EXPECT_EQ(kinds_of(drained(model, {0})), Kinds{stops_writes});
+}
+
 }  // namespace planner_test
 }  // namespace castellan::balance

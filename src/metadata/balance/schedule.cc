@@ -7,15 +7,6 @@
 
 namespace castellan::balance {
 
-namespace {
-
-size_t throttled_replicas(const Partition& partition, const Move& move) {
-  const size_t added = without(move.replicas, partition.replicas).size();
-  return added == 0 ? 0 : std::max(added, partition.replicas.size());
-}
-
-}  // namespace
-
 bool is_safe_to_cancel(const BrokerIds& replicas, const BrokerIds& adding, const BrokerIds& isr, size_t min_isr) {
   const size_t remaining = without(isr, adding).size();
   return remaining > 0 && (remaining == isr.size() || remaining >= std::min(min_isr, replicas.size() - adding.size()));
@@ -27,10 +18,7 @@ int64_t copied_bytes(const Model& model, const Move& move) {
 }
 
 Schedule::Schedule(const Model& model, const Settings& settings, std::vector<Move> moves)
-    : model_(model),
-      max_moves_(settings.max_moves_per_broker),
-      waiting_(std::move(moves)),
-      throttled_(model.topics.size()) {
+    : model_(model), max_moves_(settings.max_moves_per_broker), waiting_(std::move(moves)) {
   for (const Broker& broker : model.brokers) room_.push_back(broker.disk_limit(settings));
   for (const Partition& partition : model.partitions) {
     for (const int32_t id : partition.replicas) room_[model.find_broker(id)] -= partition.bytes;
@@ -61,10 +49,8 @@ std::vector<Move> Schedule::take_wave(std::span<const Transfer> running,
     // A move that exceeds a limit by itself runs alone.
     const int64_t sent = sending[partition.leader];
     if (!added.empty() && sent > 0 && sent + std::ssize(added) > int64_t{2} * max_moves_) return false;
-    const size_t listed = throttled_replicas(partition, move);
-    if (throttled_[partition.topic] + listed > max_throttled_replicas || !may_start(move)) return false;
+    if (!may_start(move)) return false;
     count(partition.leader, added);
-    throttled_[partition.topic] += listed;
     for (const int32_t id : added) room_[model_.find_broker(id)] -= partition.bytes;
     waiting_bytes_ -= copied_bytes(model_, move);
     wave.push_back(move);
@@ -75,7 +61,6 @@ std::vector<Move> Schedule::take_wave(std::span<const Transfer> running,
 
 void Schedule::release(const Move& move, const BrokerIds& brokers) {
   const Partition& partition = model_.partitions[move.partition];
-  throttled_[partition.topic] -= throttled_replicas(partition, move);
   for (const int32_t id : brokers) room_[model_.find_broker(id)] += partition.bytes;
 }
 

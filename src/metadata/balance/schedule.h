@@ -23,11 +23,10 @@ class Schedule {
  public:
   // One request may change 10,000 partitions.
   static constexpr size_t max_moves_per_wave = 2000;
-  // A topic's list of throttled replicas must fit into 32,767 bytes, and an entry takes up to 22.
-  static constexpr size_t max_throttled_replicas = 1400;
 
   Schedule(const Model& model, const Settings& settings, std::vector<Move> moves);
 
+  const Model& model() const { return model_; }
   const std::vector<Move>& waiting() const { return waiting_; }
   // The bytes that the waiting moves will copy.
   int64_t waiting_bytes() const { return waiting_bytes_; }
@@ -45,8 +44,7 @@ class Schedule {
   int max_moves_;
   std::vector<Move> waiting_;
   int64_t waiting_bytes_ = 0;
-  std::vector<int64_t> room_;      // by broker
-  std::vector<size_t> throttled_;  // by topic: the replicas of its started moves
+  std::vector<int64_t> room_;  // by broker
 };
 
 // A cancellation removes the new replicas, also those that are in sync. It is safe if it leaves an in-sync replica,

@@ -51,16 +51,10 @@ TEST(Schedule, starts_a_move_only_when_an_earlier_one_has_made_room) {
   }
 }
 
-TEST(Schedule, keeps_a_request_and_a_list_of_throttled_replicas_within_their_limits) {
+TEST(Schedule, keeps_a_request_within_its_limit) {
   Model model = model_with("---");
   add_partitions(model, 3000, {0, 1});
-  const Settings many{.max_moves_per_broker = 100'000};
   EXPECT_EQ(Schedule(model, {}, moves_to(model, {{1, 0}})).take_wave({}, always).size(), Schedule::max_moves_per_wave);
-  Schedule schedule(model, many, moves_to(model, {{0, 2}}));
-  const std::vector<Move> first = schedule.take_wave({}, always);
-  EXPECT_EQ(first.size(), Schedule::max_throttled_replicas / 2);
-  schedule.on_finished(first[0]);
-  EXPECT_EQ(schedule.take_wave({}, always).size(), 1U);
 }
 
 }  // namespace schedule_test

@@ -5,9 +5,70 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
+#include "common/base/crc32c.h"
 #include "common/base/parse_number.h"
+#include "common/config/table.h"
 
 namespace castellan::balance {
+
+namespace {
+
+// A list has only entries PARTITION:BROKER. The owner of partition P is the "broker" of this number minus P.
+constexpr int32_t owner_base = INT32_MAX - 1;
+
+using ListEntries = std::set<std::pair<int32_t, int32_t>>;
+
+// Without the mark.
+ListEntries entries_of(const std::string& list) {
+  ListEntries entries;
+  for (const std::string_view entry : config::split_list(list)) {
+    const auto partition = parse_number<int32_t>(entry.substr(0, entry.find(':')));
+    const auto broker = parse_number<int32_t>(entry.substr(entry.find(':') + 1));
+    if (partition && broker && *partition >= 0 && *partition <= owner_base) entries.emplace(*partition, *broker);
+  }
+  return entries;
+}
+
+int32_t partition_of_entry(int32_t number) { return std::min(number, owner_base - number); }
+
+}  // namespace
+
+Owner owner_for_goal(std::string_view goal) { return static_cast<Owner>(crc32c(as_bytes(goal)) % INT32_MAX) + 1; }
+
+std::optional<Owner> owner_of(const config::ConfigMap& settings, int32_t index) {
+  for (const char* key : throttle_lists) {
+    const auto list = settings.find(key);
+    if (list == settings.end() || !marks_partition(list->second, index)) continue;
+    const std::string prefix = fmt::format(",{}:", owner_base - index);
+    const size_t at = list->second.find(prefix);
+    if (at == std::string::npos) return controllers_move;
+    const std::string_view rest = std::string_view(list->second).substr(at + prefix.size());
+    return parse_number<Owner>(rest.substr(0, rest.find(','))).value_or(controllers_move);
+  }
+  return std::nullopt;
+}
+
+std::string with_own_entries(const std::string& current, Owner owner, const std::string& own) {
+  const ListEntries before = entries_of(current);
+  ListEntries after = entries_of(own);
+  for (const auto& entry : before) {
+    const std::pair owners_entry(owner_base - partition_of_entry(entry.first), owner);
+    if (!before.contains(owners_entry) && !after.contains(owners_entry)) after.insert(entry);
+  }
+  if (after.empty()) return {};
+  if (after == before) return current;
+  std::string list(list_mark);
+  for (const auto& [partition, broker] : after) list += fmt::format(",{}:{}", partition, broker);
+  return list;
+}
+
+bool covers(const std::string& operators, const std::string& marked) {
+  ListEntries replicas = entries_of(marked);
+  std::erase_if(replicas, [](const auto& entry) { return partition_of_entry(entry.first) != entry.first; });
+  return operators == "*" || std::ranges::includes(entries_of(operators), replicas);
+}
 
 bool marks_partition(std::string_view list, int32_t index) {
   return is_marked(list) && list.contains(fmt::format(",{}:", index));
@@ -19,6 +80,7 @@ std::map<std::string, config::ConfigMap> lists_for(std::span<const ThrottledMove
     for (const auto& [key, brokers] : {std::pair(leader_list, &move.senders), {follower_list, &move.receivers}}) {
       std::string& list = lists[move.topic].try_emplace(key, list_mark).first->second;
       for (const int32_t id : *brokers) list += fmt::format(",{}:{}", move.index, id);
+      if (move.owner != controllers_move) list += fmt::format(",{}:{}", owner_base - move.index, move.owner);
     }
   }
   return lists;

@@ -26,6 +26,14 @@ inline bool is_marked(std::string_view list) { return list.starts_with(list_mark
 // The list is marked, and has a replica of that partition.
 bool marks_partition(std::string_view list, int32_t index);
 
+// Who has started a move. A command's number follows from its goal, so the same command resumes its moves.
+using Owner = int32_t;
+// A marked move without an owner's entry is the controller's. Earlier releases wrote no such entries.
+inline constexpr Owner controllers_move = 0;
+Owner owner_for_goal(std::string_view goal);
+// None unless a marked list among these settings of a topic names the partition.
+std::optional<Owner> owner_of(const config::ConfigMap& settings, int32_t index);
+
 struct ThrottledMove {
   std::string topic;
   int32_t index = 0;
@@ -33,10 +41,16 @@ struct ThrottledMove {
   BrokerIds receivers;
   int32_t leader = -1;
   int64_t bytes_per_second = 0;
+  Owner owner = controllers_move;
 };
 
 // The marked lists for exactly these moves, by topic.
 std::map<std::string, config::ConfigMap> lists_for(std::span<const ThrottledMove> moves);
+// Replaces the owner's entries in the marked or empty list `current` by those of `own`, and keeps the others.
+// It returns `current` if that has the same entries, and an empty text if no entry is left.
+std::string with_own_entries(const std::string& current, Owner owner, const std::string& own);
+// The operator's list throttles each replica that the marked list names.
+bool covers(const std::string& operators, const std::string& marked);
 // The rate with which each broker of these moves would only keep up with the producers.
 std::map<int32_t, int64_t> writes_by_broker(std::span<const ThrottledMove> moves);
 // The margin lets the new replicas catch up.

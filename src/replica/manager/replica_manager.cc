@@ -326,6 +326,7 @@ void ReplicaManager::remove(const TopicIdPartition& id) {
   listener_.on_removed(id);
   if (led && partition->is_internal()) listener_.on_leadership(*partition, false);
   partition->waiting.look();
+  const int64_t bytes = partition->offline() ? 0 : static_cast<int64_t>(partition->log()->segments().bytes());
   const bool was_offline = partition->set_offline(Replica::Removed{}, "it is deleted") == nullptr;
   partition->set_reopening(nullptr);
   // A replica that has missed an election may have records that its successors lack. The metadata log tells.
@@ -336,7 +337,7 @@ void ReplicaManager::remove(const TopicIdPartition& id) {
                                         (was_offline || now->leader_epoch().value > known.leader_epoch().value + 1) &&
                                         !image::contains(known.adding(), context_.node_id);
   if (may_have_missed_election) logs_.set_folder_aside(*partition);
-  else logs_.delete_folders(*partition, was_offline);
+  else logs_.delete_folders(*partition, was_offline, bytes);
 }
 
 }  // namespace castellan::store

@@ -29,7 +29,8 @@ void ReplicaManager::collect_removals(Partition& partition) {
 
 Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<log::Log>& log,
                                          LogDirectories::Directory& directory) {
-  TRY_VOID(logs_.delete_folder(partition, *directories().by_path(partition.directory())));
+  const auto bytes = static_cast<int64_t>(log->segments().bytes());
+  TRY_VOID(logs_.delete_folder(partition, *directories().by_path(partition.directory()), bytes));
   logs_.sync_renamed();
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);

@@ -66,7 +66,13 @@ CommandLine balance_command_line() {
                 {"--to", "", value, true, 0, "The new replication factor.", int32}})},
        {"can-stop",
         "Checks that each partition keeps min.insync.replicas, and the quorum its majority, without these nodes.",
-        {brokers, server, from, config, json, timeout}},
+        {brokers,
+         server,
+         from,
+         config,
+         json,
+         timeout,
+         {"--exclude-topics", "", value, false, 0, "A regular expression for topics that may become unavailable."}}},
        {"cancel", "Cancels all reassignments, and removes the balancer's throttles.", {server, config, json}}}};
 }
 

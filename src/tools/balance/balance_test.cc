@@ -93,5 +93,34 @@ TEST(Balance, estimates_the_time_left_from_the_average_rate) {
   EXPECT_EQ(estimate.text(1024, start + std::chrono::hours(9)), "1.0 KiB left, about 3.0 h");
 }
 
+TEST(Balance, can_stop_names_the_excluded_partitions_and_accepts_their_outage) {
+  EXPECT_TRUE(run_on(three_brokers, {"can-stop", "--brokers", "2", "--exclude-topics", "a"}).err.starts_with("b-0: "));
+  const Output output = run_on(three_brokers, {"can-stop", "--brokers", "2", "--exclude-topics", "a|b"});
+  EXPECT_TRUE(output.code == 0 && output.out.starts_with("a-0, b-0: The excluded")) << output.out;
+}
+
+TEST(Balance, takes_replicas_from_an_internal_topic_only_if_it_is_named) {
+  constexpr std::string_view model = R"({"brokers": [{"id": 1}, {"id": 2}],
+    "partitions": [{"topic": "__consumer_offsets", "partition": 0, "replicas": [1, 2]}]})";
+  const Output output = run_on(model, {"replication-factor", "--topics", ".*", "--to", "1"});
+  EXPECT_TRUE(output.code == 2 && output.err.starts_with("__consumer_offsets: An internal topic")) << output.err;
+  EXPECT_EQ(run_on(model, {"replication-factor", "--topics", "__consumer_offsets", "--to", "1"}).code, 0);
+}
+
+TEST(Balance, warns_when_a_whole_rack_is_drained) {
+  constexpr std::string_view model = R"({"partitions": [{"topic": "a", "partition": 0, "replicas": [1, 2]}],
+    "brokers": [{"id": 1, "rack": "x"}, {"id": 2, "rack": "y"}, {"id": 3, "rack": "y"}]})";
+  EXPECT_TRUE(run_on(model, {"drain", "--brokers", "1"}).out.starts_with("Warning: a-0: "));
+}
+
+TEST(Balance, status_counts_the_leaders_that_lead_now) {
+  const Output output = run_on(R"({"brokers": [{"id": 1}, {"id": 2}], "partitions": [
+      {"topic": "a", "partition": 0, "replicas": [1, 2]}, {"topic": "a", "partition": 1, "replicas": [1, 2]},
+      {"topic": "a", "partition": 2, "replicas": [2, 1], "leader": 1},
+      {"topic": "a", "partition": 3, "replicas": [2, 1], "leader": 1}]})",
+                               {"status"});
+  EXPECT_TRUE(output.code == 2 && output.err.starts_with("Broker 2 leads 2 partitions fewer")) << output.err;
+}
+
 }  // namespace balance_test
 }  // namespace castellan::cli

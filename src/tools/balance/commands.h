@@ -30,7 +30,7 @@ Result<void> undrain(Session& session);
 Result<void> cancel(Session& session);
 
 // directory_drain.cc
-Result<void> drain_directory(Session& session, int32_t broker, const std::string& path);
+Result<void> drain_directory(Session& session, int32_t broker, const std::string& given_path);
 
 // can_stop.cc
 Result<void> can_stop(Session& session);

@@ -10,10 +10,14 @@
 #include "tools/balance/commands.h"
 #include "tools/balance/cordons.h"
 #include "tools/balance/mover.h"
+#include "tools/balance/safety.h"
 
 namespace castellan::cli::balancer {
 
 namespace {
+
+// A broker ends a copy that fails, and only logs the reason.
+constexpr int max_directory_attempts = 3;
 
 struct DirectoryMove {
   Partition partition;
@@ -23,6 +27,8 @@ struct DirectoryMove {
 
 struct DirectoryPlan {
   std::vector<DirectoryMove> waiting;  // the largest first
+  Partitions without_room;             // running copies that would fill a disk beyond the limit
+  Names too_large;                     // replicas that fit nowhere
   size_t running = 0;
   int64_t bytes_left = 0;
 };
@@ -38,17 +44,17 @@ Result<DirectoryPlan> plan_directory(Session& session, int32_t broker, const std
   std::map<std::string, int64_t> room;
   for (const LogDir& directory : directories) {
     if (&directory == drained) continue;
-    int64_t used = directory.bytes();
-    int64_t capacity = used + directory.free_bytes;
+    int64_t left = directory.disk().room_after_deletions(session.settings.disk_limit_percent);
     for (const auto& [key, copied] : directory.future_replicas) {
       const auto moving = unplaced.extract(key);
-      used += moving ? moving.mapped() : copied;
-      capacity += copied;
-      plan.running += moving ? 1 : 0;
-      plan.bytes_left -= moving ? std::min(copied, moving.mapped()) : 0;
+      if (!moving) continue;
+      ++plan.running;
+      plan.bytes_left -= std::min(copied, moving.mapped());
+      const int64_t missing = std::max<int64_t>(moving.mapped() - copied, 0);
+      if (missing > left) plan.without_room.push_back(key);
+      else left -= missing;
     }
-    const balance::Broker disk{.capacity = directory.free_bytes < 0 ? balance::Broker::unknown_capacity : capacity};
-    if (directory.accepts_replicas()) room[directory.path] = disk.disk_limit(session.settings) - used;
+    if (directory.accepts_replicas()) room[directory.path] = left;
   }
   if (room.empty())
     return fail(refusal, "Broker {} has no other directory that accepts replicas. Drain the whole broker.", broker);
@@ -56,16 +62,21 @@ Result<DirectoryPlan> plan_directory(Session& session, int32_t broker, const std
   plan.running += drained->future_replicas.size();
   for (const auto& [key, bytes] : unplaced) plan.waiting.push_back({key, bytes});
   std::ranges::stable_sort(plan.waiting, std::greater{}, &DirectoryMove::bytes);
-  Names too_large;
   for (DirectoryMove& move : plan.waiting) {
     const auto roomiest = std::ranges::max_element(room, {}, [](const auto& one) { return one.second; });
-    if (roomiest->second < move.bytes) too_large.push_back(move.partition.text());
+    if (roomiest->second < move.bytes) plan.too_large.push_back(move.partition.text());
     else roomiest->second -= move.bytes;
     move.to = roomiest->first;
   }
-  if (too_large.empty()) return plan;
+  return plan;
+}
+
+Result<void> check_directory_room(const Session& session, int32_t broker, const DirectoryPlan& plan) {
+  Names names = plan.too_large;
+  for (const Partition& key : plan.without_room) names.push_back(key.text());
+  if (names.empty()) return {};
   return fail(refusal, "{}: No other disk of broker {} has room below its limit of {} %. Drain the whole broker.",
-              balance::first_names(too_large), broker, session.settings.disk_limit_percent);
+              balance::first_names(names), broker, session.settings.disk_limit_percent);
 }
 
 Result<void> start_directory_move(Admin& admin, int32_t broker, const DirectoryMove& move) {
@@ -75,7 +86,7 @@ Result<void> start_directory_move(Admin& admin, int32_t broker, const DirectoryM
   TRY(const auto response,
       admin.ask<wire::AlterReplicaLogDirsResponse>("alterReplicaLogDirs", Route::node(broker), request));
   for (const auto& topic : response.results) {
-    const auto started = outcome(first_code(topic.partitions));
+    const auto started = needing("ALTER on the cluster", outcome(first_code(topic.partitions)));
     // The replica may have been deleted or reassigned a moment ago.
     if (started || started.error().code == ErrorCode::REPLICA_NOT_AVAILABLE) continue;
     return fail(started.error().code, "{} cannot move to {}: {}", move.partition.text(), move.to,
@@ -97,33 +108,49 @@ void print_directory_plan(Session& session, const DirectoryPlan& plan) {
 }
 
 Result<void> move_replicas_off(Session& session, int32_t broker, const std::string& path) {
+  std::map<Partition, int> attempts;
   for (Estimate estimate;;) {
-    TRY(const DirectoryPlan plan, plan_directory(session, broker, path));
+    TRY(DirectoryPlan plan, plan_directory(session, broker, path));
+    // A move to the replica's own directory cancels its copy. Apache Kafka refuses that while the directory is
+    // cordoned.
+    for (const Partition& key : plan.without_room) {
+      if (const auto cancelled = start_directory_move(session.admin(), broker, {key, 0, path}); !cancelled)
+        session.say("A copy that lacks room is not cancelled. " + cancelled.error().message);
+    }
+    TRY_VOID(check_directory_room(session, broker, plan));
+    // The final check names the replicas that are given up here.
+    std::erase_if(plan.waiting,
+                  [&](const DirectoryMove& move) { return attempts[move.partition] == max_directory_attempts; });
     if (plan.waiting.empty() && plan.running == 0) return {};
     size_t running = plan.running;
     for (const DirectoryMove& move : plan.waiting) {
       if (std::cmp_greater_equal(running++, session.settings.max_moves_per_broker)) break;
+      ++attempts[move.partition];
       TRY_VOID(start_directory_move(session.admin(), broker, move));
     }
     if (session.is_progress_due()) {
       session.show_progress(
           fmt::format("Replicas: {}. {}.", plan.running + plan.waiting.size(), estimate.text(plan.bytes_left)));
     }
-    // A broker refuses the move back into a cordoned directory, which would cancel a copy.
     TRY_VOID(session.pause("The copies that have begun end by themselves. Run the command again to continue."));
   }
 }
 
 }  // namespace
 
-Result<void> drain_directory(Session& session, int32_t broker, const std::string& path) {
+Result<void> drain_directory(Session& session, int32_t broker, const std::string& given_path) {
   balance::Model model;
   TRY(model.brokers, describe_brokers(session.admin()));
   TRY_VOID(check_brokers_exist({broker}, model));
+  TRY(const auto directories, describe_log_dirs(session.admin(), broker, Partitions()));
+  TRY(const LogDir* drained, find_log_dir(directories, broker, given_path));
+  const std::string& path = drained->path;
   TRY(const DirectoryPlan plan, plan_directory(session, broker, path));
+  TRY_VOID(check_directory_room(session, broker, plan));
   if (session.is_dry_run()) {
     print_directory_plan(session, plan);
-    return {};
+    TRY(const Names objections, objections_for_metadata_log(session, broker, path));
+    return refuse_for(objections);
   }
   catch_interrupts();
   TRY_VOID(cordon(session, broker, path));
@@ -133,8 +160,13 @@ Result<void> drain_directory(Session& session, int32_t broker, const std::string
   const auto ended = throttles.end_directory_limit(broker);
   TRY_VOID(moved);
   TRY_VOID(ended);
+  TRY_VOID(throttles.remove_unneeded());
+  TRY(Names lines, objections_to_empty_directory(session, broker, path));
+  TRY(const Names of_metadata_log, objections_for_metadata_log(session, broker, path));
+  std::ranges::copy(of_metadata_log, std::back_inserter(lines));
+  TRY_VOID(refuse_for(lines));
   session.say(fmt::format("{} of broker {} has no replicas.", path, broker));
-  return throttles.remove_unneeded();
+  return {};
 }
 
 }  // namespace castellan::cli::balancer

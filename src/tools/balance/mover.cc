@@ -3,24 +3,15 @@
 
 #include "tools/balance/mover.h"
 
-#include "common/base/parse_number.h"
-
 namespace castellan::cli::balancer {
 
 namespace {
 
-constexpr std::chrono::seconds measurement_interval{3};
-
-Ids added_by(const Survey& survey, const balance::Move& move) {
-  return balance::without(move.replicas, survey.model.partitions[move.partition].replicas);
-}
-
-// The topics of a survey of a cluster, and the partitions of each, are sorted.
-const balance::Partition* find_partition(const Survey& survey, const Partition& key) {
-  const auto key_of = [&](const balance::Partition& one) { return survey.key_of(one); };
-  const auto found = std::ranges::lower_bound(survey.model.partitions, key, {}, key_of);
-  return found != survey.model.partitions.end() && key_of(*found) == key ? &*found : nullptr;
-}
+// The disks and throttles are read this often, and whenever a reassignment has ended.
+constexpr std::chrono::seconds step_interval{1};
+constexpr std::chrono::seconds stall_warning_time{30};
+constexpr std::chrono::minutes max_stall_time{5};
+constexpr std::string_view how_to_continue = "Run the command again to continue.";
 
 }  // namespace
 
@@ -37,199 +28,188 @@ std::string Estimate::text(int64_t bytes_left, std::chrono::steady_clock::time_p
 }
 
 Result<void> Mover::adopt(const Survey& survey) {
-  TRY(const std::set<Partition> marked, throttles_.marked_among(survey.running));
-  for (const Partition& key : marked) {
-    const balance::Partition* partition = find_partition(survey, key);
-    const Reassignment& running = survey.running.at(key);
-    // A drain has cancelled those that add a replica to its brokers, if it could.
-    if (!partition || balance::has_any(running.adding, session_.brokers)) continue;
-    own_[key] = {{key.topic, key.index, balance::without(running.replicas, running.adding), running.adding,
-                  partition->leader, partition->bytes_per_second},
-                 partition->bytes};
-  }
-  return own_.empty() ? Result<void>{} : update_throttles();
+  if (survey.running.empty()) return {};
+  TRY(const Reassignments running, running_reassignments(session_.admin()));
+  TRY(const balance::Observation observation, observe_moves(session_.admin(), running));
+  own_.adopt(observation);
+  return throttles_.cover(own_.throttled(), observation, Throttles::Occasion::start);
 }
 
-Result<void> Mover::update_throttles() {
-  std::vector<ThrottledMove> moves;
-  for (const auto& [key, own] : own_) {
-    if (!own.throttled.receivers.empty()) moves.push_back(own.throttled);
+void Mover::avoid_failed_receivers(Survey& survey) const {
+  for (uint32_t at = 0; !failed_receivers_.empty() && at < survey.model.partitions.size(); ++at) {
+    const auto failed = failed_receivers_.find(survey.key_of(survey.model.partitions[at]));
+    if (failed != failed_receivers_.end()) survey.model.avoided[at] = failed->second;
   }
-  return throttles_.cover(moves);
 }
 
-// Producers may begin to write faster at any time, and the throttle must follow.
-Result<void> Mover::measure_writes() {
-  std::map<int32_t, Partitions> by_leader;
-  for (const auto& [key, own] : own_) by_leader[own.throttled.leader].push_back(key);
-  for (const auto& [leader, keys] : by_leader) {
-    const auto directories = describe_log_dirs(session_.admin(), leader, keys).value_or(std::vector<LogDir>());
-    const auto now = std::chrono::steady_clock::now();
-    for (const LogDir& directory : directories) {
-      for (const auto& [key, size] : directory.replicas) {
-        if (!own_.contains(key)) continue;
-        OwnMove& own = own_.at(key);
-        const auto growth = static_cast<double>(std::max<int64_t>(size - std::exchange(own.bytes, size), 0));
-        if (const auto before = std::exchange(own.measured_at, now)) {
-          own.throttled.bytes_per_second =
-              static_cast<int64_t>(growth / std::chrono::duration<double>(now - *before).count());
-        }
-      }
-    }
-  }
-  next_measurement_ = client::Deadline::in(measurement_interval);
-  return update_throttles();
-}
-
-Result<std::vector<balance::Move>> Mover::next_wave(const Reassignments& running, const Partitions& awaited) {
-  const balance::Model& model = survey_->model;
-  TRY(const Ids live, running_brokers(session_.admin()));
-  std::set<int32_t> waited_for;
-  const auto are_live = [&](const Ids& brokers) {
-    const Ids fenced = balance::without(brokers, live);
-    waited_for.insert(fenced.begin(), fenced.end());
-    return fenced.empty();
-  };
-  std::vector<balance::Transfer> transfers;
-  for (const auto& [key, reassignment] : running) {
-    const balance::Partition* partition = find_partition(*survey_, key);
-    // Nothing is sent to a fenced broker, so it must not use up the sender's limit.
-    const Ids receivers = balance::without(reassignment.adding, balance::without(reassignment.adding, live));
-    if (!receivers.empty()) transfers.push_back({partition ? partition->leader : -1, receivers});
-    if (own_.contains(key) || std::ranges::binary_search(awaited, key))
-      are_live(balance::without(reassignment.replicas, reassignment.removing));
-  }
-  is_copying_ = !transfers.empty();
-  // A broker that has failed since the survey needs the others' capacity to catch up.
-  Ids ran_at_survey;
-  for (const balance::Broker& broker : model.brokers) {
-    if (broker.accepts_replicas()) ran_at_survey.push_back(broker.id);
-  }
-  auto wave = schedule_->take_wave(transfers, [&](const balance::Move& move) {
-    return are_live(move.rule <= balance::Rule::replication_factor ? added_by(*survey_, move) : ran_at_survey);
-  });
-  waited_for_.assign(waited_for.begin(), waited_for.end());
-  return wave;
-}
-
-Result<void> Mover::start(const std::vector<balance::Move>& wave) {
-  Partitions keys;
-  for (const balance::Move& move : wave) keys.push_back(survey_->key_of(survey_->model.partitions[move.partition]));
-  TRY(const Topics topics, some_topics(session_.admin(), topics_of(keys)));
-  ReassignmentTargets targets;
-  bool changes_factor = false;
-  for (size_t at = 0; at < wave.size(); ++at) {
-    const balance::Move& move = wave[at];
-    const balance::Partition& partition = survey_->model.partitions[move.partition];
-    const PartitionState* now = topics.find(keys[at]);
-    const bool has_lost_a_replica = now && move.rule >= balance::Rule::spread && now->isr.size() < now->replicas.size();
-    if (!now || now->replicas != partition.replicas || now->leader < 0 || has_lost_a_replica) {
-      schedule_->on_abandoned(move);
+Result<void> Mover::follow(const balance::Observation& observation, MonotonicTime now) {
+  using Outcome = balance::OwnMoves::Ended::Outcome;
+  Partitions gone = own_.partitions();
+  std::erase_if(gone, [&](const Partition& key) { return observation.reassignments.contains(key); });
+  TRY(const ObservedPartitions states, observe_partitions(session_.admin(), gone));
+  const auto replicas_of = [&](const Partition& key) { return states.at(key).replicas; };
+  Names cancelled;
+  for (const auto& [key, result, move] : own_.follow(observation, replicas_of, now)) {
+    if (result == Outcome::cancelled) cancelled.push_back(key.text());
+    if (result == Outcome::changed) session_.say(key.text() + ": Someone else has changed or deleted the partition.");
+    if (!move) continue;
+    if (result != Outcome::finished) {
+      schedule_->on_abandoned(*move);
       continue;
     }
-    own_[keys[at]] = {{keys[at].topic, keys[at].index, partition.replicas, added_by(*survey_, move), now->leader,
-                       partition.bytes_per_second},
-                      partition.bytes,
-                      move};
-    targets[keys[at]] = move.replicas;
-    changes_factor |= move.rule == balance::Rule::replication_factor;
+    schedule_->on_finished(*move);
+    ++finished_;
+    copied_bytes_ += balance::copied_bytes(survey_->model, *move);
   }
-  // The throttles precede the reassignments in the metadata log, so no broker copies without them.
-  TRY_VOID(update_throttles());
-  TRY(const auto refused, alter_reassignments(session_.admin(), targets, changes_factor));
-  for (const auto& [key, replicas] : targets) {
-    const balance::Move move = own_.at(key).move.value_or(balance::Move());
-    if (!refused.contains(key)) {
-      ++started_;
-      started_bytes_ += copied_bytes(survey_->model, move);
-      continue;
-    }
-    const Error& error = refused.at(key);
-    // Only a running broker shows its cordon.
-    const char* advice =
-        error.code == ErrorCode::INVALID_REPLICA_ASSIGNMENT ? " If that broker is down, drain it too." : "";
-    session_.say_once(fmt::format("The controller refuses to move {}: {}{}", key.text(), error.message, advice));
-    schedule_->on_abandoned(move);
-    own_.erase(key);
+  if (cancelled.empty()) return {};
+  return fail(refusal, "{}: Another command or the controller has cancelled the move, so this command stops. {}",
+              balance::first_names(cancelled), how_to_continue);
+}
+
+Result<void> Mover::stop(const std::vector<balance::Obstacle>& obstacles, const balance::Observation& observation) {
+  ObservedPartitions stopped;
+  for (const balance::Obstacle& obstacle : obstacles) {
+    failed_receivers_[obstacle.partition].push_back(obstacle.broker);
+    session_.say(failures_.emplace_back(fmt::format("{}: The move must stop, because {}.", obstacle.partition.text(),
+                                                    obstacle.reason(session_.settings))));
+    stopped.insert(*observation.reassignments.find(obstacle.partition));
+  }
+  TRY_VOID(cancel_reassignments(session_, stopped));
+  for (const auto& [key, partition] : stopped) {
+    if (const auto move = own_.remove(key)) schedule_->on_abandoned(*move);
   }
   return {};
 }
 
-void Mover::show_progress(const Reassignments& running) {
-  std::map<int32_t, Partitions> by_receiver;
-  int64_t left = schedule_->waiting_bytes();
-  for (const auto& [key, own] : own_) {
-    left += own.bytes * std::ssize(own.throttled.receivers);
-    for (const int32_t id : balance::without(own.throttled.receivers, waited_for_)) by_receiver[id].push_back(key);
-  }
-  for (const auto& [id, keys] : by_receiver) {
-    for (const LogDir& directory : describe_log_dirs(session_.admin(), id, keys).value_or(std::vector<LogDir>())) {
-      for (const auto& [key, copied] : directory.replicas)
-        left -= own_.contains(key) ? std::min(copied, own_.at(key).bytes) : 0;
+Result<void> Mover::start(const std::vector<balance::Move>& wave, const balance::Executor& executor,
+                          const balance::Observation& observation) {
+  Partitions keys;
+  for (const balance::Move& move : wave) keys.push_back(survey_->key_of(survey_->model.partitions[move.partition]));
+  TRY(const ObservedPartitions states, observe_partitions(session_.admin(), keys));
+  ReassignmentTargets targets;
+  bool changes_factor = false;
+  for (size_t at = 0; at < wave.size(); ++at) {
+    const balance::Move& move = wave[at];
+    if (!executor.may_start(survey_->model, move, states.at(keys[at]))) {
+      schedule_->on_abandoned(move);
+      continue;
     }
+    own_.add(survey_->model, move);
+    targets[keys[at]] = move.replicas;
+    changes_factor |= move.rule == balance::Rule::replication_factor;
   }
-  session_.show_progress(fmt::format("Moves: {} running, {} waiting. {}.", running.size(), schedule_->waiting().size(),
-                                     estimate_.text(left)));
+  // The throttles precede the reassignments in the metadata log, so no broker copies without them.
+  TRY_VOID(throttles_.cover(own_.throttled(), observation, Throttles::Occasion::start));
+  TRY(const auto refused, alter_reassignments(session_.admin(), targets, changes_factor));
+  for (const auto& [key, error] : refused) {
+    // Only a running broker shows its cordon.
+    const char* advice =
+        error.code == ErrorCode::INVALID_REPLICA_ASSIGNMENT ? " If that broker is down, drain it too." : "";
+    session_.say_once(fmt::format("The controller refuses to move {}: {}{}", key.text(), error.message, advice));
+    if (const auto move = own_.remove(key)) schedule_->on_abandoned(*move);
+  }
+  next_step_ = client::Deadline::in({});
+  return {};
+}
+
+void Mover::report_waits(const balance::Executor& executor, const balance::Observation& observation,
+                         const Partitions& awaited) {
+  Ids fenced = executor.awaited_brokers();
+  for (const auto& [key, move] : observation.reassignments) {
+    if (!own_.owns(key, move) && !std::ranges::binary_search(awaited, key)) continue;
+    std::ranges::copy_if(move.target(), std::back_inserter(fenced),
+                         [&](int32_t id) { return !observation.brokers.contains(id); });
+  }
+  for (const int32_t id : fenced)
+    session_.say_once(
+        fmt::format("Moves may wait for broker {}, which is fenced. If it will not return, press Ctrl-C.", id));
+  for (const balance::Obstacle& obstacle : executor.obstacles()) {
+    if (obstacle.is_harmful() || obstacle.kind == balance::Obstacle::Kind::no_leader)
+      session_.say_once(fmt::format("{}: The reassignment is stuck, because {}.", obstacle.partition.text(),
+                                    obstacle.reason(session_.settings)));
+  }
+  if (executor.awaits_deletions()) session_.say_once("Moves wait until a broker has removed its deleted replicas.");
+  if (own_.empty() && executor.is_copying())
+    session_.say_once(
+        "This command waits for reassignments that it has not started. `castellan balance status` lists them.");
+}
+
+Result<void> Mover::check_progress(size_t running, MonotonicTime now) {
+  const Duration stalled = own_.stalled_for(now);
+  if (stalled < stall_warning_time) {
+    if (!session_.is_progress_due()) return {};
+    session_.show_progress(fmt::format("Moves: {} running, {} waiting. {}.", running, schedule_->waiting().size(),
+                                       estimate_.text(own_.missing_bytes() + schedule_->waiting_bytes())));
+    return {};
+  }
+  Names names;
+  for (const Partition& key : own_.partitions()) names.push_back(key.text());
+  const std::string line =
+      fmt::format("{}: Nothing was copied for {} s. Check the logs of the leader and the receiver.",
+                  balance::first_names(names), stalled / std::chrono::seconds(1));
+  if (stalled >= max_stall_time) return refuse_for({line});
+  if (session_.is_progress_due()) session_.show_progress(line);
+  return {};
+}
+
+Result<bool> Mover::step(const Reassignments& running, const Partitions& awaited) {
+  TRY(const balance::Observation observation, observe_moves(session_.admin(), running));
+  const MonotonicTime now{Duration(std::chrono::steady_clock::now().time_since_epoch()).count()};
+  TRY_VOID(follow(observation, now));
+  next_step_ = client::Deadline::in(own_.is_in_doubt() ? std::chrono::seconds(0) : step_interval);
+  balance::Executor executor(observation, session_.settings);
+  if (const auto obstacles = own_.to_stop(executor.obstacles(), now); !obstacles.empty()) {
+    TRY_VOID(stop(obstacles, observation));
+    return true;
+  }
+  if (const auto wave = own_.is_in_doubt() ? std::vector<balance::Move>() : executor.take_wave(*schedule_);
+      !wave.empty()) {
+    TRY_VOID(start(wave, executor, observation));
+    return true;
+  }
+  TRY_VOID(throttles_.cover(own_.throttled(), observation, Throttles::Occasion::check));
+  const bool awaits = std::ranges::any_of(awaited, [&](const Partition& key) { return running.contains(key); });
+  const bool may_start_later =
+      executor.is_copying() || executor.awaits_deletions() || !executor.awaited_brokers().empty();
+  if (own_.empty() && !awaits && (schedule_->waiting().empty() || !may_start_later)) return false;
+  report_waits(executor, observation, awaited);
+  TRY_VOID(check_progress(running.size(), now));
+  return true;
 }
 
 Result<void> Mover::run(const Survey& survey, std::vector<balance::Move> moves, const Partitions& awaited) {
   survey_ = &survey;
-  schedule_.emplace(survey.model, session_.settings, std::move(moves));
+  schedule_ = std::make_unique<balance::Schedule>(survey.model, session_.settings, std::move(moves));
   estimate_ = {};
-  for (;;) {
-    TRY(const Reassignments running, list_reassignments(session_.admin()));
-    const size_t ended = std::erase_if(own_, [&](const auto& own) {
-      if (running.contains(own.first)) return false;
-      if (own.second.move) schedule_->on_finished(*own.second.move);
-      return true;
-    });
-    const bool awaits = std::ranges::any_of(awaited, [&](const Partition& key) { return running.contains(key); });
-    if (own_.empty() && !awaits && schedule_->waiting().empty()) return {};
-    TRY_VOID(session_.check_may_continue("Run the command again to continue."));
-    TRY(const auto wave, next_wave(running, awaited));
-    if (!wave.empty()) {
-      TRY_VOID(start(wave));
-      continue;
+  for (size_t count = SIZE_MAX;;) {
+    TRY_VOID(session_.check_may_continue(how_to_continue));
+    TRY(const Reassignments running, running_reassignments(session_.admin()));
+    if (std::exchange(count, running.size()) != running.size() || next_step_.over()) {
+      TRY(const bool has_work, step(running, awaited));
+      if (!has_work) return {};
     }
-    // The moves that are left need room that skipped moves would have made.
-    if (own_.empty() && !awaits && !is_copying_ && waited_for_.empty()) return {};
-    if (next_measurement_.over()) TRY_VOID(measure_writes());
-    if (ended > 0) TRY_VOID(update_throttles());
-    for (const int32_t id : waited_for_) {
-      session_.say_once(
-          fmt::format("Moves may wait for broker {}, which is fenced. If it will not return, press Ctrl-C.", id));
-    }
-    if (session_.is_progress_due()) show_progress(running);
-    TRY_VOID(session_.pause("Run the command again to continue."));
+    TRY_VOID(session_.pause(how_to_continue));
   }
 }
 
 Result<void> Mover::end() {
   const auto cancelled = [this]() -> Result<void> {
     if (own_.empty() || session_.is_for_chart) return {};
-    TRY(Reassignments running, list_reassignments(session_.admin()));
-    std::erase_if(running, [this](const auto& move) { return !own_.contains(move.first); });
-    own_.clear();
-    return cancel_reassignments(session_, running);
+    TRY(const Reassignments running, running_reassignments(session_.admin()));
+    TRY(ObservedPartitions moves, observe_reassignments(session_.admin(), running));
+    std::erase_if(moves, [this](const auto& move) { return !own_.owns(move.first, move.second); });
+    return cancel_reassignments(session_, moves);
   }();
   const auto removed = throttles_.remove_unneeded();
   return cancelled ? removed : cancelled;
 }
 
 // Without an in-sync replica the controller would elect an unclean leader, if the topic allows that.
-Result<void> cancel_reassignments(Session& session, const Reassignments& reassignments) {
-  constexpr const char* min_isr = "min.insync.replicas";
-  Partitions keys;
-  for (const auto& [key, reassignment] : reassignments) keys.push_back(key);
-  TRY(const Topics topics, some_topics(session.admin(), topics_of(keys)));
-  TRY(TopicSettings settings, describe_topic_settings(session.admin(), topics_of(keys), {min_isr}));
+Result<void> cancel_reassignments(Session& session, const ObservedPartitions& reassignments) {
   ReassignmentTargets targets;
   Names kept;
   for (const auto& [key, move] : reassignments) {
-    const PartitionState* now = topics.find(key);
-    const Ids isr = now ? now->isr : Ids();
-    const size_t needed = parse_number<size_t>(settings[key.topic][min_isr]).value_or(1);
-    if (balance::is_safe_to_cancel(move.replicas, move.adding, isr, needed)) targets[key] = std::nullopt;
+    if (balance::is_safe_to_cancel(move.replicas, move.adding, move.isr, move.min_isr)) targets[key] = std::nullopt;
     else kept.push_back(key.text());
   }
   TRY(const auto refused, alter_reassignments(session.admin(), targets, true));

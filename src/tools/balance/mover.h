@@ -2,11 +2,13 @@
 // Castellan authors
 
 // Runs the moves of a plan as reassignments: throttled, and a limited number for each broker at a time.
-// Blocks. Errors are the cluster's, or the session's refusal after Ctrl-C or the timeout.
+// balance::Executor and balance::OwnMoves make the decisions.
+// Blocks. Errors are the cluster's, or a refusal: after Ctrl-C, the timeout, someone else's cancellation, or a stall.
 
 #pragma once
 
-#include "metadata/balance/schedule.h"
+#include "metadata/balance/own_moves.h"
+#include "tools/balance/observer.h"
 #include "tools/balance/survey.h"
 #include "tools/balance/throttles.h"
 
@@ -24,9 +26,9 @@ class Estimate {
 
 class Mover {
  public:
-  explicit Mover(Session& session) : session_(session), throttles_(session) {}
+  explicit Mover(Session& session) : session_(session), throttles_(session), own_(session.owner()) {}
 
-  // Takes over the reassignments that an earlier command has left, so that they get this command's throttle.
+  // Takes over the reassignments that an earlier run of this command has left, so that they get this run's throttle.
   Result<void> adopt(const Survey& survey);
   bool has_moves() const { return !own_.empty(); }
   // Returns when these moves, the adopted ones and those of the sorted `awaited` have ended. It skips a move whose
@@ -35,38 +37,39 @@ class Mover {
   // Cancels its moves that still run, and removes the throttles that are no longer needed.
   Result<void> end();
 
-  size_t started() const { return started_; }
-  int64_t started_bytes() const { return started_bytes_; }
+  // Keeps the next plan from repeating a move that was stopped.
+  void avoid_failed_receivers(Survey& survey) const;
+  // A line for each move that was stopped.
+  const Names& failures() const { return failures_; }
+  size_t finished() const { return finished_; }
+  int64_t copied_bytes() const { return copied_bytes_; }
 
  private:
-  struct OwnMove {
-    ThrottledMove throttled;
-    int64_t bytes = 0;                  // of one replica
-    std::optional<balance::Move> move;  // none if it was adopted
-    std::optional<std::chrono::steady_clock::time_point> measured_at;
-  };
-
-  Result<std::vector<balance::Move>> next_wave(const Reassignments& running, const Partitions& awaited);
-  Result<void> measure_writes();
-  Result<void> start(const std::vector<balance::Move>& wave);
-  Result<void> update_throttles();
-  void show_progress(const Reassignments& running);
+  // Returns whether there is still something to wait for.
+  Result<bool> step(const Reassignments& running, const Partitions& awaited);
+  Result<void> follow(const balance::Observation& observation, MonotonicTime now);
+  Result<void> stop(const std::vector<balance::Obstacle>& obstacles, const balance::Observation& observation);
+  Result<void> start(const std::vector<balance::Move>& wave, const balance::Executor& executor,
+                     const balance::Observation& observation);
+  void report_waits(const balance::Executor& executor, const balance::Observation& observation,
+                    const Partitions& awaited);
+  Result<void> check_progress(size_t running, MonotonicTime now);
 
   Session& session_;
   Throttles throttles_;
-  std::map<Partition, OwnMove> own_;
-  size_t started_ = 0;
-  int64_t started_bytes_ = 0;
+  balance::OwnMoves own_;
+  std::map<Partition, Ids> failed_receivers_;
+  Names failures_;
+  size_t finished_ = 0;
+  int64_t copied_bytes_ = 0;
   // These are set during run().
   const Survey* survey_ = nullptr;
-  std::optional<balance::Schedule> schedule_;
+  std::unique_ptr<balance::Schedule> schedule_;
   Estimate estimate_;
-  client::Deadline next_measurement_ = client::Deadline::in({});
-  bool is_copying_ = false;  // Some reassignment has a running receiver.
-  Ids waited_for_;           // the fenced brokers that moves wait for
+  client::Deadline next_step_ = client::Deadline::in({});
 };
 
 // Cancels reassignments. It refuses those that would leave a partition with too few in-sync replicas.
-Result<void> cancel_reassignments(Session& session, const Reassignments& reassignments);
+Result<void> cancel_reassignments(Session& session, const ObservedPartitions& reassignments);
 
 }  // namespace castellan::cli::balancer

@@ -7,6 +7,7 @@
 #include "tools/balance/commands.h"
 #include "tools/balance/cordons.h"
 #include "tools/balance/mover.h"
+#include "tools/balance/safety.h"
 
 namespace castellan::cli::balancer {
 
@@ -22,7 +23,7 @@ struct Goal {
   // The command waits for the reassignments of these partitions, also those that it has not started.
   std::function<bool(const Partition&, const Reassignment&)> concerns = [](auto&, auto&) { return true; };
   // It runs once, when the first plan has shown that the goal is possible.
-  std::function<Result<void>(const Survey&)> prepare = [](auto&) { return Result<void>{}; };
+  std::function<Result<void>()> prepare = [] { return Result<void>{}; };
   // A rebalance does what it can. The other commands do all of their work or none.
   bool is_all_or_nothing = true;
 };
@@ -43,8 +44,45 @@ Names unmet(const Session& session, const Survey& survey, const balance::Plan& p
   return describe(survey.model, session.settings, plan.problems);
 }
 
+// The planner allows that if a whole rack leaves, or if a fenced broker is replaced.
+void warn_of_lost_racks(Session& session, const balance::Model& model, const balance::Plan& plan) {
+  const auto racks_of = [&](const Ids& brokers) {
+    std::set<std::string_view> racks;
+    for (const int32_t id : brokers) racks.insert(model.brokers[model.find_broker(id)].rack);
+    return racks.size() - racks.count("");
+  };
+  Names names;
+  for (const balance::Move& move : plan.moves) {
+    const balance::Partition& partition = model.partitions[move.partition];
+    if (move.rule < balance::Rule::racks &&
+        racks_of(move.replicas) < std::min(racks_of(partition.replicas), move.replicas.size()))
+      names.push_back(model.name_of(partition));
+  }
+  if (!names.empty())
+    session.say_once(
+        fmt::format("Warning: {}: The partition will lie in fewer racks than now.", balance::first_names(names)));
+}
+
+// Apache Kafka does not report the deleted replicas that are still on its disks. They look like other files, and rule 3
+// would move further replicas for them.
+Result<Survey> survey_again(Session& session, const Survey& before) {
+  TRY(Survey survey, survey_cluster(session));
+  TRY_VOID(refuse_for(survey.describe_hidden_topics()));
+  for (balance::Broker& broker : survey.model.brokers) {
+    if (!before.directories.contains(broker.id) || !survey.directories.contains(broker.id)) continue;
+    const uint32_t at = before.model.find_broker(broker.id);
+    const auto has_details = [](const LogDir& directory) { return directory.details.has_value(); };
+    if (at == before.model.brokers.size() || std::ranges::any_of(survey.directories.at(broker.id), has_details))
+      continue;
+    const int64_t growth = std::max<int64_t>(broker.other_bytes - before.model.brokers[at].other_bytes, 0);
+    broker.other_bytes -= growth;
+    broker.capacity += growth;
+  }
+  return survey;
+}
+
 Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, balance::Plan& plan, Mover& mover) {
-  TRY_VOID(goal.prepare(survey));
+  TRY_VOID(goal.prepare());
   TRY_VOID(mover.adopt(survey));
   for (int round = 0;; ++round) {
     Partitions awaited;
@@ -60,16 +98,22 @@ Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, 
     if (std::ranges::none_of(plan.moves, is_needed) && awaited.empty() && !mover.has_moves() && !has_just_ended) break;
     if (round == max_rounds) return fail(refusal, "Some partitions have not moved. Run the command again.");
     TRY_VOID(mover.run(survey, std::move(plan.moves), awaited));
-    TRY(survey, survey_cluster(session));
+    TRY(survey, survey_again(session, survey));
+    mover.avoid_failed_receivers(survey);
     TRY(plan, goal.plan(survey));
+    warn_of_lost_racks(session, survey.model, plan);
   }
   TRY_VOID(elect_leaders(session));
-  return refuse_for(unmet(session, survey, plan));
+  if (plan.problems.empty()) return {};
+  Names lines = mover.failures();
+  std::ranges::copy(unmet(session, survey, plan), std::back_inserter(lines));
+  return refuse_for(lines);
 }
 
 // Afterwards `survey` shows the result.
 Result<void> reach(Session& session, const Goal& goal, Survey& survey) {
   TRY(survey, survey_cluster(session));
+  TRY_VOID(refuse_for(survey.describe_hidden_topics()));
   TRY_VOID(check_brokers_exist(session.brokers, survey.model));
   TRY(balance::Plan plan, goal.plan(survey));
   if (goal.is_all_or_nothing && std::ranges::any_of(plan.problems, &balance::Problem::is_impossible)) {
@@ -77,6 +121,7 @@ Result<void> reach(Session& session, const Goal& goal, Survey& survey) {
     lines.emplace_back("Nothing was changed.");
     return refuse_for(lines);
   }
+  warn_of_lost_racks(session, survey.model, plan);
   if (session.is_dry_run()) {
     print_plan(session, survey, plan);
     return refuse_for(unmet(session, survey, plan));
@@ -88,7 +133,7 @@ Result<void> reach(Session& session, const Goal& goal, Survey& survey) {
   const auto ended = mover.end();
   if (moved && ended) {
     session.say(
-        fmt::format("Partitions changed: {}. Bytes copied: {}.", mover.started(), size_text(mover.started_bytes())));
+        fmt::format("Partitions changed: {}. Bytes copied: {}.", mover.finished(), size_text(mover.copied_bytes())));
   }
   if (moved || ended) return moved ? ended : moved;
   return fail(moved.error().code, "{}\n{}", moved.error().message, ended.error().message);
@@ -96,44 +141,38 @@ Result<void> reach(Session& session, const Goal& goal, Survey& survey) {
 
 Result<void> empty_brokers(Session& session) {
   const Ids& brokers = session.brokers;
-  const auto plan = [&](Survey& survey) -> Result<balance::Plan> {
-    for (balance::Broker& broker : survey.model.brokers) broker.cordoned |= balance::contains(brokers, broker.id);
-    return plan_drain(survey.model, session.settings, brokers);
+  const auto plan = [&](Survey& latest) -> Result<balance::Plan> {
+    for (balance::Broker& broker : latest.model.brokers) broker.cordoned |= balance::contains(brokers, broker.id);
+    return plan_drain(latest.model, session.settings, brokers);
   };
-  // Such a reassignment copies in vain, and never ends if its receiver is dead.
-  const auto arriving = [&](const Survey& survey) {
-    Reassignments found = survey.running;
-    std::erase_if(found, [&](const auto& move) { return !has_any(move.second.adding, brokers); });
-    return found;
+  Survey survey;
+  // A reassignment that adds a replica to a stopped broker never ends. The others may be repairs, so they are awaited.
+  const auto is_endless = [&](const Reassignment& move) {
+    return std::ranges::any_of(
+        move.adding, [&](int32_t id) { return balance::contains(brokers, id) && !survey.directories.contains(id); });
   };
-  const auto prepare = [&](const Survey& survey) -> Result<void> {
+  const auto prepare = [&]() -> Result<void> {
     for (const int32_t id : brokers) {
       if (!survey.model.brokers[survey.model.find_broker(id)].fenced) TRY_VOID(cordon(session, id, std::nullopt));
     }
+    TRY(Reassignments endless, running_reassignments(session.admin()));
+    std::erase_if(endless, [&](const auto& move) { return !is_endless(move.second); });
+    TRY(const ObservedPartitions moves, observe_reassignments(session.admin(), endless));
     // One that cannot be cancelled must not hold up the other partitions. It is reported at the end.
-    const auto cancelled = cancel_reassignments(session, arriving(survey));
+    const auto cancelled = cancel_reassignments(session, moves);
     return cancelled || cancelled.error().code == refusal ? Result<void>{} : cancelled;
   };
   const auto concerns = [&](const Partition& /*key*/, const Reassignment& move) {
-    return has_any(move.replicas, brokers) && !has_any(move.adding, brokers);
+    return has_any(move.replicas, brokers) && !is_endless(move);
   };
-  Survey survey;
   TRY_VOID(reach(session, {plan, concerns, prepare}, survey));
-  Names lines = survey.describe_hidden_topics();
-  Names unfinished;
-  for (const auto& [key, move] : session.is_dry_run() ? Reassignments() : arriving(survey))
-    unfinished.push_back(key.text());
-  if (!unfinished.empty()) {
-    lines.push_back(
-        fmt::format("{}: A reassignment adds a replica to a drained broker, and too few old replicas are in "
-                    "sync to cancel it. Start them, or give it another target with "
-                    "kafka-reassign-partitions.sh --additional.",
-                    balance::first_names(unfinished)));
-  }
-  return refuse_for(lines);
+  return refuse_for(session.is_dry_run() ? Names() : objections_to_empty_brokers(session, survey));
 }
 
 Result<void> wait_until_stopped(Session& session) {
+  // A node may have become a voter during the drain.
+  TRY(const Names objections, objections_to_removal(session));
+  TRY_VOID(refuse_for(objections));
   for (;;) {
     TRY(const Ids running, running_brokers(session.admin()));
     const auto first = std::ranges::find_first_of(session.brokers, running);
@@ -145,13 +184,23 @@ Result<void> wait_until_stopped(Session& session) {
 
 // A topic may have been created on the brokers while they were running without a cordon, or were fenced.
 Result<bool> have_replicas(Session& session) {
-  TRY(const Topics topics, all_topics(session.admin()));
-  for (const auto& [name, topic] : topics.by_name) {
-    for (const auto& [index, partition] : topic.partitions) {
-      if (has_any(partition.replicas, session.brokers)) return true;
-    }
+  TRY(const Survey survey, survey_replicas(session));
+  return !objections_to_empty_brokers(session, survey).empty();
+}
+
+// A pattern such as .* also matches the topics that hold the offsets and the transactions.
+Result<void> check_internal_topics(const balance::Model& model, const balance::Plan& plan, const std::string& pattern) {
+  std::set<std::string> unnamed;
+  for (const balance::Move& move : plan.moves) {
+    const balance::Partition& partition = model.partitions[move.partition];
+    const std::string& name = model.topics[partition.topic].name;
+    if (move.replicas.size() < partition.replicas.size() && name.starts_with("__") && !pattern.contains(name))
+      unnamed.insert(name);
   }
-  return false;
+  if (unnamed.empty()) return {};
+  return fail(refusal,
+              "{}: An internal topic would lose replicas. Write its name in --topics, or add --exclude-topics '__.*'.",
+              fmt::join(unnamed, ", "));
 }
 
 }  // namespace
@@ -173,8 +222,11 @@ Result<void> drain(Session& session) {
 }
 
 Result<void> decommission(Session& session) {
-  // An earlier run may have finished with some of them.
+  TRY(const Names objections, objections_to_removal(session));
+  TRY_VOID(refuse_for(objections));
   TRY(const Survey survey, survey_replicas(session));
+  TRY_VOID(refuse_for(survey.describe_hidden_topics()));
+  // An earlier run may have finished with some of them.
   std::erase_if(session.brokers, [&](int32_t id) {
     const bool is_gone = survey.model.find_broker(id) == survey.model.brokers.size();
     if (is_gone) session.say(fmt::format("Broker {} is not registered, and has no replicas.", id));
@@ -187,7 +239,7 @@ Result<void> decommission(Session& session) {
     TRY(has_replicas, have_replicas(session));
   }
   for (const int32_t id : session.brokers) {
-    TRY_VOID(unregister_broker(session.admin(), id));
+    TRY_VOID(needing("ALTER on the cluster", unregister_broker(session.admin(), id)));
     session.say(fmt::format("Broker {} is unregistered.", id));
   }
   return {};
@@ -206,7 +258,9 @@ Result<void> set_replication_factor(Session& session) {
                   session.parsed.value("--topics").value_or(""));
     }
     const auto factor = static_cast<size_t>(session.parsed.number("--to", 0));
-    return plan_replication_factor(survey.model, session.settings, topics, factor);
+    balance::Plan made = plan_replication_factor(survey.model, session.settings, topics, factor);
+    TRY_VOID(check_internal_topics(survey.model, made, session.parsed.value("--topics").value_or("")));
+    return made;
   };
   const auto concerns = [&](const Partition& key, const Reassignment& /*move*/) { return names.contains(key.topic); };
   Survey survey;
@@ -229,9 +283,10 @@ Result<void> undrain(Session& session) {
 }
 
 Result<void> cancel(Session& session) {
-  TRY(const Reassignments running, list_reassignments(session.admin()));
+  TRY(const Reassignments running, running_reassignments(session.admin()));
   if (running.empty()) session.say("No reassignment is running.");
-  auto cancelled = cancel_reassignments(session, running);
+  TRY(const ObservedPartitions moves, observe_reassignments(session.admin(), running));
+  auto cancelled = cancel_reassignments(session, moves);
   TRY_VOID(Throttles(session).remove_unneeded());
   return cancelled;
 }

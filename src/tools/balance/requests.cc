@@ -14,6 +14,7 @@
 #include "protocol/wire/messages/elect_leaders_response.h"
 #include "protocol/wire/messages/incremental_alter_configs_request.h"
 #include "protocol/wire/messages/incremental_alter_configs_response.h"
+#include "system/io/space_limited_files.h"
 
 namespace castellan::cli::balancer {
 
@@ -28,7 +29,20 @@ Result<void> outcome_for(std::string_view name, int16_t code, const std::optiona
   return result ? result : unexpected(result.error().with_context(name));
 }
 
+Result<Settings> describe_broker(Admin& admin, const Route& broker) {
+  const std::string name = std::to_string(broker.number);
+  wire::DescribeConfigsRequest request;
+  request.resources.push_back({static_cast<int8_t>(ResourceType::BROKER), name, std::nullopt});
+  TRY(auto response, admin.ask<wire::DescribeConfigsResponse>("describeConfigs", broker, request));
+  TRY_VOID(needing("DESCRIBE_CONFIGS on the cluster", first_outcome(response.results)));
+  return std::move(response.results.front().configs);
+}
+
 }  // namespace
+
+Result<Reassignments> running_reassignments(Admin& admin) {
+  return needing("DESCRIBE on the cluster", list_reassignments(admin));
+}
 
 Result<std::vector<balance::Broker>> describe_brokers(Admin& admin) {
   const wire::DescribeClusterRequest request{.include_fenced_brokers = true};
@@ -57,9 +71,23 @@ int64_t LogDir::bytes() const {
   return sum;
 }
 
-Result<std::vector<LogDir>> describe_log_dirs(Admin& admin, int32_t broker, const std::optional<Partitions>& only) {
+// Apache Kafka has no reserve, but it must not be filled completely either.
+balance::Disk LogDir::disk() const {
+  balance::Disk disk{.accepts_replicas = accepts_replicas(), .replica_bytes = bytes()};
+  if (free_bytes < 0 || total_bytes < free_bytes || total_bytes > balance::unlimited_room) return disk;
+  disk.total_bytes = total_bytes;
+  disk.free_bytes = free_bytes;
+  disk.reserved_bytes = static_cast<int64_t>(io::reserve_bytes({.total_bytes = static_cast<uint64_t>(total_bytes)}));
+  disk.deleted_bytes = details ? details->deleted_bytes : 0;
+  return disk;
+}
+
+Result<std::vector<LogDir>> describe_log_dirs(Admin& admin, int32_t broker, const std::optional<Partitions>& only,
+                                              std::string_view listed_path) {
   using Topic = wire::DescribeLogDirsRequest::DescribableLogDirTopic;
   wire::DescribeLogDirsRequest request{std::nullopt};
+  request.unknown_tagged_fields.push_back(
+      {.tag = wire::directory_details_tag, .bytes = to_bytes(as_bytes(listed_path))});
   if (only) {
     request.topics.emplace();
     for (const Partition& one : *only)
@@ -69,11 +97,12 @@ Result<std::vector<LogDir>> describe_log_dirs(Admin& admin, int32_t broker, cons
   const auto response = admin.ask<wire::DescribeLogDirsResponse>("describeLogDirs", Route::node_once(broker), request);
   const std::string name = fmt::format("broker {}", broker);
   if (!response) return unexpected(response.error().with_context(name));
-  TRY_VOID(outcome_for(name, response->error_code, std::nullopt));
+  TRY_VOID(needing("DESCRIBE on the cluster", outcome_for(name, response->error_code, std::nullopt)));
   std::vector<LogDir> directories;
   for (const auto& result : response->results) {
     LogDir& directory =
-        directories.emplace_back(result.log_dir, result.error_code == 0, result.is_cordoned, result.usable_bytes);
+        directories.emplace_back(result.log_dir, result.error_code == 0, result.is_cordoned, result.usable_bytes,
+                                 result.total_bytes, wire::decode_directory_details(result.unknown_tagged_fields));
     for (const auto& topic : result.topics) {
       for (const auto& one : topic.partitions) {
         auto& sizes = one.is_future_key ? directory.future_replicas : directory.replicas;
@@ -94,7 +123,8 @@ Result<TopicSettings> describe_topic_settings(Admin& admin, const Names& topics,
     TRY(const auto response, admin.ask<wire::DescribeConfigsResponse>("describeConfigs", route, request));
     for (const auto& result : response.results) {
       if (is_deleted(result.error_code)) continue;
-      TRY_VOID(outcome_for(result.resource_name, result.error_code, result.error_message));
+      TRY_VOID(needing("DESCRIBE_CONFIGS on all topics",
+                       outcome_for(result.resource_name, result.error_code, result.error_message)));
       auto& values = found[result.resource_name];
       for (const Setting& setting : result.configs) {
         if (setting.value && !setting.value->empty()) values[setting.name] = *setting.value;
@@ -118,15 +148,28 @@ Result<void> alter_topic_settings(Admin& admin, const std::map<std::string, std:
         admin.ask<wire::IncrementalAlterConfigsResponse>("incrementalAlterConfigs", Route::controller(), request,
                                                          [](const auto& one) { return first_code(one.responses); }));
     for (const auto& one : response.responses) {
-      if (!is_deleted(one.error_code)) TRY_VOID(outcome_for(one.resource_name, one.error_code, one.error_message));
+      if (!is_deleted(one.error_code))
+        TRY_VOID(
+            needing("ALTER_CONFIGS on all topics", outcome_for(one.resource_name, one.error_code, one.error_message)));
     }
   }
   return {};
 }
 
+Result<config::ConfigMap> describe_all_settings(Admin& admin, int32_t broker) {
+  TRY(const Settings settings, describe_broker(admin, Route::node(broker)));
+  config::ConfigMap found;
+  for (const Setting& setting : settings) found[setting.name] = setting.value.value_or("");
+  return found;
+}
+
 Result<config::ConfigMap> describe_dynamic_settings(Admin& admin, int32_t broker) {
-  const std::string name = std::to_string(broker);
-  TRY(const Settings settings, describe_configs(admin, ResourceType::BROKER, {name}).front());
+  return describe_dynamic_settings(admin, Route::node(broker));
+}
+
+Result<config::ConfigMap> describe_dynamic_settings(Admin& admin, const Route& broker) {
+  const std::string name = std::to_string(broker.number);
+  TRY(const Settings settings, describe_broker(admin, broker));
   config::ConfigMap found;
   for (const Setting& setting : settings) {
     if (setting.config_source == own_source(ResourceType::BROKER, name) ||
@@ -139,7 +182,8 @@ Result<config::ConfigMap> describe_dynamic_settings(Admin& admin, int32_t broker
 Result<void> alter_broker_settings(Admin& admin, int32_t broker, const balance::SettingChanges& changes) {
   std::vector<SettingChange> list;
   for (const auto& [key, value] : changes) list.push_back({key, value});
-  const auto altered = alter_configs(admin, ResourceType::BROKER, std::to_string(broker), list);
+  const auto altered =
+      needing("ALTER_CONFIGS on the cluster", alter_configs(admin, ResourceType::BROKER, std::to_string(broker), list));
   return altered ? altered : unexpected(altered.error().with_context(fmt::format("broker {}", broker)));
 }
 
@@ -162,7 +206,7 @@ Result<std::map<Partition, Error>> alter_reassignments(Admin& admin, const Reass
       response = send();
     }
     if (!response) return unexpected(response.error());
-    TRY_VOID(outcome(response->error_code, response->error_message));
+    TRY_VOID(needing("ALTER on the cluster", outcome(response->error_code, response->error_message)));
     for (const auto& topic : response->responses) {
       for (const auto& one : topic.partitions) {
         if (const auto accepted = outcome(one.error_code, one.error_message); !accepted)
@@ -182,7 +226,7 @@ Result<void> elect_preferred_leaders(Admin& admin, const Partitions& partitions)
       entry_for(topics, partitions[next].topic, &Topic::topic).partitions.push_back(partitions[next].index);
     TRY(const auto response,
         admin.ask<wire::ElectLeadersResponse>("electLeaders", Route::controller(), request, top_code));
-    TRY_VOID(outcome(response.error_code));
+    TRY_VOID(needing("ALTER on the cluster", outcome(response.error_code)));
   }
   return {};
 }

@@ -74,8 +74,9 @@ bool Session::read_cluster_settings(const std::vector<Node>& nodes) {
       take("castellan.balance.disk.limit.percent", settings.disk_limit_percent);
       take("castellan.balance.threshold.percent", settings.threshold_percent);
       if (setting.name == "castellan.balance.mode") is_mode_on = setting.value != "off";
-      // That command names its topics itself.
-      if (setting.name == "castellan.balance.exclude.topics" && parsed.command != "replication-factor")
+      // `replication-factor` names its topics itself. A topic that does not move must still stay available.
+      if (setting.name == "castellan.balance.exclude.topics" && parsed.command != "replication-factor" &&
+          parsed.command != "can-stop")
         excluded_topics = setting.value;
     }
     break;
@@ -105,6 +106,14 @@ Result<void> Session::open(std::optional<client::ClusterOptions> connection) {
               "--disk-limit is {}, but the controller would undo moves beyond {}. Raise "
               "castellan.balance.disk.limit.percent instead.",
               settings.disk_limit_percent, clusters_limit);
+}
+
+balance::Owner Session::owner() const {
+  Ids sorted = brokers;
+  std::ranges::sort(sorted);
+  const std::string verb = parsed.command == "decommission" ? "drain" : parsed.command;
+  return balance::owner_for_goal(fmt::format("{} {} {} {}", verb, ids_text(sorted),
+                                             parsed.value("--topics").value_or(""), parsed.number("--to", 0)));
 }
 
 std::string Session::connection_trouble() const {

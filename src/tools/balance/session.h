@@ -10,6 +10,7 @@
 
 #include "client/admin/topics.h"
 #include "metadata/balance/planner.h"
+#include "metadata/balance/throttle_marks.h"
 #include "tools/command_line.h"
 #include "tools/terminal.h"
 
@@ -42,6 +43,8 @@ class Session {
   bool is_offline() const { return parsed.has("--from"); }
   bool is_dry_run() const { return is_offline() || parsed.has("--dry-run"); }
   bool prints_json() const { return parsed.has("--json"); }
+  // Commands with the same goal have the same one. Limits, such as the throttle, are no part of the goal.
+  balance::Owner owner() const;
   Admin& admin() { return *admin_; }
   // Why the last request has timed out, in parentheses. It is empty otherwise.
   std::string connection_trouble() const;

@@ -8,6 +8,7 @@
 #include "common/base/parse_number.h"
 #include "metadata/balance/model_file.h"
 #include "tools/admin/topic_filter.h"
+#include "tools/balance/observer.h"
 #include "tools/input_file.h"
 
 namespace castellan::cli::balancer {
@@ -39,7 +40,7 @@ Result<Samples> sample_sizes(Session& session) {
     auto directories = describe_log_dirs(session.admin(), id);
     if (directories) {
       samples[id] = {std::chrono::steady_clock::now(), std::move(*directories)};
-    } else if (is_retriable(directories.error().code) || directories.error().code == ErrorCode::REQUEST_TIMED_OUT) {
+    } else if (is_no_response(directories.error())) {
       session.say_once(fmt::format("{}. It counts as fenced.", directories.error().message));
     } else {
       return unexpected(directories.error());
@@ -48,14 +49,9 @@ Result<Samples> sample_sizes(Session& session) {
   return samples;
 }
 
-void set_disks(balance::Broker& broker, const std::vector<LogDir>& directories) {
+void set_disks(balance::Broker& broker, const std::vector<LogDir>& directories, int limit_percent) {
   broker.cordoned = !directories.empty() && std::ranges::all_of(directories, &LogDir::is_cordoned);
-  if (std::ranges::any_of(directories, [](const LogDir& one) { return one.is_online && one.free_bytes < 0; })) return;
-  broker.capacity = 0;
-  for (const LogDir& directory : directories) {
-    const bool counts = directory.is_online && (broker.cordoned || !directory.is_cordoned);
-    broker.capacity += directory.bytes() + (counts ? directory.free_bytes : 0);
-  }
+  running_broker_of(directories, {}).describe(broker, limit_percent);
 }
 
 // Only the leader's growth is the write rate. A follower that catches up grows faster.
@@ -74,8 +70,10 @@ void set_sizes(balance::Partition& partition, const Partition& key, const Sample
   partition.bytes_per_second = static_cast<int64_t>(growth / elapsed.count());
 }
 
-Names hidden_topics(const balance::Model& model, const Samples& first, const Samples& second) {
-  std::set<std::string> hidden;
+// Apache Kafka before 4.1 shows hidden topics only in its log directories.
+Names hidden_topics(const Survey& survey, const Samples& first, const Samples& second) {
+  const balance::Model& model = survey.model;
+  std::set<std::string> hidden(survey.hidden_topics.begin(), survey.hidden_topics.end());
   for (const auto& [id, sample] : second) {
     for (const LogDir& directory : sample.directories) {
       for (const auto& [key, size] : directory.replicas) {
@@ -99,12 +97,24 @@ Result<balance::Model> read_model(Session& session) {
   return fail(model.error().code, "{} is no model of a cluster: {}", path, model.error().message);
 }
 
+// This list needs no right on the topics. It is sorted, and empty if the broker or the principal cannot give it.
+Names all_topic_names(Admin& admin) {
+  Names names = list_config_resources(admin, ResourceType::TOPIC).value_or(Names());
+  std::ranges::sort(names);
+  return names;
+}
+
 // During a reassignment Metadata lists the old and the new replicas. One that ends between two requests is in the
 // first list, so it is not taken for a partition with more replicas.
 Result<void> ask_for_replicas(Admin& admin, Survey& survey) {
-  TRY(Reassignments recent, list_reassignments(admin));
+  TRY(Reassignments recent, running_reassignments(admin));
+  Names omitted = all_topic_names(admin);
   TRY(Topics topics, all_topics(admin));
   TRY(survey.running, list_reassignments(admin));
+  std::erase_if(omitted, [&](const std::string& name) { return topics.by_name.contains(name); });
+  // A topic that is gone from a second list has been deleted.
+  if (!omitted.empty())
+    std::ranges::set_intersection(omitted, all_topic_names(admin), std::back_inserter(survey.hidden_topics));
   for (const auto& [key, reassignment] : survey.running) recent[key] = reassignment;
   TRY(const TopicSettings settings, describe_topic_settings(admin, topics.names, {min_isr_key}));
   balance::Model& model = survey.model;
@@ -136,6 +146,20 @@ Names Survey::describe_hidden_topics() const {
       fmt::format("{}: Brokers have replicas of these topics, but Metadata omits them. Give this principal DESCRIBE "
                   "on all topics. If they are being deleted, run the command again.",
                   balance::first_names(hidden_topics))};
+}
+
+Ids Survey::present_replicas(const balance::Partition& partition) const {
+  const auto move = partition.moving ? running.find(key_of(partition)) : running.end();
+  if (move == running.end()) return partition.replicas;
+  return balance::without(move->second.replicas, balance::without(move->second.adding, partition.isr));
+}
+
+const LogDir* Survey::directory_of(const balance::Partition& partition, int32_t broker) const {
+  if (!directories.contains(broker)) return nullptr;
+  for (const LogDir& directory : directories.at(broker)) {
+    if (directory.replicas.contains(key_of(partition))) return &directory;
+  }
+  return nullptr;
 }
 
 Result<std::vector<bool>> match_topics(const std::optional<std::string>& pattern, std::string_view option,
@@ -175,14 +199,16 @@ Result<Survey> survey_cluster(Session& session) {
   // The brokers also apply the controller's latest changes in this time.
   std::this_thread::sleep_for(sample_interval);
   TRY(Survey survey, survey_replicas(session));
-  TRY(const Samples second, sample_sizes(session));
+  TRY(Samples second, sample_sizes(session));
   for (balance::Broker& broker : survey.model.brokers) {
-    if (second.contains(broker.id)) set_disks(broker, second.at(broker.id).directories);
+    if (second.contains(broker.id))
+      set_disks(broker, second.at(broker.id).directories, session.settings.disk_limit_percent);
     else broker.fenced = true;
   }
   for (balance::Partition& partition : survey.model.partitions)
     set_sizes(partition, survey.key_of(partition), first, second);
-  survey.hidden_topics = hidden_topics(survey.model, first, second);
+  survey.hidden_topics = hidden_topics(survey, first, second);
+  for (auto& [id, sample] : second) survey.directories[id] = std::move(sample.directories);
   return survey;
 }
 

@@ -12,11 +12,16 @@ namespace castellan::cli::balancer {
 struct Survey {
   balance::Model model;  // Topics are sorted by name, unless a file has another order.
   Reassignments running;
+  std::map<int32_t, std::vector<LogDir>> directories;  // of the brokers that have responded
   // Brokers have replicas of these topics, but Metadata omits them. The principal may lack the right to describe them.
   Names hidden_topics;
 
   // One line, or none.
   Names describe_hidden_topics() const;
+  // The old replicas of a moving partition, and those of its new ones that are in sync.
+  Ids present_replicas(const balance::Partition& partition) const;
+  // Null if the broker does not list that replica.
+  const LogDir* directory_of(const balance::Partition& partition, int32_t broker) const;
   Partition key_of(const balance::Partition& partition) const {
     return {model.topics[partition.topic].name, partition.index};
   }
@@ -24,7 +29,7 @@ struct Survey {
 
 // It takes a second, because the write rates are estimated from two samples of the sizes.
 Result<Survey> survey_cluster(Session& session);
-// The same without sizes, rates, capacities and cordons. It asks only one broker.
+// The same without sizes, rates, directories and cordons. It asks only one broker.
 Result<Survey> survey_replicas(Session& session);
 
 // For each topic of the model, whether the pattern of that option matches its whole name.

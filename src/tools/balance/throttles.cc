@@ -3,6 +3,8 @@
 
 #include "tools/balance/throttles.h"
 
+#include "common/base/parse_number.h"
+
 namespace castellan::cli::balancer {
 
 namespace {
@@ -23,57 +25,89 @@ Result<void> Throttles::write_lists(const std::vector<ThrottledMove>& moves) {
   Names topics;
   for (const auto& [topic, lists] : lists_) wanted.try_emplace(topic);
   for (const auto& [topic, lists] : wanted) topics.push_back(topic);
-  TRY(const TopicSettings current, describe_topic_settings(session_.admin(), topics, {leader_list, follower_list}));
+  TRY(TopicSettings current, describe_topic_settings(session_.admin(), topics, {leader_list, follower_list}));
   std::map<std::string, std::vector<SettingChange>> changes;
-  for (const auto& [topic, lists] : current) {
-    for (const char* key : {leader_list, follower_list}) {
-      if (lists.contains(key) && !is_marked(lists.at(key))) {
+  TopicSettings written;
+  for (auto& [topic, lists] : current) {
+    for (const char* key : balance::throttle_lists) {
+      const std::string& before = lists[key];
+      const std::string& own = wanted[topic][key];
+      if (before.empty() || is_marked(before)) {
+        marked_lists_.emplace(topic, key);
+        const std::string after = balance::with_own_entries(before, session_.owner(), own);
+        // The broker may not show this command's last change yet.
+        if (after != before || own != lists_[topic][key])
+          changes[topic].push_back({key, after.empty() ? std::nullopt : std::optional(after)});
+        if (!own.empty()) lists_[topic][key] = written[topic][key] = own;
+      } else if (marked_lists_.contains({topic, key}) && !balance::covers(before, own)) {
+        return fail(refusal,
+                    "Someone else has replaced {} of topic {}, so this command's moves would not be throttled. Delete "
+                    "that setting, and run the command again.",
+                    key, topic);
+      } else {
         const char* warning = " Moving replicas that it omits are not throttled. Delete it if it is outdated.";
-        session_.say_once(fmt::format("Topic {} keeps its own {}.{}", topic, key, lists.at(key) == "*" ? "" : warning));
-        wanted[topic].erase(key);
-      } else if (wanted[topic][key] != lists_[topic][key]) {
-        changes[topic].push_back({key, wanted[topic][key].empty() ? std::nullopt : std::optional(wanted[topic][key])});
+        session_.say_once(fmt::format("Topic {} keeps its own {}.{}", topic, key, before == "*" ? "" : warning));
       }
     }
   }
-  // After an error some of the changes may have been made.
-  for (const auto& [topic, changed] : changes) {
-    for (const auto& [key, list] : changed) lists_[topic][key] = list.value_or(std::string(balance::list_mark));
-  }
+  // After an error some of the changes may have been made, so lists_ has both the old and the new topics until then.
   TRY_VOID(alter_topic_settings(session_.admin(), changes));
-  for (auto& [topic, lists] : wanted) std::erase_if(lists, [](const auto& list) { return list.second.empty(); });
-  std::erase_if(wanted, [](const auto& topic) { return topic.second.empty(); });
-  lists_ = std::move(wanted);
+  lists_ = std::move(written);
   return {};
 }
 
-Result<void> Throttles::set_rate(int32_t broker, int64_t writes) {
-  const int64_t rate = std::max(session_.throttle, balance::least_rate_for(writes));
-  if (rates_[broker] >= rate) return {};
-  TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
-  rates_[broker] = rate;
-  if (const auto operators = replication_rates().operators_rate(settings)) {
-    session_.say_once(fmt::format("Broker {} keeps its own replication throttle.{}", broker,
+// A broker has one rate for all moves. If it is shared with another owner's, the lower rate holds.
+Result<void> Throttles::set_rate(int32_t broker, int64_t writes, bool is_shared, Occasion occasion) {
+  const Route route = occasion == Occasion::start ? Route::node(broker) : Route::node_once(broker);
+  TRY(const auto settings, describe_dynamic_settings(session_.admin(), route));
+  const balance::MarkedRates marked = replication_rates();
+  const int64_t least = balance::least_rate_for(writes);
+  const int64_t earlier = rates_[broker];
+  int64_t rate = rates_[broker] = std::max({earlier, session_.throttle, least});
+  if (const auto operators = marked.operators_rate(settings)) {
+    session_.say_once(fmt::format("Broker {} keeps its own replication throttle of {}/s.{}", broker,
+                                  size_text(*operators),
                                   *operators < writes ? " Raise it, or the moves will not finish." : ""));
     return {};
   }
-  if (rate > session_.throttle) {
-    session_.say(
-        fmt::format("The throttle of broker {} is raised to {}/s. Its moving partitions are written too fast "
-                    "for a lower one.",
-                    broker, size_text(rate)));
+  if (std::ranges::all_of(marked.keys, [&](const std::string& key) { return settings.contains(key); })) {
+    const int64_t current = parse_number<int64_t>(settings.at(marked.keys.front())).value_or(0);
+    if (current == rate) return {};
+    // The other owner may have raised it for its producers, and would raise it again.
+    if (current > rate ? occasion == Occasion::check : is_shared && current >= least) {
+      session_.say_once(fmt::format("Another command or the controller has set the throttle of broker {} to {}/s.",
+                                    broker, size_text(current)));
+      return {};
+    }
+    if (current < rate && is_shared) rate = least;
+  } else if (earlier > 0) {
+    session_.say_once(fmt::format("Someone else has removed the throttle of broker {}. It is set again.", broker));
   }
-  return alter_broker_settings(session_.admin(), broker, replication_rates().set(settings, rate, tool_owner));
+  if (rate > std::max(earlier, session_.throttle)) {
+    session_.say(fmt::format(
+        "The throttle of broker {} is raised to {}/s. Its moving partitions are written too fast for a lower one.",
+        broker, size_text(rate)));
+  }
+  return alter_broker_settings(session_.admin(), broker, marked.set(settings, rate, tool_owner));
 }
 
-Result<void> Throttles::cover(const std::vector<ThrottledMove>& moves) {
+Result<void> Throttles::cover(const std::vector<ThrottledMove>& moves, const balance::Observation& observation,
+                              Occasion occasion) {
   TRY_VOID(write_lists(moves));
   const std::map<int32_t, int64_t> writes = writes_by_broker(moves);
   // The controller removes a rate that no move has needed for a minute.
   std::erase_if(rates_, [&](const auto& rate) { return !writes.contains(rate.first); });
-  TRY(const Ids running, running_brokers(session_.admin()));
-  for (const int32_t id : running) {
-    if (writes.contains(id)) TRY_VOID(set_rate(id, writes.at(id)));
+  std::set<int32_t> shared;
+  const balance::Owner owner = session_.owner();
+  for (const auto& [key, move] : observation.reassignments) {
+    const auto is_running = [&](int32_t id) { return observation.brokers.contains(id); };
+    if (move.owner.value_or(owner) != owner && std::ranges::any_of(move.adding, is_running))
+      shared.insert(move.replicas.begin(), move.replicas.end());
+  }
+  for (const auto& [id, rate] : writes) {
+    if (!observation.brokers.contains(id)) continue;
+    auto set = set_rate(id, rate, shared.contains(id), occasion);
+    if (!set && (occasion == Occasion::start || !is_no_response(set.error()))) return set;
   }
   return {};
 }
@@ -91,22 +125,6 @@ Result<void> Throttles::end_directory_limit(int32_t broker) {
   TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
   const auto changes = directory_rates().remove(settings);
   return changes.empty() ? Result<void>{} : alter_broker_settings(session_.admin(), broker, changes);
-}
-
-Result<std::set<Partition>> Throttles::marked_among(const Reassignments& running) {
-  Partitions partitions;
-  for (const auto& [partition, reassignment] : running) partitions.push_back(partition);
-  TRY(TopicSettings current,
-      describe_topic_settings(session_.admin(), topics_of(partitions), {leader_list, follower_list}));
-  std::set<Partition> marked;
-  for (const Partition& partition : partitions) {
-    for (const auto& [key, list] : current[partition.topic]) {
-      if (!marks_partition(list, partition.index)) continue;
-      marked.insert(partition);
-      lists_[partition.topic][key] = list;
-    }
-  }
-  return marked;
 }
 
 Result<void> Throttles::find_unneeded_rates(const Reassignments& running, Removals& removals) {
@@ -133,7 +151,7 @@ Result<Throttles::Removals> Throttles::find_unneeded() {
   TRY(const Topics topics, all_topics(session_.admin()));
   TRY(TopicSettings current, describe_topic_settings(session_.admin(), topics.names, {leader_list, follower_list}));
   for (const auto& [topic, lists] : lists_) current[topic].insert(lists.begin(), lists.end());
-  TRY(const Reassignments running, list_reassignments(session_.admin()));
+  TRY(const Reassignments running, running_reassignments(session_.admin()));
   Removals removals;
   for (const auto& [topic, lists] : current) {
     for (const auto& [key, list] : lists) {

@@ -16,12 +16,14 @@ class Throttles {
  public:
   explicit Throttles(Session& session) : session_(session) {}
 
-  // Throttles exactly these moves. A broker's rate is raised if the partitions are written faster than it allows.
-  Result<void> cover(const std::vector<ThrottledMove>& moves);
+  // Compares the cluster's throttles with what this command's moves need, and writes what is missing. A broker's rate
+  // is raised if the partitions are written faster than it allows. It refuses if someone has replaced a list by one
+  // that omits a move.
+  enum class Occasion : uint8_t { start, check };
+  Result<void> cover(const std::vector<ThrottledMove>& moves, const balance::Observation& observation,
+                     Occasion occasion);
   Result<void> limit_directory_moves(int32_t broker);
   Result<void> end_directory_limit(int32_t broker);
-  // Those of the reassignments that a marked list names. An earlier command has started them.
-  Result<std::set<Partition>> marked_among(const Reassignments& running);
 
   // The topics and running brokers with marked throttles that no move needs, as "topic t" and "broker 1".
   Result<Names> list_unneeded();
@@ -34,7 +36,7 @@ class Throttles {
   };
 
   Result<void> write_lists(const std::vector<ThrottledMove>& moves);
-  Result<void> set_rate(int32_t broker, int64_t writes);
+  Result<void> set_rate(int32_t broker, int64_t writes, bool is_shared, Occasion occasion);
   Result<Removals> find_unneeded();
   Result<void> find_unneeded_rates(const Reassignments& running, Removals& removals);
 
@@ -42,6 +44,7 @@ class Throttles {
   // The lists that this command has written, by topic and key. A broker may not show them yet.
   TopicSettings lists_;
   std::map<int32_t, int64_t> rates_;  // that this command has set for its running moves, or would have
+  std::set<std::pair<std::string, std::string>> marked_lists_;  // topic and key of all that it has ever used
 };
 
 }  // namespace castellan::cli::balancer

@@ -117,6 +117,7 @@ class Commands(BalanceCase):
         self.balance("undrain --brokers 14", 2, "start it first")
         self.balance("decommission --brokers 14", says="Broker 14 is unregistered")
         self.assertEqual(self.counts()[14], 0)
+        self.balance("rebalance")  # resumes its moves to the other broker
         self.assert_at_rest({})
 
     def test_no_reassignment_is_cancelled_that_has_the_only_in_sync_replica(self):
@@ -184,6 +185,18 @@ class Authorized(BalanceCase):
         self.brokers[14].stop()
         self.balance("decommission --brokers 14", 2, "secret: Brokers have replicas of these topics")
         self.balance("decommission --brokers 13 --dry-run", 2, "DESCRIBE")
+
+    def test_nothing_moves_beside_a_hidden_topic_even_if_none_of_its_replicas_runs(self):
+        self.assertEqual(self.admin.create_topic("secret", replicas=[[14]]), 0)
+        self.brokers[14].stop()
+        acls.grant(self.admin, "deny all topic secret")
+        for words in ("status", "rebalance", "drain --brokers 12", "decommission --brokers 14"):
+            self.balance(words, 2, "secret: Brokers have replicas of these topics")
+        self.assertEqual((self.placement(), self.all_settings()), ([[11, 12]] * 8, {}))
+
+    def test_an_authorization_error_names_the_right(self):
+        acls.grant(self.admin, "all topic t", "deny alter_configs topic t")
+        self.balance("rebalance", 1, "the principal needs ALTER_CONFIGS on all topics")
 
 
 if __name__ == "__main__":

@@ -13,6 +13,11 @@ class ApacheKafka(BalanceCase):
     def test_brokers_are_filled_drained_and_decommissioned(self):
         self.go_through_a_brokers_life()
 
+    def test_no_move_stops_writes_and_a_log_directory_is_drained(self):
+        self.assertEqual(self.admin.create_topic("one", configs={"min.insync.replicas": "2"}, replicas=[[11]]), 0)
+        self.balance("drain --brokers 11", 2, "one-0: A broker of Apache Kafka")
+        self.balance(f"drain --brokers 11 --log-dir {self.first.data}", says="the broker's copy of the metadata log")
+
 
 class UnderCastellansController(BalanceCase):
     kind = "kafka"

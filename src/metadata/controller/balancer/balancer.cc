@@ -33,7 +33,7 @@ std::vector<wire::RawTaggedField> Balancer::on_heartbeat(const Image& image, con
     loads_.on_silent_broker(broker);
     return {};
   }
-  if (const auto& given = *report) loads_.on_report(image, broker, *given);
+  if (const auto& given = *report) loads_.on_report(image, broker, *given, wire::decode_directory_loads(fields));
   return {wire::encode_load_request({static_cast<int32_t>(settings_.interval.count()), loads_.wants_listing(broker),
                                      static_cast<int8_t>(settings_.rules.disk_limit_percent)})};
 }
@@ -94,6 +94,7 @@ void Balancer::begin_interval(const Context& context) {
   std::erase_if(avoided_until_, [&](const auto& avoided) { return avoided.second <= now; });
 
   Planning::Input input{.image = context.image, .settings = settings_, .loads = loads_};
+  input.static_min_isr = context.settings.server->values.integer("min.insync.replicas");
   for (const auto& [key, until] : resting_until_) input.resting.insert(input.resting.end(), key);
   for (const auto& [copy, until] : avoided_until_) input.avoided[copy.first].push_back(copy.second.value);
   if (failures_.stable_for() >= stable_intervals * settings_.interval)
@@ -138,8 +139,10 @@ std::optional<ControllerResult> Balancer::tick(const Context& context) {
   MarkedThrottles::Need need = follow_moves(context);
   ControllerResult changes;
   if (settings_.is_on()) {
-    check_reassignments(context, changes);
-    if (plan_ && context.changes->next() == nullptr) start_wave(context, need, changes);
+    const balance::Observation observation = observe(context);
+    balance::Executor executor(observation, settings_.rules);
+    check_reassignments(context, executor, changes);
+    if (plan_ && context.changes->next() == nullptr) start_wave(context, executor, need, changes);
     // A plan must not be made from an image that lacks this check's records.
     if (now >= next_interval_ && changes.records.empty()) begin_interval(context);
     need.rate = settings_.throttle;

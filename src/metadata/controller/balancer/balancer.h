@@ -52,6 +52,8 @@ class Balancer {
     MonotonicTime since;
     bool is_adopted = false;
     std::optional<balance::Move> planned;  // while its plan is in force
+    balance::Owner owner = balance::controllers_move;
+    balance::BrokerIds receivers;
   };
 
   // --- balancer.cc
@@ -65,11 +67,19 @@ class Balancer {
   MarkedThrottles::Need follow_moves(const Context& context);
   void add_need(const Context& context, const image::PartitionKey& key, const balance::BrokerIds& receivers,
                 MarkedThrottles::Need& need) const;
-  // Takes dead and failed receivers out of the reassignments, and reports what is stuck.
-  void check_reassignments(const Context& context, ControllerResult& changes);
+  balance::Observation observe(const Context& context) const;
+  void start_wave(const Context& context, balance::Executor& executor, MarkedThrottles::Need& need,
+                  ControllerResult& changes);
+  bool start(const Context& context, const balance::Executor& executor, const balance::Move& move,
+             MarkedThrottles::Need& need, ControllerResult& changes);
+
+  // --- stuck_moves.cc
+  // Takes the receivers that cannot finish out of the reassignments, and reports what is stuck.
+  void check_reassignments(const Context& context, const balance::Executor& executor, ControllerResult& changes);
+  // Returns false if the receiver stays.
+  bool drop(const Context& context, const image::PartitionKey& key, const balance::Obstacle& obstacle, bool has_failed,
+            ControllerResult& changes);
   bool is_overdue(const image::PartitionKey& key, MonotonicTime now) const;
-  void start_wave(const Context& context, MarkedThrottles::Need& need, ControllerResult& changes);
-  bool start(const Context& context, const balance::Move& move, MarkedThrottles::Need& need, ControllerResult& changes);
 
   std::optional<config::ConfigMap> dynamic_settings_;
   balance::ContinuousSettings settings_;

@@ -189,5 +189,48 @@ TEST(Balancer, ignores_the_plan_of_an_earlier_controller) {
   EXPECT_EQ(cluster.reassignments(), 0);
 }
 
+TEST(Balancer, stops_only_the_copy_that_no_longer_fits_on_a_growing_disk) {
+  BalancedCluster cluster(2, "repair");
+  cluster.create("t", 3, {1});
+  cluster.disks[2] = {.total_bytes = 10'000, .free_bytes = 4500};
+  cluster.replicas_catch_up = false;
+  cluster.cordoned = {1};
+  cluster.run_for(3s);
+  EXPECT_EQ(cluster.reassignments(), 3);
+  cluster.disks[2].free_bytes = 4400;
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.reassignments(), 2);
+  EXPECT_EQ(cluster.logged("would fill a disk of broker 2 beyond its limit of 85 %"), 1);
+  cluster.disks[2].free_bytes = 9000;
+  cluster.replicas_catch_up = true;
+  cluster.run_for(20s);
+  EXPECT_EQ(cluster.replicas_on(2), 3);
+}
+
+TEST(Balancer, replicas_that_wait_for_their_removal_do_not_make_a_disk_full) {
+  BalancedCluster cluster(2, "repair");
+  cluster.create("t", 8, {1});
+  cluster.disks[1] = {.total_bytes = 10'000, .free_bytes = 1000, .deleted_bytes = 1000};
+  cluster.replicas_catch_up = false;
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.reassignments(), 0);
+  cluster.disks[1].deleted_bytes = 0;
+  cluster.run_for(10s);
+  EXPECT_EQ(cluster.reassignments(), 1);
+}
+
+TEST(Balancer, a_single_replica_moves_only_if_its_leader_keeps_accepting_writes) {
+  BalancedCluster cluster(2, "repair");
+  cluster.create("t", 1, {1}, {{"min.insync.replicas", "2"}});
+  cluster.of_apache_kafka = cluster.cordoned = {1};
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.replicas_on(2), 0);
+  EXPECT_EQ(cluster.logged("would refuse acks=all during the copy"), 1);
+  cluster.of_apache_kafka = {};
+  cluster.disks[1] = {};
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.replicas_on(1), 0);
+}
+
 }  // namespace balancer_test
 }  // namespace castellan::controller

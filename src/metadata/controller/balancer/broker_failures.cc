@@ -3,6 +3,8 @@
 
 #include "metadata/controller/balancer/broker_failures.h"
 
+#include <set>
+
 namespace castellan::controller {
 
 namespace {
@@ -10,7 +12,17 @@ namespace {
 // A longer step means that the controller itself was paused. No broker could be unfenced in that time.
 constexpr std::chrono::seconds max_failure_step{5};
 
-bool has_outage(const Context& context) {
+// A partition without a leader cannot leave its broker. That broker must not keep later failures from being repaired.
+bool has_replicas_to_repair(const Image& image, NodeId broker, bool has_expired) {
+  for (const image::PartitionKey& key : image.topics.of_broker(broker)) {
+    const image::Partition& partition = *image.topics.partition(key);
+    if (partition.leader() != no_node || (partition.replicas().size() > 1 && !has_expired)) return true;
+  }
+  return false;
+}
+
+// `expired` has the brokers that have been fenced for the failure time.
+bool has_outage(const Context& context, const std::set<NodeId>& expired) {
   struct Count {
     size_t fenced = 0;
     size_t unfenced = 0;
@@ -19,7 +31,7 @@ bool has_outage(const Context& context) {
   std::map<std::string, Count> racks;
   for (const auto& [id, broker] : context.image.cluster.brokers) {
     const bool is_active = context.is_active(broker);
-    if (!is_active && context.image.topics.of_broker(id).empty()) continue;
+    if (!is_active && !has_replicas_to_repair(context.image, id, expired.contains(id))) continue;
     ++(is_active ? all.unfenced : all.fenced);
     if (broker.rack) ++(is_active ? racks[*broker.rack].unfenced : racks[*broker.rack].fenced);
   }
@@ -35,7 +47,11 @@ void BrokerFailures::update(const Context& context, std::optional<Duration> fail
   const MonotonicTime now = context.now.monotonic;
   const Duration step = std::min<Duration>(now - updated_at_.value_or(now), max_failure_step);
   updated_at_ = now;
-  const bool was_outage = std::exchange(is_outage_, has_outage(context));
+  std::set<NodeId> expired;
+  for (const auto& [id, time] : fenced_for_) {
+    if (failure_time && time >= *failure_time) expired.insert(id);
+  }
+  const bool was_outage = std::exchange(is_outage_, has_outage(context, expired));
   if (is_outage_ && !was_outage)
     notes.emplace_back("The balancer pauses, because a whole rack or more than a quarter of the brokers are fenced");
   if (planted(Fault::balancer_ignores_failure_time)) failure_time = Duration::zero();

@@ -215,5 +215,18 @@ TEST(Balancer, reports_what_cannot_move_and_what_does_not_end) {
   EXPECT_EQ(cluster.status().stuck_partitions, 0);
 }
 
+TEST(Balancer, a_dead_broker_with_a_leaderless_partition_does_not_block_the_next_repair) {
+  BalancedCluster cluster(6, "repair");
+  cluster.create("single", 1, {1});
+  cluster.create("t", 2, {1, 2, 3});
+  cluster.stop(1);
+  cluster.run_for(70s);
+  cluster.stop(2);
+  cluster.fail_over();
+  cluster.run_for(70s);
+  EXPECT_EQ(cluster.replicas_on(1), 1);
+  EXPECT_EQ(cluster.replicas_on(2), 0);
+}
+
 }  // namespace broker_failures_test
 }  // namespace castellan::controller

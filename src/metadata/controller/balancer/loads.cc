@@ -9,6 +9,19 @@ namespace {
 
 constexpr int64_t averaged_intervals = 10;
 
+std::vector<balance::Disk> disks_of(const image::Image& image, const std::vector<wire::DirectoryLoad>& directories) {
+  std::vector<balance::Disk> disks;
+  for (const wire::DirectoryLoad& one : directories) {
+    disks.push_back({one.accepts_replicas, one.total_bytes, one.free_bytes, one.reserved_bytes, one.deleted_bytes,
+                     one.replica_bytes});
+    for (const auto& [id, bytes] : one.copies) {
+      if (const image::Topic* topic = image.topics.topic(id.topic))
+        disks.back().copies[{topic->name, id.index}] = bytes;
+    }
+  }
+  return disks;
+}
+
 }  // namespace
 
 Loads::Broker& Loads::know(const image::BrokerRegistration& broker) {
@@ -17,14 +30,39 @@ Loads::Broker& Loads::know(const image::BrokerRegistration& broker) {
   return known;
 }
 
+void Loads::on_silent_broker(const image::BrokerRegistration& broker) {
+  know(broker).listing = Listing::complete;
+  know(broker).state = {.software = balance::RunningBroker::Software::other};
+}
+
+void Loads::on_copy_finished(NodeId broker, const TopicPartition& partition, int64_t bytes) {
+  balance::RunningBroker& state = brokers_[broker].state;
+  if (const size_t at = state.disk_of(partition); at < state.disks.size())
+    bytes -= state.disks[at].copies.at(partition);
+  state.unreported_bytes += std::max<int64_t>(bytes, 0);
+}
+
+void Loads::on_copy_dropped(NodeId broker, const TopicPartition& partition) {
+  for (balance::Disk& disk : brokers_[broker].state.disks) {
+    const auto copy = disk.copies.extract(partition);
+    const int64_t bytes = copy ? std::min(copy.mapped(), disk.replica_bytes) : 0;
+    disk.replica_bytes -= bytes;
+    disk.deleted_bytes += bytes;
+  }
+}
+
 void Loads::on_report(const image::Image& image, const image::BrokerRegistration& broker,
-                      const wire::LoadReport& report) {
+                      const wire::LoadReport& report,
+                      const std::optional<std::vector<wire::DirectoryLoad>>& directories) {
   Broker& known = know(broker);
   if (report.begins_listing && known.listing == Listing::wanted) known.listing = Listing::begun;
   if (report.ends_listing && known.listing == Listing::begun) known.listing = Listing::complete;
   known.used_bytes = report.used_bytes;
   known.free_bytes = report.free_bytes;
-  known.room_bytes = report.room_bytes;
+  using Software = balance::RunningBroker::Software;
+  known.state = {.software = directories ? Software::current : Software::other,
+                 .disks = directories ? disks_of(image, *directories) : std::vector<balance::Disk>(),
+                 .reported_room = report.room_bytes < 0 ? balance::unlimited_room : report.room_bytes};
   // Brokers report only replicas that are in sync. Those are nearly equal, so the latest report counts.
   for (const auto& [id, bytes, bytes_per_second, has_failed] : report.replicas) {
     if (image.topics.partition({id.topic, id.index}) == nullptr) continue;
@@ -77,9 +115,9 @@ int64_t Loads::capacity_of(NodeId broker) const {
   return known->second.used_bytes + known->second.free_bytes;
 }
 
-int64_t Loads::room_of(NodeId broker) const {
+balance::RunningBroker Loads::state_of(NodeId broker) const {
   const auto known = brokers_.find(broker);
-  return known == brokers_.end() || known->second.room_bytes < 0 ? INT64_MAX : known->second.room_bytes;
+  return known == brokers_.end() ? balance::RunningBroker() : known->second.state;
 }
 
 }  // namespace castellan::controller

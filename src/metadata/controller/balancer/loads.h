@@ -10,8 +10,9 @@
 
 #include <set>
 
-#include "metadata/balance/model.h"
+#include "metadata/balance/disks.h"
 #include "metadata/image/image.h"
+#include "protocol/wire/directory_reports.h"
 #include "protocol/wire/load_reports.h"
 
 namespace castellan::controller {
@@ -26,8 +27,12 @@ class Loads {
   };
 
   // A broker that cannot report, such as one of Apache Kafka, is not waited for.
-  void on_silent_broker(const image::BrokerRegistration& broker) { know(broker).listing = Listing::complete; }
-  void on_report(const image::Image& image, const image::BrokerRegistration& broker, const wire::LoadReport& report);
+  void on_silent_broker(const image::BrokerRegistration& broker);
+  void on_report(const image::Image& image, const image::BrokerRegistration& broker, const wire::LoadReport& report,
+                 const std::optional<std::vector<wire::DirectoryLoad>>& directories);
+  // These two keep a broker's disks up to date until its next report.
+  void on_copy_finished(NodeId broker, const TopicPartition& partition, int64_t bytes);
+  void on_copy_dropped(NodeId broker, const TopicPartition& partition);
   bool wants_listing(const image::BrokerRegistration& broker) { return know(broker).listing == Listing::wanted; }
   // Each active broker has listed its replicas.
   bool is_complete(const image::Cluster& cluster) const;
@@ -38,8 +43,7 @@ class Loads {
   Partition of(const image::PartitionKey& key) const;
   int64_t mean_bytes() const { return mean_bytes_; }
   int64_t capacity_of(NodeId broker) const;
-  // The bytes by which the directory for the broker's next replica is below its limit. INT64_MAX if that is unknown.
-  int64_t room_of(NodeId broker) const;
+  balance::RunningBroker state_of(NodeId broker) const;
   // The new replicas that have been reported as failed since the last call.
   std::set<std::pair<image::PartitionKey, NodeId>> take_failed_copies() { return std::exchange(failed_copies_, {}); }
 
@@ -50,7 +54,7 @@ class Loads {
     Listing listing = Listing::wanted;
     int64_t used_bytes = 0;
     int64_t free_bytes = -1;
-    int64_t room_bytes = -1;
+    balance::RunningBroker state;
   };
 
   Broker& know(const image::BrokerRegistration& broker);

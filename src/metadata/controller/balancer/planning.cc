@@ -3,6 +3,8 @@
 
 #include "metadata/controller/balancer/planning.h"
 
+#include "common/base/parse_number.h"
+
 namespace castellan::controller {
 
 namespace {
@@ -15,10 +17,20 @@ bool is_in_failed_directory(const image::Image& image, const image::Partition& p
   return broker != nullptr && directory != directory_lost && !broker->has_online_directory(directory);
 }
 
+int32_t configured_min_isr(const image::Image& image, const std::string& topic, int64_t otherwise) {
+  for (const config::ConfigMap* settings : {&image.configs.of_topic(topic), &image.configs.of_cluster()}) {
+    const auto found = settings->find("min.insync.replicas");
+    if (found != settings->end()) return parse_number<int32_t>(found->second).value_or(1);
+  }
+  return static_cast<int32_t>(otherwise);
+}
+
 void add_topic_to_model(const Planning::Input& input, const image::Topic& topic, balance::Model& model,
                         std::map<int32_t, int64_t>& offline_bytes) {
   const auto number = static_cast<uint32_t>(model.topics.size());
-  model.topics.push_back({.name = topic.name, .excluded = input.settings.excludes(topic.name)});
+  model.topics.push_back({.name = topic.name,
+                          .min_isr = configured_min_isr(input.image, topic.name, input.static_min_isr),
+                          .excluded = input.settings.excludes(topic.name)});
   for (const auto& [index, partition] : topic.partitions) {
     balance::BrokerIds target = balance::without(broker_ids(partition.replicas()), broker_ids(partition.removing()));
     if (target.empty()) continue;
@@ -62,6 +74,17 @@ balance::BrokerIds broker_ids(std::span<const NodeId> nodes) {
   return ids;
 }
 
+balance::ObservedPartition observe_partition(const image::Image& image, const image::PartitionKey& key,
+                                             int64_t static_min_isr) {
+  const image::Partition& partition = *image.topics.partition(key);
+  return {.replicas = broker_ids(partition.replicas()),
+          .adding = broker_ids(partition.adding()),
+          .removing = broker_ids(partition.removing()),
+          .isr = broker_ids(partition.isr()),
+          .leader = partition.leader().value,
+          .min_isr = configured_min_isr(image, image.topics.topic(key.topic)->name, static_min_isr)};
+}
+
 void Planning::run() {
   model.brokers = brokers;
   std::map<int32_t, int64_t> offline_bytes;
@@ -72,7 +95,7 @@ void Planning::run() {
   }
   for (balance::Broker& broker : model.brokers) {
     broker.capacity = input.loads.capacity_of(NodeId(broker.id));
-    broker.largest_new_replica = input.loads.room_of(NodeId(broker.id));
+    input.loads.state_of(NodeId(broker.id)).describe(broker, input.settings.rules.disk_limit_percent);
     // The model counts the replicas of a failed disk, but they take no room on the other disks.
     if (broker.capacity != balance::Broker::unknown_capacity)
       broker.capacity += offline_bytes[broker.id] * 100 / input.settings.rules.disk_limit_percent;

@@ -10,12 +10,15 @@
 #include <set>
 
 #include "metadata/balance/continuous_settings.h"
-#include "metadata/balance/schedule.h"
+#include "metadata/balance/executor.h"
 #include "metadata/controller/balancer/loads.h"
 
 namespace castellan::controller {
 
 balance::BrokerIds broker_ids(std::span<const NodeId> nodes);
+// Without its size and its owner. `static_min_isr` applies if neither the topic nor the cluster has that setting.
+balance::ObservedPartition observe_partition(const image::Image& image, const image::PartitionKey& key,
+                                             int64_t static_min_isr);
 
 struct Planning {
   struct Input {
@@ -25,6 +28,7 @@ struct Planning {
     std::set<image::PartitionKey> resting;
     std::map<image::PartitionKey, balance::BrokerIds> avoided;
     balance::Rule last_rule = balance::Rule::evacuate;
+    int64_t static_min_isr = 1;
   };
 
   Input input;

@@ -71,6 +71,15 @@ void BalancedCluster::send_heartbeat(int32_t broker) {
     if (!without_reports.contains(broker))
       request.unknown_tagged_fields.push_back(wire::encode_load_report(report_of(broker)));
   }
+  if (disks.contains(broker)) {
+    wire::DirectoryLoad disk = disks.at(broker);
+    for (const image::PartitionKey& key : image.topics.of_broker(NodeId(broker))) {
+      if (image::contains(image.topics.partition(key)->adding(), NodeId(broker)))
+        disk.copies[{key.topic, key.partition}] = 0;
+      else disk.replica_bytes += partition_bytes;
+    }
+    request.unknown_tagged_fields.push_back(wire::encode_directory_loads(std::vector{disk}));
+  }
   heartbeat(std::move(request));
 }
 

@@ -39,6 +39,7 @@ struct BalancedCluster : TestCluster {
   std::set<int32_t> failing;          // They report their new replicas as failed.
   std::map<int32_t, int64_t> free_bytes;
   std::map<int32_t, int64_t> room_bytes;
+  std::map<int32_t, wire::DirectoryLoad> disks;    // The other brokers report as an earlier release.
   std::map<std::string, wire::ReplicaLoad> loads;  // of each partition of a topic
   bool replicas_catch_up = true;
   std::vector<std::string> notes;

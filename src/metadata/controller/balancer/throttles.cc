@@ -66,13 +66,6 @@ void MarkedThrottles::observe(const Image& image, MonotonicTime now) {
   if (marks_.empty()) command_ends_ = now;
 }
 
-bool MarkedThrottles::marks(const std::string& topic, int32_t index) const {
-  const auto lists = marks_.find({throttled_topic, topic});
-  return lists != marks_.end() && std::ranges::any_of(lists->second, [&](const auto& list) {
-           return balance::marks_partition(list.second, index);
-         });
-}
-
 void MarkedThrottles::write(const Context& context, const image::ConfigResource& resource,
                             const balance::SettingChanges& changes, ControllerResult& result) {
   if (changes.empty()) return;

@@ -32,7 +32,6 @@ class MarkedThrottles {
   void observe(const Image& image, MonotonicTime now);
   bool has_marks() const { return !marks_.empty(); }
   bool is_command_running(MonotonicTime now) const { return now < command_ends_; }
-  bool marks(const std::string& topic, int32_t index) const;
 
   // The caller must append the records before the next call.
   void update(const Context& context, const Need& need, ControllerResult& result);

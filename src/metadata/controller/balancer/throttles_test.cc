@@ -141,7 +141,7 @@ TEST(BalancerThrottles, a_topics_list_stays_within_the_size_of_a_setting_over_se
   cluster.replicas_catch_up = false;
   cluster.cordoned = {1};
   cluster.run_for(25s);
-  EXPECT_EQ(cluster.reassignments(), balance::Schedule::max_throttled_replicas / 3);
+  EXPECT_EQ(cluster.reassignments(), balance::Executor::max_list_entries / 4);
 }
 
 }  // namespace balancer_throttles_test

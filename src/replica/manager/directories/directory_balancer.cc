@@ -4,6 +4,7 @@
 #include "replica/manager/directories/directory_balancer.h"
 
 #include "common/logging/logger.h"
+#include "replica/manager/directories/disk_usage.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
@@ -66,11 +67,10 @@ void DirectoryBalancer::begin_plan() {
   LogDirectories& directories = partitions_.directories();
   auto plan = std::make_shared<Plan>();
   for (const auto& directory : directories.all()) {
-    const uint64_t room = directory->online() ? directories.room(*directory).value_or(UINT64_MAX) : 0;
     plan->model.brokers.push_back({.id = index_of(directory->path),
                                    .fenced = !directory->online(),
                                    .cordoned = directories.is_cordoned(*directory),
-                                   .capacity = static_cast<int64_t>(std::min<uint64_t>(room, INT64_MAX / 2))});
+                                   .capacity = 0});
   }
   // A broker whose directories are all cordoned is emptied by the controller.
   if (std::ranges::none_of(plan->model.brokers, &balance::Broker::accepts_replicas)) return;
@@ -107,6 +107,13 @@ void DirectoryBalancer::add_replica(const Partition& partition, Plan& plan) {
 
 void DirectoryBalancer::make_plan(const std::shared_ptr<Plan>& plan) {
   if (plan != plan_) return;
+  for (balance::Broker& directory : plan->model.brokers) {
+    if (directory.fenced) continue;
+    balance::Disk disk =
+        measure_disk(context_, partitions_.logs(), *partitions_.directories().all()[static_cast<size_t>(directory.id)]);
+    disk.replica_bytes = directory.capacity;  // add_replica has summed them.
+    balance::RunningBroker{.disks = {disk}}.describe(directory, settings_.rules.disk_limit_percent);
+  }
   context_.workers.run([this, plan, settings = settings_] {
     for (balance::Topic& topic : plan->model.topics) topic.excluded = settings.excludes(topic.name);
     balance::Plan made =
@@ -134,7 +141,9 @@ bool DirectoryBalancer::start(const Plan& plan, const balance::Move& move) {
   // The disk may have filled since the plan.
   LogDirectories& directories = partitions_.directories();
   const LogDirectories::Directory& to = *directories.by_path(path_of(move.replicas));
-  if (!to.online() || directories.room(to).value_or(UINT64_MAX) < partition->log()->segments().bytes()) return false;
+  if (!to.online()) return false;
+  const int64_t room = measure_disk(context_, partitions_.logs(), to).room(settings_.rules.disk_limit_percent);
+  if (std::cmp_less(room, partition->log()->segments().bytes())) return false;
   resting_until_[id] = context_.now().monotonic + balance::rest_time;
   logging::server.info("the balancer moves {} to {} (rule: {})", partition->name(), to.path, rule_name(move.rule));
   return moves_.begin(*partition, to.path) == ErrorCode::NONE;

@@ -8,7 +8,9 @@
 
 #pragma once
 
+#include <atomic>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,7 +25,9 @@ class FileRemover {
   explicit FileRemover(Context& context) : context_(context) {}
 
   // `paths`: files or whole folders in the log directory `directory`.
-  void remove_later(const std::string& directory, std::vector<std::string> paths, Duration delay);
+  void remove_later(const std::string& directory, std::vector<std::string> paths, Duration delay, int64_t bytes = 0);
+  // The sum of `bytes` of the removals that have not ended.
+  int64_t pending_bytes(const std::string& directory) const;
   // Nothing in that directory waits any longer.
   void remove_now(const std::string& directory);
 
@@ -31,11 +35,13 @@ class FileRemover {
   struct Removal {
     std::vector<std::string> paths;
     Deadlines::Id deadline{};
+    int64_t bytes = 0;
   };
-  void remove(const std::string& directory, std::vector<std::string> paths);
+  void remove(const std::string& directory, std::vector<std::string> paths, int64_t bytes);
 
   Context& context_;
   std::map<std::string, std::map<uint64_t, Removal>> waiting_;
+  std::map<std::string, std::shared_ptr<std::atomic<int64_t>>> pending_bytes_;  // The workers subtract.
   uint64_t last_removal_ = 0;
 };
 

@@ -82,13 +82,13 @@ class LogManager {
   // After all logs of the directory are closed. With an epoch it records a clean shutdown, unless a write fails.
   void close(Directory& directory, std::optional<int64_t> broker_epoch);
 
-  // --- deleting (log_manager_deletion.cc)
+  // --- deleting (log_manager_deletion.cc). `bytes` is the size of the log, for FileRemover::pending_bytes.
   // `may_be_anywhere`: the partition was offline, and perhaps was never opened.
-  void delete_folders(const Partition& partition, bool may_be_anywhere);
+  void delete_folders(const Partition& partition, bool may_be_anywhere, int64_t bytes = 0);
   // Instead of that, for a partition that was online. Strays decides whether the folder is removed.
   void set_folder_aside(const Partition& partition);
-  Result<void> delete_folder(const Partition& partition, Directory& directory);
-  void remove_later(const Directory& directory, std::vector<std::string> paths, int64_t delay_ms);
+  Result<void> delete_folder(const Partition& partition, Directory& directory, int64_t bytes = 0);
+  void remove_later(const Directory& directory, std::vector<std::string> paths, int64_t delay_ms, int64_t bytes = 0);
   // Nothing that is to be removed from that directory waits any longer.
   void make_room(const Directory& directory);
   // Starts one sync for all folders that were renamed since the last call.

@@ -12,11 +12,12 @@
 
 namespace castellan::store {
 
-void LogManager::remove_later(const Directory& directory, std::vector<std::string> paths, int64_t delay_ms) {
+void LogManager::remove_later(const Directory& directory, std::vector<std::string> paths, int64_t delay_ms,
+                              int64_t bytes) {
   constexpr int64_t max_delay_ms = int64_t{1} << 40;  // in nanoseconds it must fit a time
   const bool at_once = delay_ms <= 0 || directories_.is_full(directory);
   remover_.remove_later(directory.path, std::move(paths),
-                        std::chrono::milliseconds(at_once ? 0 : std::min(delay_ms, max_delay_ms)));
+                        std::chrono::milliseconds(at_once ? 0 : std::min(delay_ms, max_delay_ms)), bytes);
 }
 
 void LogManager::make_room(const Directory& directory) {
@@ -24,7 +25,7 @@ void LogManager::make_room(const Directory& directory) {
   strays_.remove_now(directory.path);
 }
 
-void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere) {
+void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere, int64_t bytes) {
   if (partition.replica().folder() == Replica::Folder::deferred) {
     --directories_.by_path(partition.directory())->partitions;
     return;
@@ -42,7 +43,7 @@ void LogManager::delete_folders(const Partition& partition, bool may_be_anywhere
           !id && io::is_shortage(id.error()) && context_.files.exists(io::join(folder, log::partition_metadata_name));
       if (!unknown && id.value_or(std::nullopt) != partition.id().topic) continue;
     }
-    if (const auto deleted = delete_folder(partition, *directory); !deleted)
+    if (const auto deleted = delete_folder(partition, *directory, bytes); !deleted)
       logging::server.error("{} is deleted, but its folder stays: {}", partition.name(), deleted.error().message);
   }
 }
@@ -72,7 +73,7 @@ Result<void> LogManager::save_kept_records(const Partition& partition, Directory
   return {};
 }
 
-Result<void> LogManager::delete_folder(const Partition& partition, Directory& directory) {
+Result<void> LogManager::delete_folder(const Partition& partition, Directory& directory, int64_t bytes) {
   TRY_VOID(save_kept_records(partition, directory));
   const auto name = partition.topic_partition();
   const auto folder = directory.state->folder_path(name);
@@ -81,7 +82,7 @@ Result<void> LogManager::delete_folder(const Partition& partition, Directory& di
   if (renamed) {
     logging::server.info("{} is deleted from {}; its folder is {} until its files are removed", partition.name(),
                          directory.path, deleted);
-    remove_later(directory, {deleted}, partition.config().file_delete_delay_ms);
+    remove_later(directory, {deleted}, partition.config().file_delete_delay_ms, bytes);
   } else if (partition.offline() && io::is_no_space(renamed.error())) {
     // Not even a longer name has room. The loop waits this once, since a new topic may take the name next.
     TRY_VOID(context_.files.remove_all(folder));

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "tools/balance/safety.h"
+
+#include <filesystem>
+
+#include "client/admin/nodes.h"
+#include "common/config/table.h"
+#include "tools/balance/cordons.h"
+
+namespace castellan::cli::balancer {
+
+namespace {
+
+constexpr std::string_view metadata_log_folder = "__cluster_metadata-0";
+// A broker takes a disk with less room for full.
+constexpr int64_t least_writable_bytes = 1 << 20;
+
+void add_objection(Names& lines, const Names& subjects, std::string_view text) {
+  if (!subjects.empty()) lines.push_back(fmt::format("{}: {}", balance::first_names(subjects), text));
+}
+
+Result<Voters> voters_of(Session& session) {
+  return session.is_offline() ? Voters() : needing("DESCRIBE on the cluster", describe_voters(session.admin()));
+}
+
+std::set<const LogDir*> writable_directories(const Survey& survey) {
+  std::set<const LogDir*> found;
+  for (const auto& [id, directories] : survey.directories) {
+    for (const LogDir& directory : directories) {
+      if (directory.disk().room_after_deletions(100) >= least_writable_bytes) found.insert(&directory);
+    }
+  }
+  return found;
+}
+
+void add_unavailable_partitions(Session& session, const Survey& survey, Names& lines) {
+  // A broker that has crashed stays in the ISR until its session expires. The survey has found it silent.
+  Ids absent = session.brokers;
+  for (const balance::Broker& broker : survey.model.brokers) {
+    if (broker.fenced) absent.push_back(broker.id);
+  }
+  const std::set<const LogDir*> writable = writable_directories(survey);
+  Names below_minimum;
+  Names without_spare;
+  Names excluded;
+  std::map<int32_t, Names> unwritable;
+  for (const balance::Partition& partition : survey.model.partitions) {
+    if (!balance::has_any(partition.isr, session.brokers)) continue;
+    const balance::Topic& topic = survey.model.topics[partition.topic];
+    const auto replicas = std::ssize(survey.present_replicas(partition));
+    const auto needed = std::max<int64_t>(std::min<int64_t>(topic.min_isr, replicas), 1);
+    const Ids remaining = balance::without(partition.isr, absent);
+    // A replica of an idle partition stays in the ISR when it can no longer write.
+    Ids failing = remaining;
+    std::erase_if(failing, [&](int32_t id) {
+      return session.is_offline() || writable.contains(survey.directory_of(partition, id));
+    });
+    if (std::ssize(remaining) - std::ssize(failing) >= needed) continue;
+    const std::string name = survey.model.name_of(partition);
+    if (topic.excluded) excluded.push_back(name);
+    else if (std::ssize(remaining) >= needed) unwritable[failing.front()].push_back(name);
+    else (replicas == needed ? without_spare : below_minimum).push_back(name);
+  }
+  add_objection(lines, below_minimum, "Fewer in-sync replicas than min.insync.replicas would remain.");
+  add_objection(lines, without_spare,
+                "The partition needs all of its replicas for min.insync.replicas. Raise its replication factor, or "
+                "accept the outage with --exclude-topics.");
+  for (const auto& [id, names] : unwritable)
+    add_objection(
+        lines, names,
+        fmt::format("The partition needs its replica on broker {}, which is offline or has a full disk.", id));
+  if (!excluded.empty())
+    session.say_once(balance::first_names(excluded) + ": The excluded partition will not be fully available.");
+}
+
+// The broker resolves a relative setting against its working directory, which the tool does not know.
+bool may_lie_in(const std::string& setting, const std::string& directory) {
+  std::string inner = std::filesystem::path(setting + "/").lexically_normal();
+  const std::string outer = std::filesystem::path(directory + "/").lexically_normal();
+  while (inner.starts_with("../")) inner.erase(0, 3);
+  return inner.starts_with('/') ? inner.starts_with(outer) : outer.ends_with("/" + inner);
+}
+
+Result<LogDir> list_directory(Session& session, int32_t broker, const std::string& path) {
+  TRY(const auto directories, describe_log_dirs(session.admin(), broker, Partitions(), path));
+  TRY(const LogDir* directory, find_log_dir(directories, broker, path));
+  if (directory->is_online) return *directory;
+  return fail(refusal, "Broker {} cannot read {}. See doc/operations/runbooks/failed-disk.md.", broker, path);
+}
+
+}  // namespace
+
+Result<Names> objections_to_stop(Session& session, const Survey& survey) {
+  TRY(const Voters voters, voters_of(session));
+  Ids voter_ids;
+  for (const Voter& voter : voters) voter_ids.push_back(voter.id);
+  TRY_VOID(check_brokers_exist(balance::without(session.brokers, voter_ids), survey.model));
+  Names lines = survey.describe_hidden_topics();
+  add_unavailable_partitions(session, survey, lines);
+  if (!balance::has_any(voter_ids, session.brokers)) return lines;
+  TRY(const RemainingVoters quorum, count_remaining_voters(session.admin(), voters, session.brokers));
+  if (!quorum.are_enough()) {
+    lines.push_back(fmt::format("The quorum needs {} of its {} voters, but only {} that are caught up would remain.",
+                                quorum.majority(), quorum.voters, quorum.remaining));
+  }
+  return lines;
+}
+
+Result<Names> objections_to_removal(Session& session) {
+  TRY(const Voters voters, voters_of(session));
+  Names lines;
+  for (const Voter& voter : voters) {
+    if (!balance::contains(session.brokers, voter.id)) continue;
+    lines.push_back(
+        fmt::format("Node {} is a voter of the quorum. Run `kafka-metadata-quorum.sh remove-controller` first "
+                    "(doc/operations/controllers.md). To move only its replicas, run `castellan balance drain`.",
+                    voter.id));
+  }
+  return lines;
+}
+
+Names objections_to_empty_brokers(const Session& session, const Survey& survey) {
+  Names arriving;
+  Names staying;
+  for (const balance::Partition& partition : survey.model.partitions) {
+    if (balance::has_any(survey.present_replicas(partition), session.brokers))
+      staying.push_back(survey.model.name_of(partition));
+  }
+  for (const auto& [key, move] : survey.running) {
+    if (balance::has_any(move.adding, session.brokers)) arriving.push_back(key.text());
+  }
+  Names lines = survey.describe_hidden_topics();
+  add_objection(lines, staying, "A drained broker still has a replica.");
+  add_objection(lines, arriving,
+                "A reassignment adds a replica to a drained broker. It is not cancelled while too few old replicas are "
+                "in sync. Start them and run the command again, or give it another target with "
+                "kafka-reassign-partitions.sh --additional.");
+  return lines;
+}
+
+Result<Names> objections_to_empty_directory(Session& session, int32_t broker, const std::string& path) {
+  TRY(const LogDir listed, list_directory(session, broker, path));
+  Names lines;
+  if (listed.details) {
+    Names live;
+    Names strays;
+    for (const std::string& folder : listed.details->folders) {
+      if (folder != metadata_log_folder) (folder.ends_with("-stray") ? strays : live).push_back(folder);
+    }
+    add_objection(lines, live,
+                  fmt::format("The folder is still in {}, and may have the only copy. The log of broker {} says why "
+                              "the replica is offline or cannot move. Fix that, and run the command again.",
+                              path, broker));
+    add_objection(lines, strays,
+                  fmt::format("The stray folder in {} may have records that no replica has. Move or delete it, and run "
+                              "the command again.",
+                              path));
+    return lines;
+  }
+  // A broker that does not list its folders must show each of its replicas in another directory.
+  TRY(const Survey survey, survey_cluster(session));
+  Names unseen;
+  for (const balance::Partition& partition : survey.model.partitions) {
+    if (!balance::contains(survey.present_replicas(partition), broker)) continue;
+    const LogDir* directory = survey.directory_of(partition, broker);
+    if (directory == nullptr || directory->path == path) unseen.push_back(survey.model.name_of(partition));
+  }
+  lines = survey.describe_hidden_topics();
+  add_objection(lines, unseen,
+                fmt::format("Broker {} lists the replica in no other directory, so {} may have its only copy. The "
+                            "broker's log has the reason.",
+                            broker, path));
+  return lines;
+}
+
+Result<Names> objections_for_metadata_log(Session& session, int32_t broker, const std::string& path) {
+  TRY(const LogDir listed, list_directory(session, broker, path));
+  TRY(config::ConfigMap settings, describe_all_settings(session.admin(), broker));
+  std::string configured = settings["metadata.log.dir"];
+  for (const char* key : {"log.dirs", "log.dir"}) {
+    const Names paths = config::split_list(settings[key]);
+    if (configured.empty() && !paths.empty()) configured = paths.front();
+  }
+  const bool has_folder = listed.details && std::ranges::count(listed.details->folders, metadata_log_folder) > 0;
+  if (!has_folder && !may_lie_in(configured, path)) {
+    session.say(
+        fmt::format("The metadata log of node {} is in {}. Keep the disk of that directory.", broker, configured));
+    return Names();
+  }
+  if (!settings["process.roles"].contains("controller")) {
+    session.say(
+        fmt::format("{} has the broker's copy of the metadata log. Stop the broker before you remove the disk.", path));
+    return Names();
+  }
+  return Names{
+      fmt::format("{} holds the metadata log of controller {}, which a drain does not move. Before you remove the "
+                  "disk, stop the node, and copy {} and meta.properties to the new disk (doc/operations/brokers.md).",
+                  path, broker, metadata_log_folder)};
+}
+
+}  // namespace castellan::cli::balancer

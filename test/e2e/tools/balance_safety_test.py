@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""`castellan balance` beside other actors, on disks that fill, and before an operator removes a disk or a node."""
+
+import json
+import shutil
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+from lib import wire
+from lib.balancing import BROKER, FOLLOWER_LIST, FOLLOWER_RATE, LEADER_LIST, LEADER_RATE, TOPIC, VALUE, BalanceCase
+from lib.loop_disk import LoopDisk
+from lib.node import Node, wait_until
+from lib.paths import castellan_binary
+
+MEBIBYTE = 1 << 20
+
+
+class CombinedNode(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Node("castellan", start=False))
+        self.second = Path(f"{self.node.data}2")
+        self.node.properties["log.dirs"] = f"{self.node.data},{self.second}"
+        self.node.format()
+        self.node.start()
+        self.node.create_topic("t", 4)
+        for partition in range(4):
+            self.node.produce("t", partition, wire.record_batch([(None, b"kept")]))
+
+    def balance(self, words, code, says):
+        where = ["--brokers", str(self.node.properties["node.id"]), "--bootstrap-server", self.node.bootstrap]
+        done = subprocess.run(
+            [castellan_binary(), "balance", *words.split(), *where], capture_output=True, text=True, timeout=120
+        )
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        self.assertIn(says, done.stdout + done.stderr)
+        self.assertEqual("has no replicas" in done.stdout, code == 0)
+
+    def test_a_directory_with_an_offline_replica_or_a_stray_is_not_empty(self):
+        self.node.stop()
+        folder = min(self.second.glob("t-*"))
+        (segment,) = folder.glob("*.log")
+        saved = segment.rename(self.node.folder / "segment")
+        segment.symlink_to(segment)  # not even root can open it
+        self.node.start()
+        drain = f"drain --log-dir {self.second}"
+        self.balance(drain, 2, f"{folder.name}: The folder is still in")
+        saved.replace(segment)
+        self.node.restart()
+        stray = self.second / f"old-0.{'a' * 32}-stray"
+        stray.mkdir()
+        self.balance(drain, 2, f"{stray.name}: The stray folder")
+        stray.rmdir()
+        self.balance(drain, 0, f"is in {self.node.data}")
+
+    def test_the_metadata_log_is_named_and_moves_as_the_manual_says(self):
+        self.balance(f"drain --log-dir {self.node.data} --dry-run", 2, "holds the metadata log")
+        self.balance(f"drain --log-dir {self.node.data}", 2, "holds the metadata log")
+        self.node.stop()
+        old = self.node.data.rename(self.node.folder / "old disk")
+        shutil.copytree(old / "__cluster_metadata-0", self.node.data / "__cluster_metadata-0")
+        shutil.copy(old / "meta.properties", self.node.data)
+        self.node.start()
+        for partition in range(4):
+            self.assertEqual(self.node.produce("t", partition, wire.record_batch([(None, b"next")])), 1)
+
+    def test_a_voter_is_not_decommissioned(self):
+        self.balance("decommission", 2, "remove-controller")
+
+
+class OtherActors(BalanceCase):
+    def create_large(self, topic, replicas, **configs):
+        """Its copy lasts for minutes under a low throttle."""
+        self.assertEqual(self.admin.create_topic(topic, configs=configs, replicas=[replicas]), 0)
+        for _ in range(100):
+            self.brokers[replicas[0]].produce(topic, 0, wire.record_batch([(None, VALUE)]))
+
+    def test_a_single_replica_accepts_writes_while_it_is_copied_and_status_shows_it(self):
+        self.create_large("one", [14], **{"min.insync.replicas": "2"})
+        tool = self.begin_slowly("drain --brokers 14")
+        with self.brokers[14].connect(timeout=60) as leader:
+            wait_until(lambda: len(leader.replicas(["one"])["one"][0][1]) == 2, 30, "the leader knows the move")
+            self.assertEqual(leader.produce("one", 0, wire.record_batch([(None, b"x")]), acks=-1)[:2], (0, 100))
+        status = self.balance("status", 2)
+        self.assertRegex(status, r"\n14 +- +cordoned +1 +9.5 MiB")
+        self.assertRegex(status, r"\none-0 +13 .* 9.5 MiB +command")
+        tool.kill()
+        self.balance("drain --brokers 14")
+        self.assertEqual(self.brokers[13].produce("one", 0, wire.record_batch([(None, b"y")])), 101)
+
+    def test_cancel_ends_a_running_command(self):
+        tool = self.begin_slowly("drain --brokers 12 --max-moves 2")
+        self.balance("cancel")
+        self.assertIn("has cancelled the move, so this command stops", tool.communicate(timeout=60)[0])
+        self.assertEqual((tool.returncode, self.counts()[12]), (2, 8))
+        self.assertEqual((self.moving(), self.all_settings()), ([], {12: {"cordoned.log.dirs": "*"}}))
+
+    def test_a_removed_throttle_is_set_again_and_a_replaced_list_ends_the_command(self):
+        tool = self.begin_slowly("drain --brokers 12 --timeout 90")
+        self.assertEqual(self.admin.set_configs(BROKER, "11", {LEADER_RATE: None, FOLLOWER_RATE: None}), 0)
+        self.wait_for_line(tool, "Someone else has removed the throttle of broker 11")
+        wait_until(lambda: self.all_settings()[11].get(LEADER_RATE) == "1000", 30, self.all_settings)
+        self.assertEqual(self.admin.set_configs(TOPIC, "t", {LEADER_LIST: "0:11"}), 0)
+        self.wait_for_line(tool, f"Someone else has replaced {LEADER_LIST}")
+        self.assertEqual((tool.wait(60), self.moving(), self.all_settings()["t"]), (2, [], {LEADER_LIST: "0:11"}))
+
+    def test_a_command_does_not_await_cancel_or_speed_up_the_controllers_repair(self):
+        self.create_large("repaired", [11, 14])
+        self.set_balancer("mode=repair broker.failure.ms=0 throttle.bytes.per.second=1000")
+        self.brokers[14].stop()
+        repair = wait_until(self.moving, 60, "the repair begins")
+        self.balance("replication-factor --topics t --to 1 --timeout 60")
+        command = self.command("replication-factor --topics t --to 3 --throttle 50MB --timeout 90")
+        tool = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+        self.addCleanup(tool.kill)
+        self.wait_for_line(tool, "has set the throttle of broker 11 to 1000 B/s")
+        tool.send_signal(signal.SIGINT)
+        self.assertEqual((tool.wait(60), self.moving()), (2, repair))
+        self.assertIn(FOLLOWER_LIST, self.settings(self.first, TOPIC, "repaired"))
+        self.assertEqual(self.nodes[0].log_text().count("The balancer moves repaired-0"), 1)
+
+
+class SmallDisks(BalanceCase):
+    """Broker 13 has two disks of about 56 MiB. They are at their limit with 8.4 MiB free."""
+
+    def configure(self):
+        self.small = self.brokers[13]
+        self.disks = [LoopDisk(self.small.folder / name, 64) for name in "ab"]
+        for disk in self.disks:
+            self.addCleanup(disk.close)
+        self.addCleanup(lambda: self.small.running() and self.small.kill())
+        self.small.properties["log.dirs"] = ",".join(str(disk.path / "data") for disk in self.disks)
+        self.small.properties["metadata.log.dir"] = str(self.small.data)
+
+    def create(self, replicas, megabytes):
+        self.assertEqual(self.admin.create_topic("big", replicas=[replicas]), 0)
+        for _ in range(2 * megabytes):
+            self.brokers[replicas[0]].produce("big", 0, wire.record_batch([(None, bytes(500_000))]))
+
+    def leave_free(self, mebibytes):
+        for disk in self.disks:
+            disk.free()
+            with open(disk.path / "filler", "wb") as filler:
+                filler.write(bytes(shutil.disk_usage(disk.path).free - mebibytes * MEBIBYTE))
+
+    def test_a_copy_must_fit_into_one_volume_before_and_during_the_move(self):
+        self.create([11, 12, 14], 8)
+        self.leave_free(14)
+        self.assertRegex(self.balance("status", 2), r"\n13 +- +running +0 +0 B +7\d %")
+        self.balance("drain --brokers 14", 2, "big-0: No disk has room")
+        self.leave_free(30)
+        tool = self.begin_slowly("drain --brokers 14")
+        self.leave_free(10)
+        self.assertIn("would fill a disk of broker 13 beyond its limit", tool.communicate(timeout=60)[0])
+        self.assertEqual((tool.returncode, self.moving(), sorted(self.placement("big")[0])), (2, [], [11, 12, 14]))
+
+    def test_a_copy_between_directories_is_cancelled_when_its_disk_fills(self):
+        self.create([13], 12)
+        (folder,) = self.small.folder.glob("?/data/big-0")
+        command = self.command(f"drain --brokers 13 --log-dir {folder.parent} --throttle 1000")
+        tool = self.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(tool.kill)
+        wait_until(lambda: any(self.small.folder.glob("?/data/big-0*future")), 60, "the copy begins")
+        self.leave_free(10)
+        self.assertIn("big-0: No other disk of broker 13 has room", tool.communicate(timeout=60)[1])
+        wait_until(lambda: list(self.small.folder.glob("?/data/big-0*")) == [folder], 30, "the copy is removed")
+
+    def test_a_replica_on_a_full_disk_does_not_make_a_stop_safe(self):
+        self.create([14, 13], 1)
+        self.balance("can-stop --brokers 14")
+        self.leave_free(2)
+        self.balance("can-stop --brokers 14", 2, "big-0: The partition needs its replica on broker 13")
+        self.set_balancer("exclude.topics=big")
+        self.balance("can-stop --brokers 14", 2)
+        self.balance("can-stop --brokers 14 --exclude-topics big")
+
+    def test_a_moved_replica_that_waits_for_its_removal_counts_as_free_space(self):
+        def capacity():
+            return json.loads(self.balance("status --json", 2))["brokers"][2]["capacity"]
+
+        self.create([13], 12)
+        before = capacity()
+        self.balance("drain --brokers 13")
+        self.assertTrue(any(self.small.folder.glob("?/data/big-0*delete")))
+        self.assertAlmostEqual(capacity(), before, delta=MEBIBYTE)
+
+
+if __name__ == "__main__":
+    unittest.main()
