@@ -14,17 +14,7 @@ namespace {
 constexpr std::string_view available_checker = "moves keep availability";
 constexpr std::string_view cause_checker = "no move without cause";
 constexpr std::string_view limits_checker = "moves within limits";
-
-bool has_many_fenced_brokers(const image::Image& image) {
-  int fenced = 0;
-  int counted = 0;
-  for (const auto& [id, broker] : image.cluster.brokers) {
-    const bool is_missed = broker.fenced && !image.topics.of_broker(id).empty();
-    fenced += is_missed ? 1 : 0;
-    counted += is_missed || !broker.fenced ? 1 : 0;
-  }
-  return fenced > 1 && 4 * fenced > counted;
-}
+constexpr std::string_view owner_checker = "moves have an owner";
 
 bool is_throttled_replica(const image::Image& image, const std::string& topic, int32_t index, NodeId broker) {
   const config::ConfigMap& settings = image.configs.of_topic(topic);
@@ -65,6 +55,43 @@ config::ConfigMap BalancePlan::settings() const {
           {"castellan.balance.throttle.bytes.per.second", std::to_string(throttle)}};
 }
 
+// A dead broker that has only partitions without a leader has been repaired as far as possible.
+bool BalanceChecker::has_many_fenced_brokers(const image::Image& image) const {
+  int fenced = 0;
+  int counted = 0;
+  for (const auto& [id, broker] : image.cluster.brokers) {
+    bool is_missed = false;
+    for (const image::PartitionKey& key : image.topics.of_broker(id)) {
+      is_missed |= broker.fenced && (image.topics.partition(key)->leader() != no_node ||
+                                     schedule_.now() - fenced_at_.at(id) < plan_.failure_time);
+    }
+    fenced += is_missed ? 1 : 0;
+    counted += is_missed || !broker.fenced ? 1 : 0;
+  }
+  return fenced > 1 && 4 * fenced > counted;
+}
+
+std::set<NodeId> BalanceChecker::receivers(const image::Image& image) const {
+  std::set<NodeId> found;
+  for (const auto& [key, starter] : started_by_) {
+    const image::Partition& partition = *image.topics.partition(key);
+    for (const NodeId id : partition.adding()) {
+      if (!image::contains(partition.isr(), id)) found.insert(id);
+    }
+  }
+  return found;
+}
+
+void BalanceChecker::check_throttles(const image::Image& image) {
+  for (const auto& [key, starter] : started_by_) {
+    const std::string& topic = image.topics.topic(key.topic)->name;
+    for (const NodeId id : image.topics.partition(key)->adding()) {
+      if (!is_throttled_replica(image, topic, key.partition, id))
+        report_.violate(limits_checker, "{}-{} has lost its throttle on broker {}", topic, key.partition, id);
+    }
+  }
+}
+
 void BalanceChecker::on_change(const image::Image& before, const image::Image& after, bool is_timer) {
   for (const auto& [id, broker] : after.cluster.brokers) {
     if (broker.fenced) fenced_at_.try_emplace(id, schedule_.now());
@@ -76,9 +103,20 @@ void BalanceChecker::on_change(const image::Image& before, const image::Image& a
                     if (old == nullptr || now == nullptr || std::ranges::equal(old->replicas(), now->replicas()))
                       return;
                     ++changes_;
-                    check_change(fmt::format("{}-{}", topic.name, key.partition), *old, *now);
-                    if (is_timer && !old->is_reassigning()) check_start(after, topic, key.partition, *old);
+                    const std::string name = fmt::format("{}-{}", topic.name, key.partition);
+                    check_change(name, *old, *now);
+                    if (!is_timer && command_ == no_command) return;
+                    if (!old->is_reassigning()) {
+                      started_by_[key] = command_;
+                      if (is_timer) check_cause(after, name, *now);
+                      check_start(after, topic, key.partition, *old);
+                    } else if (!is_timer && started_by_.contains(key) && started_by_.at(key) != command_) {
+                      report_.violate(owner_checker, "operator {} has changed someone else's move of {}", command_,
+                                      name);
+                    }
                   });
+  std::erase_if(started_by_, [&](const auto& move) { return !after.topics.reassigning.contains(move.first); });
+  check_throttles(after);
 }
 
 // It applies to the start, the end and the cancellation of a move.
@@ -92,10 +130,7 @@ void BalanceChecker::check_change(const std::string& name, const image::Partitio
     report_.violate(available_checker, "a move has changed the replication factor of {}", name);
 }
 
-void BalanceChecker::check_start(const image::Image& image, const image::Topic& topic, int32_t index,
-                                 const image::Partition& before) {
-  const image::Partition& now = *topic.partition(index);
-  const std::string name = fmt::format("{}-{}", topic.name, index);
+void BalanceChecker::check_cause(const image::Image& image, const std::string& name, const image::Partition& now) {
   if (has_many_fenced_brokers(image)) report_.violate(cause_checker, "{} moves during an outage", name);
   for (const NodeId id : now.removing()) {
     const auto since = fenced_at_.find(id);
@@ -103,8 +138,15 @@ void BalanceChecker::check_start(const image::Image& image, const image::Topic& 
         !image.cluster.broker(id)->all_directories_cordoned())
       report_.violate(cause_checker, "{} leaves broker {}, which may only be restarting", name, id);
   }
-  for (const NodeId id : now.replicas()) {
+}
+
+void BalanceChecker::check_start(const image::Image& image, const image::Topic& topic, int32_t index,
+                                 const image::Partition& before) {
+  const std::string name = fmt::format("{}-{}", topic.name, index);
+  for (const NodeId id : topic.partition(index)->replicas()) {
     if (image::contains(before.replicas(), id)) continue;
+    if (full_disks_.contains(id) && (full_disks_.at(id) || command_ != no_command))
+      report_.violate(limits_checker, "{} moves to broker {}, whose disk is above the limit", name, id);
     if (!accepts_replicas(*image.cluster.broker(id)))
       report_.violate(cause_checker, "{} moves to broker {}, which accepts no replicas", name, id);
     if (!is_throttled_replica(image, topic.name, index, id))

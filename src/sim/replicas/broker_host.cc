@@ -116,7 +116,7 @@ void BrokerHost::start() {
       schedule_, random_, reactor_count_, network_.channel(id_),
       BrokerReactors::Owner{.run = [](const auto& task) { task(); },
                             .tick = [this](size_t reactor) { broker_->tick(reactor); }});
-  broker::Surroundings surroundings{.files = disk_,
+  broker::Surroundings surroundings{.files = volume_,
                                     .clock = clock_,
                                     .loop = *this,
                                     .workers = *workers_,

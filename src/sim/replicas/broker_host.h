@@ -13,6 +13,7 @@
 #include "broker/broker.h"
 #include "sim/broker_reactors.h"
 #include "sim/replicas/controller_host.h"
+#include "system/io/forwarding_files.h"
 #include "system/io/memory/memory_file_system.h"
 
 namespace castellan::sim {
@@ -31,6 +32,9 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   // SIGTERM; `ended` is called when it has come to its end.
   void stop(std::function<void()> ended);
   void pause_until(MonotonicTime time);
+  // Another program's files take this part of the volume.
+  void set_other_files(int percent) { volume_.other_percent = percent; }
+  io::DiskSpace disk_space() const { return volume_.disk_space("/").value(); }
 
   bool running() const override { return broker_ != nullptr; }
   int life() const override { return life_; }
@@ -46,6 +50,16 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
 
  private:
   class Helpers;
+  struct SharedVolume final : io::ForwardingFiles {
+    using ForwardingFiles::ForwardingFiles;
+    Result<io::DiskSpace> disk_space(const std::string& path) const override {
+      TRY(io::DiskSpace space, ForwardingFiles::disk_space(path));
+      space.usable_bytes -= space.total_bytes / 100 * other_percent;
+      return space;
+    }
+
+    int other_percent = 0;
+  };
 
   // io::Loop
   void post(std::function<void()> task) override;
@@ -67,6 +81,7 @@ class BrokerHost final : public Host, private io::Loop, private io::ControllerCh
   config::ServerConfigPtr config_;
   SkewedClock clock_;
   io::MemoryFileSystem disk_;
+  SharedVolume volume_{disk_};
   std::unique_ptr<Schedule::Lane> loop_, helpers_;
   std::unique_ptr<Helpers> workers_;
   std::unique_ptr<BrokerReactors> reactors_;

@@ -190,6 +190,7 @@ void ReplicaWorld::go() {
   run_until(all_up, seconds(30));
   all_up();
   if (Prng own(seed_ * 1000); probes_ && own.chance(0.1)) delay_isr_change(own);
+  if (balance_) end_balancing_storm();
   if (Prng own(seed_ * 1000); balance_ && own.chance(0.5)) lose_broker(own);
   // Applications need one more record, since its acknowledgement may have been in flight.
   const int before = workload.acknowledged_by_the_slowest() + (applications_ ? 1 : 0);

@@ -10,6 +10,7 @@
 
 #include "sim/replicas/applications.h"
 #include "sim/replicas/balance_checker.h"
+#include "sim/replicas/balance_operator.h"
 #include "sim/replicas/broker_host.h"
 #include "sim/replicas/lease_probes.h"
 #include "sim/transactions/workload.h"
@@ -64,6 +65,10 @@ class ReplicaWorld {
   // False if this step is for another kind of harm.
   bool harm_balancer(Prng& own);
   void set_broker_setting(const std::string& broker, std::string key, std::optional<std::string> value);
+  void act_as_operator(Prng& own);
+  void set_disk_full(int broker, bool is_full);
+  void fill_a_receivers_disk(Prng& own);
+  void end_balancing_storm();
   void lose_broker(Prng& own);
   void demand_rest();
   // Those of all topics are numbered through, the clients' first.
@@ -83,6 +88,7 @@ class ReplicaWorld {
   std::unique_ptr<BalanceChecker> balance_checker_;
   std::unique_ptr<ControllerHost> controller_;
   std::vector<std::unique_ptr<BrokerHost>> brokers_;
+  std::vector<std::unique_ptr<BalanceOperator>> operators_;
   std::unique_ptr<Applications> applications_;
   std::unique_ptr<LeaseProbes> probes_;
   std::unique_ptr<TransactionWorkload> transactions_;
