@@ -5,9 +5,10 @@
 // follows, then a zero byte, and then its .indexes object.
 
 #include "common/base/check.h"
-#include "remote/objects/bucket_survey.h"
+#include "common/base/crc32c.h"
 #include "remote/objects/format/keys.h"
 #include "remote/objects/format/manifest.h"
+#include "remote/objects/survey/bucket_survey.h"
 #include "system/io/memory/memory_object_store.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -21,6 +22,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   };
   const std::string stem(take_until('\n'));
   const Bytes text = to_bytes(take_until('\0'));
+  const Bytes checked = to_bytes(fmt::format("{}\n{:08x}\n", as_text(text), crc32c(text)));
+  if (const auto owner = decode_owner(checked)) CHECK(decode_owner(encode_owner(*owner)).value() == *owner);
+  if (const auto topic = decode_description(checked)) CHECK(topic->partitions > 0);
   const auto manifest = decode_manifest(text);
   const uint64_t log_bytes = manifest ? std::min<uint64_t>(manifest->chunks.stored_size(), 1 << 16) : 0;
   io::MemoryBucket bucket;
@@ -32,8 +36,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto survey = survey_bucket(store, {}, [](const std::string&, const TopicIdPartition&) { return true; });
   if (!survey) return 0;
   for (const FoundTopic& topic : survey->topics) {
-    for (const auto& [index, found] : topic.partitions)
-      CHECK(index >= 0 && found.prefix.log_start >= 0 && found.prefix.log_start < found.prefix.end_offset);
+    for (const auto& [index, histories] : topic.partitions) {
+      for (const FoundPartition& found : histories)
+        CHECK(index >= 0 && found.prefix.log_start >= 0 && found.prefix.log_start < found.prefix.end_offset);
+    }
   }
   return 0;
 }

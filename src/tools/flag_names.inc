@@ -119,6 +119,7 @@
 "group-type",
 "help",
 "hide-header",
+"history",
 "hmac",
 "http-port",
 "human-readable",

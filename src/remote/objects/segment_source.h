@@ -7,6 +7,7 @@
 
 #include <atomic>
 
+#include "common/base/uuid.h"
 #include "log/leader_epochs.h"
 #include "log/transaction_index.h"
 
@@ -22,6 +23,7 @@ struct SegmentSource {
   std::vector<log::EpochEntry> leader_epochs;  // all up to the segment's end
   std::vector<log::AbortedTransaction> aborted;
   std::shared_ptr<const std::atomic<bool>> cancelled;  // It may be null.
+  Uuid lineage;                                        // The writer's guard sets it.
 };
 
 }  // namespace castellan::objects

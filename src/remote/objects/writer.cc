@@ -50,17 +50,28 @@ struct Writer::State {
     }));
   }
 
+  // A manifest proves that the upload has completed. Amazon prices a listing of uploads like a dozen of these requests.
+  void remove(const std::string& stem, const io::Done<>& done) {
+    const auto then_abort = [=, this](const Result<void>& removed) {
+      removed ? around.store.abort_uploads(stem + std::string(log_suffix), completions.on_loop(done)) : done(removed);
+    };
+    around.store.head(stem + std::string(manifest_suffix),
+                      completions.on_loop<uint64_t>([=, this](const Result<uint64_t>& manifest) {
+                        remove_objects(stem, 0, manifest ? done : io::Done<>(then_abort));
+                      }));
+  }
+
   // The manifest goes first, so that a listing never shows a manifest without its segment.
-  void remove(const std::string& stem, size_t step, const io::Done<>& done) {
+  void remove_objects(const std::string& stem, size_t step, const io::Done<>& done) {
     static constexpr std::array<std::string_view, 3> order = {manifest_suffix, indexes_suffix, log_suffix};
-    if (step == order.size())
-      return around.store.abort_uploads(stem + std::string(log_suffix), completions.on_loop(done));
+    if (step == order.size()) return done({});
     around.store.remove(stem + std::string(order[step]), completions.on_loop([=, this](const Result<void>& result) {
-      result ? remove(stem, step + 1, done) : done(result);
+      result ? remove_objects(stem, step + 1, done) : done(result);
     }));
   }
 
   const Surroundings around;
+  Guard* guard = nullptr;
   MonotonicTime paid_until;
   PartBuffers buffers;
   std::list<std::unique_ptr<Upload>> uploads;
@@ -71,8 +82,11 @@ Writer::Writer(Surroundings surroundings) : state_(std::make_unique<State>(std::
 
 Writer::~Writer() = default;
 
+void Writer::set_guard(Guard& guard) { state_->guard = &guard; }
+
 void Writer::upload(catalog::SegmentPtr segment, SegmentSource source, io::Done<std::optional<Bytes>> done) {
   if (state_->completions.is_stopped()) return;
+  if (state_->guard) source.lineage = state_->guard->on_upload();
   const auto place = state_->uploads.emplace(state_->uploads.end());
   auto end = [this, place, done = std::move(done)](Result<std::optional<Bytes>> result) {
     state_->uploads.erase(place);
@@ -88,8 +102,11 @@ void Writer::verify(const catalog::SegmentPtr& segment, const io::Done<>& done) 
 }
 
 void Writer::remove(const catalog::SegmentPtr& segment, const io::Done<>& done) {
-  if (!state_->completions.is_stopped())
-    state_->remove(key_stem(*segment, state_->around.settings.key_prefix), 0, done);
+  if (state_->completions.is_stopped()) return;
+  const std::string stem = key_stem(*segment, state_->around.settings.key_prefix);
+  if (!state_->guard) return state_->remove(stem, done);
+  state_->guard->confirm_removal(state_->completions.on_loop(
+      [=, this](const Result<void>& confirmed) { confirmed ? state_->remove(stem, done) : done(confirmed); }));
 }
 
 void Writer::stop() {

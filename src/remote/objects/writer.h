@@ -16,8 +16,21 @@ namespace castellan::objects {
 
 class Writer {
  public:
+  // It knows whether this cluster owns the bucket.
+  class Guard {
+   public:
+    virtual ~Guard() = default;
+    // It returns the lineage for the manifest.
+    virtual Uuid on_upload() = 0;
+    // `done` may run inside the call, and must not call the guard.
+    virtual void confirm_removal(io::Done<> done) = 0;
+  };
+
   explicit Writer(Surroundings surroundings);
   ~Writer();
+
+  // The guard lives until stop().
+  void set_guard(Guard& guard);
 
   // It checks each batch and the digest while it reads, and builds the offset and time indexes from that scan. Then it
   // asks the store for the size of each object. It holds two parts of the store in memory.
@@ -30,7 +43,7 @@ class Writer {
   // RESOURCE_NOT_FOUND or CORRUPT_MESSAGE: the remote copy is certainly bad. KAFKA_STORAGE_ERROR: that is unknown.
   void verify(const catalog::SegmentPtr& segment, const io::Done<>& done);
 
-  // It removes the three objects, the manifest first, and aborts unfinished multipart uploads.
+  // It removes the three objects, the manifest first. Without a manifest it also aborts unfinished multipart uploads.
   void remove(const catalog::SegmentPtr& segment, const io::Done<>& done);
 
   void stop();

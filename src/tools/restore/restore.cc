@@ -14,7 +14,9 @@
 #include "tools/input_file.h"
 #include "tools/restore/folders.h"
 #include "tools/restore/plan.h"
+#include "tools/restore/selection.h"
 #include "tools/restore/stopped_node.h"
+#include "tools/restore/take_over.h"
 
 namespace castellan::cli {
 namespace restore {
@@ -32,30 +34,41 @@ CommandLine restore_command_line() {
       option("--config", Kind::value, true, "The configuration file of this node. The node must be stopped.");
   const Option yes =
       option("--yes", Kind::flag, false, "Writes the partitions. Without this option they are only listed.");
-  return {"castellan restore",
-          "Restores tiered topics from their bucket. It never writes to the bucket.",
-          {{"cluster",
-            "Writes the topics on one broker of a newly formatted cluster, and a plan for the controllers.",
-            {config,
-             option("--broker-list", Kind::value, true, "The ids of the brokers that get a replica of each partition."),
-             option("--output", Kind::value, true, "The file to write the plan to."),
-             option("--topic", Kind::repeated, false, "Restores only this topic: NAME, or NAME-ID as in the bucket."),
-             yes}},
-           {"controller",
-            "Adds the topics of a plan to a newly formatted controller.",
-            {config},
-            "PLAN",
-            "The file that `restore cluster` has written."},
-           {"replica",
-            "Writes partitions of an existing topic on one of their brokers, after all their replicas were lost.",
-            {config,
-             option("--topic", Kind::value, true, "The topic: NAME, or NAME-ID as in the bucket."),
-             {.name = "--partition",
-              .kind = Kind::several,
-              .required = true,
-              .help = "The numbers of the partitions.",
-              .type = Option::Type::int32},
-             yes}}}};
+  const Option excluded = option("--exclude-topics", Kind::repeated, false,
+                                 "Leaves out these topics, separated by commas: NAME, or NAME-ID as in the bucket.");
+  const Option history = option("--history", Kind::repeated, false,
+                                "Chooses among a partition's histories: TOPIC-PARTITION:NUMBER as listed, or newest.");
+  return {
+      "castellan restore",
+      "Restores tiered topics from their bucket. Only take-over writes to the bucket.",
+      {{"cluster",
+        "Writes the topics on one broker of a newly formatted cluster, and a plan for the controllers.",
+        {config,
+         option("--broker-list", Kind::value, true, "The ids of the brokers that get a replica of each partition."),
+         option("--output", Kind::value, true, "The file to write the plan to."),
+         option("--topic", Kind::repeated, false, "Restores only this topic: NAME, or NAME-ID as in the bucket."),
+         excluded, history, yes}},
+       {"controller",
+        "Adds the topics of a plan to a newly formatted controller.",
+        {config},
+        "PLAN",
+        "The file that `restore cluster` has written."},
+       {"replica",
+        "Writes partitions of an existing topic on one of their brokers, after all their replicas were lost.",
+        {config,
+         option("--topic", Kind::value, true, "The topic: NAME, or NAME-ID as in the bucket."),
+         {.name = "--partition",
+          .kind = Kind::several,
+          .required = true,
+          .help = "The numbers of the partitions.",
+          .type = Option::Type::int32},
+         excluded,
+         history,
+         yes}},
+       {"take-over",
+        "Lets a restored cluster upload and delete. The former owner of the bucket then only reads.",
+        {option("--config", Kind::value, true, "The configuration file of a running broker on this machine."),
+         option("--yes", Kind::flag, false, "Takes the bucket over. Without this option the owner is only shown.")}}}};
 }
 
 std::unexpected<Error> only_listed() {
@@ -72,20 +85,43 @@ Result<std::vector<int32_t>> parse_broker_ids(std::string_view list) {
   return ids;
 }
 
-// Nothing expires until the operator has set the retention again. An unclean election could choose an empty replica.
-void add_found_topics(const objects::BucketSurvey& survey, Plan& plan) {
+Result<objects::BucketSurvey> survey_topics(const Parsed& parsed, const tier::Settings& bucket,
+                                            const objects::PartitionFilter& is_wanted) {
+  std::set<std::string_view> excluded;
+  for (const std::string& list : parsed.values("--exclude-topics")) {
+    for (const std::string_view given : words::split(list, ',')) excluded.insert(trimmed(given));
+  }
+  auto unmatched = excluded;
+  const auto is_included = [&](const std::string& name, const TopicIdPartition& partition) {
+    const auto matches = [&](std::string_view given) { return names_topic(given, name, partition.topic); };
+    std::erase_if(unmatched, matches);
+    return std::ranges::none_of(excluded, matches) && is_wanted(name, partition);
+  };
+  auto survey = objects::survey_bucket(*bucket.store, bucket.objects, is_included);
+  if (!survey || unmatched.empty()) return survey;
+  return fail(ErrorCode::INVALID_REQUEST, "the bucket has no topic {}; correct --exclude-topics", *unmatched.begin());
+}
+
+std::map<std::string, std::string> restored_settings(const objects::FoundTopic& topic) {
+  std::map<std::string, std::string> configs{{"cleanup.policy", "delete"},
+                                             {"remote.storage.enable", "true"},
+                                             {"retention.bytes", "-1"},
+                                             {"retention.ms", "-1"}};
+  if (topic.description) configs = topic.description->configs;
+  // An unclean election would not wait for the restored replica.
+  configs["unclean.leader.election.enable"] = "false";
+  return configs;
+}
+
+void add_found_topics(const objects::BucketSurvey& survey, Plan& plan, std::ostream& out) {
   for (const objects::FoundTopic& topic : survey.topics) {
-    plan.topics.push_back({topic.name,
-                           topic.id,
-                           topic.partitions.rbegin()->first + 1,
-                           topic.highest_epoch + 1,
-                           {{"cleanup.policy", "delete"},
-                            {"remote.storage.enable", "true"},
-                            {"retention.bytes", "-1"},
-                            {"retention.ms", "-1"},
-                            {"unclean.leader.election.enable", "false"}}});
-    for (const auto& [index, found] : topic.partitions) {
-      const log::ProducerStates producers = producers_of(found);
+    plan.topics.push_back(
+        {topic.name, topic.id, found_partition_count(topic), topic.highest_epoch + 1, restored_settings(topic)});
+    out << fmt::format("Topic {} gets {} partition(s) and", topic.name, plan.topics.back().partitions);
+    for (const auto& [key, value] : plan.topics.back().configs) out << " " << words::printable(key + "=" + value, 200);
+    out << (topic.description ? "\n" : ". The bucket does not record its partition count and settings\n");
+    for (const auto& [index, histories] : topic.partitions) {
+      const log::ProducerStates producers = producers_of(selected_history(topic, index));
       for (const auto& [id, state] : producers.all()) {
         // A client can make up any id. The controller never reaches one that is so high.
         if (id < INT64_MAX / 2) plan.next_producer_id = std::max(plan.next_producer_id, id + skipped_producer_ids);
@@ -96,20 +132,18 @@ void add_found_topics(const objects::BucketSurvey& survey, Plan& plan) {
 
 Plan::Topic catalog_topic(tier::MetadataTopicSettings settings, const Plan& plan, io::Entropy& entropy) {
   settings.min_isr = std::min(settings.min_isr, static_cast<int32_t>(plan.brokers.size()));
-  return {std::string(catalog::metadata_topic), TopicId(random_uuid(entropy)), settings.partitions, 0,
-          tier::metadata_topic_configs(settings)};
+  return {std::string(catalog::metadata_topic), objects::restored_owner_id(random_uuid(entropy)), settings.partitions,
+          0, tier::metadata_topic_configs(settings)};
 }
 
 // The plan has the survey's topics in their order, and then __remote_log_metadata.
 Result<void> write_cluster_folders(const objects::BucketSurvey& survey, const Plan& plan, Folders& folders) {
   const Plan::Topic& metadata = plan.topics.back();
   std::vector<std::vector<const catalog::RemoteSegment*>> segments(metadata.partitions);
-  const objects::FoundPartition empty;
   for (size_t i = 0; i < survey.topics.size(); ++i) {
     const Plan::Topic& topic = plan.topics[i];
     for (int32_t index = 0; index < topic.partitions; ++index) {
-      const auto listed = survey.topics[i].partitions.find(index);
-      const objects::FoundPartition& found = listed == survey.topics[i].partitions.end() ? empty : listed->second;
+      const objects::FoundPartition& found = selected_history(survey.topics[i], index);
       TRY_VOID(folders.add_tiered({topic.name, index}, topic.id, found.prefix, topic.leader_epoch));
       for (const catalog::RemoteSegment& segment : found.segments)
         segments[catalog::metadata_partition(segment.partition, metadata.partitions)].push_back(&segment);
@@ -137,7 +171,8 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
     return wanted.empty() ||
            std::ranges::any_of(wanted, [&](const auto& given) { return names_topic(given, name, partition.topic); });
   };
-  TRY(const auto survey, survey_and_print(*bucket, is_wanted, environment));
+  TRY(auto survey, survey_topics(parsed, *bucket, is_wanted));
+  TRY_VOID(print_and_select(survey, parsed.values("--history"), environment.out));
   for (const std::string& given : wanted) {
     if (std::ranges::none_of(survey.topics, [&](const auto& one) { return names_topic(given, one.name, one.id); }))
       return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of topic {}", given);
@@ -146,7 +181,7 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
     return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment under rsm.config.key.prefix={}",
                 bucket->objects.key_prefix);
   }
-  add_found_topics(survey, plan);
+  add_found_topics(survey, plan, environment.out);
   plan.topics.push_back(catalog_topic(bucket->metadata, plan, environment.entropy));
   TRY_VOID(check_plan(plan));
   if (!parsed.has("--yes")) return only_listed();
@@ -159,7 +194,7 @@ Result<std::string> restore_cluster(const Parsed& parsed, const StoppedNode& nod
   TRY_VOID(environment.files.replace_file(output, as_bytes(plan_text(plan))));
   return fmt::format(
       "Restored {} topic(s). Before you start any node, run `castellan restore controller` with {} on "
-      "each controller.\n",
+      "each controller.\nThe cluster only reads the bucket until you run `castellan restore take-over`.\n",
       survey.topics.size(), output);
 }
 
@@ -206,23 +241,29 @@ Result<std::string> restore_replica(const Parsed& parsed, const StoppedNode& nod
   const auto is_wanted = [&](const std::string& name, const TopicIdPartition& partition) {
     return names_topic(given, name, partition.topic) && indexes.contains(partition.index);
   };
-  TRY(auto survey, survey_and_print(*bucket, is_wanted, environment));
+  TRY(auto survey, survey_topics(parsed, *bucket, is_wanted));
+  TRY_VOID(print_and_select(survey, parsed.values("--history"), environment.out));
   for (const int32_t index : indexes) {
-    if (survey.topics.size() != 1 || survey.topics.front().partitions[index].segments.empty())
+    if (survey.topics.size() != 1 || selected_history(survey.topics.front(), index).segments.empty())
       return fail(ErrorCode::INVALID_REQUEST, "the bucket has no usable segment of partition {} of {}", index, given);
     if (const auto path = folders.existing(log::TopicPartition{survey.topics.front().name, index}))
       return fail(ErrorCode::INVALID_REQUEST, "{} exists; move it out of the log directory if it is of no use", *path);
   }
   if (!parsed.has("--yes")) return only_listed();
   const objects::FoundTopic& topic = survey.topics.front();
-  for (const auto& [index, found] : topic.partitions)
-    TRY_VOID(folders.add_tiered({topic.name, index}, topic.id, found.prefix, std::nullopt));
+  for (const int32_t index : indexes)
+    TRY_VOID(folders.add_tiered({topic.name, index}, topic.id, selected_history(topic, index).prefix, std::nullopt));
   TRY_VOID(folders.commit());
   return fmt::format("Restored {} partition(s) of {} on broker {}.\n", indexes.size(), topic.name, node.server.node_id);
 }
 
 Result<std::string> run_restore_command(const Parsed& parsed, Environment& environment) {
-  TRY(const auto node, StoppedNode::open(*parsed.value("--config"), environment));
+  if (parsed.command == "take-over") {
+    TRY_VOID(take_over_bucket(*parsed.value("--config"), parsed.has("--yes"), environment));
+    if (!parsed.has("--yes")) return only_listed();
+    return "This cluster owns the bucket now. Its brokers notice that within remote.log.manager.task.interval.ms.\n";
+  }
+  TRY(const auto node, StoppedNode::lock(*parsed.value("--config"), environment));
   if (parsed.command == "cluster") return restore_cluster(parsed, node, environment);
   if (parsed.command == "controller") return restore_controller(parsed, node, environment);
   return restore_replica(parsed, node, environment);

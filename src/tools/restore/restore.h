@@ -2,7 +2,7 @@
 // Castellan authors
 
 // `castellan restore`: brings tiered topics back from their bucket, on stopped nodes
-// (doc/operations/tiered-restore.md). It never writes to the bucket.
+// (doc/operations/tiered-restore.md). Only `take-over` writes to the bucket.
 
 #pragma once
 

@@ -72,8 +72,12 @@ Result<CustomMetadata> decode_custom_metadata(BytesView bytes) {
   return metadata;
 }
 
+std::string partition_folder(std::string_view topic, const TopicIdPartition& partition) {
+  return fmt::format("{}-{}/{}", topic, partition.topic, partition.index);
+}
+
 std::string segment_name(const catalog::RemoteSegment& segment) {
-  return fmt::format("{}-{}/{}{}", segment.topic, segment.partition.topic, segment.partition.index, file_stem(segment));
+  return partition_folder(segment.topic, segment.partition) + file_stem(segment);
 }
 
 std::string key_stem(const catalog::RemoteSegment& segment, std::string_view configured_prefix) {

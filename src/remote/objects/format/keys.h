@@ -26,6 +26,8 @@ std::optional<Bytes> encode_custom_metadata(const CustomMetadata& metadata);
 // It skips unknown fields. Errors are CORRUPT_MESSAGE.
 Result<CustomMetadata> decode_custom_metadata(BytesView bytes);
 
+// "topic-TOPICID/partition"
+std::string partition_folder(std::string_view topic, const TopicIdPartition& partition);
 // "topic-TOPICID/partition/OFFSET-SEGMENTID"
 std::string segment_name(const catalog::RemoteSegment& segment);
 

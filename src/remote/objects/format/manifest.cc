@@ -234,6 +234,8 @@ Bytes encode_manifest(const Manifest& manifest) {
     json["encryption"]["aad"] = to_base64(encryption->aad);
   }
   if (manifest.segment) json["remoteLogSegmentMetadata"] = segment_json(*manifest.segment);
+  if (manifest.segment && !manifest.lineage.is_zero())
+    json["remoteLogSegmentMetadata"]["castellanLineage"] = manifest.lineage.text();
   if (manifest.segment && manifest.checksums) {
     Json& ours = json["remoteLogSegmentMetadata"]["castellanCrc32c"];
     ours["blockSize"] = manifest.checksums->block_bytes;
@@ -262,6 +264,7 @@ Result<Manifest> decode_manifest(BytesView bytes) {
   if (top.has("remoteLogSegmentMetadata")) {
     const Fields segment = top.object("remoteLogSegmentMetadata");
     manifest.segment = read_segment(segment, manifest.chunks.file_size);
+    if (segment.has("castellanLineage")) manifest.lineage = segment.id("castellanLineage");
     if (segment.has("castellanCrc32c")) {
       manifest.checksums = read_checksums(segment.object("castellanCrc32c"), manifest);
       const int64_t sum = segment.object("castellanCrc32c").number("manifest", 0, UINT32_MAX);

@@ -40,6 +40,7 @@ struct Manifest {
   std::optional<Encryption> encryption;
   std::optional<Checksums> checksums;
   std::optional<catalog::RemoteSegment> segment;  // as its upload began; the field is optional for the plug-in
+  Uuid lineage;                                   // that of the owner object at the upload, or zero
 
   bool is_transformed() const { return is_compressed || encryption.has_value(); }
   // For index_kinds it is the end of the last index.

@@ -29,6 +29,7 @@ SegmentEncoder::SegmentEncoder(const catalog::RemoteSegment& segment, SegmentSou
       indexes_(segment, source_.index_interval_bytes),
       cursor_{.offset = segment.start_offset} {
   manifest_.segment = segment;
+  manifest_.lineage = source_.lineage;
 }
 
 Result<SegmentEncoder> SegmentEncoder::begin(const catalog::RemoteSegment& segment, SegmentSource source,

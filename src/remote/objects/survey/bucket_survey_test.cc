@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "remote/objects/bucket_survey.h"
+#include "remote/objects/survey/bucket_survey.h"
 
 #include <thread>
 
@@ -16,7 +16,13 @@ struct Surveys : ::testing::Test {
   // `history` has the leader epochs of the log that uploads the segment.
   catalog::SegmentPtr upload(int64_t start, int64_t end, const std::vector<log::EpochEntry>& history = {{0, 0}}) {
     LocalSegment local(start);
-    local.add_batches(1, static_cast<int>(end - start), 1);
+    for (int64_t offset = start; offset < end; ++offset) {
+      record::BatchBuilder builder({.base_offset = offset});
+      builder.append(offset, std::nullopt, as_bytes(value));
+      local.add(builder.finish(), offset + 1);
+    }
+    local.segment.event_timestamp = ++uploads;
+    local.source.lineage = lineage;
     local.segment.id = ids.uuid();
     local.segment.partition = partition;
     local.source.leader_epochs = history;
@@ -39,7 +45,17 @@ struct Surveys : ::testing::Test {
   FoundPartition only_partition() {
     found = must(survey());
     EXPECT_EQ(found.topics.size(), 1u);
-    return found.topics.at(0).partitions.at(partition.index);
+    const auto& histories = found.topics.at(0).partitions.at(partition.index);
+    EXPECT_EQ(histories.size(), 1u);
+    std::ranges::copy(histories.at(0).left_out, std::back_inserter(found.left_out));
+    return histories.at(0);
+  }
+
+  std::vector<Ranges> histories() {
+    found = must(survey());
+    std::vector<Ranges> all;
+    for (const auto& history : found.topics.at(0).partitions.at(partition.index)) all.push_back(ranges_of(history));
+    return all;
   }
   static Ranges ranges_of(const FoundPartition& one) {
     Ranges ranges;
@@ -51,6 +67,9 @@ struct Surveys : ::testing::Test {
   Prng ids{1};
   TopicIdPartition partition{TopicId(ids.uuid()), 2};
   Bytes snapshot;
+  std::string value = std::string(600, 'a');
+  Uuid lineage;
+  int64_t uploads = 0;
   io::MemoryObjectStore::Hook hook;
   BucketSurvey found;
 };
@@ -77,6 +96,74 @@ TEST_F(Surveys, the_history_with_the_highest_epoch_wins_also_if_it_is_shorter) {
   EXPECT_TRUE(one.gaps.empty());
   ASSERT_EQ(found.left_out.size(), 2u);
   EXPECT_TRUE(found.left_out[0].ends_with("a later leader has replaced its records"));
+}
+
+TEST_F(Surveys, other_records_in_the_same_epoch_are_another_history) {
+  rig.settings.compresses = true;
+  for (const int64_t start : {0, 10, 20, 30}) upload(start, start + 10);
+  value = "after the return to a backup";
+  upload(10, 25);
+  upload(25, 50);
+  upload(50, 60);
+  EXPECT_EQ(histories(),
+            (std::vector<Ranges>{{{0, 10}, {10, 20}, {20, 30}, {30, 40}}, {{0, 10}, {10, 25}, {25, 50}, {50, 60}}}));
+}
+
+TEST_F(Surveys, equal_records_are_one_history_wherever_the_blocks_end) {
+  upload(0, 60);
+  for (int64_t start = 1; start < 60; ++start) upload(start, start + 1);
+  EXPECT_EQ(only_partition().segments.size(), 60u);
+}
+
+TEST_F(Surveys, records_that_cannot_be_compared_do_not_count_as_equal) {
+  rig.object(*upload(0, 10), log_suffix).back() ^= 1;
+  upload(5, 20);
+  EXPECT_EQ(histories().size(), 2u);
+}
+
+TEST_F(Surveys, a_later_upload_whose_epoch_is_not_the_highest_is_another_history) {
+  upload(0, 10);
+  upload(10, 20, {{0, 0}, {1, 10}});
+  upload(20, 30, {{0, 0}, {1, 10}, {5, 20}});
+  upload(10, 15, {{0, 0}, {2, 10}});
+  EXPECT_EQ(histories(), (std::vector<Ranges>{{{0, 10}, {10, 20}, {20, 30}}, {{0, 10}, {10, 15}}}));
+}
+
+TEST_F(Surveys, two_clusters_that_upload_in_turn_are_kept_apart) {
+  upload(0, 10);
+  for (const int64_t start : {10, 20, 30}) {
+    for (const uint64_t cluster : {1, 2}) {
+      lineage = {cluster, cluster};
+      value = std::to_string(cluster);
+      upload(start, start + 10);
+    }
+  }
+  EXPECT_EQ(histories(), std::vector<Ranges>(2, {{0, 10}, {10, 20}, {20, 30}, {30, 40}}));
+  for (const auto& history : found.topics[0].partitions[partition.index])
+    EXPECT_EQ(history.segments.at(3).event_timestamp, history.segments.at(1).event_timestamp + 4);
+}
+
+TEST_F(Surveys, a_new_lineage_is_another_history_only_if_it_goes_back) {
+  for (const int64_t start : {50, 60}) {
+    lineage = ids.uuid();
+    upload(start, start + 10);
+  }
+  EXPECT_EQ(histories().size(), 1u);
+  lineage = ids.uuid();
+  upload(10, 20);
+  EXPECT_EQ(histories(), (std::vector<Ranges>{{{50, 60}, {60, 70}}, {{10, 20}}}));
+}
+
+TEST_F(Surveys, a_description_is_a_topic_unless_it_is_damaged) {
+  const TopicDescription topic{"orders", partition.topic, restored_owner_id(ids.uuid()), 6, {{"retention.ms", "7"}}};
+  EXPECT_TRUE(topic.owner.value.text().starts_with("restored") && is_restored_owner_id(topic.owner));
+  Bytes& object = rig.bucket.objects[description_key("tiered/", topic.id)] = encode_description(topic);
+  EXPECT_EQ(must(survey()).topics.at(0).description, topic);
+  for (const Bytes& damaged : {Bytes(object.begin() + 1, object.end()), encode_owner({}), encode_description({})}) {
+    object = damaged;
+    found = must(survey());
+    EXPECT_TRUE(found.topics.empty() && found.left_out.size() == 1);
+  }
 }
 
 TEST_F(Surveys, records_below_the_last_known_log_start_stay_deleted) {

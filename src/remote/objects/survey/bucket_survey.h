@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// What a bucket alone says about its topics (doc/operations/tiered-restore.md). It changes nothing.
+//
+// For tools: it blocks until the store has responded. The errors are those of partition_survey.h.
+
+#pragma once
+
+#include "remote/objects/survey/partition_survey.h"
+
+namespace castellan::objects {
+
+struct FoundTopic {
+  std::string name;
+  TopicId id;
+  int32_t highest_epoch = 0;                    // It includes the segments that are left out.
+  std::optional<TopicDescription> description;  // Apache Kafka and earlier releases write none.
+  // A partition has one history for each lineage with a usable segment. The last one has the latest upload.
+  std::map<int32_t, std::vector<FoundPartition>> partitions;
+
+  bool has_segments() const;
+};
+
+struct BucketSurvey {
+  std::vector<FoundTopic> topics;     // by name; two may have the same one
+  std::vector<std::string> left_out;  // Each history has further lines.
+};
+
+// A topic's description counts as a part of partition 0.
+using PartitionFilter = std::function<bool(const std::string& topic, const TopicIdPartition& partition)>;
+
+Result<BucketSurvey> survey_bucket(io::ObjectStore& store, const Settings& settings, const PartitionFilter& is_wanted);
+
+}  // namespace castellan::objects
