@@ -170,7 +170,8 @@ void Broker::make_remote_logs(const Surroundings& surroundings) {
                          .workers = *tier_workers_,
                          .registry = options_.metrics ? *options_.metrics : *own_registry_,
                          .create_topic = [this](TopicCreation::Topic topic) { topic_creation_->create_for_broker(std::move(topic)); },
-                         .has_lease = [this] { return lease_->is_held(now()); }},
+                         .has_lease = [this] { return lease_->is_held(now()); },
+                         .cluster_id = options_.cluster_id},
       options_.remote_storage);
   partitions_->set_remote_tier(remote_logs_.get());
 }

@@ -34,9 +34,11 @@ def request(method: str, target: str, body: str = "") -> str:
 
 
 def listed_keys(query: str = "list-type=2") -> list[str]:
+    """It leaves out the objects that describe the cluster and its topics."""
     response = request("GET", f"?{query}")
     assert response, f"the store refuses the listing {query}"
-    return re.findall(r"<Key>(.*?)</Key>", response)
+    keys = re.findall(r"<Key>(.*?)</Key>", response)
+    return [key for key in keys if not re.search("castellan/(owners|topics)/", key)]
 
 
 class Server:

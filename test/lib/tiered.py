@@ -122,5 +122,6 @@ class TieredCase(unittest.TestCase):
         self.assertTrue(read == self.written, "the records differ from those that were written")
 
     def objects(self) -> list[Path]:
-        """Those of the file system back end. A broker may remove a directory meanwhile."""
-        return sorted(Path(folder, name) for folder, _, names in os.walk(self.root) for name in names)
+        """Those of segments in the file system back end. A broker may remove a directory meanwhile."""
+        paths = (Path(folder, name) for folder, _, names in os.walk(self.root) for name in names)
+        return sorted(path for path in paths if path.parent.name not in ("owners", "topics"))

@@ -9,6 +9,7 @@
 #include "replica/fetcher/closest_replica.h"
 #include "replica/fetcher/replication.h"
 #include "replica/manager/partitions/cold_reads.h"
+#include "replica/manager/recovery/archive_wait.h"
 #include "replica/manager/recovery/gap_copying.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/partitions/sendable.h"
@@ -52,7 +53,7 @@ Result<wire::Records> records_of(const log::FetchData& data, const FetchLimits& 
 }
 
 ErrorCode check(const Partition& partition, const FetchTarget& target, const FetchLimits& limits) {
-  if (partition.offline()) return partition.check_leader(-1);
+  if (partition.offline() || store::awaits_archive(partition)) return partition.check_leader(-1);
   if (const auto error = partition.check_leader_epoch(target.leader_epoch); error != ErrorCode::NONE) return error;
   // Consumers that know that there are others to read from (KIP-392) may read from any replica, as far as it knows that all have it.
   constexpr int16_t first_version_with_racks = 11;

@@ -75,6 +75,7 @@ TEST_F(TieredDeletion, a_new_leader_takes_the_log_start_from_the_deletions_of_th
 
 TEST_F(TieredDeletion, lost_metadata_records_move_no_log_start_and_skip_no_record) {
   offload();
+  fail_store(StoreFault::error, StoreOperation::list);
   ASSERT_TRUE(cluster_->partition(3, "__remote_log_metadata").log()->advance_log_start(2));
   restart({});
   cluster_->run_for(5s);
@@ -84,6 +85,8 @@ TEST_F(TieredDeletion, lost_metadata_records_move_no_log_start_and_skip_no_recor
   EXPECT_EQ(list_offset(1, first_timestamp), -static_cast<int>(ErrorCode::KAFKA_STORAGE_ERROR));
   EXPECT_EQ(list_offset(1, first_timestamp + 2), 2);
   EXPECT_EQ(keys().size(), 9U);
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return values_of(fetch_at(1, 0)) == Values{"a"}; }));
 }
 
 TEST_F(TieredDeletion, the_leader_of_the_metadata_topic_finds_the_damage_at_which_a_reader_stops) {

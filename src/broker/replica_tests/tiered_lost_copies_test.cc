@@ -103,7 +103,8 @@ TEST_F(TieredReplacement, an_upload_that_finishes_while_its_deletion_is_queued_s
   write_segments({"a"});
   ASSERT_TRUE(eventually([&] { return keys().size() == 2; }));
   bool is_verifying = false;
-  cluster_->store_faults = [&](StoreOperation operation, const std::string& /*key*/) {
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& key) {
+    if (!key.ends_with(".rsm-manifest")) return StoreFault::none;
     is_verifying |= operation == StoreOperation::get;
     return operation == StoreOperation::get ? StoreFault::hold : StoreFault::none;
   };

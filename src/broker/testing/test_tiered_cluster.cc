@@ -99,7 +99,7 @@ void TieredTest::heal_store() {
 std::vector<std::string> TieredTest::keys(std::string_view suffix) const {
   std::vector<std::string> found;
   for (const auto& [key, content] : cluster_->bucket.objects) {
-    if (key.ends_with(suffix)) found.push_back(key);
+    if (key.ends_with(suffix) && !key.starts_with("castellan/")) found.push_back(key);
   }
   return found;
 }

@@ -154,6 +154,10 @@ bool MetadataTopic::is_loaded(const TopicIdPartition& partition) const {
   return loaded_[static_cast<size_t>(catalog::metadata_partition(partition, static_cast<int32_t>(loaded_.size())))];
 }
 
+bool MetadataTopic::has_read(const TopicIdPartition& partition) const {
+  return !loaded_.empty() && loaded_[static_cast<size_t>(index_of(partition))];
+}
+
 void MetadataTopic::publish(const catalog::RemoteSegment& segment, io::Done<> done, const catalog::Headers& headers) {
   writer_.write(segment.partition, catalog::encode_event(segment), headers, std::move(done));
 }

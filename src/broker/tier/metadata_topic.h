@@ -57,6 +57,8 @@ class MetadataTopic : private MetadataReader::Listener {
   // Its metadata partition has been read to its end, and it is no summary. Any reactor, with or without lock(). The
   // result describes catalog() only for a caller that already holds lock(), or runs on reactor 0.
   bool is_loaded(const TopicIdPartition& partition) const;
+  // Its metadata partition has been read to its end. It may be a summary.
+  bool has_read(const TopicIdPartition& partition) const;
   // After a success the record is committed, and the catalog has applied it or dropped it as an invalid transition.
   // It retries for 30 s. After an error the record may still be committed later.
   void publish(const catalog::RemoteSegment& segment, io::Done<> done, const catalog::Headers& headers = {});

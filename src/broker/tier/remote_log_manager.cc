@@ -55,18 +55,26 @@ RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Se
   reader_.on_progress = [this](const TopicIdPartition& id) {
     if (Partition* partition = online(id)) partition->waiting.look();
   };
+  writer_.set_guard(ownership_);
+  services_.owns_bucket = [this] { return ownership_.is_owner(); };
+  ownership_.on_changed = [this] {
+    for (const auto& [id, replica] : replicas_) visit_after(id, {});
+  };
 }
 
 void RemoteLogManager::start() {
   is_started_ = true;
   metadata_.start();
+  ownership_.on_image();
   run_pass();
   run_visits();
 }
 
 void RemoteLogManager::on_image() {
   reads_.set_max_bytes_per_second(context_.server().values.integer("remote.log.manager.fetch.max.bytes.per.second"));
-  if (is_started_) metadata_.on_image();
+  if (!is_started_) return;
+  metadata_.on_image();
+  ownership_.on_image();
 }
 
 void RemoteLogManager::stop() {
@@ -75,10 +83,13 @@ void RemoteLogManager::stop() {
   verifier_.stop();
   writer_.stop();
   reader_.stop();
+  client_.stop();
   settings_->store->stop();
 }
 
 void RemoteLogManager::on_replica_changed(const TopicIdPartition& id) {
+  empty_leaders_.cancel(id);
+  adoption_.reset_pause(id);
   Partition* partition = online(id);
   const bool is_tiered = partition != nullptr && partition->config().remote.is_enabled;
   if (!is_tiered && !replicas_.contains(id) && services_.segments_of(id).count() == 0) return;
@@ -91,6 +102,8 @@ void RemoteLogManager::on_replica_changed(const TopicIdPartition& id) {
 }
 
 void RemoteLogManager::on_replica_removed(const TopicIdPartition& id) {
+  empty_leaders_.cancel(id);
+  adoption_.reset_pause(id);
   const auto found = replicas_.find(id);
   if (found == replicas_.end()) return;
   if (found->second.leads) deleted_topics_.on_leader_removed(id);
@@ -131,6 +144,7 @@ void RemoteLogManager::run_pass() {
     visit_after(id, {});
   }
   deleted_topics_.run_pass();
+  descriptions_.run_pass();
   metadata_.unload([this](const TopicIdPartition& id) {
     return replicas_.contains(id) || uploads_.is_busy(id) || deletions_.has_queue(id);
   });

@@ -13,9 +13,11 @@
 #pragma once
 
 #include "broker/tier/deleted_topics.h"
+#include "broker/tier/empty_leaders.h"
 #include "broker/tier/local_retention.h"
 #include "broker/tier/remote_reads.h"
 #include "broker/tier/settings.h"
+#include "broker/tier/topic_descriptions.h"
 #include "broker/tier/uploads.h"
 #include "broker/tier/verification_schedule.h"
 
@@ -30,6 +32,7 @@ struct Surroundings {
   metrics::Registry& registry;
   std::function<void(wire::CreateTopicsRequest::CreatableTopic)> create_topic;
   std::function<bool()> has_lease;
+  std::string cluster_id;
 };
 
 class RemoteLogManager final : public store::RemoteTier {
@@ -119,6 +122,11 @@ class RemoteLogManager final : public store::RemoteTier {
   LocalRetention local_retention_{services_, first_snapshots_};
   DeletedTopics deleted_topics_{services_};
   RemoteReads reads_{services_};
+  objects::StoreClient client_{*settings_->store, settings_->objects, context_.loop, surroundings_.workers};
+  Ownership ownership_{services_, client_, surroundings_.cluster_id};
+  TopicDescriptions descriptions_{context_, client_, ownership_};
+  Adoption adoption_{services_, client_, ownership_};
+  EmptyLeaders empty_leaders_{services_, client_, ownership_, adoption_};
 
   std::map<TopicIdPartition, Replica> replicas_;
   std::map<TopicIdPartition, MonotonicTime> visit_times_;

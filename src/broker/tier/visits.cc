@@ -9,6 +9,7 @@
 #include "log/segment.h"
 #include "remote/catalog/retention.h"
 #include "replica/manager/partitions/cold_reads.h"
+#include "replica/manager/recovery/archive_wait.h"
 
 namespace castellan::tier {
 
@@ -53,6 +54,10 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
   if (!partition->config().remote.is_enabled && segments.count() == 0) return forget(id);
   if (partition->config().remote.is_enabled) store_log_start(*partition);
   replicas_[id].leads = partition->leads();
+  descriptions_.on_visit(*partition, surroundings_.has_lease());
+  // Nothing is uploaded before the catalog exists, and a cluster with too few brokers never creates it.
+  if (store::awaits_archive(*partition) && !context_.image().topics.by_name(catalog::metadata_topic))
+    store::end_archive_wait(context_, *partition);
   if (!catch_up(*partition, replicas_[id]) && !replicas_[id].reports_stall) return;
 
   // The age of a segment is in its index, which may be cold.
@@ -99,6 +104,7 @@ bool RemoteLogManager::catch_up(Partition& partition, Replica& replica) {
 }
 
 void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int64_t expired_end) {
+  if (store::awaits_archive(partition)) return empty_leaders_.visit(partition);
   const bool is_in_pass = replica.is_in_pass;
   log::Log& log = *partition.log();
   replica.flushed_segment = log.segments().holding(log.recovery_point())->first;
@@ -125,7 +131,8 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   if (!may_delete) visit_after(id, visit_retry_interval);
   if (replica.is_in_pass) forget_irreplaceable_distrust(services_, partition);
   // Each record of the catalog brings a visit, so what looks at all remote segments waits for the pass.
-  if (may_delete && config.is_enabled && replica.is_in_pass) apply_total_retention(services_, partition);
+  if (may_delete && config.is_enabled && replica.is_in_pass && !ownership_.is_second_cluster())
+    apply_total_retention(services_, partition);
   if (partition.offline()) return;
   const bool deletes_all = !config.is_enabled && config.deletes_on_disable;
   const catalog::History history = services_.trusted_history(partition);
@@ -204,6 +211,7 @@ void RemoteLogManager::note_levels(const Partition& partition, const Replica& re
   }
   metrics_.set(partition.topic(), partition.id(), levels);
   if (levels.missing_offsets == 0) return;
+  adoption_.fill_gaps(partition);
   context_.lines.complain(
       fmt::format("{} has {} offsets between its log start {} and its local start {} in neither tier", partition.name(),
                   levels.missing_offsets, partition.log()->log_start_offset(), local.start_offset()));

@@ -11,6 +11,7 @@
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
 #include "replica/manager/context.h"
+#include "replica/manager/recovery/archive_wait.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/topic_names.h"
 
@@ -252,7 +253,7 @@ void ReplicaManager::update(const image::Topic& topic, int32_t index, const imag
   if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
   const bool rebuilt = !fresh && make_lost_folder(*slot, metadata);
   if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline() &&
-      !slot->replica().is_incomplete()) {
+      !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata)) {
     if (slot->replica().folder() == Replica::Folder::shortened) set_loss_mark(context_, *slot, false);
     slot->step(Replica::InSync{});
   }

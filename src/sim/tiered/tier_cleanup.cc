@@ -106,6 +106,7 @@ std::string TierChecker::orphan() {
   }
   const Bucket& bucket = environment_.bucket;
   const auto is_orphan = [&](const std::string& key) {
+    if (key.contains("/castellan/owners/") || key.contains("/castellan/topics/")) return false;
     return !stems.contains(key.substr(0, key.rfind('.'))) && !bucket.written_late.contains(key);
   };
   for (const auto& [key, bytes] : bucket.contents.objects) {

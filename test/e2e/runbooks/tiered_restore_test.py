@@ -141,7 +141,10 @@ class Restores(unittest.TestCase):
         cluster.wait_all_in_sync()
         server = {"HOST:PORT": nodes[0].bootstrap}
         self.assertEqual(PAGE.run("--under-replicated-partitions", server), "")
-        PAGE.run("--partitions", server)
+        with nodes[0].connect() as connection:
+            self.assertEqual(len(connection.replicas()[TOPIC]), 3)
+        self.assertIn("local.retention.bytes=1", PAGE.run("--describe --topic", server))
+        PAGE.run("take-over", {"server.properties": f"{nodes[0].write_properties()} --yes"})
         PAGE.run("--add-config", server)
         self.assert_restored(nodes, written)
         self.assertGreater(nodes[0].producer_id()[0], 10**6)
@@ -150,8 +153,6 @@ class Restores(unittest.TestCase):
         nodes[1].stop()
         self.assert_restored(nodes, written)
         end = uploaded_end(self.bucket, 1)
-        with nodes[0].connect() as connection:
-            self.assertEqual(connection.set_configs(2, TOPIC, {"internal.segment.bytes": "1024"}), 0)
         self.assertEqual(write(nodes, 1), end)
         wait_until(lambda: write(nodes, 1) and uploaded_end(self.bucket, 1) > end, 30, "an upload", interval=0.2)
 
@@ -252,6 +253,9 @@ class Restores(unittest.TestCase):
 
         refused("run again with --yes", *cluster)
         refused("no usable segment of topic other", *cluster, "--yes", "--topic", "other")
+        refused("has no topic other", *cluster, "--yes", "--exclude-topics", "plain,other")
+        refused("names no listed history", *cluster, "--yes", "--history", "plain-0:2")
+        refused("start the cluster first", "take-over", "--yes")
         refused("no usable segment of partition 7", "replica", "--topic", "plain", "--partition", 0, 7, "--yes")
         for brokers, words in (("2,3", "among them 1"), ("1,1", "distinct"), ("1;2", "no list of node ids")):
             refused(words, "cluster", "--broker-list", brokers, "--output", self.plan, "--yes")
@@ -285,8 +289,13 @@ class Restores(unittest.TestCase):
             path.write_text(path.read_text().replace('"trimmed"', '"plain"'))
         twin = trimmed.rename(trimmed.with_name(trimmed.name.replace("trimmed", "plain")))
         arguments = ["cluster", "--broker-list", 1, "--output", self.plan, "--yes"]
-        self.assertIn(f"--topic {twin.name}", restore(node, *arguments).stderr)
-        self.assertIn("plain-0: offsets 15 to 54", restore(node, *arguments, "--topic", twin.name).stdout)
+        refused = restore(node, *arguments)
+        self.assertIn(f"--exclude-topics {twin.name}", refused.stderr)
+        self.assertRegex(refused.stdout, f"{twin.name} .*\n.*offsets 15 to 54 .* last upload at 20")
+        self.assertIn("plain-0: offsets 15 to 54", restore(node, *arguments[:-1], "--topic", twin.name).stdout)
+        printed = restore(node, *arguments, "--exclude-topics", twin.name).stdout
+        self.assertIn("plain-0: offsets 0 to 79", printed)
+        self.assertIn("Restored 3 topic(s)", printed)
 
 
 if __name__ == "__main__":

@@ -44,7 +44,7 @@ class Services(BaseHTTPRequestHandler):
         if self.path.startswith("/" + tiered.BUCKET):
             key_id = self.headers["authorization"].split("Credential=")[1].split("/")[0]
             self.server.identities.add((key_id, self.headers["x-amz-security-token"]))
-            if self.command != "GET":
+            if self.command != "GET" or "?" not in self.path:
                 return 403, f"<Error><Code>AccessDenied</Code><Message>{key_id} {SECRET}</Message></Error>"
             return 200, "<ListMultipartUploadsResult/>" if "uploads" in self.path else "<ListBucketResult/>"
         if self.path == "/container" and self.headers["authorization"] == "pod":

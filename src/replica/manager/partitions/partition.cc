@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
+#include "replica/manager/recovery/archive_wait.h"
 #include "replica/manager/topic_names.h"
 
 namespace castellan::store {
@@ -18,7 +19,7 @@ Partition::Partition(TopicIdPartition id, std::string topic_name, NodeId self, D
 ErrorCode Partition::check_leader(int32_t claimed_epoch) const {
   if (offline()) return !is_in_table_ ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::KAFKA_STORAGE_ERROR;
   if (const auto error = check_leader_epoch(claimed_epoch); error != ErrorCode::NONE) return error;
-  return leads() ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
+  return leads() && !awaits_archive(*this) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
 
 std::optional<ErrorCode> Partition::check_replicated(int32_t leader_epoch, int64_t end_offset) const {

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A running cluster takes from the bucket what its disks or its catalog have lost.
+
+#include <ranges>
+
+#include "broker/testing/test_tiered_cluster.h"
+#include "metadata/image/apply.h"
+#include "protocol/record/control.h"
+#include "remote/objects/format/manifest.h"
+
+namespace castellan::broker::tiered_adoption_test {
+
+using namespace std::chrono_literals;
+
+class TieredAdoption : public TieredTest {
+ protected:
+  void SetUp() override {
+    begin({1, 2});
+    offload({"a", "b", "c"});
+  }
+
+  void offload(const Values& values) {
+    write_segments(values);
+    ASSERT_TRUE(eventually([&] { return is_offloaded(1) && is_offloaded(2); }));
+  }
+
+  void lose_catalog() {
+    cluster_->delete_topic("__remote_log_metadata");
+    cluster_->create_topic("__remote_log_metadata", {3}, {{"retention.ms", "-1"}});
+  }
+
+  void replace_disks() {
+    cluster_->elect("t", -1, {});
+    cluster_->run_for(1s);
+    for (const int32_t broker : {1, 2}) {
+      cluster_->restart(broker, [&] {
+        const auto entries = cluster_->disk(broker).list("/data").value();
+        for (const auto& entry : entries) {
+          if (entry.name != "meta.properties")
+            TestBroker::must(cluster_->disk(broker).remove_all("/data/" + entry.name));
+        }
+      });
+    }
+  }
+
+  void expect_log(Values values) {
+    ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
+    ASSERT_EQ(cluster_->produce(1, "t", "new"), ErrorCode::NONE);
+    cluster_->run_for(2s);
+    values.emplace_back("new");
+    EXPECT_EQ(consume(1), values);
+    EXPECT_EQ(consume(2), values);
+  }
+
+  void expect_refusals() {
+    cluster_->run_for(3s);
+    EXPECT_EQ(cluster_->produce(1, "t", "early"), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    EXPECT_EQ(fetch_at(1, 2).responses.at(0).partitions.at(0).error_code,
+              static_cast<int16_t>(ErrorCode::NOT_LEADER_OR_FOLLOWER));
+    EXPECT_LT(list_offset(1, -1), 0);
+  }
+};
+
+TEST_F(TieredAdoption, replicas_with_new_disks_continue_behind_the_archive) {
+  replace_disks();
+  fail_store(StoreFault::error, StoreOperation::list);
+  cluster_->elect("t", 1, {1});
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, they_do_so_without_the_catalog_too) {
+  replace_disks();
+  lose_catalog();
+  fail_store(StoreFault::error, StoreOperation::list);
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  heal_store();
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, the_wait_for_the_store_survives_a_restart) {
+  replace_disks();
+  fail_store(StoreFault::error);
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  cluster_->elect("t", -1, {1});
+  cluster_->restart(1, [] {});
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  heal_store();
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, an_unclean_leader_that_has_never_fetched_continues_behind_the_archive) {
+  begin({1, 2});
+  leave_out(2);
+  write_segments({"a", "b"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = cluster_->image.topics.by_name("t")->id.value};
+  change.leader_recovery_state = static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
+  TestBroker::must(image::apply(cluster_->image, {.version = 1, .message = change}, cluster_->image.last_offset + 1));
+  cluster_->grants = false;  // The test's controller never ends a recovery.
+  leave_out(1);
+  cluster_->reconnect(2);
+  cluster_->run_for(10s);
+  EXPECT_EQ(consume(2), (Values{"a", "b"}));
+}
+
+TEST_F(TieredAdoption, an_empty_leader_does_not_choose_between_histories_of_other_lineages) {
+  int64_t time = 1000;
+  for (const std::string& key : keys(".rsm-manifest")) {
+    objects::Manifest manifest = objects::decode_manifest(cluster_->bucket.objects.at(key)).value();
+    manifest.segment->event_timestamp = --time;
+    manifest.lineage = {1, static_cast<uint64_t>(time)};
+    cluster_->bucket.objects[key] = objects::encode_manifest(manifest);
+  }
+  replace_disks();
+  lose_catalog();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  for (const std::string& key : keys() | std::views::drop(3)) cluster_->bucket.objects.erase(key);
+  expect_log({"a"});
+}
+
+TEST_F(TieredAdoption, an_empty_leader_waits_in_a_wrong_bucket) {
+  const auto right = std::exchange(cluster_->bucket.objects, {});
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  cluster_->bucket.objects = right;
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, deleted_records_stay_deleted) {
+  for (const int32_t broker : {1, 2}) ASSERT_TRUE(log(broker).advance_log_start(1));
+  ASSERT_TRUE(eventually([&] { return keys().size() == 6; }));
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  expect_log({"b", "c"});
+  EXPECT_EQ(log(1).log_start_offset(), 1);
+}
+
+TEST_F(TieredAdoption, the_log_ends_before_a_lost_last_segment) {
+  cluster_->bucket.objects.erase(keys(".log").back());
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  expect_log({"a", "b"});
+}
+
+TEST_F(TieredAdoption, a_transaction_whose_marker_is_lost_is_aborted) {
+  append("open", {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
+  roll(1);
+  store::ReplicaManager& partitions = cluster_->at(1).partitions();
+  ASSERT_TRUE(partitions.append_marker(cluster_->partition(1, "t"), 7, 0, {}, 1));
+  partitions.after_append(cluster_->partition(1, "t"));
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
+  EXPECT_EQ(log(1).last_stable_offset(), 6);
+  EXPECT_EQ(fetch_at(1, 4, true).responses.at(0).partitions.at(0).aborted_transactions.value().size(), 1u);
+}
+
+TEST_F(TieredAdoption, a_lost_catalog_is_rebuilt_and_its_segments_can_be_deleted) {
+  fail_store(StoreFault::error, StoreOperation::get, ".rsm-manifest");
+  lose_catalog();
+  cluster_->run_for(3s);
+  EXPECT_EQ(metadata_records(), 0);
+  heal_store();
+  expect_log({"a", "b", "c", "-"});
+  cluster_->delete_topic("t");
+  EXPECT_TRUE(eventually([&] { return keys().empty(); }));
+}
+
+TEST_F(TieredAdoption, offsets_that_the_bucket_lacks_are_searched_ever_more_rarely) {
+  auto lost = cluster_->bucket.objects.extract(keys(".log").at(1));
+  const auto listings = std::make_shared<int>();
+  cluster_->store_faults = [listings](StoreOperation operation, const auto&) {
+    *listings += static_cast<int>(operation == StoreOperation::list);
+    return StoreFault::none;
+  };
+  lose_catalog();
+  cluster_->run_for(40s);
+  EXPECT_LE(*listings, 8);
+  EXPECT_EQ(consume(1), Values{"a"});
+  cluster_->bucket.objects.insert(std::move(lost));
+  cluster_->run_for(40s);
+  expect_log({"a", "b", "c", "-"});
+}
+
+}  // namespace castellan::broker::tiered_adoption_test

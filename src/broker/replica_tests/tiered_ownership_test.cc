@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Which cluster may change the bucket, and the descriptions of its topics.
+
+#include "broker/testing/test_tiered_cluster.h"
+#include "remote/objects/format/cluster_objects.h"
+#include "remote/objects/format/manifest.h"
+
+namespace castellan::broker::tiered_ownership_test {
+
+using namespace std::chrono_literals;
+
+class TieredOwnership : public TieredTest {
+ protected:
+  void begin_with_segments() {
+    begin();
+    write_segments({"a", "b"});
+    ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  }
+
+  auto& contents() { return cluster_->bucket.objects; }
+  TopicId id_of(const std::string& topic) { return cluster_->image.topics.by_name(topic)->id; }
+  std::string owner_key() { return objects::owner_key("", id_of("__remote_log_metadata")); }
+  objects::Owner owner() { return objects::decode_owner(contents().at(owner_key())).value(); }
+
+  void edit_owner(const std::function<void(objects::Owner&)>& edit) {
+    objects::Owner changed = owner();
+    edit(changed);
+    contents()[owner_key()] = objects::encode_owner(changed);
+  }
+
+  void restart(const std::function<void()>& while_down = [] {}) {
+    cluster_->restart(1, while_down);
+    cluster_->run_for(1s);
+  }
+
+  void expect_only_reads() {
+    const auto before = contents();
+    write_segments({"unsent"});
+    cluster_->run_for(10s);
+    EXPECT_FALSE(is_offloaded(1));
+    EXPECT_TRUE(contents() == before);
+  }
+
+  void expect_offloading() {
+    write_segments({"sent"});
+    EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
+    EXPECT_EQ(std::ssize(consume(1)), log(1).log_end_offset());
+  }
+
+  void replace_catalog() {
+    cluster_->delete_topic("__remote_log_metadata");
+    cluster_->create_topic("__remote_log_metadata", {3}, {{"retention.ms", "-1"}});
+  }
+};
+
+TEST_F(TieredOwnership, manifests_have_the_lineage_and_an_idle_owner_sends_no_request) {
+  begin_with_segments();
+  EXPECT_EQ(owner().cluster_id, "cluster");
+  EXPECT_FALSE(owner().lineage.is_zero());
+  EXPECT_EQ(objects::decode_manifest(contents().at(keys(".rsm-manifest").at(0)))->lineage, owner().lineage);
+  const auto requests = std::make_shared<int>();
+  cluster_->store_faults = [requests](auto, const auto&) { return ++*requests, StoreFault::none; };
+  cluster_->run_for(60s);
+  EXPECT_EQ(*requests, 0);
+}
+
+TEST_F(TieredOwnership, each_start_advances_the_position) {
+  begin_with_segments();
+  ASSERT_LT(owner().position.offset, cluster_->image.last_offset.value);
+  restart();
+  EXPECT_EQ(owner().position.offset, cluster_->image.last_offset.value);
+}
+
+TEST_F(TieredOwnership, a_running_cluster_removes_nothing_after_a_take_over) {
+  begin_with_segments();
+  edit_owner([](auto& owner) { owner.successor = TopicId(Uuid{7, 7}); });
+  cluster_->run_for(1s);
+  const auto before = contents();
+  cluster_->delete_topic("t");
+  cluster_->run_for(20s);
+  EXPECT_TRUE(contents() == before);
+}
+
+TEST_F(TieredOwnership, nothing_is_removed_while_the_owner_object_cannot_be_read) {
+  begin_with_segments();
+  fail_store(StoreFault::error, StoreOperation::get, owner_key());
+  cluster_->run_for(1s);
+  cluster_->delete_topic("t");
+  cluster_->run_for(5s);
+  EXPECT_EQ(keys().size(), 6u);
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return contents().size() == 1; }));
+}
+
+TEST_F(TieredOwnership, a_cluster_from_a_backup_only_reads_until_it_takes_over) {
+  begin_with_segments();
+  restart([&] { edit_owner([](auto& owner) { owner.position.offset += 1000; }); });
+  expect_only_reads();
+  cluster_->set_config("t", "retention.bytes", "250");
+  cluster_->run_for(3s);
+  EXPECT_EQ(consume(1).at(0), "a");
+  cluster_->set_config("t", "retention.bytes", "-1");
+  edit_owner([](auto& owner) { owner.position.offset -= 1000; });
+  expect_offloading();
+}
+
+TEST_F(TieredOwnership, a_new_catalog_does_not_undo_a_take_over) {
+  begin_with_segments();
+  edit_owner([](auto& owner) { owner.successor = TopicId(Uuid{7, 7}); });
+  replace_catalog();
+  expect_only_reads();
+}
+
+TEST_F(TieredOwnership, a_new_catalog_keeps_the_lineage) {
+  begin_with_segments();
+  const Uuid lineage = owner().lineage;
+  replace_catalog();
+  ASSERT_TRUE(eventually([&] { return contents().contains(owner_key()); }));
+  EXPECT_EQ(owner().lineage, lineage);
+}
+
+TEST_F(TieredOwnership, a_wrong_bucket_stops_changes_also_on_a_broker_without_replicas) {
+  begin_with_segments();
+  const auto right = std::exchange(contents(), {});
+  cluster_->restart(2, [] {});
+  restart();
+  expect_only_reads();
+  EXPECT_TRUE(contents().empty());
+  contents() = right;
+  expect_offloading();
+}
+
+TEST_F(TieredOwnership, a_bucket_without_an_owner_is_claimed_also_after_failed_requests) {
+  for (const auto& [fault, operation] : {std::pair(StoreFault::error, StoreOperation::get),
+                                         {StoreFault::error, StoreOperation::put},
+                                         {StoreFault::lose, StoreOperation::put}}) {
+    begin_with_segments();
+    std::erase_if(contents(), [](const auto& object) { return object.first.starts_with("castellan/"); });
+    fail_store(fault, operation, operation == StoreOperation::get ? ".rsm-manifest" : owner_key());
+    restart();
+    expect_only_reads();
+    heal_store();
+    expect_offloading();
+    EXPECT_TRUE(contents().contains(owner_key()));
+  }
+}
+
+TEST_F(TieredOwnership, a_damaged_owner_object_is_not_replaced) {
+  begin_with_segments();
+  restart([&] { contents().at(owner_key()).at(20) ^= 1; });
+  expect_only_reads();
+}
+
+TEST_F(TieredOwnership, the_description_follows_the_topic_across_store_errors) {
+  begin();
+  const std::string key = objects::description_key("", id_of("t"));
+  const auto configs = [&] { return objects::decode_description(contents().at(key)).value().configs; };
+  ASSERT_TRUE(eventually([&] { return contents().contains(key); }));
+  EXPECT_EQ(configs().at("retention.bytes"), "-1");
+  fail_store(StoreFault::error, StoreOperation::put);
+  cluster_->set_config("t", "max.message.bytes", "5000");
+  cluster_->run_for(3s);
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return configs().contains("max.message.bytes"); }));
+  fail_store(StoreFault::error, StoreOperation::remove);
+  cluster_->delete_topic("t");
+  cluster_->run_for(3s);
+  heal_store();
+  EXPECT_TRUE(eventually([&] { return !contents().contains(key); }));
+}
+
+}  // namespace castellan::broker::tiered_ownership_test

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/adoption.h"
+
+#include "common/logging/logger.h"
+#include "remote/objects/format/keys.h"
+
+namespace castellan::tier {
+
+namespace {
+
+// The starts of disjoint ranges of offsets, by their ends.
+using OffsetRanges = std::map<int64_t, int64_t>;
+
+OffsetRanges ranges_in_neither_tier(const catalog::PartitionCatalog& known, const log::Log& log) {
+  OffsetRanges gaps;
+  const int64_t end = log.segments().start_offset();
+  for (int64_t offset = log.log_start_offset(); offset < end;) {
+    const auto next = known.next_from(history_of(log), offset);
+    const int64_t gap_end = next ? std::min(next->segment->start_offset, end) : end;
+    if (gap_end > offset) gaps[gap_end] = offset;
+    offset = next ? next->end_offset : end;
+  }
+  return gaps;
+}
+
+// It returns whether the ranges had any of those offsets.
+bool subtract_range(OffsetRanges& ranges, int64_t start, int64_t end) {
+  bool has_changed = false;
+  for (auto at = ranges.upper_bound(start); start < end && at != ranges.end() && at->second < end;) {
+    has_changed = true;
+    if (at->second < start) ranges[start] = at->second;
+    if (at->first > end) at->second = end;
+    else at = ranges.erase(at);
+  }
+  return has_changed;
+}
+
+}  // namespace
+
+void Adoption::search(const Partition& partition, io::Done<Segments> done) {
+  waiting_.emplace_back(client_.prefix() + objects::partition_folder(partition.topic(), partition.id()) + "/",
+                        std::move(done));
+  start_searches();
+}
+
+void Adoption::start_searches() {
+  constexpr int max_searches = 2;
+  for (; running_searches_ < max_searches && !waiting_.empty(); waiting_.pop_front()) {
+    ++running_searches_;
+    const auto end = [this, done = waiting_.front().second](Result<objects::FoundLineages> found) {
+      --running_searches_;
+      start_searches();
+      done(own_segments(std::move(found)));
+    };
+    client_.list(waiting_.front().first, [this, end](const Result<objects::StoreClient::Listing>& listing) {
+      listing ? objects::find_lineages(client_, *listing, end) : end(unexpected(listing.error()));
+    });
+  }
+}
+
+Result<Adoption::Segments> Adoption::own_segments(Result<objects::FoundLineages> found) const {
+  if (!found) return unexpected(found.error());
+  std::vector<objects::Lineage>& lineages = found->lineages;
+  const size_t count = lineages.size();
+  if (count == 0) return Segments();
+  if (count > 1) std::erase_if(lineages, [this](const auto& one) { return one.id != ownership_.lineage(); });
+  if (lineages.size() == 1) return std::move(lineages.front().segments);
+  return fail(ErrorCode::INVALID_REQUEST,
+              "the bucket has {} histories of it. `castellan restore replica` lists them. Move the objects of the "
+              "unwanted ones out of the partition's folder",
+              count);
+}
+
+void Adoption::fill_gaps(const Partition& leader) {
+  const auto pause = pauses_.find(leader.id());
+  if (pause != pauses_.end() && services_.context.now().monotonic < pause->second.end) return;
+  if (!ownership_.is_owner() || filling_.contains(leader.id())) return;
+  if (ranges_in_neither_tier(services_.segments_of(leader.id()), *leader.log()).empty()) return;
+  filling_.insert(leader.id());
+  search(leader, std::bind_front(&Adoption::on_found, this, leader.log_id()));
+}
+
+void Adoption::on_found(const store::LogId& log, const Result<Segments>& found) {
+  constexpr std::chrono::hours max_pause{1};
+  const TopicIdPartition& id = log.partition;
+  store::Context& context = services_.context;
+  filling_.erase(id);
+  const Partition* leader = services_.partitions.still_with(log);
+  if (!leader || !leader->leads() || !services_.metadata.is_loaded(id)) return;
+  if (!found) {
+    context.lines.complain(
+        fmt::format("{} cannot take its missing offsets from the bucket: {}", leader->name(), found.error().message));
+    if (found.error().code == ErrorCode::KAFKA_STORAGE_ERROR) return;
+  }
+  const catalog::PartitionCatalog& known = services_.segments_of(id);
+  OffsetRanges gaps = ranges_in_neither_tier(known, *leader->log());
+  const auto adopted = std::make_shared<Segments>();
+  // The earliest upload of an offset is taken. A later one may continue with records that this log never had.
+  for (const catalog::RemoteSegment& segment : found.value_or(Segments())) {
+    if (services_.find(segment, SegmentState::delete_started)) continue;
+    if (subtract_range(gaps, segment.start_offset, catalog::agreed_end(segment, history_of(*leader->log()))))
+      adopted->push_back(segment);
+  }
+  if (adopted->empty()) {
+    Pause& pause = pauses_[id];
+    const Duration interval = context.server().milliseconds("remote.log.manager.task.interval.ms");
+    pause.length = std::min<Duration>(std::max(2 * pause.length, interval), max_pause);
+    pause.end = context.now().monotonic + pause.length;
+    return;
+  }
+  logging::server.warn("{}: {} segment(s) that {} lacks are adopted from the bucket", leader->name(), adopted->size(),
+                       catalog::metadata_topic);
+  filling_.insert(id);
+  publish(id, adopted);
+}
+
+// The newest segments come first, because the followers start behind them. After an error the next pass searches again.
+void Adoption::publish(const TopicIdPartition& id, const std::shared_ptr<Segments>& segments) {
+  constexpr size_t max_at_once = 256;
+  const size_t count = std::min(segments->size(), max_at_once);
+  if (count == 0) filling_.erase(id);
+  const io::Done<> on_ended = [=, this, left = std::make_shared<size_t>(count)](const Result<void>& published) {
+    if (!published) segments->clear();
+    if (--*left == 0) publish(id, segments);
+  };
+  for (size_t i = 0; i < count; ++i, segments->pop_back()) {
+    const auto finish = [this, on_ended, segment = segments->back()](const Result<void>& started) {
+      started ? services_.publish(segment, SegmentState::copy_finished, on_ended) : on_ended(started);
+    };
+    if (services_.find(segments->back(), SegmentState::copy_started)) finish({});
+    else services_.publish(segments->back(), SegmentState::copy_started, finish);
+  }
+}
+
+}  // namespace castellan::tier

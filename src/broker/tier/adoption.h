@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Adds segments to the catalog that only the bucket knows of (doc/internals/protocols/bucket-ownership.md).
+//
+// A leader whose log has offsets in neither tier lists its partition's folder. It publishes the complete segments that
+// agree with its leader epochs and have such offsets. It changes no object.
+//
+// Owner: RemoteLogManager. Reactor 0.
+
+#pragma once
+
+#include <deque>
+
+#include "broker/tier/ownership.h"
+#include "remote/objects/survey/partition_survey.h"
+
+namespace castellan::tier {
+
+class Adoption {
+ public:
+  using Segments = std::vector<catalog::RemoteSegment>;
+
+  Adoption(Services& services, objects::StoreClient& client, const Ownership& ownership)
+      : services_(services), client_(client), ownership_(ownership) {}
+
+  // The catalog is current. The pause after a search that finds nothing doubles, up to an hour.
+  void fill_gaps(const Partition& leader);
+  // The next call of fill_gaps searches at once.
+  void reset_pause(const TopicIdPartition& id) { pauses_.erase(id); }
+
+  // The partition's complete segments of this cluster's lineage, in the order of their uploads. A few searches run at
+  // a time. INVALID_REQUEST: the bucket has several lineages, and none is known to be this cluster's.
+  void search(const Partition& partition, io::Done<Segments> done);
+
+ private:
+  struct Pause {
+    Duration length{};
+    MonotonicTime end;
+  };
+
+  void start_searches();
+  Result<Segments> own_segments(Result<objects::FoundLineages> found) const;
+  void on_found(const store::LogId& log, const Result<Segments>& found);
+  void publish(const TopicIdPartition& id, const std::shared_ptr<Segments>& segments);
+
+  Services& services_;
+  objects::StoreClient& client_;
+  const Ownership& ownership_;
+  std::deque<std::pair<std::string, io::Done<Segments>>> waiting_;  // with their folders
+  int running_searches_ = 0;
+  std::set<TopicIdPartition> filling_;
+  std::map<TopicIdPartition, Pause> pauses_;
+};
+
+}  // namespace castellan::tier

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Lets a leader that has lost its log continue behind the remote tier, which is the best replica that is left.
+//
+//   find the last segment -> empty the log at its start -> install the prefix -> abort open transactions -> serve
+//
+// The leader serves nothing meanwhile (replica/manager/recovery/archive_wait.h). Each visit derives the next step from
+// the log, so a crash or an error at any point only repeats a step.
+//
+// Owner: RemoteLogManager. Reactor 0.
+
+#pragma once
+
+#include "broker/tier/adoption.h"
+
+namespace castellan::tier {
+
+class EmptyLeaders {
+ public:
+  EmptyLeaders(Services& services, objects::StoreClient& client, const Ownership& ownership, Adoption& adoption)
+      : services_(services), client_(client), ownership_(ownership), adoption_(adoption) {}
+
+  // The leader awaits its archive, and the catalog is current. The partition may be offline afterwards.
+  void visit(Partition& leader);
+  // Its leader or its log has changed.
+  void cancel(const TopicIdPartition& id) { searches_.erase(id); }
+
+ private:
+  // It is empty until the search has ended. A prefix that ends at 0 means that nothing was found.
+  using Search = std::optional<Result<log::RemotePrefix>>;
+
+  // OPERATION_NOT_ATTEMPTED: it waits for something that needs no operator.
+  Result<void> advance(Partition& leader);
+  Result<void> begin_search(const Partition& leader);
+  Result<void> install(Partition& leader, log::RemotePrefix prefix);
+  Result<void> abort_open_transactions(Partition& leader);
+
+  Services& services_;
+  objects::StoreClient& client_;
+  const Ownership& ownership_;
+  Adoption& adoption_;
+  std::map<TopicIdPartition, std::shared_ptr<Search>> searches_;
+};
+
+}  // namespace castellan::tier

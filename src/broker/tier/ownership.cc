@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "broker/tier/ownership.h"
+
+#include "broker/tier/metadata_position.h"
+#include "common/base/saturating.h"
+#include "common/logging/logger.h"
+
+namespace castellan::tier {
+
+namespace {
+
+// A copy of running disks is recognised once the position has advanced.
+constexpr std::chrono::milliseconds owner_refresh_interval = std::chrono::minutes(10);
+constexpr std::chrono::seconds removal_confirmation_time{1};
+constexpr std::string_view take_over_advice =
+    "If this cluster is to replace the other one, stop the other one and run `castellan restore take-over`";
+
+}  // namespace
+
+TopicId Ownership::catalog_id() const {
+  const image::Topic* topic = context_.image().topics.by_name(catalog::metadata_topic);
+  return topic ? topic->id : TopicId();
+}
+
+std::string Ownership::metadata_folder() const {
+  return io::join(context_.static_server().metadata_log_dir, "__cluster_metadata-0");
+}
+
+void Ownership::on_image() {
+  if (!first_offset_) first_offset_ = context_.image().last_offset.value;
+  if (catalog_id() != id_) check();
+}
+
+Uuid Ownership::on_upload() {
+  constexpr std::chrono::seconds min_pause{30};
+  if (confirmed_at_ && context_.now().monotonic - *confirmed_at_ >= min_pause) check();
+  return lineage_;
+}
+
+void Ownership::confirm_removal(io::Done<> done) {
+  if (confirmed_at_ &&
+      context_.now().monotonic - *confirmed_at_ < std::min<Duration>(task_interval(), removal_confirmation_time))
+    return done({});
+  removals_.push_back(std::move(done));
+  check();
+}
+
+void Ownership::check() {
+  if (services_.is_stopped || std::exchange(is_checking_, true)) return;
+  if (const auto timer = std::exchange(next_check_, std::nullopt)) context_.deadlines.cancel(*timer);
+  if (std::exchange(id_, catalog_id()) != catalog_id()) {
+    lineage_ = id_.value;
+    set_standing(Standing::unknown);
+  }
+  if (id_.value.is_zero()) return postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "the catalog does not exist"});
+  client_.read_owner(id_, std::bind_front(&Ownership::on_read, this));
+}
+
+void Ownership::on_read(const Result<objects::Owner>& owner) {
+  if (owner) return compare(*owner, context_.now().monotonic, [this, owner] { accept(*owner); });
+  // The bucket and the prefix cannot have changed since this process has read the object.
+  if (is_owner() && owner.error().code == ErrorCode::RESOURCE_NOT_FOUND) return claim();
+  if (is_owner() || standing_ == Standing::replaced || !objects::may_be_absent(owner.error()))
+    return postpone(owner.error());
+  if (!objects::is_restored_owner_id(id_)) return compare_earlier_owner();
+  refuse(Standing::restored, fmt::format("it was restored from another cluster's objects, and has not taken over "
+                                         "rsm.config.key.prefix={}. {}",
+                                         client_.prefix(), take_over_advice));
+}
+
+void Ownership::compare(const objects::Owner& owner, MonotonicTime began, const Step& if_own) {
+  constexpr std::chrono::seconds max_metadata_lag{5};
+  constexpr std::chrono::milliseconds poll_interval{100};
+  if (services_.is_stopped) return;
+  if (!owner.successor.value.is_zero()) {
+    return refuse(Standing::replaced, fmt::format("the cluster with the owner id {} has taken it over. {}",
+                                                  owner.successor, take_over_advice));
+  }
+  const auto again = [=, this] { compare(owner, began, if_own); };
+  const MonotonicTime now = context_.now().monotonic;
+  const bool is_ahead = owner.position.offset > context_.image().last_offset.value;
+  // Another broker may have written it just now.
+  if (is_ahead && now - began < max_metadata_lag) {
+    context_.deadlines.add(now + poll_interval, again);
+    return;
+  }
+  if (is_ahead || (owner.position == compared_ && is_compared_foreign_)) {
+    return refuse(Standing::replaced,
+                  fmt::format("its owner has a metadata record at offset {} that this broker lacks, as after a start "
+                              "from a backup. {}",
+                              owner.position.offset, take_over_advice));
+  }
+  // An owner spares the search if the writer is one of its own brokers. A copy of running disks lists them too.
+  const auto is_writer = [&](const auto& broker) { return broker.value.incarnation_id.value == owner.writer; };
+  if (owner.position == compared_ || (is_owner() && std::ranges::any_of(context_.image().cluster.brokers, is_writer)))
+    return if_own();
+  client_.completions().on_worker(
+      std::bind_front(contradicts_metadata_log, std::ref(context_.files), metadata_folder(), owner.position),
+      [this, again, position = owner.position](const Result<bool>& is_foreign) {
+        if (!is_foreign) return postpone(is_foreign.error());
+        compared_ = position;
+        is_compared_foreign_ = *is_foreign;
+        again();
+      });
+}
+
+// Deletions must not wait for the write, because a store that is full refuses it.
+void Ownership::accept(const objects::Owner& owner) {
+  lineage_ = owner.lineage;
+  set_standing(Standing::owner);
+  for (const auto& done : std::exchange(removals_, {})) done({});
+  const int64_t age_ms = saturating_subtract(context_.now().wall.milliseconds, owner.written_ms);
+  const bool is_old = owner.position.offset < first_offset_ || age_ms >= owner_refresh_interval.count();
+  if (is_old) write([this] { end_check(owner_refresh_interval); });
+  else end_check(owner_refresh_interval - std::chrono::milliseconds(std::max<int64_t>(age_ms, 0)));
+}
+
+void Ownership::write(const Step& then) {
+  const auto on_position = [this, then](const Result<objects::MetadataPosition>& position) {
+    if (!position) return postpone(position.error());
+    const auto* self = context_.image().cluster.broker(context_.node_id);
+    const objects::Owner owner{.cluster_id = cluster_id_,
+                               .lineage = lineage_,
+                               .position = *position,
+                               .written_ms = context_.now().wall.milliseconds,
+                               .writer = self ? self->incarnation_id.value : Uuid()};
+    client_.put(objects::owner_key(client_.prefix(), id_), objects::encode_owner(owner),
+                [this, then](const Result<void>& written) { written ? then() : postpone(written.error()); });
+  };
+  client_.completions().on_worker(std::bind_front(metadata_position_at, std::ref(context_.files), metadata_folder(),
+                                                  context_.image().last_offset.value),
+                                  on_position);
+}
+
+void Ownership::refuse(Standing standing, const std::string& reason) {
+  const Error error{ErrorCode::KAFKA_STORAGE_ERROR, "this cluster only reads the remote storage, because " + reason};
+  context_.lines.complain(error.message);
+  set_standing(standing);
+  for (const auto& done : std::exchange(removals_, {})) done(unexpected(error));
+  end_check(task_interval());
+}
+
+void Ownership::postpone(const Error& error) {
+  const std::string line = fmt::format(
+      "the owner object {} is checked later: {}{}", objects::owner_key(client_.prefix(), id_), error.message,
+      error.code == ErrorCode::CORRUPT_MESSAGE ? ". `castellan restore take-over` replaces a damaged object" : "");
+  if (error.code != ErrorCode::OPERATION_NOT_ATTEMPTED) context_.lines.warn(line);
+  for (const auto& done : std::exchange(removals_, {})) done(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", line));
+  const bool is_urgent = standing_ == Standing::unknown;
+  end_check(is_urgent ? std::min<Duration>(task_interval(), std::chrono::seconds(1)) : task_interval());
+}
+
+void Ownership::set_standing(Standing standing) {
+  confirmed_at_ = standing == Standing::owner ? std::optional(context_.now().monotonic) : std::nullopt;
+  if (std::exchange(standing_, standing) == standing) return;
+  if (is_owner()) logging::server.info("this cluster owns its remote storage, with the owner id {}", id_);
+  on_changed();
+}
+
+void Ownership::end_check(Duration pause) {
+  is_checking_ = false;
+  if (!removals_.empty() || catalog_id() != id_) return check();
+  next_check_ = context_.deadlines.add(context_.now().monotonic + pause, [this] { check(); });
+}
+
+}  // namespace castellan::tier

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A leader of a tiered partition that has lost its log *awaits its archive*: it serves nothing until broker/tier has
+// let it continue behind the remote segments. It would otherwise give their offsets to new records.
+//
+// The loss mark (loss_mark.h) stays meanwhile, so the wait survives a restart.
+//
+// Reactor 0, unless a function says otherwise.
+
+#pragma once
+
+namespace castellan::image {
+class Partition;
+}
+
+namespace castellan::store {
+
+struct Context;
+class Partition;
+
+// Any reactor that has locked the partition.
+bool awaits_archive(const Partition& partition);
+// It precedes the application of that metadata, and returns whether the replica then waits. The partition has a log.
+bool begin_archive_wait(Context& context, Partition& partition, const image::Partition& metadata);
+void end_archive_wait(Context& context, Partition& partition);
+
+}  // namespace castellan::store

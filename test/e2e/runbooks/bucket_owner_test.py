@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""doc/internals/protocols/bucket-ownership.md: drills, backups, wrong prefixes and lost disks on real nodes."""
+
+import shutil
+import subprocess
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from lib import tiered
+from lib.node import Node, wait_until
+from lib.paths import castellan_binary
+from lib.previous_release import previous_binary
+from lib.tiered import TieredCase, folder_settings, local_segments, s3_settings
+
+CATALOG = "__remote_log_metadata"
+
+
+def restore(node, *arguments):
+    command = [castellan_binary(), "restore", *map(str, arguments), "--config", node.write_properties()]
+    return subprocess.run(command, capture_output=True, text=True, timeout=60)
+
+
+class StoreWithoutListing(BaseHTTPRequestHandler):
+    """As Amazon S3 does for a caller without s3:ListBucket, it denies the request for an absent object."""
+
+    def respond(self):
+        objects, status, body, headers = self.server.objects, 200, b"", {}
+        if self.command == "PUT":
+            objects[self.path] = self.rfile.read(int(self.headers["content-length"]))
+        elif self.command == "DELETE":
+            objects.pop(self.path, None)
+        elif self.path not in objects:
+            status, body = 403, b"<Error><Code>AccessDenied</Code></Error>"
+        elif self.headers["range"]:
+            first, last = map(int, self.headers["range"].removeprefix("bytes=").split("-"))
+            status, body = 206, objects[self.path][first : last + 1]
+            headers["content-range"] = f"bytes {first}-{first + len(body) - 1}/{len(objects[self.path])}"
+        else:
+            body = objects[self.path]
+        self.send_response(status)
+        for name, value in {**headers, "content-length": len(body)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(b"" if self.command == "HEAD" else body)
+
+    do_GET = do_HEAD = do_PUT = do_DELETE = respond  # noqa: N815
+
+    def log_message(self, *_):
+        pass
+
+
+class BucketOwner(TieredCase):
+    def new_node(self, settings=None):
+        node = self.enterContext(Node("castellan", settings or folder_settings(self.root), start=False))
+        node.format()
+        return node
+
+    def production(self, node=None):
+        node = (node or self.new_node()).start()
+        node.create_topic("t", 2, **tiered.TOPIC)
+        self.offload(node)
+        return node
+
+    def offload(self, node):
+        self.write_segments(node, "t", 3)
+        self.wait_offloaded(node, "t")
+
+    def contents(self):
+        return {path: path.read_bytes() for path in self.root.rglob("*") if path.is_file()}
+
+    def succeeds(self, node, *arguments):
+        done = restore(node, *arguments)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def restored(self, *choices):
+        node = self.new_node()
+        plan = node.folder / "plan.json"
+        self.succeeds(node, "cluster", "--broker-list", 1, "--output", plan, "--yes", *choices)
+        self.succeeds(node, "controller", plan)
+        return node.start()
+
+    def wait_refusal(self, node, reason):
+        """Each task interval repeats the line, so the node has had the time for any change."""
+        before = node.log_text().count(reason)
+        wait_until(lambda: node.log_text().count(reason) > before, 90, node.log_tail)
+
+    def forget_active_segment(self):
+        del self.written[-3:]
+
+    def lose_folders(self, node, *patterns):
+        """The checkpoints go too, as on a new disk. The metadata log stays."""
+        node.stop()
+        for path in node.data.iterdir():
+            if path.is_file() and path.name != "meta.properties":
+                path.unlink()
+            elif any(map(path.match, patterns)):
+                shutil.rmtree(path)
+        self.forget_active_segment()
+
+    def test_a_drill_changes_nothing_also_in_a_bucket_without_an_owner(self):
+        self.production().stop()
+        self.forget_active_segment()
+        for has_owner in (True, False):
+            if not has_owner:
+                shutil.rmtree(self.root / "tiered/castellan")
+            before = self.contents()
+            drill = self.restored()
+            self.assert_serves(drill, "t")
+            self.assertIn("run again with --yes", restore(drill, "take-over").stderr)
+            with drill.connect() as connection:
+                self.assertEqual(connection.delete_topic("t"), 0)
+            self.wait_refusal(drill, "it was restored from")
+            drill.stop()
+            self.assertEqual(self.contents(), before)
+
+    def test_a_take_over_stops_the_former_owner_until_it_takes_the_bucket_back(self):
+        former = self.production()
+        former.stop()
+        self.forget_active_segment()
+        successor = self.restored()
+        self.succeeds(successor, "take-over", "--yes")
+        self.offload(successor)
+        with former.start().connect() as connection:
+            self.assertEqual(connection.delete_topic("t"), 0)
+        self.wait_refusal(former, "has taken it over")
+        self.assert_serves(successor, "t")
+        successor.stop()
+        self.succeeds(former, "take-over", "--yes")
+        successor.start()
+        wait_until(lambda: "has taken it over" in successor.log_text(), 30, successor.log_tail)
+
+    def test_a_return_to_a_backup(self):
+        node = self.production()
+        node.stop()
+        backup, common = shutil.copytree(node.data, node.folder / "backup"), list(self.written)
+        self.offload(node.start())
+        self.offload(node)
+        node.stop()
+        shutil.rmtree(node.data)
+        backup.rename(node.data)
+        before, abandoned, self.written = self.contents(), self.written, common
+        self.write_segments(node.start(), "t", 2)
+        self.wait_refusal(node, "a start from a backup")
+        node.restart()
+        self.wait_refusal(node, "a start from a backup")
+        self.assertEqual(self.contents(), before)
+        self.succeeds(node, "take-over", "--yes")
+        self.offload(node)
+        self.lose_folders(node, "t-*", CATALOG + "-*")
+        self.assert_serves(node.start(), "t")
+        node.stop()
+
+        refused = restore(self.new_node(), "cluster", "--broker-list", 1, "--output", node.folder / "plan", "--yes")
+        self.assertRegex(refused.stdout, "(?s)History t-0:1 has offsets 0 to 23 .*History t-0:2 has offsets 0 to 20 ")
+        self.assertIn("--history t-0:1", refused.stderr)
+        self.assert_serves(self.restored("--history", "newest"), "t")
+        self.written = abandoned[:-3]
+        self.assert_serves(self.restored("--history", "t-0:1"), "t")
+
+    def test_a_wrong_prefix_stops_changes(self):
+        node = self.production()
+        before = self.contents()
+        node.restart(properties={"rsm.config.key.prefix": "tiered"})
+        self.write_segments(node, "t", 2)
+        self.wait_refusal(node, "Correct the bucket or the prefix")
+        self.assertEqual((self.contents(), len(local_segments(node, "t"))), (before, 3))
+        node.restart(properties={"rsm.config.key.prefix": tiered.PREFIX})
+        self.offload(node)
+        self.assert_serves(node, "t")
+
+    def test_unrelated_clusters_share_a_prefix(self):
+        first = self.production()
+        self.production()
+        first.restart()
+        self.offload(first)
+
+    def test_a_restored_replica_serves_a_segment_that_the_catalog_has_not_finished(self):
+        node = self.production()
+        self.lose_folders(node, "t-*")
+        log = max(node.data.glob(CATALOG + "-*/*.log"), key=lambda path: path.stat().st_size)
+        batches, ends = log.read_bytes(), [0]
+        while ends[-1] < len(batches):
+            ends.append(ends[-1] + 12 + int.from_bytes(batches[ends[-1] + 8 : ends[-1] + 12]))
+        for path in log.parent.iterdir():
+            if path.name != "partition.metadata":
+                path.unlink()
+        log.write_bytes(batches[: ends[-2]])
+        self.succeeds(node, "replica", "--topic", "t", "--partition", 0, "--yes")
+        self.assert_serves(node.start(), "t")
+        self.assertIn("1 segment(s) that __remote_log_metadata lacks", node.log_text())
+
+    def test_a_policy_without_listings_suffices(self):
+        server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), StoreWithoutListing))
+        server.objects = {}
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        node = self.production(self.new_node(s3_settings(f"http://127.0.0.1:{server.server_port}")))
+        self.lose_folders(node, "t-*")
+        server.objects = {key: value for key, value in server.objects.items() if "/castellan/" not in key}
+        self.assert_serves(node.start(), "t")
+        self.offload(node)
+        wait_until(lambda: "t-1 begins empty" in node.log_text(), 30, node.log_tail)
+
+    def test_a_way_back_and_forth_between_releases_stops_nothing(self):
+        node = self.new_node()
+        current, previous = node.server_command(), previous_binary()
+        node.server_command = lambda: [previous, *current[1:]]
+        self.production(node)
+        for program in (current[0], previous, current[0]):
+            node.server_command = lambda program=program: [program, *current[1:]]
+            node.restart()
+            self.offload(node)
+            self.assert_serves(node, "t")
+
+
+if __name__ == "__main__":
+    unittest.main()
