@@ -136,12 +136,14 @@ void TierReader::check_outcomes(const Scan& scan, Fetched fetched) {
     for (auto& left = fetched.aborted; !left.empty() && left.begin()->first <= batch->last_offset();)
       aborting.insert(left.extract(left.begin()).mapped());
     if (batch->is_control()) {
+      markers_.emplace(scan.name.index, batch->producer_id(), batch->base_offset());
       record::RecordReader reader(*batch);
       record::Record marker;
       if (reader.next(marker).value() && !record::parse_end_transaction_marker(marker).value().commit)
         aborting.erase(batch->producer_id());
       continue;
     }
+    producers_[{scan.name.index, batch->base_offset()}] = batch->producer_id();
     const bool is_aborted = aborting.contains(batch->producer_id());
     if (is_aborted_.try_emplace({scan.name.index, batch->base_offset()}, is_aborted).first->second == is_aborted)
       continue;
@@ -149,6 +151,15 @@ void TierReader::check_outcomes(const Scan& scan, Fetched fetched) {
                                 "broker {} serves offset {} of {} as {}, unlike an earlier response", scan.broker,
                                 batch->base_offset(), scan.name.text(), is_aborted ? "aborted" : "committed");
   }
+}
+
+void TierReader::lose_markers_from(int32_t index, int64_t offset) {
+  std::erase_if(is_aborted_, [&](const auto& entry) {
+    if (entry.first.first != index || entry.second) return false;
+    const int64_t producer = producers_.at(entry.first);
+    const auto marker = markers_.lower_bound({index, producer, entry.first.second});
+    return marker == markers_.end() || *marker >= std::tuple(index, producer, offset);
+  });
 }
 
 // A search for the batch's timestamp must not end behind the batch.

@@ -22,6 +22,8 @@ class TierReader {
   void read_everything();
   // It names a replica that has not been read to its end, or is empty.
   std::string unfinished() const;
+  // All replicas of that partition of the transactions lose their disks. A commit from that offset on may be undone.
+  void lose_markers_from(int32_t index, int64_t offset);
 
  private:
   struct Scan {
@@ -55,6 +57,8 @@ class TierReader {
   std::vector<TopicPartition> partitions_;
   std::deque<Scan> scans_;
   std::map<std::pair<int32_t, int64_t>, bool> is_aborted_;  // by partition and base offset, as the first response said
+  std::map<std::pair<int32_t, int64_t>, int64_t> producers_;  // of those batches
+  std::set<std::tuple<int32_t, int64_t, int64_t>> markers_;   // partition, producer id and offset
 };
 
 }  // namespace castellan::sim::cluster

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "sim/tiered/disasters.h"
+
+#include "sim/cluster/recovery.h"
+#include "sim/tiered/tiered_plan.h"
+
+namespace castellan::sim::cluster {
+
+namespace {
+
+void start_and_await(Environment& environment, Cluster& cluster, std::string_view checker) {
+  await(environment, checker, [&] {
+    cluster.start_all();
+    return cluster.unhealthy_because();
+  });
+}
+
+void stop_all_brokers(Environment& environment, Cluster& cluster) {
+  for (const auto& broker : cluster.brokers) broker->stop([] {});
+  await(environment, "recovery",
+        [&] { return std::ranges::any_of(cluster.brokers, &BrokerMachine::running) ? "a broker does not stop" : ""; });
+}
+
+void copy_all_disks(Cluster& from, Cluster& to) {
+  const auto copy = [](const io::FileSystem& source, io::FileSystem& target, const std::string& directory) {
+    CHECK(target.remove_all(directory) && copy_directory(source, target, directory));
+  };
+  for (size_t i = 0; i < from.controllers.size(); ++i)
+    copy(from.controllers[i]->node().disk().memory(), to.controllers[i]->node().disk().memory(), Node::directory);
+  for (const auto& broker : from.brokers) {
+    copy(broker->node().disk().memory(), to.broker(broker->id()).node().disk().memory(), Node::directory);
+    for (const std::string& directory : broker->directories())
+      copy(broker->disk().memory(), to.broker(broker->id()).disk().memory(), directory);
+  }
+}
+
+// It starts from a cold backup of the first one, so it has all its ids. It has its own network, and a copy of the
+// bucket in which any change shows.
+void check_second_cluster(Environment& environment, Cluster& cluster, Prng& random) {
+  using std::chrono::seconds;
+  if (environment.trace) environment.trace("disaster: a second cluster starts from a backup");
+  Environment drill(random.below(UINT32_MAX), environment.plan, nullptr);
+  Cluster second(drill);
+  stop_all_brokers(environment, cluster);
+  copy_all_disks(cluster, second);
+  start_and_await(environment, cluster, "recovery");
+  environment.run_for(seconds(1));
+  if (!environment.report.clean()) return;
+
+  drill.bucket.contents.objects = environment.bucket.contents.objects;
+  drill.bucket.faults = {.error = random.chance(0.5) ? 0.15 : 0, .flipped_download = 0.1};
+  drill.schedule.run_one(environment.schedule.now());
+  Workloads operators(drill, second, Prng(random.below(UINT32_MAX)));
+  start_and_await(drill, second, "recovery");
+  bool is_disabled = false;
+  await(drill, "recovery", [&] {
+    if (!is_disabled && operators.admin.idle()) {
+      operators.admin.configure(std::string(unclean_topic), tiering_configs(*drill.plan.tiered, Tiering::disabled),
+                                [&] { is_disabled = true; });
+    }
+    return is_disabled ? "" : "its tiering cannot be disabled";
+  });
+  drill.run_for(seconds(7));
+  if (const auto violation = drill.report.violation())
+    environment.report.violate(violation->checker, "in the second cluster: {}", violation->what);
+  else if (drill.bucket.contents.objects != environment.bucket.contents.objects)
+    environment.report.violate("one owner", "a cluster that has started from a backup has changed the bucket");
+}
+
+// The offsets that a leader has only in the bucket, for each partition that has no retention.
+std::map<TopicPartition, std::pair<int64_t, int64_t>> offloaded_ranges(Cluster& cluster) {
+  std::map<TopicPartition, std::pair<int64_t, int64_t>> ranges;
+  for (const TopicPartition& name : cluster.partitions()) {
+    const log::Log& log = *cluster.log_of(cluster.metadata(name).leader().value, name);
+    const std::pair range(log.log_start_offset(), log.segments().start_offset());
+    if (range.first < range.second && log.config().retention_ms < 0 && log.config().retention_bytes < 0)
+      ranges[name] = range;
+  }
+  return ranges;
+}
+
+// The catalog is lost too, unless a broker without a replica of the first partition has it.
+void check_lost_disks(Environment& environment, Cluster& cluster, TierChecker& tier, Prng& random) {
+  const auto offloaded = offloaded_ranges(cluster);
+  if (offloaded.empty()) return;
+  if (environment.trace) environment.trace("disaster: all replicas of {} are lost", offloaded.begin()->first.text());
+  const std::vector<NodeId> victims = cluster.metadata(offloaded.begin()->first).state().replicas;
+  for (const TopicPartition& name : cluster.partitions()) {
+    const image::PartitionState partition = cluster.metadata(name).state();
+    if (name.topic == ClientSide::topic && std::ranges::is_permutation(partition.replicas, victims))
+      tier.reader.lose_markers_from(name.index,
+                                    cluster.log_of(partition.leader.value, name)->segments().start_offset());
+  }
+  for (const NodeId id : victims) {
+    BrokerMachine& broker = cluster.broker(id.value);
+    broker.lose_power();
+    for (const std::string& directory : broker.directories()) broker.replace_directory(directory, random.uuid());
+  }
+  environment.bucket.faults.error = random.chance(0.5) ? 0.3 : 0;
+  for (auto kills = random.below(4); kills > 0; --kills) {
+    cluster.start_all();
+    environment.run_for(std::chrono::milliseconds(random.between(1, 4000)));
+    if (BrokerMachine& broker = cluster.broker(victims[random.below(victims.size())].value); broker.running())
+      broker.kill();
+  }
+  environment.bucket.faults = {};
+  start_and_await(environment, cluster, "archive adopted");
+  await(environment, "archive adopted", [&]() -> std::string {
+    if (std::string text = cluster.unhealthy_because(); !text.empty()) return text;
+    for (const auto& [name, range] : offloaded) {
+      const log::Log& log = *cluster.log_of(cluster.metadata(name).leader().value, name);
+      if (log.log_start_offset() <= range.first && log.last_stable_offset() >= range.second) continue;
+      return fmt::format("{} had offloaded [{}, {}), and has [{}, {}) now", name.text(), range.first, range.second,
+                         log.log_start_offset(), log.last_stable_offset());
+    }
+    return {};
+  });
+  if (environment.report.clean()) tier.reader.read_everything();
+  await(environment, "archive adopted", [&] { return tier.reader.unfinished(); });
+}
+
+}  // namespace
+
+void check_disaster(Environment& environment, Cluster& cluster, TierChecker& tier, Prng random) {
+  if (!environment.plan.tiered || !environment.report.clean() || environment.plan.ending == Ending::power) return;
+  if (random.chance(0.25)) check_second_cluster(environment, cluster, random);
+  else if (random.chance(0.6)) check_lost_disks(environment, cluster, tier, random);
+}
+
+}  // namespace castellan::sim::cluster
