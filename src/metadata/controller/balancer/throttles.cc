@@ -106,22 +106,24 @@ void MarkedThrottles::set_rate(const Context& context, const Need& need, int32_t
   config::ConfigMap settings = context.image.configs.of_broker(NodeId(broker));
   settings.insert(context.image.configs.of_cluster().begin(), context.image.configs.of_cluster().end());
   if (rates.operators_rate(settings)) return;
+  const auto current = parse_number<int64_t>(setting_or_empty(settings, rates.keys.front()));
+  const std::string owner = setting_or_empty(settings, rates.mark);
+  // A command's rate is only raised, and only as far as the writes require. No move would finish below that.
+  const bool is_of_command = current && (is_command_running(context.now.monotonic) ||
+                                         (owner != controller_owner && !need.own_brokers.contains(broker)));
+  const int64_t base = is_of_command ? std::max<int64_t>(*current, 1) : *need.rate;
   // The steps are coarse, because each change makes the broker apply its settings to all of its replicas.
-  int64_t rate = *need.rate;
+  int64_t rate = base;
   while (rate < balance::least_rate_for(writes) && rate <= INT64_MAX / 2) rate *= 2;
-  if (const auto current = parse_number<int64_t>(setting_or_empty(settings, rates.keys.front()))) {
-    const bool is_of_command =
-        setting_or_empty(settings, rates.mark) != controller_owner && !need.own_brokers.contains(broker);
-    if (is_command_running(context.now.monotonic) || *current == rate) return;
-    if (is_of_command && *current >= balance::least_rate_for(writes)) return;
-  }
-  if (rate > *need.rate) {
+  if (current == rate) return;
+  if (rate > base) {
     result.notes.push_back(fmt::format(
         "The balancer's throttle of broker {} is {} bytes per second, because its moving partitions are written too "
         "fast for a lower one",
         broker, rate));
   }
-  write(context, {throttled_broker, std::to_string(broker)}, rates.set(settings, rate, controller_owner), result);
+  write(context, {throttled_broker, std::to_string(broker)},
+        rates.set(settings, rate, is_of_command ? owner : controller_owner), result);
 }
 
 void MarkedThrottles::remove_rates(const Context& context, const std::map<int32_t, int64_t>& needed,

@@ -144,5 +144,15 @@ TEST(BalancerThrottles, a_topics_list_stays_within_the_size_of_a_setting_over_se
   EXPECT_EQ(cluster.reassignments(), balance::Executor::max_list_entries / 4);
 }
 
+TEST(BalancerThrottles, a_running_commands_rate_does_not_starve_the_controllers_move) {
+  BalancedCluster cluster(2, "repair");
+  begin_move(cluster);
+  set_commands_throttle(cluster, "t", 9);
+  cluster.loads["t"] = {.bytes = 1000, .bytes_per_second = 30};
+  cluster.run_for(3s);
+  EXPECT_EQ(cluster.throttles().at("2 follower.replication.throttled.rate"), "56");
+  EXPECT_EQ(cluster.image.configs.of_broker(NodeId(2)).at(owner_mark), "tool");
+}
+
 }  // namespace balancer_throttles_test
 }  // namespace castellan::controller
