@@ -27,7 +27,7 @@ class TieredLostCopies : public TieredTest {
 };
 
 TEST_F(TieredLostCopies, a_follower_replaces_the_copy_of_a_segment_that_only_it_may_delete) {
-  cluster_->bucket.objects.clear();
+  lose_segments();
   retain_two_batches();
   ASSERT_TRUE(eventually([&] { return log(2).local().start_offset() == 1; }));
   EXPECT_EQ(log(1).local().start_offset(), 0);
@@ -36,7 +36,7 @@ TEST_F(TieredLostCopies, a_follower_replaces_the_copy_of_a_segment_that_only_it_
 }
 
 TEST_F(TieredLostCopies, the_follower_verifies_that_copy_again_after_a_store_error) {
-  cluster_->bucket.objects.clear();
+  lose_segments();
   fail_store(StoreFault::error);
   retain_two_batches();
   cluster_->run_for(30s);
@@ -47,7 +47,7 @@ TEST_F(TieredLostCopies, the_follower_verifies_that_copy_again_after_a_store_err
 
 TEST_F(TieredLostCopies, a_follower_uploads_the_offsets_that_only_it_has) {
   ASSERT_TRUE(log(1).local().delete_below(2, cluster_->at(1).now().wall));
-  cluster_->bucket.objects.clear();
+  lose_segments();
   fail_store(StoreFault::error, StoreOperation::put);
   roll(2);
   append("z");
@@ -194,7 +194,7 @@ TEST_F(TieredReplacement, a_failed_verification_is_repeated_if_no_upload_can_rep
   cluster_->cut_off(1);
   cluster_->restart(1, [] {});
   ASSERT_TRUE(eventually([&] { return is_offloaded(2); }));
-  const auto objects = std::exchange(cluster_->bucket.objects, {});
+  const auto objects = lose_segments();
   heal_store();
   cluster_->run_for(5s);
   cluster_->bucket.objects = objects;

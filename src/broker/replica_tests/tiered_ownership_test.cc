@@ -147,6 +147,29 @@ TEST_F(TieredOwnership, a_bucket_without_an_owner_is_claimed_also_after_failed_r
   }
 }
 
+TEST_F(TieredOwnership, a_running_owner_does_not_claim_a_store_that_has_become_empty) {
+  begin_with_segments();
+  cluster_->run_for(2s);
+  const auto right = std::exchange(contents(), {});
+  write_segments({"c"});
+  cluster_->run_for(5s);
+  restart();
+  expect_only_reads();
+  EXPECT_FALSE(contents().contains(owner_key()));
+  contents() = right;
+  expect_offloading();
+}
+
+TEST_F(TieredOwnership, a_second_cluster_with_a_new_catalog_removes_no_description) {
+  begin_with_segments();
+  const std::string key = objects::description_key("", id_of("t"));
+  restart([&] { edit_owner([](auto& owner) { owner.successor = TopicId(Uuid{7, 7}); }); });
+  cluster_->delete_topic("t");
+  replace_catalog();
+  cluster_->run_for(5s);
+  EXPECT_TRUE(contents().contains(owner_key()) && contents().contains(key));
+}
+
 TEST_F(TieredOwnership, a_damaged_owner_object_is_not_replaced) {
   begin_with_segments();
   restart([&] { contents().at(owner_key()).at(20) ^= 1; });

@@ -146,7 +146,7 @@ TEST_F(TieredRepair, a_repair_waits_for_a_failing_store) {
 
 TEST_F(TieredRepair, a_lost_segment_end_stays_damage_while_its_copy_is_missing) {
   offload_leader();
-  const auto objects = std::exchange(cluster_->bucket.objects, {});
+  const auto objects = lose_segments();
   lose_all_but_first_batch();
   expect_postponement();
   cluster_->bucket.objects = objects;

@@ -146,7 +146,7 @@ TEST_F(TieredReplication, a_follower_remembers_a_bad_segment_while_older_ones_ha
   ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 0; }));
   cluster_->cut_off(2);
   cluster_->withhold_metadata(2);
-  const auto first_copy = std::exchange(cluster_->bucket.objects, {});
+  const auto first_copy = lose_segments();
   cluster_->set_config("t", "local.retention.bytes", "1");
   ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
   cluster_->bucket.objects = first_copy;
@@ -190,7 +190,7 @@ TEST_F(TieredReplication, the_leader_uploads_lost_copies_again_for_a_follower_th
   write_segments({"a", "b", "c", "d"});
   ASSERT_TRUE(eventually([&] { return log(1).local().start_offset() == 1 && list_offset(1, -6) == 4; }));
   cluster_->set_config("t", "local.retention.bytes", "-1");
-  cluster_->bucket.objects.clear();
+  lose_segments();
   fail_store(StoreFault::error, StoreOperation::get);
   cluster_->reconnect(2);
   cluster_->run_for(15s);

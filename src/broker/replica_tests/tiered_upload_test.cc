@@ -133,7 +133,7 @@ TEST_F(TieredUpload, every_lookup_falls_back_from_a_missing_copy_to_an_earlier_o
   ASSERT_TRUE(eventually([&] { return list_offset(1, -5) == 2; }));
   const int64_t latest = list_offset(1, -3);
   ASSERT_LT(latest, 3);
-  const auto first_copies = std::exchange(cluster_->bucket.objects, {});
+  const auto first_copies = lose_segments();
   cluster_->set_config("t", "local.retention.bytes", "1");
   ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
   cluster_->bucket.objects = first_copies;

@@ -96,6 +96,12 @@ void TieredTest::heal_store() {
   cluster_->release_stores();
 }
 
+std::map<std::string, Bytes> TieredTest::lose_segments() {
+  auto before = cluster_->bucket.objects;
+  for (const std::string& key : keys()) cluster_->bucket.objects.erase(key);
+  return before;
+}
+
 std::vector<std::string> TieredTest::keys(std::string_view suffix) const {
   std::vector<std::string> found;
   for (const auto& [key, content] : cluster_->bucket.objects) {

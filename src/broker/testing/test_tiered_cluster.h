@@ -44,6 +44,8 @@ class TieredTest : public testing::Test {
   // Each operation on a key with that suffix meets the fault, on all brokers.
   void fail_store(StoreFault fault, std::optional<StoreOperation> operation = {}, const std::string& suffix = "");
   void heal_store();
+  // The owner object stays, so it is still the right bucket. The result is all that the bucket had.
+  std::map<std::string, Bytes> lose_segments();
   std::vector<std::string> keys(std::string_view suffix = "") const;
   // castellan_remote_overdue_bytes of that broker.
   int64_t overdue_bytes(int32_t broker, std::string_view reason);

@@ -44,7 +44,7 @@ Result<void> EmptyLeaders::begin_search(const Partition& leader) {
   for (const auto& [key, segment] : services_.segments_of(leader.id()).finished()) known.push_back(*segment);
   // Under a wrong prefix, all segments would look lost.
   if (ownership_.standing() == Standing::unknown)
-    return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the owner object is not checked yet");
+    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "the store has not returned the owner object yet");
   if (ownership_.standing() == Standing::misplaced || (known.empty() && ownership_.standing() == Standing::replaced))
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "this cluster does not own the remote storage");
 

@@ -13,7 +13,7 @@ namespace {
 
 // A copy of running disks is recognised once the position has advanced.
 constexpr std::chrono::milliseconds owner_refresh_interval = std::chrono::minutes(10);
-constexpr std::chrono::seconds removal_confirmation_time{1};
+constexpr std::chrono::seconds owner_confirmation_time{1};
 constexpr std::string_view take_over_advice =
     "If this cluster is to replace the other one, stop the other one and run `castellan restore take-over`";
 
@@ -34,14 +34,14 @@ void Ownership::on_image() {
 }
 
 Uuid Ownership::on_upload() {
-  constexpr std::chrono::seconds min_pause{30};
+  const auto min_pause = std::min<Duration>(task_interval(), owner_confirmation_time);
   if (confirmed_at_ && context_.now().monotonic - *confirmed_at_ >= min_pause) check();
   return lineage_;
 }
 
 void Ownership::confirm_removal(io::Done<> done) {
   if (confirmed_at_ &&
-      context_.now().monotonic - *confirmed_at_ < std::min<Duration>(task_interval(), removal_confirmation_time))
+      context_.now().monotonic - *confirmed_at_ < std::min<Duration>(task_interval(), owner_confirmation_time))
     return done({});
   removals_.push_back(std::move(done));
   check();
@@ -60,8 +60,8 @@ void Ownership::check() {
 
 void Ownership::on_read(const Result<objects::Owner>& owner) {
   if (owner) return compare(*owner, context_.now().monotonic, [this, owner] { accept(*owner); });
-  // The bucket and the prefix cannot have changed since this process has read the object.
-  if (is_owner() && owner.error().code == ErrorCode::RESOURCE_NOT_FOUND) return claim();
+  // A directory whose mount is gone looks like this, so an owner needs the same proof as at its start.
+  if (is_owner() && owner.error().code == ErrorCode::RESOURCE_NOT_FOUND) set_standing(Standing::unknown);
   if (is_owner() || standing_ == Standing::replaced || !objects::may_be_absent(owner.error()))
     return postpone(owner.error());
   if (!objects::is_restored_owner_id(id_)) return compare_earlier_owner();

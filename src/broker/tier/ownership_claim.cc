@@ -47,13 +47,23 @@ void Ownership::sample_catalog() {
   }
   if (newest.empty())
     return is_loaded ? claim() : postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "the catalog is being loaded"});
+  // While the catalog records each segment's prefix, the setting may change. The owner object is then at the old one.
+  std::string prefix = client_.prefix();
+  if (const auto& custom = newest.rbegin()->second->custom_metadata; custom && client_.settings()->records_prefix)
+    prefix = objects::decode_custom_metadata(*custom).value_or(objects::CustomMetadata()).prefix.value_or(prefix);
   std::vector<std::string> keys;
-  // A prefix in the custom metadata would hide that the setting has changed.
   for (const auto& [time, segment] : newest) {
     for (const std::string_view suffix : {objects::log_suffix, objects::manifest_suffix})
-      keys.push_back(client_.prefix() + objects::segment_name(*segment).append(suffix));
+      keys.push_back(prefix + objects::segment_name(*segment).append(suffix));
   }
-  find_any(std::move(keys));
+  if (prefix == client_.prefix()) return find_any(std::move(keys));
+  const auto on_owner = [this, keys](const Result<objects::Owner>& owner) {
+    if (!owner) return objects::may_be_absent(owner.error()) ? find_any(keys) : postpone(owner.error());
+    lineage_ = owner->lineage;
+    compare(*owner, context_.now().monotonic, [this] { claim(); });
+  };
+  client_.download<objects::Owner>(objects::owner_key(prefix, id_), {0, objects::max_cluster_object_bytes},
+                                   objects::decode_owner, on_owner);
 }
 
 void Ownership::find_any(std::vector<std::string> keys) {

@@ -58,7 +58,11 @@ RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Se
   writer_.set_guard(ownership_);
   services_.owns_bucket = [this] { return ownership_.is_owner(); };
   ownership_.on_changed = [this] {
-    for (const auto& [id, replica] : replicas_) visit_after(id, {});
+    for (const auto& [id, replica] : replicas_) {
+      // A segment that finished in a wrong store would pass for proof that it is the right one.
+      if (!ownership_.is_owner()) uploads_.cancel(id);
+      visit_after(id, {});
+    }
   };
 }
 

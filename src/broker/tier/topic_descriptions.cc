@@ -37,7 +37,7 @@ bool is_tiered_topic(const image::Image& image, TopicId id) {
 
 void TopicDescriptions::on_visit(const Partition& partition, bool has_lease) {
   const TopicId id = partition.id().topic;
-  if (!topics_.contains(id) && !partition.config().remote.is_enabled) return;
+  if (!topics_.contains(id) && !(partition.config().remote.is_enabled && ownership_.is_owner())) return;
   Topic& topic = topics_[id];
   if (partition.index() != 0) return;
   if (partition.leads() && has_lease && ownership_.is_owner() && is_tiered_topic(context_.image(), id))
@@ -47,6 +47,9 @@ void TopicDescriptions::on_visit(const Partition& partition, bool has_lease) {
 }
 
 void TopicDescriptions::run_pass() {
+  // They are another cluster's now, also if this one later owns a new catalog.
+  if (ownership_.is_second_cluster())
+    std::erase_if(topics_, [](const auto& entry) { return entry.second.request != Topic::Request::pending; });
   for (auto& [id, topic] : topics_) {
     if (topic.request == Topic::Request::failed) topic.request = Topic::Request::none;
     const image::Partition* first = context_.image().topics.partition({id, 0});

@@ -8,7 +8,7 @@ import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from lib import tiered
+from lib import tiered, wire
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
 from lib.previous_release import previous_binary
@@ -169,6 +169,29 @@ class BucketOwner(TieredCase):
         node.restart(properties={"rsm.config.key.prefix": tiered.PREFIX})
         self.offload(node)
         self.assert_serves(node, "t")
+
+    def test_a_recorded_prefix_may_change_but_makes_no_backup_the_owner(self):
+        recorded = {"rsm.config.custom.metadata.fields.include": "OBJECT_PREFIX"}
+        node = self.production(self.new_node(folder_settings(self.root) | recorded))
+        node.stop()
+        backup = shutil.copytree(node.data, node.folder / "backup")
+        self.offload(node.start())
+        node.restart(properties={"rsm.config.key.prefix": "new/"})
+        self.offload(node)
+        self.assert_serves(node, "t")
+        node.stop()
+        shutil.rmtree(node.data)
+        backup.rename(node.data)
+        node.properties["rsm.config.key.prefix"] = "drill/"
+        node.start()
+        wait_until(lambda: "a start from a backup" in node.log_text(), 30, node.log_tail)
+
+    def test_an_only_replica_without_records_needs_no_store_after_a_crash(self):
+        (self.root / "store").mkdir()
+        node = self.production(self.new_node(folder_settings(self.root / "store")))
+        node.kill()
+        (self.root / "store").rename(self.root / "away")
+        self.assertEqual(node.start().produce("t", 1, wire.record_batch([(None, b"first")])), 0)
 
     def test_unrelated_clusters_share_a_prefix(self):
         first = self.production()

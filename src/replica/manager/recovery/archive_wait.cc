@@ -27,8 +27,9 @@ bool awaits_archive(const Partition& partition) {
 bool begin_archive_wait(Context& context, Partition& partition, const image::Partition& metadata) {
   if (metadata.leader() != context.node_id || !may_lack_archive(partition, metadata.leader_epoch().value)) return false;
   if (partition.replica().folder() == Replica::Folder::shortened) return true;
-  // An unclean election can also choose a replica that has never fetched.
-  const bool is_elected_without_log = !partition.leads() && partition.log()->log_end_offset() == 0 &&
+  // An unclean election can also choose a follower that has never fetched.
+  const bool is_elected_without_log = metadata.replicas().size() > 1 && !partition.leads() &&
+                                      partition.log()->log_end_offset() == 0 &&
                                       metadata.recovery() == image::LeaderRecoveryState::RECOVERING;
   if (partition.replica().folder() == Replica::Folder::present && !is_elected_without_log) return false;
   partition.step(Replica::FolderMissing{Replica::Folder::shortened});
