@@ -26,7 +26,7 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # A precompiled header has other bytes each time it is compiled, and a new time stamp in each build folder. What it was made
   # from is what counts (castellan_precompile), so that several checkouts can share a cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_PCH_EXTSUM=1
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_PCH_EXTSUM=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
 endif()
 
