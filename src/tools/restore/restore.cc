@@ -118,7 +118,8 @@ void add_found_topics(const objects::BucketSurvey& survey, Plan& plan, std::ostr
     plan.topics.push_back(
         {topic.name, topic.id, found_partition_count(topic), topic.highest_epoch + 1, restored_settings(topic)});
     out << fmt::format("Topic {} gets {} partition(s) and", topic.name, plan.topics.back().partitions);
-    for (const auto& [key, value] : plan.topics.back().configs) out << " " << words::printable(key + "=" + value, 200);
+    for (const auto& [key, value] : plan.topics.back().configs)
+      out << " " << words::printable(fmt::format("{}={}", key, value), 200);
     out << (topic.description ? "\n" : ". The bucket does not record its partition count and settings\n");
     for (const auto& [index, histories] : topic.partitions) {
       const log::ProducerStates producers = producers_of(selected_history(topic, index));

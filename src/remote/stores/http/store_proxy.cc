@@ -50,7 +50,7 @@ Result<std::string> store_proxy(const Url& target) {
   if (java_compat::is_reached_directly(target.host)) return "";
   const Environment environment = process_environment();
   for (const std::string scheme : {target.is_https ? "https" : "http", "http"}) {
-    const std::string proxy = java_compat::proxy_for(scheme, target.host);
+    std::string proxy = java_compat::proxy_for(scheme, target.host);
     if (proxy.empty()) continue;
     const std::string prefix = environment(scheme + ".proxyUser").empty() ? "http.proxy" : scheme + ".proxy";
     const std::string user = environment(prefix + "User");
