@@ -53,11 +53,24 @@ Result<void> check_same_factor(const PartitionState& now, size_t wanted) {
   return fail(ErrorCode::INVALID_REPLICATION_FACTOR, "The replication factor is changed from {} to {}", current, wanted);
 }
 
+// A new target turns the unfinished copies of the previous one into old replicas, which count towards the minimum ISR.
+// If that would stop acks=all, the new reassignment starts without them: it adds those that it wants, and drops the others.
+PartitionState start_of_reassignment(const Context& context, const image::Topic& topic, const PartitionState& now, const NodeIds& wanted) {
+  if (now.adding.empty() || now.leader == no_node || now.recovery != image::LeaderRecoveryState::RECOVERED) return now;
+  NodeIds previous = now.replicas;
+  std::erase_if(previous, [&](NodeId id) { return image::contains(now.removing, id); });
+  if (std::ranges::is_permutation(previous, wanted)) return now;
+  PartitionState start = now;
+  std::erase_if(start.replicas,
+                [&](NodeId id) { return image::contains(now.adding, id) && !image::contains(now.isr, id) && !image::contains(now.elr, id); });
+  return std::ssize(start.replicas) < effective_integer(context, topic.name, "min.insync.replicas") ? start : now;
+}
+
 Changed reassign(const Context& context, const image::Topic& topic, const PartitionKey& key, const PartitionState& now, const std::vector<int32_t>& replicas,
                  bool allow_factor_change) {
   TRY_VOID(validate_assignment(context, replicas, std::nullopt));
   if (!allow_factor_change) TRY_VOID(check_same_factor(now, replicas.size()));
-  Reassignment plan = reassignment_to(now, node_ids(replicas));
+  Reassignment plan = reassignment_to(start_of_reassignment(context, topic, now, node_ids(replicas)), node_ids(replicas));
   PartitionTarget target(now);
   target.replicas = std::move(plan.replicas);
   // A repeated request keeps the lists of the reassignment under way, as far as they agree with what is wanted now: a replica that
