@@ -27,12 +27,28 @@ std::string Estimate::text(int64_t bytes_left, std::chrono::steady_clock::time_p
   return fmt::format("{} left, about {}", size_text(bytes_left), time);
 }
 
-Result<void> Mover::adopt(const Survey& survey) {
+Result<void> Mover::adopt(const Survey& survey, const MoveFilter& serves_goal) {
   if (survey.running.empty()) return {};
   TRY(const Reassignments running, running_reassignments(session_.admin()));
-  TRY(const balance::Observation observation, observe_moves(session_.admin(), running));
+  TRY(balance::Observation observation, observe_moves(session_.admin(), running));
+  const auto is_running = [&](int32_t id) { return observation.brokers.contains(id); };
+  for (auto& [key, move] : observation.reassignments) {
+    // The controller's marks name no owner either. Its repairs continue after the mode is set to off.
+    const bool may_be_controllers = session_.is_continuous_mode_on || !std::ranges::all_of(move.removing, is_running);
+    if (move.owner == balance::controllers_move && !may_be_controllers && serves_goal(key, running.at(key)))
+      move.owner = session_.owner();
+  }
   own_.adopt(observation);
   return throttles_.cover(own_.throttled(), observation, Throttles::Occasion::start);
+}
+
+void Mover::restore_owner(ObservedPartitions& reassignments) const {
+  for (auto& [key, move] : reassignments) {
+    if (move.owner != balance::controllers_move) continue;
+    balance::ObservedPartition restored = move;
+    restored.owner = session_.owner();
+    if (own_.owns(key, restored)) move = std::move(restored);
+  }
 }
 
 void Mover::avoid_failed_receivers(Survey& survey) const {
@@ -131,7 +147,8 @@ void Mover::report_waits(const balance::Executor& executor, const balance::Obser
   if (executor.awaits_deletions()) session_.say_once("Moves wait until a broker has removed its deleted replicas.");
   if (own_.empty() && executor.is_copying())
     session_.say_once(
-        "This command waits for reassignments that it has not started. `castellan balance status` lists them.");
+        "This command waits for reassignments that it has not started. They keep their own throttle. "
+        "`castellan balance status` lists them, and `castellan balance cancel` ends all of them.");
 }
 
 Result<void> Mover::check_progress(size_t running, MonotonicTime now) {
@@ -153,7 +170,8 @@ Result<void> Mover::check_progress(size_t running, MonotonicTime now) {
 }
 
 Result<bool> Mover::step(const Reassignments& running, const Partitions& awaited) {
-  TRY(const balance::Observation observation, observe_moves(session_.admin(), running));
+  TRY(balance::Observation observation, observe_moves(session_.admin(), running));
+  restore_owner(observation.reassignments);
   const MonotonicTime now{Duration(std::chrono::steady_clock::now().time_since_epoch()).count()};
   TRY_VOID(follow(observation, now));
   next_step_ = client::Deadline::in(own_.is_in_doubt() ? std::chrono::seconds(0) : step_interval);
@@ -197,6 +215,7 @@ Result<void> Mover::end() {
     if (own_.empty() || session_.is_for_chart) return {};
     TRY(const Reassignments running, running_reassignments(session_.admin()));
     TRY(ObservedPartitions moves, observe_reassignments(session_.admin(), running));
+    restore_owner(moves);
     std::erase_if(moves, [this](const auto& move) { return !own_.owns(move.first, move.second); });
     return cancel_reassignments(session_, moves);
   }();

@@ -21,7 +21,9 @@ constexpr int max_rounds = 10;
 struct Goal {
   std::function<Result<balance::Plan>(Survey&)> plan;
   // The command waits for the reassignments of these partitions, also those that it has not started.
-  std::function<bool(const Partition&, const Reassignment&)> concerns = [](auto&, auto&) { return true; };
+  MoveFilter concerns = [](auto&, auto&) { return true; };
+  // The command could have started these reassignments.
+  MoveFilter is_served_by = [](auto&, auto& move) { return move.adding.size() == move.removing.size(); };
   // It runs once, when the first plan has shown that the goal is possible.
   std::function<Result<void>()> prepare = [] { return Result<void>{}; };
   // A rebalance does what it can. The other commands do all of their work or none.
@@ -83,7 +85,7 @@ Result<Survey> survey_again(Session& session, const Survey& before) {
 
 Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, balance::Plan& plan, Mover& mover) {
   TRY_VOID(goal.prepare());
-  TRY_VOID(mover.adopt(survey));
+  TRY_VOID(mover.adopt(survey, goal.is_served_by));
   for (int round = 0;; ++round) {
     Partitions awaited;
     for (const auto& [key, reassignment] : survey.running) {
@@ -165,7 +167,10 @@ Result<void> empty_brokers(Session& session) {
   const auto concerns = [&](const Partition& /*key*/, const Reassignment& move) {
     return has_any(move.replicas, brokers) && !is_endless(move);
   };
-  TRY_VOID(reach(session, {plan, concerns, prepare}, survey));
+  const auto is_served_by = [&](const Partition& /*key*/, const Reassignment& move) {
+    return has_any(move.removing, brokers) && !has_any(move.adding, brokers);
+  };
+  TRY_VOID(reach(session, {plan, concerns, is_served_by, prepare}, survey));
   return refuse_for(session.is_dry_run() ? Names() : objections_to_empty_brokers(session, survey));
 }
 
@@ -246,6 +251,7 @@ Result<void> decommission(Session& session) {
 }
 
 Result<void> set_replication_factor(Session& session) {
+  const auto factor = static_cast<size_t>(session.parsed.number("--to", 0));
   std::set<std::string> names;
   const auto plan = [&](Survey& survey) -> Result<balance::Plan> {
     TRY(std::vector<bool> topics, match_topics(session.parsed.value("--topics"), "--topics", survey.model));
@@ -257,14 +263,17 @@ Result<void> set_replication_factor(Session& session) {
       return fail(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "--topics {} matches no topic. It must match a whole name",
                   session.parsed.value("--topics").value_or(""));
     }
-    const auto factor = static_cast<size_t>(session.parsed.number("--to", 0));
     balance::Plan made = plan_replication_factor(survey.model, session.settings, topics, factor);
     TRY_VOID(check_internal_topics(survey.model, made, session.parsed.value("--topics").value_or("")));
     return made;
   };
   const auto concerns = [&](const Partition& key, const Reassignment& /*move*/) { return names.contains(key.topic); };
+  const auto is_served_by = [&](const Partition& key, const Reassignment& move) {
+    return concerns(key, move) && move.adding.size() != move.removing.size() &&
+           move.replicas.size() - move.removing.size() == factor;
+  };
   Survey survey;
-  return reach(session, {plan, concerns}, survey);
+  return reach(session, {plan, concerns, is_served_by}, survey);
 }
 
 Result<void> undrain(Session& session) {

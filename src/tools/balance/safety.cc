@@ -113,10 +113,11 @@ Result<Names> objections_to_removal(Session& session) {
   Names lines;
   for (const Voter& voter : voters) {
     if (!balance::contains(session.brokers, voter.id)) continue;
-    lines.push_back(
-        fmt::format("Node {} is a voter of the quorum. Run `kafka-metadata-quorum.sh remove-controller` first "
-                    "(doc/operations/controllers.md). To move only its replicas, run `castellan balance drain`.",
-                    voter.id));
+    lines.push_back(fmt::format(
+        "Node {} is a voter of the quorum. Run `kafka-metadata-quorum.sh remove-controller` first "
+        "(doc/operations/controllers.md). To remove only its broker, run `castellan balance drain`, and then "
+        "`kafka-cluster.sh unregister` when that role has stopped.",
+        voter.id));
   }
   return lines;
 }
