@@ -58,12 +58,12 @@ TEST_F(TieredLogStart, disabling_moves_it_to_the_highest_local_start_so_that_no_
   EXPECT_EQ(list_offset(2, -2), 3);
 }
 
-TEST_F(TieredLogStart, a_later_start_of_one_follower_deletes_no_other_copy) {
+TEST_F(TieredLogStart, a_follower_start_beyond_the_uploaded_records_deletes_no_other_copy) {
   begin({1, 2}, {{"local.retention.bytes", "-1"}});
   cluster_->set_config("t", "remote.log.delete.on.disable", "true");
   cluster_->set_config("t", "remote.storage.enable", "false");
   write_segments({"a", "b", "c"});
-  cluster_->run_for(10s);
+  cluster_->run_for(1s);
   ASSERT_TRUE(log(2).advance_log_start(2));
   cluster_->at(2).partitions().store_log_start(cluster_->partition(2, "t"), [](const Result<void>& /*stored*/) {});
   append("d");

@@ -219,9 +219,12 @@ store::FoundOffset RemoteLogManager::offset_of_max_timestamp(Partition& partitio
 Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& partition) {
   if (!metadata_.is_loaded(partition.id()))
     return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the metadata of the remote segments is being loaded");
-  return store::UploadProgress{
-      .uploaded_end = services_.segments_of(partition.id()).uploaded_end(services_.trusted_history(partition)),
-      .first_pending = services_.first_pending_upload(partition)};
+  const catalog::PartitionCatalog& segments = services_.segments_of(partition.id());
+  const catalog::History history = services_.trusted_history(partition);
+  // After tiering is disabled, the segments that were deleted for that reason still show how far the uploads got.
+  const int64_t deleted_end = partition.config().remote.is_enabled ? -1 : segments.deleted_end(history);
+  return store::UploadProgress{.uploaded_end = std::max(segments.uploaded_end(history), deleted_end),
+                               .first_pending = services_.first_pending_upload(partition)};
 }
 
 // A follower that keeps asking has found no usable segment. Without that follower the partition may accept no records,

@@ -5,6 +5,7 @@
 
 #include "common/logging/logger.h"
 #include "log/start_mark.h"
+#include "replica/manager/remote_tier.h"
 
 namespace castellan::store {
 
@@ -30,10 +31,14 @@ bool is_ending_tiering(const Partition& partition, MonotonicTime now) {
 
 void take_highest_log_start(ReplicaManager& partitions, Partition& leader) {
   log::Log& log = *leader.log();
+  if (!partitions.remote_tier()) return;
+  // The operator has given up only uploaded records. Tiering does not explain a start beyond them.
+  const auto progress = partitions.remote_tier()->upload_progress(leader);
+  if (!progress) return;
   for (const NodeId replica : leader.metadata().isr()) {
     const auto* follower = leader.leads() ? leader.state().follower(replica) : nullptr;
     const int64_t start = follower ? std::min(follower->log_start, log.high_watermark()) : -1;
-    if (start <= log.log_start_offset()) continue;
+    if (start <= log.log_start_offset() || start > progress->uploaded_end) continue;
     if (const auto raised = log.advance_log_start(start); !raised)
       return partitions.on_storage_error(leader, raised.error());
     logging::server.info("{} starts at offset {} now: tiering is disabled, and broker {} has no earlier record",
