@@ -90,7 +90,7 @@ bool reconcile_log_start(Services& services, Partition& partition) {
   if (!restore_epochs(services, partition) || partition.offline()) return false;
   log::Log& log = *partition.log();
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
-  const int64_t start = std::max(catalog::recorded_start(segments, history_of(log)),
+  const int64_t start = std::max(catalog::recorded_start(segments, history_of(log), log.local().start_offset()),
                                  catalog::start_after_deletions(segments, history_of(log), log.local().start_offset()));
   raise_log_start(services, partition, start, "a leader has deleted the records before it");
   return !partition.offline();

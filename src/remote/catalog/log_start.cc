@@ -18,7 +18,7 @@ int64_t end_of_epoch(std::span<const log::EpochEntry> entries, int32_t epoch, in
 
 }  // namespace
 
-int64_t recorded_start(const PartitionCatalog& catalog, const History& history) {
+int64_t recorded_start(const PartitionCatalog& catalog, const History& history, int64_t local_start) {
   const std::vector<log::EpochEntry>& own = history.epochs.entries();
   int64_t highest = -1;
   for (const auto& [epoch, offset] : catalog.log_starts()) {
@@ -30,8 +30,8 @@ int64_t recorded_start(const PartitionCatalog& catalog, const History& history) 
         start = end_of_epoch(segment->epochs, epoch, start);
       }
     } else if (start > history.log_start && !std::ranges::binary_search(own, epoch, {}, &log::EpochEntry::epoch)) {
-      // That leader may have had other records. Only its deleted segments show how far the two logs agreed.
-      start = std::min(start, catalog.deleted_end(history));
+      // That leader may have had other records. So only the offsets that neither tier has are passed.
+      start = std::min({start, catalog.deleted_end(history), local_start});
     }
     highest = std::max(highest, start);
   }

@@ -10,7 +10,8 @@
 namespace castellan::catalog {
 
 // The highest log start that a leader has recorded, or -1. A leader's start passes no record of a later epoch.
-int64_t recorded_start(const PartitionCatalog& catalog, const History& history);
+// A start in an epoch that this history lacks passes only deleted offsets below `local_start`.
+int64_t recorded_start(const PartitionCatalog& catalog, const History& history, int64_t local_start = INT64_MAX);
 
 // For deletions that no recorded start explains, such as those of Apache Kafka. The result passes only deleted offsets
 // below the first one that either tier has. It is at least the present log start.

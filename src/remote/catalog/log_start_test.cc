@@ -54,6 +54,8 @@ TEST_F(RecordedStart, of_an_abandoned_history_passes_only_the_records_that_both_
   epochs_.assign(2, 18);
   collect(test_segment(1, 0, 21, {{0, 0}, {1, 6}}), {21, 1});
   EXPECT_EQ(recorded_start(*catalog_, history()), 6);
+  collect(test_segment(2, 6, 15), {21, 1});
+  EXPECT_EQ(recorded_start(*catalog_, history(), 6), 6) << "The local copies of deleted segments stay.";
 }
 
 TEST_F(RecordedStart, is_not_lowered_by_a_late_record_or_by_a_leader_that_has_missed_it) {
