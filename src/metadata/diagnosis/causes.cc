@@ -61,7 +61,8 @@ std::optional<Throttle> throttle_of(const Cluster& cluster, const Replica& leade
       follower.broker, reason::throttle,
       fmt::format("A replication throttle limits the copy to broker {}: {} is {} on broker {}.", follower.broker, key,
                   rate == hidden_rate ? "set" : fmt::format("{} bytes per second", rate), owner),
-      fmt::format("If that is too slow, raise or delete it: kafka-configs.sh --alter --entity-type brokers "
+      fmt::format("If that is too slow, raise or delete it: kafka-configs.sh --bootstrap-server ADDRESS --alter "
+                  "--entity-type brokers "
                   "--entity-name {} --delete-config {}. For a cluster-wide default, use --entity-default.",
                   owner, key)};
   return Throttle{rate, std::move(explanation)};
@@ -77,9 +78,9 @@ Explanation explain_copy(const Cluster& cluster, const Replica& leader, const Re
   if (throttle && idle_for < max_throttle_pause &&
       (throttle->rate == hidden_rate || throttle->rate / ample_rate_factor < cluster.missing_bytes)) {
     throttle->explanation.cause +=
-        " The replica does not grow: the throttle has paused the copy, or the copy is stalled.";
+        " No bytes were copied during the check: the throttle has paused the copy, or the copy is stalled.";
     throttle->explanation.remedy +=
-        " If it still does not grow, search the follower's log for \"is not copied from broker\".";
+        " If the replica still gets no bytes, search the follower's log for \"is not copied from broker\".";
     return throttle->explanation;
   }
   if (idle_for >= confirmation_time) {

@@ -108,8 +108,8 @@ void check_throttles(Admin& admin, const ClusterNotes& notes, Report& report) {
       fmt::format(
           "No reassignment is running, but these topics are throttled: {}. The rates in bytes per second are: {}",
           some_of(notes.topics_with_list), some_of(notes.rates)),
-      fmt::format("A throttle slows down a replica that must catch up. Remove it from each topic: castellan configs "
-                  "alter --topic {} --delete-config {}",
+      fmt::format("A throttle slows down a replica that must catch up. Delete either the rates or the lists of each "
+                  "topic: kafka-configs.sh --bootstrap-server ADDRESS --alter --topic {} --delete-config {}",
                   notes.topics_with_list.front(), fmt::join(balance::throttle_lists, ",")));
 }
 

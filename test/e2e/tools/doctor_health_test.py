@@ -115,7 +115,7 @@ class RunningCluster(DoctorCase):
         self.wait_until_found(self.target, "stale-throttles")
         [stale] = [finding for finding in self.findings(self.target) if finding["check"] == "stale-throttles"]
         self.assertIn("follower.replication.throttled.rate=1000 on broker 7", stale["problem"])
-        self.assertIn("castellan configs alter --topic t --delete-config", stale["remedy"])
+        self.assertIn("--alter --topic t --delete-config", stale["remedy"])
         self.second.stop()
         batch = wire.record_batch([(None, bytes(600_000))])
         for _ in range(12):
