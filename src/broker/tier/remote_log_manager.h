@@ -81,10 +81,11 @@ class RemoteLogManager final : public store::RemoteTier {
     // For a leader: the last visit before each segment got its first record, by base offset.
     std::map<int64_t, MonotonicTime> first_appends;
     std::optional<MonotonicTime> visited_at;
-    std::optional<PrefixRequests> prefix_requests;  // for a leader
-    int passes_without_copy = 0;                    // for a follower: in a row, while a segment was due
-    bool reports_stall = false;                     // at the next visit
-    int64_t expired_end = -1;                       // at the last report
+    std::optional<PrefixRequests> prefix_requests;   // for a leader
+    int passes_without_copy = 0;                     // for a follower: in a row, while a segment was due
+    bool reports_stall = false;                      // at the next visit
+    int64_t expired_end = -1;                        // at the last report
+    std::optional<MonotonicTime> stall_warning_due;  // It is set while a stall lasts.
   };
 
   void run_pass();

@@ -12,6 +12,7 @@ void RemoteLogManager::report_stall(Partition& partition, Replica& replica, int6
   const log::SegmentSet& local = partition.log()->segments();
   // A segment that has become due since the last pass has had no chance to leave.
   const int64_t overdue_end = std::min(expired_end, std::exchange(replica.expired_end, expired_end));
+  const auto warning_due = std::exchange(replica.stall_warning_due, std::nullopt);
   if (overdue_end <= local.start_offset()) return metrics_.clear_overdue(partition.id());
   const Stall reason = stall_of(partition, replica);
   uint64_t bytes = 0;
@@ -22,6 +23,12 @@ void RemoteLogManager::report_stall(Partition& partition, Replica& replica, int6
   metrics_.set_overdue(partition.topic(), partition.id(), reason, bytes);
   // These two also occur in a healthy cluster under load.
   if (reason == Stall::backlog || reason == Stall::leader) return;
+  // Each start has a short stall, until the catalog is loaded and the owner is confirmed.
+  constexpr std::chrono::minutes first_warning{1}, next_warning{10};
+  const MonotonicTime now = context_.now().monotonic;
+  const MonotonicTime due = warning_due.value_or(now + first_warning);
+  replica.stall_warning_due = now < due ? due : now + next_warning;
+  if (now < due) return;
   context_.lines.warn(fmt::format("{} keeps segments past local retention: {}", partition.name(),
                                   stall_texts[std::to_underlying(reason)].explanation));
 }
