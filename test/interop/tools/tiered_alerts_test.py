@@ -12,6 +12,7 @@ from lib.watching import get
 from soak.bucket import Bucket
 
 METADATA = "__remote_log_metadata"
+TOPIC_RESOURCE = 2
 
 
 class TieredAlerts(AlertCase):
@@ -54,7 +55,26 @@ class TieredAlerts(AlertCase):
         path = f"/state.json{query}"
         return wait_until(lambda: json.loads(get(self.node, path)[1]).get("topics"), 60, "topics")["rows"]
 
-    def test_the_metadata_of_a_remote_segment_is_deleted(self):
+    def objects_of(self, base_offset, suffix=""):
+        return list((self.node.folder / "objects").rglob(f"{base_offset:020}-*{suffix}"))
+
+    def set_local_retention(self, size):
+        with self.node.connect() as admin:
+            self.assertEqual(admin.set_configs(TOPIC_RESOURCE, "t", {"local.retention.bytes": str(size)}), 0)
+
+    def test_a_lost_copy_is_uploaded_again(self):
+        self.set_local_retention(1 << 30)
+        append(self.node, "t", "fghi")
+        wait_until(lambda: "offsets 4 to 7 are uploaded" in self.node.log_text(), 60, self.node.log_tail)
+        self.objects_of(4, ".log")[0].unlink()
+        self.set_local_retention(1)
+        self.assert_fires("RemoteCopyLost")
+        self.wait_until_only_remote(4)
+        self.assertTrue(self.objects_of(4, ".log"))
+
+    def test_a_remote_segment_and_its_metadata_are_deleted(self):
+        for path in self.objects_of(0):
+            path.unlink()
         with self.node.connect() as admin:
             admin.delete_records(METADATA, 0, -1)
         self.node.restart()
