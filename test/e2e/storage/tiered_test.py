@@ -14,6 +14,7 @@ from lib.node import Node, wait_until
 from lib.paths import need_program
 from lib.sharing import REJECT, Queue
 from lib.tiered import BACK_ENDS, STORAGE, TieredCase, folder_settings, local_segments
+from lib.watching import metrics, watched
 
 TOPIC_AUTHORIZATION_FAILED = 29
 
@@ -117,7 +118,7 @@ class Tiered(TieredCase):
         store.mkdir()
         node = self.enterContext(Node("castellan", folder_settings(store), start=False))
         mount_small_disk(self, node.data, 12)
-        node.format()
+        watched(node).format()
         node.start().create_topic("t", **tiered.TOPIC)
         self.write_segments(node, "t", 2)
         self.wait_offloaded(node, "t")
@@ -129,7 +130,8 @@ class Tiered(TieredCase):
                 self.timestamp += 2 * 3_600_000
                 batch = wire.record_batch([(None, bytes(200_000))], timestamp=self.timestamp)
                 error, _ = connection.produce("t", 0, batch)
-        wait_until(lambda: "t-0 keeps segments past local retention" in node.log_text(), 30, node.log_tail)
+        gauge = "castellan_remote_overdue_bytes{"
+        wait_until(lambda: any(size for name, size in metrics(node).items() if gauge in name), 30, node.log_tail)
         # The metadata log may take half of the reserve, which is 8 % of the volume.
         (node.data / "filler").write_bytes(bytes(shutil.disk_usage(node.data).free - 400_000))
 
