@@ -24,8 +24,8 @@ struct CatalogProtection : testing::Test {
     cluster.create_assigned("tiered", {{1}}, {{"remote.storage.enable", "true"}, {"retention.ms", retention_ms}});
   }
   ErrorCode remove(const std::string& topic) {
-    const auto response =
-        cluster.call<wire::DeleteTopicsResponse>(wire::DeleteTopicsRequest{.topic_names = {topic}}, 5);
+    const auto response = cluster.call<wire::DeleteTopicsResponse>(
+        wire::DeleteTopicsRequest{.topic_names = {topic}, .timeout_ms = 1000}, 5);
     return static_cast<ErrorCode>(response.responses.at(0).error_code);
   }
   ErrorCode set(const std::string& key, const std::string& value) {
