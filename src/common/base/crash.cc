@@ -45,13 +45,13 @@ void print_report_line(fmt::format_string<Args...> format, Args&&... args) {
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, line.data(), static_cast<size_t>(end - line.data()));
 }
 
-struct Frame {
+struct StackFrame {
   std::string_view module = "unknown";
   uintptr_t offset = 0;
   const char* function = nullptr;
 };
 
-Frame describe_frame(uintptr_t address) {
+StackFrame describe_frame(uintptr_t address) {
   const ProgramSymbols& program = ProgramSymbols::get();
   if (const auto offset = program.file_address(address)) return {"castellan", *offset, program.function_at(*offset)};
   Dl_info library{};
@@ -76,7 +76,7 @@ _Unwind_Reason_Code print_frame(_Unwind_Context* context, void* state) {
   if (belongs_to_handler || (address == 0 && !was_interrupted)) return _URC_NO_REASON;
 
   // A return address is after its call, which may be in the next line or the next function.
-  const Frame frame = describe_frame(was_interrupted ? address : address - 1);
+  const StackFrame frame = describe_frame(was_interrupted ? address : address - 1);
   const char* name = frame.function ? frame.function : "";
   char* demangled = walk.in_signal_handler ? nullptr : abi::__cxa_demangle(name, nullptr, nullptr, nullptr);
   print_report_line("  #{} {}+{:#x} {}", walk.printed, frame.module, frame.offset, demangled ? demangled : name);

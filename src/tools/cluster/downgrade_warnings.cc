@@ -14,7 +14,7 @@ constexpr int16_t first_level_of_3_9 = 21;
 constexpr int16_t first_level_of_4_0 = 22;
 constexpr int16_t first_level_of_4_1 = 26;
 
-struct GroupProtocol {
+struct FeatureGroups {
   std::string_view feature;
   std::string_view type;  // in a listing
   std::string_view clients;
@@ -22,14 +22,14 @@ struct GroupProtocol {
 };
 
 constexpr std::array group_protocols{
-    GroupProtocol{image::group_version_feature, "Consumer", "consumers with group.protocol=consumer",
+    FeatureGroups{image::group_version_feature, "Consumer", "consumers with group.protocol=consumer",
                   "Restart them with group.protocol=classic"},
-    GroupProtocol{image::share_version_feature, "Share", "share consumers", "Stop them"},
-    GroupProtocol{image::streams_version_feature, "Streams", "applications with group.protocol=streams",
+    FeatureGroups{image::share_version_feature, "Share", "share consumers", "Stop them"},
+    FeatureGroups{image::streams_version_feature, "Streams", "applications with group.protocol=streams",
                   "Restart them with group.protocol=classic"},
 };
 
-std::optional<std::string> warning_about_members(const GroupProtocol& protocol, const GroupLister& list_groups) {
+std::optional<std::string> warning_about_members(const FeatureGroups& protocol, const GroupLister& list_groups) {
   const std::string effect = fmt::format("Disabling {} stops all {}", protocol.feature, protocol.clients);
   const auto groups = list_groups();
   if (!groups) return fmt::format("{}. Their groups could not be listed ({}).", effect, groups.error().message);
@@ -65,7 +65,7 @@ std::vector<std::string> downgrade_warnings(const wire::ApiVersionsResponse& clu
   std::optional<Result<std::vector<client::admin::GroupListing>>> listed;
   const GroupLister list_once = [&] { return listed ? *listed : listed.emplace(list_groups()); };
   std::vector<std::string> warnings;
-  for (const GroupProtocol& protocol : group_protocols) {
+  for (const FeatureGroups& protocol : group_protocols) {
     const auto level = levels.find(protocol.feature);
     if (level == levels.end() || level->second > 0 || finalized_level(cluster, protocol.feature) == 0) continue;
     if (auto warning = warning_about_members(protocol, list_once)) warnings.push_back(std::move(*warning));
