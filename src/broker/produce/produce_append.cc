@@ -92,7 +92,7 @@ class LockedAppend {
   }
 
   // The Java producer sends new batches to a new leader while earlier ones are in flight to the previous leader. A log
-  // that does not know the producer would append them, and then refuse the earlier ones for ever (KAFKA-14359).
+  // that does not know the producer would append them, and then refuse the earlier ones permanently (KAFKA-14359).
   // The producer retries a batch only after all earlier ones have ended, so one refusal restores the order. A producer
   // whose state has only expired loses one round trip. A transaction cannot commit without its first batch.
   bool may_overtake_first_batch(Now now) const {

@@ -37,8 +37,8 @@ void Verifier::on_store_error(const catalog::SegmentPtr& segment, const Error& e
     }
     const MonotonicTime now = context_.now().monotonic;
     Failures& failures = failures_.try_emplace(key, Failures{.first = now}).first->second;
-    const Duration patience = 2 * context_.server().milliseconds("remote.log.manager.task.interval.ms");
-    if (++failures.count < min_failures || now - failures.first < patience) return done(unexpected(error));
+    const Duration timeout = 2 * context_.server().milliseconds("remote.log.manager.task.interval.ms");
+    if (++failures.count < min_failures || now - failures.first < timeout) return done(unexpected(error));
     done(fail(ErrorCode::CORRUPT_MESSAGE, "its copy stays unreadable although the store works: {}", error.message));
   });
 }
