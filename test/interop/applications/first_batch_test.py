@@ -15,10 +15,9 @@ SHORT_SESSIONS = {"broker.session.timeout.ms": 4000, "broker.heartbeat.interval.
 class FirstBatch(unittest.TestCase):
     def test_both_batches_are_stored_in_order(self):
         cluster = self.enterContext(Cluster(properties=SHORT_SESSIONS))
-        for topic in ("t", "same-leader"):
-            self.assertEqual(
-                cluster.ask(lambda admin, topic=topic: [admin.create_topic(topic, replicas=[[1, 2, 3]])]), [0]
-            )
+        for topic, replicas in {"t": [1, 2, 3], "same-leader": [1, 2, 3], "other-leader": [2, 3, 1]}.items():
+            created = cluster.ask(lambda admin, name=topic, ids=replicas: [admin.create_topic(name, replicas=[ids])])
+            self.assertEqual(created, [0])
             cluster.wait_in_sync(topic)
         leader = cluster.leader("t")
         source = Path(__file__).with_name("FirstBatch.java")
