@@ -45,6 +45,16 @@ class TieredAdoption : public TieredTest {
     }
   }
 
+  // The catalog gets only the start of the next upload.
+  void lose_disks_during_upload() {
+    fail_store(StoreFault::hold, StoreOperation::head);
+    write_segments({"d"});
+    ASSERT_TRUE(eventually([&] { return keys().size() == 12; }));
+    replace_disks();
+    heal_store();
+    ASSERT_EQ(metadata_records(), 7);
+  }
+
   void expect_log(Values values) {
     ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
     ASSERT_EQ(cluster_->produce(1, "t", "new"), ErrorCode::NONE);
@@ -77,6 +87,22 @@ TEST_F(TieredAdoption, they_do_so_without_the_catalog_too) {
   cluster_->elect("t", 1, {1});
   expect_refusals();
   heal_store();
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, a_complete_upload_counts_although_the_catalog_lacks_its_end) {
+  lose_disks_during_upload();
+  fail_store(StoreFault::error, StoreOperation::list);
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  heal_store();
+  expect_log({"a", "b", "c", "-", "d"});
+}
+
+TEST_F(TieredAdoption, an_incomplete_upload_does_not_count) {
+  lose_disks_during_upload();
+  cluster_->bucket.objects.erase(keys(".rsm-manifest").back());
+  cluster_->elect("t", 1, {1});
   expect_log({"a", "b", "c"});
 }
 

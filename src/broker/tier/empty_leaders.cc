@@ -10,6 +10,18 @@
 
 namespace castellan::tier {
 
+namespace {
+
+std::set<Uuid> unfinished_uploads(const catalog::PartitionCatalog& segments) {
+  std::set<Uuid> ids;
+  for (const auto& [key, segment] : segments.unfinished()) {
+    if (segment->state == SegmentState::copy_started) ids.insert(segment->id);
+  }
+  return ids;
+}
+
+}  // namespace
+
 void EmptyLeaders::visit(Partition& leader) {
   const auto advanced = advance(leader);
   if (advanced) return;
@@ -54,23 +66,30 @@ Result<void> EmptyLeaders::begin_search(const Partition& leader) {
     else search->emplace(unexpected(found.error()));
     services_.visit_after(id, {});
   };
-  // Segments that the catalog of a restored cluster lacks are later uploads of the owner.
-  if (!known.empty() || !ownership_.is_owner()) {
-    objects::find_latest_history(client_, std::move(known), end);
-    return {};
-  }
-  // The catalog may have been on the lost disks too.
-  adoption_.search(leader, [this, end, name = leader.name()](Result<Adoption::Segments> listed) {
-    if (listed) return objects::find_latest_history(client_, std::move(*listed), end);
-    if (!objects::is_denied(listed.error())) return end(unexpected(listed.error()));
-    // A policy without s3:ListBucket must not stop a partition that never had records. Other refusals pass.
-    client_.read_owner(ownership_.id(), [end, name, refusal = listed.error()](const Result<objects::Owner>& owner) {
-      if (!owner) return end(unexpected(refusal));
-      logging::server.warn("{} begins empty, without a search of the bucket: {}", name, refusal.message);
-      end(objects::FoundPartition());
-    });
+  add_listed_segments(leader, std::move(known), [this, end](Result<Adoption::Segments> all) {
+    all ? objects::find_latest_history(client_, std::move(*all), end) : end(unexpected(all.error()));
   });
   return {};
+}
+
+void EmptyLeaders::add_listed_segments(const Partition& leader, Adoption::Segments known,
+                                       const io::Done<Adoption::Segments>& done) {
+  const std::set<Uuid> uploads = unfinished_uploads(services_.segments_of(leader.id()));
+  // Segments that the catalog of a restored cluster lacks are later uploads of the owner.
+  if (!ownership_.is_owner() || (!known.empty() && uploads.empty())) return done(std::move(known));
+  adoption_.search(leader, [=, this, name = leader.name()](Result<Adoption::Segments> listed) {
+    if (listed && !known.empty()) {
+      std::erase_if(*listed, [&](const catalog::RemoteSegment& one) { return !uploads.contains(one.id); });
+      listed->insert(listed->end(), known.begin(), known.end());
+    }
+    if (listed || !objects::is_denied(listed.error())) return done(std::move(listed));
+    // A policy without s3:ListBucket must not stop the partition. A refusal of all requests is an outage.
+    client_.read_owner(ownership_.id(), [=, refusal = listed.error()](const Result<objects::Owner>& owner) {
+      if (!owner) return done(unexpected(refusal));
+      logging::server.warn("{} continues without a search of the bucket: {}", name, refusal.message);
+      done(known);
+    });
+  });
 }
 
 // These are the steps of a follower that restarts behind the remote tier.
