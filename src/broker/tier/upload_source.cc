@@ -29,7 +29,7 @@ Result<UploadStart> upload_start(const log::Log& log, log::Segment& segment, int
     if (range.length > 0 && range.file == segment.path() && range.end_offset <= log.log_start_offset())
       start = {range.end_offset, range.position + range.length};
   }
-  // The encoder accepts a part of a file only if it has no gaps.
+  // Only the digest of the whole file shows a changed offset beside a gap.
   if (from <= std::max(start.offset, log.log_start_offset()) || log.integrity().was_compacted()) return start;
   std::vector<log::BadBytes> bad;
   TRY(const auto place, segment.find(from, bad));
@@ -72,6 +72,7 @@ Result<objects::SegmentSource> describe_upload(Partition& partition, log::Segmen
                                 .position = start.position,
                                 .size = segment.size() - start.position,
                                 .digest = entry && start.position == 0 ? entry->digest : std::nullopt,
+                                .may_have_gaps = log.integrity().was_compacted(),
                                 .index_interval_bytes = log.config().index_interval_bytes,
                                 .leader_epochs = epochs.entries(),
                                 .aborted = *aborted};

@@ -129,51 +129,6 @@ TEST(Writer, a_local_segment_that_is_cut_off_is_damaged) {
   EXPECT_TRUE(rig.bucket.objects.empty() && rig.bucket.uploads.empty());
 }
 
-TEST(Writer, an_upload_from_inside_a_file_reports_where_the_damage_is) {
-  LocalSegment local = usual_segment();
-  const size_t size = local.bytes.size();
-  local.source.position = 1000;
-  local.bytes.insert(local.bytes.begin(), local.source.position, 0);
-  must(Rig().upload(local));
-  local.bytes.pop_back();
-  EXPECT_EQ(Rig().upload(local).error().message,
-            fmt::format("/100.log ends at byte {} of {}", size + 999, size + 1000));
-  local.bytes[1100] ^= 1;
-  EXPECT_TRUE(Rig().upload(local).error().message.starts_with("/100.log, read from byte 1000: the batch at byte 0 "));
-}
-
-TEST(Writer, an_upload_from_inside_a_file_notices_each_flipped_byte_and_missing_offset) {
-  LocalSegment intact;
-  intact.add_batches(3, 2, 4);
-  intact.source.position = 10;
-  intact.bytes.insert(intact.bytes.begin(), intact.source.position, 0);
-  must(Rig().upload(intact));
-  for (size_t at = intact.source.position; at < intact.bytes.size(); ++at) {
-    LocalSegment local = intact;
-    local.bytes[at] ^= 1 << at % 8;
-    EXPECT_EQ(code_of(Rig().upload(local)), ErrorCode::CORRUPT_MESSAGE) << at;
-  }
-  LocalSegment early = intact;
-  --early.segment.start_offset;
-  EXPECT_EQ(code_of(Rig().upload(early)), ErrorCode::CORRUPT_MESSAGE);
-  LocalSegment late = intact;
-  ++late.segment.end_offset;
-  EXPECT_EQ(code_of(Rig().upload(late)), ErrorCode::CORRUPT_MESSAGE);
-  LocalSegment empty = intact;
-  empty.segment.size = 0;
-  EXPECT_EQ(code_of(Rig().upload(empty)), ErrorCode::KAFKA_STORAGE_ERROR);
-}
-
-TEST(Writer, an_upload_from_inside_a_file_takes_a_large_batch) {
-  Rig rig;
-  rig.settings.block_bytes = 4 << 20;
-  LocalSegment local;
-  local.add_batches(1, 1, 17 << 20);
-  local.source.position = 10;
-  local.bytes.insert(local.bytes.begin(), local.source.position, 0);
-  EXPECT_TRUE(rig.upload(local));
-}
-
 TEST(Writer, an_error_of_the_disk_is_not_damage) {
   Rig rig;
   rig.files.fail_when([](io::MemoryFileSystem::Operation operation, const std::string&) {

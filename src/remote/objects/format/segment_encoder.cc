@@ -84,19 +84,23 @@ Result<void> SegmentEncoder::encode_block(Bytes& out) {
   const BytesView window(buffer_.data(), unchecked + size);
   const catalog::RemoteSegment& segment = *manifest_.segment;
   int64_t next_offset = cursor_.offset;
-  bool is_contiguous = true;
+  bool has_gap = false;
+  bool has_wrong_epoch = false;
   const auto walked = walk_batches(window, segment, 0, cursor_, [&](const auto& batch, uint64_t position) {
     digest_ = log::extend_digest(digest_, batch);
     indexes_.add(batch, position);
-    is_contiguous &= batch.base_offset() == next_offset && has_recorded_epoch(batch, segment);
+    // A compressed message of an old format has only its last offset in its header.
+    has_gap |= batch.base_offset() != next_offset && !(record::is_old(batch) && batch.codec_number() != 0);
+    has_wrong_epoch |= !has_recorded_epoch(batch, segment);
     next_offset = batch.next_offset();
   });
   if (!walked) {
     return fail(ErrorCode::CORRUPT_MESSAGE, "{}, read from byte {}: {}", source_.file->path(), source_.position,
                 walked.error().message);
   }
+  has_gap |= is_at_end() && next_offset != segment.end_offset;
   // A part of a file has no digest, so its batches must prove that none is missing or has a wrong header.
-  if (source_.position > 0 && (!is_contiguous || (is_at_end() && next_offset != segment.end_offset))) {
+  if (source_.position > 0 && (has_wrong_epoch || (has_gap && !source_.may_have_gaps))) {
     return fail(ErrorCode::CORRUPT_MESSAGE,
                 "{} is damaged before byte {}, and the rest has a gap or a wrong leader epoch. Elect another leader, "
                 "or delete the records below offset {}",
