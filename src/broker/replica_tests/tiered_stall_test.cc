@@ -3,6 +3,11 @@
 
 // Offloading that cannot go on says why, costs a bounded amount, and resumes by itself.
 
+#include <spdlog/sinks/ostream_sink.h>
+#include <spdlog/spdlog.h>
+
+#include <sstream>
+
 #include "broker/testing/test_tiered_cluster.h"
 #include "log/damage_testing.h"
 #include "remote/catalog/events.h"
@@ -96,6 +101,38 @@ TEST_F(TieredStall, an_open_transaction_and_damage_and_a_failing_flush_are_named
   });
   write_segments({"a"});
   EXPECT_TRUE(reports(1, "disk", 1));
+}
+
+TEST_F(TieredStall, a_slow_upload_and_a_move_and_a_wrong_bucket_are_named) {
+  begin();
+  fail_store(StoreFault::hold, StoreOperation::put, ".log");
+  write_segments({"a"});
+  EXPECT_TRUE(reports(1, "backlog", 1));
+
+  cluster_->partition(1, "t").step(store::Replica::MoveStarted{});
+  heal_store();
+  EXPECT_TRUE(reports(1, "moving", 1));
+
+  cluster_->restart(1, [&] { cluster_->bucket.objects.clear(); });
+  EXPECT_TRUE(reports(1, "not_owner", 1));
+}
+
+TEST_F(TieredStall, the_warning_comes_after_a_minute) {
+  begin();
+  fail_store(StoreFault::error, StoreOperation::put);
+  write_segments({"a"});
+  const auto warns_within = [&](std::chrono::seconds time) {
+    std::ostringstream lines;
+    const auto logger = spdlog::default_logger();
+    spdlog::set_default_logger(
+        std::make_shared<spdlog::logger>("test", std::make_shared<spdlog::sinks::ostream_sink_mt>(lines)));
+    cluster_->run_for(time);
+    spdlog::set_default_logger(logger);
+    return lines.str().contains("t-0 keeps segments past local retention: requests to the store fail");
+  };
+  EXPECT_FALSE(warns_within(50s));
+  EXPECT_TRUE(warns_within(20s));
+  EXPECT_FALSE(warns_within(70s));
 }
 
 TEST_F(TieredStall, a_copy_that_stays_unreadable_is_replaced_only_if_the_store_works) {
