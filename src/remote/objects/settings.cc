@@ -16,7 +16,6 @@ constexpr std::string_view other_keys[] = {"storage.",
                                            "metrics.",
                                            "iceberg.",
                                            "structure.provider.",
-                                           "key.prefix.mask",
                                            "fetch.manifest.cache.",
                                            "fetch.indexes.cache.",
                                            "fetch.chunk.cache.",
@@ -109,6 +108,9 @@ Result<Settings> parse_settings(const std::map<std::string, std::string>& values
   if (const auto format = properties.text("segment.format"); format && words::lower_case(*format) != "kafka")
     properties.refuse("segment.format", *format, "only kafka is supported");
   settings.key_prefix = properties.text("key.prefix").value_or("");
+  if (words::lower_case(properties.text("key.prefix.mask").value_or("")) == "true")
+    warnings.emplace_back(
+        "rsm.config.key.prefix.mask=true is ignored: log lines show the prefix. Keep no secret in it");
   settings.chunk_size = properties.number("chunk.size", 1, INT32_MAX / 2).value_or(settings.chunk_size);
   settings.compresses = properties.flag("compression.enabled");
   settings.skips_compressed_segments = properties.flag("compression.heuristic.enabled");

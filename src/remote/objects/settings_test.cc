@@ -70,6 +70,13 @@ TEST_F(ObjectSettings, an_unknown_key_gets_a_warning_without_its_value) {
   EXPECT_EQ(warnings, std::vector<std::string>{"rsm.config.encryption.enable is not a known setting, and is ignored"});
 }
 
+TEST_F(ObjectSettings, a_request_to_mask_the_prefix_gets_a_warning) {
+  must(parse({{"key.prefix.mask", "false"}}));
+  must(parse({{"key.prefix.mask", "true"}}));
+  ASSERT_EQ(warnings.size(), 1u);
+  EXPECT_TRUE(warnings.front().contains("log lines show the prefix"));
+}
+
 TEST_F(ObjectSettings, key_pairs_are_kept_for_reading_while_encryption_is_off) {
   Values values = with_keys(pem_pair(1).public_key, pem_pair(1).private_key);
   EXPECT_EQ(must(parse(values)).active_key_pair, "one");
