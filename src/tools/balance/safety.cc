@@ -35,6 +35,13 @@ std::set<const LogDir*> writable_directories(const Survey& survey) {
   return found;
 }
 
+// The controller elects the first replica that is in sync, whatever room its disk has.
+bool would_be_elected(int32_t id, const Survey& survey, const balance::Partition& partition, const Ids& isr) {
+  const Ids replicas = survey.present_replicas(partition);
+  const auto first = std::ranges::find_first_of(replicas, isr);
+  return !balance::contains(isr, partition.leader) && first != replicas.end() && *first == id;
+}
+
 void add_unavailable_partitions(Session& session, const Survey& survey, Names& lines) {
   // A broker that has crashed stays in the ISR until its session expires. The survey has found it silent.
   Ids absent = session.brokers;
@@ -57,7 +64,10 @@ void add_unavailable_partitions(Session& session, const Survey& survey, Names& l
     std::erase_if(failing, [&](int32_t id) {
       return session.is_offline() || writable.contains(survey.directory_of(partition, id));
     });
-    if (std::ssize(remaining) - std::ssize(failing) >= needed) continue;
+    if (std::ssize(remaining) - std::ssize(failing) >= needed) {
+      std::erase_if(failing, [&](int32_t id) { return !would_be_elected(id, survey, partition, remaining); });
+      if (failing.empty()) continue;
+    }
     const std::string name = survey.model.name_of(partition);
     if (topic.excluded) excluded.push_back(name);
     else if (std::ssize(remaining) >= needed) unwritable[failing.front()].push_back(name);

@@ -228,6 +228,12 @@ class SmallDisks(BalanceCase):
         self.balance("can-stop --brokers 14", 2)
         self.balance("can-stop --brokers 14 --exclude-topics big")
 
+    def test_a_stop_is_not_safe_if_the_next_leader_has_a_full_disk(self):
+        self.create([14, 13, 12], 1)
+        self.leave_free(2)
+        self.balance("can-stop --brokers 12")
+        self.balance("can-stop --brokers 14", 2, "big-0: The partition needs its replica on broker 13")
+
     def test_a_moved_replica_that_waits_for_its_removal_counts_as_free_space(self):
         def capacity():
             return json.loads(self.balance("status --json", 2))["brokers"][2]["capacity"]
