@@ -107,7 +107,7 @@ void print_directory_plan(Session& session, const DirectoryPlan& plan) {
   session.has_printed_json = true;
 }
 
-Result<void> move_replicas_off(Session& session, int32_t broker, const std::string& path) {
+Result<void> move_replicas_off(Session& session, Throttles& throttles, int32_t broker, const std::string& path) {
   std::map<Partition, int> attempts;
   for (Estimate estimate;;) {
     TRY(DirectoryPlan plan, plan_directory(session, broker, path));
@@ -122,6 +122,7 @@ Result<void> move_replicas_off(Session& session, int32_t broker, const std::stri
     std::erase_if(plan.waiting,
                   [&](const DirectoryMove& move) { return attempts[move.partition] == max_directory_attempts; });
     if (plan.waiting.empty() && plan.running == 0) return {};
+    TRY_VOID(throttles.limit_directory_moves(broker, Throttles::Occasion::check));
     size_t running = plan.running;
     for (const DirectoryMove& move : plan.waiting) {
       if (std::cmp_greater_equal(running++, session.settings.max_moves_per_broker)) break;
@@ -155,8 +156,8 @@ Result<void> drain_directory(Session& session, int32_t broker, const std::string
   catch_interrupts();
   TRY_VOID(cordon(session, broker, path));
   Throttles throttles(session);
-  TRY_VOID(throttles.limit_directory_moves(broker));
-  const auto moved = move_replicas_off(session, broker, path);
+  TRY_VOID(throttles.limit_directory_moves(broker, Throttles::Occasion::start));
+  const auto moved = move_replicas_off(session, throttles, broker, path);
   const auto ended = throttles.end_directory_limit(broker);
   TRY_VOID(moved);
   TRY_VOID(ended);

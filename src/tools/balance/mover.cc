@@ -155,8 +155,11 @@ Result<void> Mover::check_progress(size_t running, MonotonicTime now) {
   const Duration stalled = own_.stalled_for(now);
   if (stalled < stall_warning_time) {
     if (!session_.is_progress_due()) return {};
-    session_.show_progress(fmt::format("Moves: {} running, {} waiting. {}.", running, schedule_->waiting().size(),
-                                       estimate_.text(own_.missing_bytes() + schedule_->waiting_bytes())));
+    std::string line = fmt::format("Moves: {} running, {} waiting.", running, schedule_->waiting().size());
+    // The estimate does not cover the moves of other owners.
+    if (!own_.empty() || !schedule_->waiting().empty())
+      line += fmt::format(" {}.", estimate_.text(own_.missing_bytes() + schedule_->waiting_bytes()));
+    session_.show_progress(line);
     return {};
   }
   Names names;

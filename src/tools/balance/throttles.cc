@@ -112,8 +112,9 @@ Result<void> Throttles::cover(const std::vector<ThrottledMove>& moves, const bal
   return {};
 }
 
-Result<void> Throttles::limit_directory_moves(int32_t broker) {
+Result<void> Throttles::limit_directory_moves(int32_t broker, Occasion occasion) {
   TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
+  if (occasion == Occasion::check && settings.contains(directory_rates().keys.front())) return {};
   if (!directory_rates().operators_rate(settings))
     return alter_broker_settings(session_.admin(), broker,
                                  directory_rates().set(settings, session_.throttle, tool_owner));

@@ -158,6 +158,26 @@ class OtherActors(BalanceCase):
         self.wait_for_line(tool, f"Someone else has replaced {LEADER_LIST}")
         self.assertEqual((tool.wait(60), self.moving(), self.all_settings()["t"]), (2, [], {LEADER_LIST: "0:11"}))
 
+    def test_a_directory_drain_sets_a_removed_throttle_again(self):
+        rate = "replica.alter.log.dirs.io.max.bytes.per.second"
+        self.create_large("one", [11])
+        (folder,) = self.first.folder.glob("*/one-0")
+        # The large replica moves first, and the others still wait when its copy has ended.
+        command = self.command(f"drain --brokers 11 --log-dir {folder.parent} --throttle 1000 --max-moves 1")
+        tool = self.enterContext(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        self.addCleanup(tool.kill)
+
+        def wait_for_rate(value):
+            wait_until(lambda: self.settings(self.first, BROKER, 11).get(rate) == value, 30, self.all_settings)
+
+        wait_until(lambda: any(self.first.folder.glob("*/one-0*future")), 60, "the copy begins")
+        wait_for_rate("1000")
+        tool.send_signal(signal.SIGSTOP)
+        self.assertEqual(self.admin.set_configs(BROKER, "11", {rate: None}), 0)
+        wait_for_rate(None)
+        tool.send_signal(signal.SIGCONT)
+        wait_for_rate("1000")
+
     def test_a_command_does_not_await_cancel_or_speed_up_the_controllers_repair(self):
         self.create_large("repaired", [11, 14])
         self.set_balancer("mode=repair broker.failure.ms=0 throttle.bytes.per.second=1000")
