@@ -2,7 +2,7 @@
 # Castellan authors
 """The Helm chart on a real control plane. lib/kubelet.py runs its pods in the image's file system.
 
-doc/operations/kubernetes.md describes these tests. Keep it in step.
+doc/internals/packaging.md says which parts of Kubernetes are real in these tests.
 """
 
 import contextlib

@@ -2,7 +2,7 @@
 # Castellan authors
 """Changes of a release of the Helm chart, by Helm and by tools that apply its manifests.
 
-doc/operations/kubernetes.md describes these tests. Keep it in step.
+doc/internals/packaging.md says which parts of Kubernetes are real in these tests.
 """
 
 import re

@@ -2,7 +2,7 @@
 # Castellan authors
 """Work on the volumes of a release of the Helm chart, by the manual: growing them, and the offline tools.
 
-doc/operations/kubernetes.md describes these tests. Keep it in step.
+doc/internals/packaging.md says which parts of Kubernetes are real in these tests.
 """
 
 import json
