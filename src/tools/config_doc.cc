@@ -74,7 +74,7 @@ int run_config_doc(std::span<const std::string> arguments, Environment& environm
          "|---|---|---|\n"
          "| Status | effective | Castellan uses the key. |\n"
          "| Status | ignored | Castellan validates and describes the key. The value has no other effect. |\n"
-         "| Status | refused | The key requests a Java plugin or tiered storage. A node does not start with it, and names the key. The description lists the exceptions. |\n"
+         "| Status | refused | The key requests a Java plugin. A node does not start with it, and names the key. The description lists the exceptions. |\n"
          "| Update mode | read-only | A change requires a restart. |\n"
          "| Update mode | per-broker | The key can be changed at run time for one broker. |\n"
          "| Update mode | cluster-wide | The key can be changed at run time for one broker or for all. |\n\n"
