@@ -17,7 +17,8 @@ class Guide:
     def __init__(self, name: str) -> None:
         self.name = name
         text = (ROOT / "doc" / f"{name}.md").read_text()
-        self.blocks: list[tuple[str, str]] = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", text)
+        blocks = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", text)
+        self.blocks: list[tuple[str, str]] = [(language, block) for language, block in blocks if language != "mermaid"]
 
     def take(self, language: str) -> str:
         assert self.blocks, f"{self.name} has no more blocks"
