@@ -4,12 +4,15 @@
 
 import os
 import re
+import shutil
+import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from lib.paths import ROOT
+from lib.paths import ROOT, castellan_binary
 
 FOLDERS = [ROOT / name for name in "bench cmake config doc fuzz packaging schema scripts spec src test".split()]
 PAGES = sorted([*ROOT.glob("*.md"), *(page for folder in FOLDERS for page in folder.rglob("*.md"))])
@@ -34,6 +37,16 @@ def links(page):
             yield Path(os.path.normpath(page.parent / path)) if path else page, anchor
 
 
+def broken_links(top, pages):
+    found = [(page, target, anchor) for page in pages for target, anchor in links(page)]
+    assert len(found) > 200, f"{top} has only {len(found)} links"
+    return [
+        f"{page.relative_to(top)}: {os.path.relpath(target, top)}#{anchor}"
+        for page, target, anchor in found
+        if not (target.is_relative_to(top) and target.exists()) or (anchor and anchor not in anchors(target))
+    ]
+
+
 def without_braces(pattern):
     if not (choice := re.search(r"\{([^{}]*)\}", pattern)):
         return [pattern]
@@ -54,14 +67,7 @@ class Manual(unittest.TestCase):
     maxDiff = None
 
     def test_each_link_and_anchor_resolves(self):
-        found = [(page, target, anchor) for page in PAGES for target, anchor in links(page)]
-        self.assertGreater(len(found), 200)
-        broken = [
-            f"{page.relative_to(ROOT)}: {os.path.relpath(target, ROOT)}#{anchor}"
-            for page, target, anchor in found
-            if not target.exists() or (anchor and anchor not in anchors(target))
-        ]
-        self.assertEqual(broken, [])
+        self.assertEqual(broken_links(ROOT, PAGES), [])
 
     def test_each_named_path_exists(self):
         """A path is relative to the top or to src/. A C++ file may be named by the end of its path."""
@@ -122,6 +128,34 @@ class Manual(unittest.TestCase):
                 runbook = ROOT / url[1]
                 self.assertIn(f"`{alert}`", runbook.read_text())
                 self.assertRegex((RUNBOOKS / "README.md").read_text(), rf"`{alert}` .*\({runbook.name}\)")
+
+
+class InstalledManual(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="castellan manual ")))
+
+    def test_each_link_and_anchor_resolves(self):
+        subprocess.check_output([ROOT / "scripts/install-tree", self.folder, castellan_binary()], timeout=300)
+        top = self.folder / "share/doc/castellan"
+        self.assertEqual(broken_links(top, top.rglob("*.md")), [])
+
+    def test_it_has_exactly_the_files_that_links_reach(self):
+        reached = {
+            "README.md": "[Missing](missing.md), [outside](../outside.txt) and [web](https://example.org/)",
+            "doc/page.md": "[Results](../bench/README.md#results)",
+            "bench/README.md": "![Plot](plots/latency.svg) and [back](../doc/page.md)",
+            "bench/plots/latency.svg": "",
+        }
+        tree, installed = self.folder / "tree", self.folder / "share/installed"
+        for name, text in {**reached, "bench/other.md": "", "scripts/other": "", "../outside.txt": ""}.items():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            (tree / name).write_text(text)
+        script = shutil.copy(ROOT / "scripts/install-manual", tree / "scripts")
+        subprocess.run([script, installed], check=True, timeout=60)
+        copied = {os.path.relpath(path, installed) for path in installed.parent.rglob("*") if path.is_file()}
+        self.assertEqual(copied, set(reached))
 
 
 if __name__ == "__main__":
