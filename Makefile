@@ -12,6 +12,7 @@
 #   make package              a .deb, a .tar.gz and the debug symbols for each of ARCHITECTURES, in build/packages
 #   make image                one container image for all ARCHITECTURES, in build/packages
 #   make release              the packages, the image, the chart and the sources with SHA256SUMS, in build/packages/VERSION
+#   make site                 the manual as a web site with a search, in build/site/html; needs PyPI and npm
 # HACKING.md has the rest.
 
 PREFIX ?= /usr/local
@@ -26,7 +27,7 @@ CROSS = $(filter-out $(NATIVE),$(ARCHITECTURES))
 PRESETS = $(if $(filter $(NATIVE),$(ARCHITECTURES)),release) $(CROSS)
 PROGRAMS = $(PRESETS:%=--program build/%/castellan)
 
-.PHONY: run cluster build test interop test-all test-programs test-server test-peers soak sim install package-programs package image release check asan tsan fuzz bench proof lint clean
+.PHONY: run cluster build test interop test-all test-programs test-server test-peers soak sim install package-programs package image release site check asan tsan fuzz bench proof lint clean
 
 # The tests run with Debian's own Python and tools, also where newer ones come first on the PATH.
 # A conda environment with a compiler (environment.yml) stays first, because the build must use it.
@@ -101,6 +102,10 @@ image: package-programs
 release: package-programs
 	@scripts/setup package image
 	@packaging/release $(PROGRAMS)
+
+site:
+	@scripts/setup site
+	@packaging/site/build
 
 check:
 	@scripts/layers
