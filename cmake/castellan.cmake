@@ -85,6 +85,10 @@ function(castellan_declare_keys OUTPUT SCOPE)
   set(${OUTPUT} "${${OUTPUT}}inline constexpr KeyDeclaration ${SCOPE}_declarations[] = {\n${ROWS}};\n" PARENT_SCOPE)
 endfunction()
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  set(CASTELLAN_GCC_13_OR_LATER ON)
+endif()
+
 add_library(castellan_flags INTERFACE)
 target_compile_options(castellan_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wno-invalid-offsetof -Werror=return-type -Werror=switch
   -Werror=unused-result -fno-omit-frame-pointer -fsigned-char)   # on ARM a char is unsigned by default
@@ -134,6 +138,10 @@ endif()
 function(castellan_optimise_lightly)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CASTELLAN_PLANTED_FAULTS)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1 ${CASTELLAN_FEWER_PASSES})
+    if(CASTELLAN_GCC_13_OR_LATER AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+      # -O2 sets this option for the precompiled header, which gcc rejects without it.
+      set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -munroll-only-small-loops)
+    endif()
   endif()
 endfunction()
 

@@ -104,3 +104,10 @@ if(CASTELLAN_PLANTED_FAULTS)
   target_precompile_headers(castellan-sim REUSE_FROM castellan_base)
   target_link_libraries(castellan-sim PRIVATE castellan_sim CLI11::CLI11)
 endif()
+
+# At -O2, gcc reports unreachable paths of std::vector's resize and assign, in wire::Writer::extend and report_log.
+if(CASTELLAN_GCC_13_OR_LATER AND CMAKE_BUILD_TYPE STREQUAL "Release")
+  foreach(NAME broker partition runtime)
+    target_compile_options(castellan_${NAME} PRIVATE -Wno-array-bounds)
+  endforeach()
+endif()
