@@ -71,7 +71,8 @@ class Certificate:
 
 class Authority(Certificate):
     def __init__(self, folder, name="authority", issuer=None, rsa=False):
-        super().__init__(folder, name, f"/CN={name}", issuer, [], rsa)
+        # Python 3.13 refuses an authority without a key usage.
+        super().__init__(folder, name, f"/CN={name}", issuer, ["keyUsage=critical,keyCertSign,digitalSignature"], rsa)
 
     def issue(self, name, subject=None, hosts="DNS:localhost,IP:127.0.0.1", rsa=False):
         extensions = ["basicConstraints=CA:FALSE", f"subjectAltName={hosts}"]
