@@ -254,9 +254,11 @@ class Security(DoctorCase):
         request = secure.run(
             "openssl", "x509", "-x509toreq", "-in", own.crt, "-key", own.key, "-copy_extensions", "copy"
         )
-        certificate = secure.run(
-            "openssl", "x509", "-req", *signer, "-copy_extensions", "copy", "-days", days, given=request
-        )
+        period = ["-days", days]
+        # OpenSSL 3.4 has added these options, and refuses a negative number of days.
+        if days < 0 and tuple(map(int, secure.run("openssl", "version").split()[1].split(b".")[:2])) >= (3, 4):
+            period = ["-not_before", "20200101000000Z", "-not_after", "20200102000000Z"]
+        certificate = secure.run("openssl", "x509", "-req", *signer, "-copy_extensions", "copy", *period, given=request)
         own.pem.write_text(own.key.read_text() + certificate.decode())
         return own
 
