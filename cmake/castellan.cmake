@@ -138,9 +138,9 @@ endif()
 function(castellan_optimise_lightly)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CASTELLAN_PLANTED_FAULTS)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1 ${CASTELLAN_FEWER_PASSES})
-    if(CASTELLAN_GCC_13_OR_LATER AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-      # -O2 sets this option for the precompiled header, which gcc rejects without it.
-      set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -munroll-only-small-loops)
+    if(CASTELLAN_GCC_13_OR_LATER)   # It rejects a header that was precompiled with another optimisation level.
+      set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
+      set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -include common/base/precompiled.h)
     endif()
   endif()
 endfunction()
