@@ -5,6 +5,8 @@
 
 #pragma once
 
+#include <algorithm>
+
 #include "log/compaction/cleaner.h"
 #include "log/log_testing.h"
 
