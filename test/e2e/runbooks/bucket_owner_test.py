@@ -224,7 +224,7 @@ class BucketOwner(TieredCase):
         server.objects = {key: value for key, value in server.objects.items() if "/castellan/" not in key}
         self.assert_serves(node.start(), "t")
         self.offload(node)
-        wait_until(lambda: "t-1 begins empty" in node.log_text(), 30, node.log_tail)
+        wait_until(lambda: "t-1 continues without a search" in node.log_text(), 30, node.log_tail)
 
     def test_a_way_back_and_forth_between_releases_stops_nothing(self):
         node = self.new_node()
