@@ -85,10 +85,6 @@ function(castellan_declare_keys OUTPUT SCOPE)
   set(${OUTPUT} "${${OUTPUT}}inline constexpr KeyDeclaration ${SCOPE}_declarations[] = {\n${ROWS}};\n" PARENT_SCOPE)
 endfunction()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-  set(CASTELLAN_GCC_13_OR_LATER ON)
-endif()
-
 add_library(castellan_flags INTERFACE)
 target_compile_options(castellan_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wno-invalid-offsetof -Werror=return-type -Werror=switch
   -Werror=unused-result -fno-omit-frame-pointer -fsigned-char)   # on ARM a char is unsigned by default
@@ -133,23 +129,10 @@ if(CASTELLAN_FUZZ)
   target_compile_options(castellan_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# A release build compiles these files as the dev preset does, in half the time. For code that handles no records.
-# The optimised simulator spends its time in that code, so it keeps -O2.
-function(castellan_optimise_lightly)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CASTELLAN_PLANTED_FAULTS)
-    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1 ${CASTELLAN_FEWER_PASSES})
-    if(CASTELLAN_GCC_13_OR_LATER)   # It rejects a header that was precompiled with another optimisation level.
-      set_property(SOURCE ${ARGN} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
-      set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -include common/base/precompiled.h)
-    endif()
-  endif()
-endfunction()
-
-# COLD optimises the library lightly, except for the subfolders of APART that HOT names.
-# RELEASE_FILES_AT_ONCE makes the units of a release build smaller, so that none takes more than a minute.
+# RELEASE_FILES_AT_ONCE makes the units of a release build smaller, so that a long one does not keep the other cores waiting.
 # It should divide 48. Files then share a unit only if they do so in the dev preset, where a name clash would show.
 function(castellan_library NAME)
-  cmake_parse_arguments(A "COLD" "RELEASE_FILES_AT_ONCE" "LINK;EXCLUDE;APART;HOT;FOR_TESTS" ${ARGN})
+  cmake_parse_arguments(A "" "RELEASE_FILES_AT_ONCE" "LINK;EXCLUDE;APART;FOR_TESTS" ${ARGN})
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND A_RELEASE_FILES_AT_ONCE LESS CASTELLAN_FILES_AT_ONCE)
     set(CASTELLAN_FILES_AT_ONCE ${A_RELEASE_FILES_AT_ONCE})
   endif()
@@ -189,14 +172,8 @@ function(castellan_library NAME)
       list(FILTER SOURCES EXCLUDE REGEX "/${HOME}/${FOLDER}/[^/]*$")
       castellan_compile_together(${NAME}_${FOLDER} INSIDE)
       list(APPEND GROUPS ${INSIDE})
-      if(A_COLD AND NOT FOLDER IN_LIST A_HOT)
-        castellan_optimise_lightly(${INSIDE})
-      endif()
     endforeach()
     castellan_compile_together(${NAME} SOURCES)
-    if(A_COLD)
-      castellan_optimise_lightly(${SOURCES})
-    endif()
     add_library(castellan_${NAME} STATIC ${SOURCES} ${GROUPS})
     set(KIND PUBLIC)
     if(NAME STREQUAL "base")
