@@ -70,8 +70,9 @@ struct Table {
   }
 };
 
-const Table& table_of(Scope scope) {
-  static const Table broker(Scope::broker, {
+// The rows need a large stack frame, and the protection against stack clashes touches each of its pages in every call.
+[[gnu::noinline]] std::array<Table, 4> make_tables() {
+  Table broker(Scope::broker, {
 #include "common/config/keys_castellan.inc"
 #include "common/config/keys_coordinators.inc"
 #include "common/config/keys_log.inc"
@@ -80,15 +81,21 @@ const Table& table_of(Scope scope) {
 #include "common/config/keys_remote.inc"
 #include "common/config/keys_security.inc"
   });
-  static const Table topic(Scope::topic, {
+  Table topic(Scope::topic, {
 #include "common/config/keys_topic.inc"
   });
-  static const Table group(Scope::group, {
+  Table group(Scope::group, {
 #include "common/config/keys_group_settings.inc"
   });
-  static const Table client_metrics(Scope::client_metrics, {
+  Table client_metrics(Scope::client_metrics, {
 #include "common/config/keys_client_metrics.inc"
   });
+  return {std::move(broker), std::move(topic), std::move(group), std::move(client_metrics)};
+}
+
+const Table& table_of(Scope scope) {
+  static const auto tables = make_tables();
+  const auto& [broker, topic, group, client_metrics] = tables;
   switch (scope) {
     case Scope::broker: return broker;
     case Scope::topic: return topic;
