@@ -340,6 +340,12 @@ void Broker::update_metrics(std::function<void(MetricsSample)> done) {
 
 std::string Broker::not_ready_because() const { return stopped_ ? "the broker has stopped" : lifecycle_->not_ready_because(); }
 
+void Broker::when_workers_are_idle(const std::function<void()>& then) {
+  const auto after_helper = [this, then] { context_.workers.run([this, then] { context_.loop.post(then); }); };
+  const auto after_syncs = [this, after_helper] { directory_threads_ ? directory_threads_->when_idle(after_helper) : after_helper(); };
+  log_loaders_.when_idle([this, after_syncs] { context_.recovery_workers().run([this, after_syncs] { cleaners_.when_idle(after_syncs); }); });
+}
+
 void Broker::begin_shutdown(std::function<void()> done) {
   // The controller changes each partition of this broker, and confirms only when all other brokers have applied that.
   constexpr std::chrono::microseconds time_per_replica{250};
@@ -359,21 +365,17 @@ void Broker::begin_shutdown(std::function<void()> done) {
         compaction_->stop();
         scrub_->stop();
         partitions_->stop();
-        // What the workers were given is done before the logs are closed under it.
-        const auto close = [this, done] {
-          context_.workers.run([this, done] {
-            context_.loop.post([this, done] {
-              // If the controller still has the previous registration, this stop must not cost the place in the ELR.
-              const int64_t epoch = context_.broker_epoch;
-              partitions_->close(epoch >= 0 ? epoch : partitions_->directories().previous_broker_epoch());
-              done();
-            });
-          });
+        const auto close_logs = [this, done] {
+          // If the controller still has the previous registration, this stop must not cost the place in the ELR.
+          const int64_t epoch = context_.broker_epoch;
+          partitions_->close(epoch >= 0 ? epoch : partitions_->directories().previous_broker_epoch());
+          done();
         };
-        const auto close_after_syncs = [this, close] { directory_threads_ ? directory_threads_->when_idle(close) : close(); };
-        log_loaders_.when_idle([this, close_after_syncs] {
-          context_.recovery_workers().run([this, close_after_syncs] { cleaners_.when_idle(close_after_syncs); });
-        });
+        // What the workers were given is done before the logs are closed under it.
+        if (!options_.close_connections) return when_workers_are_idle(close_logs);
+        // Closing many logs blocks the loop for seconds, and a client with old metadata would wait that long. Requests that
+        // wait for a sync get their responses first.
+        when_workers_are_idle([this, close_logs] { options_.close_connections([this, close_logs] { when_workers_are_idle(close_logs); }); });
       },
       timeout);
 }

@@ -130,6 +130,8 @@ struct Options {
   std::function<Result<void>(const config::ConfigMap& before, const config::ConfigMap& after)> check_settings;
   // The quotas of clients are others now. On its loop.
   std::function<void(const image::Image&, const config::ServerConfig&)> quotas_changed;
+  // A stopping broker has sent its last response. It closes its logs after `closed` is called. Both run on its loop.
+  std::function<void(std::function<void()> closed)> close_connections;
   // The node's authorizer, asked for with each image. Without it, where one is configured, only super users pass.
   std::function<security::AuthorizerPtr()> authorizer;
   // It is null without tiered storage.
@@ -168,7 +170,7 @@ class Broker {
   void update_metrics(std::function<void(MetricsSample)> done);
   // Why this broker should not be sent clients, in words; empty when it is unfenced and up to date.
   std::string not_ready_because() const;
-  // Leaders move away, then everything is written down and closed; `done` is called once, also when the controller does
+  // Leaders move away, connections are closed, then everything is written down and closed; `done` is called once, also when the controller does
   // not answer. No request is answered after that.
   void begin_shutdown(std::function<void()> done);
 
@@ -237,6 +239,8 @@ class Broker {
   void make_remote_logs(const Surroundings& surroundings);
   void set_recovery_threads();
   void on_applied(const std::function<void()>& applied);
+  // Calls `then` on the loop, behind all tasks that the other threads have now.
+  void when_workers_are_idle(const std::function<void()>& then);
 
   Options options_;
   std::unique_ptr<metrics::Registry> own_registry_;

@@ -117,6 +117,17 @@ std::string Server::not_ready_because() const {
   return broker_ && !broker_serves_ ? "the broker is registering, reading the metadata or recovering its logs" : "";
 }
 
+// What was answered must arrive: a client that does not know that its records are there sends them again.
+void Server::drain_broker_listeners(const std::function<void()>& drained) {
+  if (broker_listeners_.empty()) return drained();
+  auto left = std::make_shared<size_t>(broker_listeners_.size());
+  for (auto& listener : broker_listeners_) {
+    listener->drain(drain_patience, [left, drained] {
+      if (--*left == 0) drained();
+    });
+  }
+}
+
 void Server::stop() {
   spdlog::info("node {} is stopping", config_->node_id);
   observability_->stopping();
@@ -131,19 +142,6 @@ void Server::stop() {
     });
   }
   if (reader_) metadata_->remove_reader(reader_.get());
-  if (!broker_listeners_.empty()) {
-    // What was answered must arrive: a client that does not know that its records are there sends them again.
-    auto left = std::make_shared<size_t>(broker_listeners_.size());
-    wait_for([&](auto drained) {
-      reactor_.post([this, left, drained] {
-        for (auto& listener : broker_listeners_) {
-          listener->drain(drain_patience, [left, drained] {
-            if (--*left == 0) drained();
-          });
-        }
-      });
-    });
-  }
   wait_for([this](auto stopped) { metadata_->stop(stopped); });
   shut_threads();
   spdlog::info("node {} has stopped", config_->node_id);

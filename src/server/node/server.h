@@ -95,6 +95,7 @@ class Server : public io::Loop {
   std::vector<config::Listener> advertised(const std::vector<config::Listener>& listeners) const;
   void on_news();
   void announce();
+  void drain_broker_listeners(const std::function<void()>& drained);
   void shut_threads();
 
   config::ServerConfigPtr config_;

@@ -223,6 +223,7 @@ Result<void> Server::open_broker() {
     for (auto& listener : broker_listeners_) listener->set_limits(connection_limits(config, listener->name()));
     dynamic_listeners_->on_settings(broker_->image().configs.of_broker(config_->node_id));
   };
+  options.close_connections = [this](const std::function<void()>& closed) { drain_broker_listeners(closed); };
   options.check_settings = [this](const auto& before, const auto& after) { return security_->check(before, after); };
   options.quotas_changed = [this](const image::Image& image, const config::ServerConfig& config) {
     broker_sink_.wants_network_time = broker::limits_request_time(image);
