@@ -21,13 +21,21 @@ std::vector<std::string> KeptRecords::find_in(const std::string& folder) {
   return found;
 }
 
-Result<void> KeptRecords::move(const std::vector<std::string>& paths, const std::string& folder) {
-  TRY_VOID(files_.make_directories(folder));
+Result<std::vector<std::string>> KeptRecords::other_files_in(const std::string& folder) const {
+  TRY(const auto entries, files_.list(folder));
+  std::vector<std::string> others;
+  for (const auto& entry : entries) {
+    if (!log::has_committed_records(entry.name)) others.push_back(io::join(folder, entry.name));
+  }
+  return others;
+}
+
+Result<void> KeptRecords::rename_folder(const std::string& from, const std::string& to) {
+  const auto paths = find_in(from);
+  TRY_VOID(files_.rename(from, to));
   for (const std::string& path : paths) {
-    std::string moved = io::join(folder, io::base_name(path));
-    TRY_VOID(files_.rename(path, moved));
     paths_.erase(path);
-    add(std::move(moved));
+    add(io::join(to, io::base_name(path)));
   }
   return {};
 }

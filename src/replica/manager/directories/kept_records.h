@@ -21,8 +21,9 @@ class KeptRecords {
   void add(std::string path) { paths_.insert(std::move(path)); }
   // The files of a folder. If it cannot be listed, they are those that its log has reported.
   std::vector<std::string> find_in(const std::string& folder);
-  // Renames the files into a new folder on the same disk.
-  Result<void> move(const std::vector<std::string>& paths, const std::string& folder);
+  Result<std::vector<std::string>> other_files_in(const std::string& folder) const;
+  // The files stay known under their new paths.
+  Result<void> rename_folder(const std::string& from, const std::string& to);
   // Without those that an operator has removed.
   size_t count() const;
 

@@ -98,8 +98,9 @@ class LogManager {
   // An operator may have moved the folder to `directory`. Its checkpoint entries then follow it.
   void carry_entries_over(const Partition& partition, Directory& directory);
   void set_aside(Directory& directory, const log::TopicPartition& name, const std::string& why);
-  // Before the folder is deleted, its truncated committed records move to a stray folder.
-  Result<void> save_kept_records(const Partition& partition, Directory& directory);
+  // The folder becomes a stray that has only its truncated committed records.
+  Result<void> reduce_to_kept_records(const Partition& partition, Directory& directory, int64_t bytes);
+  Result<void> remove_folder(const Partition& partition, Directory& directory, int64_t bytes);
   // Takes those out of `found` that a crash has left as a move's copy beside the original.
   Result<void> drop_incomplete_copies(const Partition& partition, DirectoryId assigned, std::vector<Directory*>& found);
   // The copy of a move takes the place of a folder that is gone. False when it is not that.

@@ -61,34 +61,39 @@ void LogManager::set_folder_aside(const Partition& partition) {
   }
 }
 
-Result<void> LogManager::save_kept_records(const Partition& partition, Directory& directory) {
-  if (context_.image().topics.topic(partition.id().topic) == nullptr) return {};
+// A new folder for the kept records would need space, and a reassignment is how an operator frees a full disk.
+Result<void> LogManager::reduce_to_kept_records(const Partition& partition, Directory& directory, int64_t bytes) {
   const auto name = partition.topic_partition();
-  const auto paths = kept_.find_in(directory.state->folder_path(name));
-  if (paths.empty()) return {};
   const auto stray = io::join(directory.path, log::folder_name(name, log::FolderKind::stray, context_.prng.uuid()));
-  TRY_VOID(kept_.move(paths, stray));
+  TRY_VOID(kept_.rename_folder(directory.state->folder_path(name), stray));
   logging::server.warn("the committed records that {} has truncated are in {} now", partition.name(), stray);
   strays_.add(directory, name, stray);
+  // There is no delay, because the next start would keep all files of a stray.
+  if (auto others = kept_.other_files_in(stray)) remove_later(directory, std::move(*others), 0, bytes);
+  else logging::server.warn("{} keeps its segments too: {}", stray, others.error().message);
+  return {};
+}
+
+Result<void> LogManager::remove_folder(const Partition& partition, Directory& directory, int64_t bytes) {
+  const auto name = partition.topic_partition();
+  const auto folder = directory.state->folder_path(name);
+  const auto deleted = io::join(directory.path, log::folder_name(name, log::FolderKind::deleted, context_.prng.uuid()));
+  if (auto renamed = context_.files.rename(folder, deleted); !renamed) {
+    // Not even a longer name has room. The loop waits this once, since a new topic may take the name next.
+    return partition.offline() && io::is_no_space(renamed.error()) ? context_.files.remove_all(folder) : renamed;
+  }
+  logging::server.info("{} is deleted from {}; its folder is {} until its files are removed", partition.name(),
+                       directory.path, deleted);
+  remove_later(directory, {deleted}, partition.config().file_delete_delay_ms, bytes);
   return {};
 }
 
 Result<void> LogManager::delete_folder(const Partition& partition, Directory& directory, int64_t bytes) {
-  TRY_VOID(save_kept_records(partition, directory));
   const auto name = partition.topic_partition();
-  const auto folder = directory.state->folder_path(name);
-  const auto deleted = io::join(directory.path, log::folder_name(name, log::FolderKind::deleted, context_.prng.uuid()));
-  auto renamed = context_.files.rename(folder, deleted);
-  if (renamed) {
-    logging::server.info("{} is deleted from {}; its folder is {} until its files are removed", partition.name(),
-                         directory.path, deleted);
-    remove_later(directory, {deleted}, partition.config().file_delete_delay_ms, bytes);
-  } else if (partition.offline() && io::is_no_space(renamed.error())) {
-    // Not even a longer name has room. The loop waits this once, since a new topic may take the name next.
-    TRY_VOID(context_.files.remove_all(folder));
-  } else {
-    return renamed;
-  }
+  const bool keeps_records = context_.image().topics.topic(partition.id().topic) != nullptr &&
+                             !kept_.find_in(directory.state->folder_path(name)).empty();
+  TRY_VOID(keeps_records ? reduce_to_kept_records(partition, directory, bytes)
+                         : remove_folder(partition, directory, bytes));
   if (directory.path == partition.directory()) --directory.partitions;
   directory.state->forget(name);
   directory.state->forget_made(partition.id().topic, partition.index());
