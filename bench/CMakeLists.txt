@@ -15,3 +15,7 @@ add_executable(bench_replay EXCLUDE_FROM_ALL replay.cc)
 target_link_libraries(bench_replay PRIVATE castellan_record OpenSSL::SSL Threads::Threads)
 add_library(bench_lock_times MODULE EXCLUDE_FROM_ALL lock_times.cc)
 target_link_libraries(bench_lock_times PRIVATE ${CMAKE_DL_LIBS})
+add_executable(bench_keyed EXCLUDE_FROM_ALL keyed_load/clients.cc keyed_load/connection.cc keyed_load/consumer.cc
+  keyed_load/discovery.cc keyed_load/main.cc keyed_load/options.cc keyed_load/producer.cc)
+set_target_properties(bench_keyed PROPERTIES UNITY_BUILD ON)
+target_link_libraries(bench_keyed PRIVATE castellan_record)
