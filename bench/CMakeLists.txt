@@ -19,3 +19,5 @@ add_executable(bench_keyed EXCLUDE_FROM_ALL keyed_load/clients.cc keyed_load/con
   keyed_load/discovery.cc keyed_load/main.cc keyed_load/options.cc keyed_load/producer.cc)
 set_target_properties(bench_keyed PROPERTIES UNITY_BUILD ON)
 target_link_libraries(bench_keyed PRIVATE castellan_record)
+add_executable(bench_sync_limit EXCLUDE_FROM_ALL sync_limit.cc)
+target_link_libraries(bench_sync_limit PRIVATE castellan_base Threads::Threads)

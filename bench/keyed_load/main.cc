@@ -46,10 +46,8 @@ void run(const Options& options) {
   const TimePoint start = Clock::now();
   const std::clock_t cpu_start = std::clock();
   bool is_complete = true;
-  if (options.mode == Mode::steps)
-    clients.run_steps(options.steps);
-  else
-    is_complete = clients.run_at_rate();
+  if (options.mode == Mode::steps) clients.run_steps(options.steps);
+  else is_complete = clients.run_at_rate();
   print_result(clients.ledger(), is_complete, seconds_of(Clock::now() - start),
                static_cast<double>(std::clock() - cpu_start) / CLOCKS_PER_SEC);
 

@@ -3,10 +3,6 @@
 
 #include "options.h"
 
-#include <charconv>
-
-#include "failure.h"
-
 namespace castellan::keyed_load {
 namespace {
 
@@ -27,45 +23,21 @@ steps:
   --steps 200
   --warm-up-steps 20   steps before "ready", which do not count)";
 
-template <class T>
-T number_of(const std::string& option, const std::string& text, T least, T most) {
-  T number{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_in_range = number >= least && number <= most;
-  if (error != std::errc{} || end != text.data() + text.size() || !is_in_range)
-    exit_with("{} is '{}'. Give a number from {} to {}", option, text, least, most);
-  return number;
-}
-
 void set_option(Options& options, const std::string& name, const std::string& text) {
-  if (name == "--port")
-    options.port = number_of<uint16_t>(name, text, 1, UINT16_MAX);
-  else if (name == "--topic")
-    options.topic = text;
-  else if (name == "--producers")
-    options.producers = number_of<size_t>(name, text, 1, 100);
-  else if (name == "--consumers")
-    options.consumers = number_of<size_t>(name, text, 1, 100);
-  else if (name == "--keys")
-    options.has_keys = number_of(name, text, 0, 1) == 1;
-  else if (name == "--batch-size")
-    options.batch_size = number_of<size_t>(name, text, 2048, 1 << 20);
-  else if (name == "--seed")
-    options.seed = number_of<uint64_t>(name, text, 0, UINT64_MAX);
-  else if (name == "--pause")
-    options.pauses = number_of(name, text, 0, 1) == 1;
-  else if (name == "--rate")
-    options.rate = number_of(name, text, 1.0, 1e7);
-  else if (name == "--seconds")
-    options.seconds = number_of(name, text, 0.1, 600.0);
-  else if (name == "--warm-up-seconds")
-    options.warm_up_seconds = number_of(name, text, 0.0, 600.0);
-  else if (name == "--steps")
-    options.steps = number_of<size_t>(name, text, 1, 1'000'000);
-  else if (name == "--warm-up-steps")
-    options.warm_up_steps = number_of<size_t>(name, text, 0, 1'000'000);
-  else
-    exit_with("there is no option '{}'\n{}", name, usage);
+  if (name == "--port") options.port = number_of<uint16_t>(name, text, 1, UINT16_MAX);
+  else if (name == "--topic") options.topic = text;
+  else if (name == "--producers") options.producers = number_of<size_t>(name, text, 1, 100);
+  else if (name == "--consumers") options.consumers = number_of<size_t>(name, text, 1, 100);
+  else if (name == "--keys") options.has_keys = number_of(name, text, 0, 1) == 1;
+  else if (name == "--batch-size") options.batch_size = number_of<size_t>(name, text, 2048, 1 << 20);
+  else if (name == "--seed") options.seed = number_of<uint64_t>(name, text, 0, UINT64_MAX);
+  else if (name == "--pause") options.pauses = number_of(name, text, 0, 1) == 1;
+  else if (name == "--rate") options.rate = number_of(name, text, 1.0, 1e7);
+  else if (name == "--seconds") options.seconds = number_of(name, text, 0.1, 600.0);
+  else if (name == "--warm-up-seconds") options.warm_up_seconds = number_of(name, text, 0.0, 600.0);
+  else if (name == "--steps") options.steps = number_of<size_t>(name, text, 1, 1'000'000);
+  else if (name == "--warm-up-steps") options.warm_up_steps = number_of<size_t>(name, text, 0, 1'000'000);
+  else exit_with("there is no option '{}'\n{}", name, usage);
 }
 
 }  // namespace

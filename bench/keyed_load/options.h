@@ -5,9 +5,12 @@
 
 #pragma once
 
+#include <charconv>
 #include <cstdint>
 #include <span>
 #include <string>
+
+#include "failure.h"
 
 namespace castellan::keyed_load {
 
@@ -35,5 +38,16 @@ struct Options {
 
 // `words` excludes the program's name.
 Options parse_options(std::span<const std::string> words);
+
+// The value of the argument `name`.
+template <class T>
+T number_of(std::string_view name, const std::string& text, T least, T most) {
+  T number{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const bool is_in_range = number >= least && number <= most;
+  if (error != std::errc{} || end != text.data() + text.size() || !is_in_range)
+    exit_with("{} is '{}'. Give a number from {} to {}", name, text, least, most);
+  return number;
+}
 
 }  // namespace castellan::keyed_load
