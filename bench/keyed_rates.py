@@ -1,0 +1,177 @@
+# SPDX-License-Identifier: Apache-2.0
+# Castellan authors
+"""The main part of keyed.py: latency against rate for each row, the highest sustained rates, and their targets."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from figures import KINDS, OTHER, PRESET, ROOT
+from keyed_rows import RESULTS, LoadError, Row, cluster_for, create_topic, prepared_load
+from keyed_search import FIRST_RATE, P99_LIMIT_MS, MachineLoad, Point, highest_sustained, is_sustained, search
+from lib.cluster import Cluster
+from lib.node import wait_until
+from many_partitions import cpu_seconds
+
+Series = dict[str, Any]  # "points", "highest_rate", and "error" if a load has failed
+
+SECONDS = float(os.environ.get("BENCH_SECONDS", "10"))
+WARM_UP_SECONDS = SECONDS / 5  # before each rate
+FIRST_WARM_UP_SECONDS = 6 * SECONDS  # of a new cluster
+LEAST_JVM_WARM_UP_SECONDS = 20
+FIRST_WARM_UP_RATE = 2000
+MAX_TOPIC_RECORDS = 5_000_000  # Their three replicas take 16 GB.
+PROPERTIES = {"offsets.topic.num.partitions": "50", "log.segment.delete.delay.ms": "0"}
+DISK_LAYOUTS = ("replicas", "journal")
+TIMES_THE_OTHER = {"kafka": 5, "baseline": 0.9}[OTHER]
+SHARE_OF_DISK = 0.9
+DEBIAN_PYTHON = Path("/usr/bin/python3")  # python3-matplotlib installs for this one
+
+
+def print_point(name: str, point: Point) -> None:
+    line = f"  {name:10}{point['offered']:10,}{point['rate']:10,.0f}{point['p50_ms']:10.1f}{point['p99_ms']:10.1f}"
+    for key in ("server_cores", "generator_cores", "idle_cores"):
+        line += f"{point[key]:10.2f}" if key in point else " " * 10
+    notes = [key.replace("_", " ").replace("cpu", "CPU") for key in ("overloaded", "short_of_cpu") if point[key]]
+    print(f"{line}  {', '.join(notes)}".rstrip(), flush=True)
+
+
+class Servers:
+    """Runs loads on one cluster. It replaces the topic when that is large, so that the disk does not fill up."""
+
+    def __init__(self, cluster: Cluster, row: Row) -> None:
+        self.cluster, self.row = cluster, row
+        self.topics = 0
+        self.create_topic()
+
+    def create_topic(self) -> None:
+        self.topics += 1
+        self.topic, self.records = f"load{self.topics}", 0
+        create_topic(self.cluster, self.row, self.topic)
+
+    def delete_topic(self) -> None:
+        self.cluster.ask(lambda connection: connection.delete_topic(self.topic) == 0, what=f"{self.topic} is deleted")
+        wait_until(
+            lambda: not any(any(node.folder.glob(f"*/{self.topic}-*")) for node in self.cluster.nodes),
+            300,
+            f"the folders of topic {self.topic} are removed",
+            interval=0.5,
+        )
+
+    def load(self, rate: int, seconds: float, warm_up_seconds: float) -> Point:
+        if self.records > MAX_TOPIC_RECORDS:
+            self.delete_topic()
+            self.create_topic()
+        options = {"rate": rate, "seconds": seconds, "warm_up_seconds": warm_up_seconds}
+        with prepared_load(self.cluster, self.row, self.topic, "rate", **options) as load:
+            os.sync()  # The write-back of the last load must not delay this one.
+            machine, cpu_before = MachineLoad(), cpu_seconds(self.cluster)
+            point = {"offered": rate, **load.run(), **machine.figures()}
+            point["server_cpu_seconds"] = cpu_seconds(self.cluster) - cpu_before
+        point["server_cores"] = point["server_cpu_seconds"] / point["seconds"]
+        point["generator_cores"] = point["cpu_seconds"] / point["seconds"]
+        self.records += point["records"]
+        return point
+
+    def warm_up(self) -> None:
+        """A cold JVM is overloaded at first, which ends a load early."""
+        least = LEAST_JVM_WARM_UP_SECONDS if self.cluster.nodes[0].kind == "kafka" else 0
+        end = time.monotonic() + max(FIRST_WARM_UP_SECONDS, least)
+        while (left := end - time.monotonic()) >= 0.1:
+            self.load(FIRST_WARM_UP_RATE, min(left, 60), 0)
+
+    def measure(self, rate: int) -> Point:
+        point = self.load(rate, SECONDS, WARM_UP_SECONDS)
+        print_point(self.cluster.nodes[0].kind, point)
+        return point
+
+
+def measure_disk(row: Row, layout: str, rate: int) -> Point:
+    with tempfile.TemporaryDirectory(prefix="castellan-sync-limit-") as folder:
+        words = [ROOT / "build" / PRESET / "bench_sync_limit", layout, folder, row.partitions, rate]
+        os.sync()
+        machine = MachineLoad()
+        run = subprocess.run([*map(str, words), str(SECONDS), str(WARM_UP_SECONDS)], capture_output=True, text=True)
+        if run.returncode:
+            raise LoadError(run.stderr.strip() or f"bench_sync_limit ended with code {run.returncode}")
+        point = {"offered": rate, **json.loads(run.stdout), **machine.figures()}
+    print_point(layout, point)
+    return point
+
+
+def measure_series(row: Row, name: str) -> Series:
+    """`name` is a kind of server or a disk layout. A failed load ends the series, but not the other series."""
+    points: list[Point] = []
+    series: Series = {}
+    try:
+        if name in DISK_LAYOUTS:
+            search(partial(measure_disk, row, name), points)
+        else:
+            with cluster_for(row, name, PROPERTIES) as cluster:
+                servers = Servers(cluster, row)
+                servers.warm_up()
+                search(servers.measure, points)
+    except LoadError as error:
+        series["error"] = str(error)
+        print(f"  {name:10}FAILED: {error}", flush=True)
+    points.sort(key=lambda point: point["offered"])
+    return {**series, "highest_rate": highest_sustained(points), "points": points}
+
+
+def print_highest(name: str, series: Series) -> None:
+    best = [point for point in series["points"] if is_sustained(point)]
+    line = f"  {name:10}{series['highest_rate']:10,} records/s" if best else f"  {name:10}{'none':>10}"
+    if best and "server_cpu_seconds" in best[-1]:
+        line += f", {1e6 * best[-1]['server_cpu_seconds'] / best[-1]['records']:.0f} µs of the servers' CPU per record"
+    missed = [point for point in series["points"] if point["offered"] > series["highest_rate"]]
+    if not missed:
+        line += ". No higher rate was measured"
+    elif missed[0]["short_of_cpu"]:
+        line += f". The machine was short of CPU at {missed[0]['offered']:,}"
+    print(line)
+
+
+def meets_target(all_series: dict[str, Series]) -> bool:
+    """One comparison that is met suffices. It is true if there is nothing to compare."""
+    targets = {OTHER: TIMES_THE_OTHER, **({"replicas": SHARE_OF_DISK} if OTHER == "kafka" else {})}
+    verdicts = []
+    for name, target in targets.items():
+        if not {name, "castellan"} <= set(all_series) or "error" in all_series[name]:
+            continue
+        theirs = all_series[name]["highest_rate"]
+        lowest = min((point["offered"] for point in all_series[name]["points"]), default=FIRST_RATE)
+        ratio = all_series["castellan"]["highest_rate"] / (theirs or lowest)
+        verdicts.append(ratio >= target)
+        verdict = "met" if verdicts[-1] else "MISSED"
+        print(f"  castellan / {name}: {'' if theirs else 'at least '}{ratio:.2f} (aim {target}: {verdict})", flush=True)
+    return any(verdicts) or not verdicts
+
+
+def measure_rates(rows: Sequence[Row]) -> bool:
+    """Returns whether each row has met its target without an error."""
+    results: dict[str, Any] = {"p99_limit_ms": P99_LIMIT_MS, "seconds": SECONDS, "rows": {}}
+    data, plot = RESULTS / "keyed.json", RESULTS / "keyed.svg"
+    RESULTS.mkdir(parents=True, exist_ok=True)
+    is_good = True
+    for row in rows:
+        print(f"\n{row.name}: {row.title}. Records per second, milliseconds and cores")
+        columns = ("offered", "achieved", "p50", "p99", "servers", "generator", "idle")
+        print(" " * 12 + "".join(f"{column:>10}" for column in columns), flush=True)
+        all_series = {name: measure_series(row, name) for name in (*KINDS, *(DISK_LAYOUTS if row.is_synced else ()))}
+        print(f"The highest rate with a p99 below {P99_LIMIT_MS} ms")
+        for name, series in all_series.items():
+            print_highest(name, series)
+        is_good &= meets_target(all_series) and not any("error" in series for series in all_series.values())
+        results["rows"][row.name] = {"title": row.title, "series": all_series}
+        data.write_text(json.dumps(results, indent=1))
+    python = DEBIAN_PYTHON if DEBIAN_PYTHON.exists() else Path(sys.executable)
+    is_plotted = subprocess.run([python, ROOT / "bench" / "keyed_plot.py", data, plot]).returncode == 0
+    print(f"\nThe results are in {data}" + (f", and the plot is {plot}" if is_plotted else ""))
+    return is_good and is_plotted
