@@ -25,7 +25,9 @@ class ContinuousMode(BalanceCase):
         self.wait_for_counts({11: 4, 12: 4, 13: 4, 14: 4})
         self.assert_at_rest({})
         self.brokers[14].kill()
-        wait_until(lambda: self.counts()[14] == 0 and not self.all_settings(), 60, self.counts)
+        # The spread of the repaired replicas is a plan of its own.
+        wait_until(lambda: sorted(self.counts().values()) == [0, 5, 5, 6] and not self.all_settings(), 60, self.counts)
+        self.assertEqual(self.counts()[14], 0)
         self.assert_at_rest({})
         self.assertIn("Broker 14 counts as dead", self.nodes[0].log_text())
 
