@@ -148,9 +148,23 @@ TEST(OwnMoves, adopts_and_stops_only_the_moves_of_the_same_command) {
   drain.own.adopt(drain.seen);
   EXPECT_EQ(drain.own.partitions(), (std::vector<TopicPartition>{{"t", 3}}));
   drain.disks()[0].free_bytes = 0;
-  EXPECT_EQ(drain.own.to_stop(drain.obstacles(), {}).size(), 1U);
+  EXPECT_EQ(drain.own.to_stop(drain.seen, {}, {}).size(), 1U);
   drain.run(3, 0, controllers_move);
   EXPECT_EQ(drain.follow(0s).at(0).outcome, Outcome::changed);
+}
+
+TEST(OwnMoves, gives_way_to_a_larger_copy_that_it_cannot_stop) {
+  // Under an operator's throttle lists, the command's own move has no mark.
+  for (const std::optional<Owner> mark : {std::optional(command), std::optional<Owner>()}) {
+    Drain drain;
+    drain.own.add(drain.model, drain.moves[0]);
+    drain.run(0, 10, mark);
+    drain.run(1, 0, command + 1);
+    drain.disks()[0].free_bytes = 340;
+    EXPECT_TRUE(drain.own.to_stop(drain.seen, {}, {}).empty());
+    drain.disks()[0].free_bytes = 339;
+    EXPECT_EQ(drain.own.to_stop(drain.seen, {}, {}).size(), 1U);
+  }
 }
 
 TEST(OwnMoves, keeps_a_move_that_has_lost_a_receiver_but_not_one_that_has_a_new_one) {
@@ -188,8 +202,8 @@ TEST(OwnMoves, finds_a_stall_and_a_copy_that_stays_offline) {
   drain.follow(60s);
   EXPECT_EQ(drain.own.stalled_for(later), 0s);
   drain.disks()[0].copies.clear();
-  EXPECT_TRUE(drain.own.to_stop(drain.obstacles(), later).empty());
-  EXPECT_EQ(drain.own.to_stop(drain.obstacles(), later + OwnMoves::max_time_unlisted).at(0).kind, Kind::not_listed);
+  EXPECT_TRUE(drain.own.to_stop(drain.seen, {}, later).empty());
+  EXPECT_EQ(drain.own.to_stop(drain.seen, {}, later + OwnMoves::max_time_unlisted).at(0).kind, Kind::not_listed);
 }
 
 TEST(ThrottleLists, an_owner_changes_only_its_own_entries) {

@@ -102,10 +102,12 @@ bool OwnMoves::is_in_doubt() const {
   return std::ranges::any_of(moves_, [](const auto& own) { return own.second.gone_since != MonotonicTime::never(); });
 }
 
-std::vector<Obstacle> OwnMoves::to_stop(const std::vector<Obstacle>& obstacles, MonotonicTime now) {
+std::vector<Obstacle> OwnMoves::to_stop(Observation observation, const Settings& settings, MonotonicTime now) {
+  for (auto& [name, move] : observation.reassignments)
+    move.owner = moves_.contains(name) ? std::optional(owner_) : std::nullopt;
   std::vector<Obstacle> found;
   auto earlier = std::exchange(unlisted_since_, {});
-  for (const Obstacle& obstacle : obstacles) {
+  for (const Obstacle& obstacle : Executor(observation, settings).obstacles()) {
     if (!moves_.contains(obstacle.partition)) continue;
     if (obstacle.is_harmful()) found.push_back(obstacle);
     if (obstacle.kind != Obstacle::Kind::not_listed) continue;

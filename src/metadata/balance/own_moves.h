@@ -44,8 +44,9 @@ class OwnMoves {
   std::vector<Ended> follow(const Observation& observation, const ReplicasOf& replicas_of, MonotonicTime now);
   // A reassignment is gone, and may have been cancelled. No further move should start until that is known.
   bool is_in_doubt() const;
-  // Those of an observation's obstacles for which this command must cancel a move.
-  std::vector<Obstacle> to_stop(const std::vector<Obstacle>& obstacles, MonotonicTime now);
+  // The obstacles for which this command must cancel a move. On a disk that lacks room its copies give way to all
+  // others, because their owner may have been killed.
+  std::vector<Obstacle> to_stop(Observation observation, const Settings& settings, MonotonicTime now);
   // For how long no copy in the cluster has changed its size, although an own one could have grown.
   // Copies share the throttles, so the pause of a single one proves nothing.
   Duration stalled_for(MonotonicTime now) const { return now - progress_at_; }

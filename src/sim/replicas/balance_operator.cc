@@ -85,7 +85,7 @@ void BalanceOperator::step() {
     if (ended.outcome == balance::OwnMoves::Ended::Outcome::cancelled) return interrupt();
   }
   balance::Executor executor(observation, settings_);
-  for (const balance::Obstacle& obstacle : own_.to_stop(executor.obstacles(), world_.schedule.now()))
+  for (const balance::Obstacle& obstacle : own_.to_stop(observation, settings_, world_.schedule.now()))
     cancel(obstacle.partition, observation.reassignments.at(obstacle.partition), number_);
   for (const balance::Move& move : own_.is_in_doubt() ? std::vector<balance::Move>() : executor.take_wave(*schedule_)) {
     const balance::Partition& partition = model_.partitions[move.partition];

@@ -178,11 +178,11 @@ Result<bool> Mover::step(const Reassignments& running, const Partitions& awaited
   const MonotonicTime now{Duration(std::chrono::steady_clock::now().time_since_epoch()).count()};
   TRY_VOID(follow(observation, now));
   next_step_ = client::Deadline::in(own_.is_in_doubt() ? std::chrono::seconds(0) : step_interval);
-  balance::Executor executor(observation, session_.settings);
-  if (const auto obstacles = own_.to_stop(executor.obstacles(), now); !obstacles.empty()) {
+  if (const auto obstacles = own_.to_stop(observation, session_.settings, now); !obstacles.empty()) {
     TRY_VOID(stop(obstacles, observation));
     return true;
   }
+  balance::Executor executor(observation, session_.settings);
   if (const auto wave = own_.is_in_doubt() ? std::vector<balance::Move>() : executor.take_wave(*schedule_);
       !wave.empty()) {
     TRY_VOID(start(wave, executor, observation));
