@@ -63,6 +63,12 @@ class BalanceCase(unittest.TestCase):
             for _ in range(4):
                 self.first.produce(topic, partition, wire.record_batch([(None, VALUE)]))
 
+    def create_large(self, topic: str, replicas: list[int], **configs: str) -> None:
+        """Its copy lasts for minutes under a low throttle."""
+        self.assertEqual(self.admin.create_topic(topic, configs=configs, replicas=[replicas]), 0)
+        for _ in range(100):
+            self.brokers[replicas[0]].produce(topic, 0, wire.record_batch([(None, VALUE)]))
+
     def command(self, words: str) -> list[str]:
         return [str(castellan_binary()), "balance", *words.split(), "--bootstrap-server", self.first.bootstrap]
 

@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/handlers/handlers.h"
+#include "log/directory/meta_properties.h"
 #include "metadata/image/image.h"
 #include "replica/manager/directories/directory_moves.h"
 #include "replica/manager/replica_manager.h"
@@ -20,6 +21,8 @@ namespace {
 Result<wire::DirectoryDetails> details_of(Broker& broker, const store::LogDirectories::Directory& directory, std::string_view listed_path) {
   wire::DirectoryDetails details{.deleted_bytes = broker.partitions().logs().file_remover().pending_bytes(directory.path)};
   if (directory.absolute_path != listed_path) return details;
+  // The kernel can still list a disk that has failed, and idle partitions do not notice the failure.
+  TRY_VOID(broker.context().files.read_file(io::join(directory.path, log::meta_properties_name)));
   TRY(const auto entries, broker.context().files.list(directory.path));
   for (const io::DirectoryEntry& entry : entries) {
     const auto folder = log::parse_folder_name(entry.name);

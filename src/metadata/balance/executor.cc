@@ -147,6 +147,9 @@ bool Executor::may_start(const Model& model, const Move& move, const ObservedPar
   if (observation_.reassignments.contains({model.topics[planned.topic].name, planned.index})) return false;
   if (now.replicas != planned.replicas || now.leader < 0) return false;
   if (move.rule >= Rule::spread && now.isr.size() < now.replicas.size()) return false;
+  // The controller removes the other replicas at once if these are in the ISR, even if their broker has just failed.
+  const auto is_silent = [&](int32_t id) { return contains(now.isr, id) && !observation_.brokers.contains(id); };
+  if (move.replicas.size() < now.replicas.size() && std::ranges::any_of(move.replicas, is_silent)) return false;
   return without(move.replicas, now.replicas).empty() || !stops_writes(now);
 }
 

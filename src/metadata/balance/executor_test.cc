@@ -121,6 +121,15 @@ TEST(Executor, lets_no_copy_stop_the_writes_of_a_leader_that_counts_it) {
   }
 }
 
+TEST(Executor, removes_no_replica_in_favour_of_a_silent_member_of_the_isr) {
+  Drain drain(0);
+  add_partitions(drain.model, 1, {0, 1});
+  drain.seen.brokers.erase(0);
+  const ObservedPartition now{.replicas = {0, 1}, .isr = {0, 1}, .leader = 0};
+  EXPECT_FALSE(Executor(drain.seen, {}).may_start(drain.model, {0, {0}, Rule::replication_factor}, now));
+  EXPECT_TRUE(Executor(drain.seen, {}).may_start(drain.model, {0, {1}, Rule::replication_factor}, now));
+}
+
 TEST(Executor, keeps_a_list_of_throttled_replicas_within_its_limit) {
   Drain drain(1000);
   drain.settings.max_moves_per_broker = 100'000;

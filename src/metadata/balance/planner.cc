@@ -115,8 +115,9 @@ class Planner {
     return best;
   }
 
+  // A broker that has lost power stays in the ISR until its session expires.
   bool is_in_sync(uint32_t partition, uint32_t broker) const {
-    return contains(model_.partitions[partition].isr, model_.brokers[broker].id);
+    return contains(model_.partitions[partition].isr, model_.brokers[broker].id) && !model_.brokers[broker].fenced;
   }
 
   // The replicas that must be added so that `factor` lie on brokers that stay. A lower factor first removes those that
@@ -138,8 +139,8 @@ class Planner {
     const std::span<const uint32_t> replicas = placement_.replicas(partition);
     return std::ranges::max(replicas, {}, [&](uint32_t broker) {
       return std::tuple(!is_in_sync(partition, broker), model_.brokers[broker].is_leaving(),
-                        placement_.in_rack_of(partition, broker), broker != replicas.front(),
-                        load_for(partition, broker));
+                        placement_.in_rack_of(partition, broker), !placement_.has_room(broker, 0),
+                        broker != replicas.front(), load_for(partition, broker));
     });
   }
 

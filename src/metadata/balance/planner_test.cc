@@ -198,6 +198,16 @@ TEST(ReplicationFactor, shrinks_by_a_replica_that_is_out_of_sync_or_shares_a_rac
   EXPECT_EQ(shrunk.partitions[1].replicas, (BrokerIds{0, 1, 3}));
 }
 
+TEST(ReplicationFactor, shrinks_by_a_member_of_the_isr_that_is_silent_or_has_a_full_disk) {
+  Model silent = model_with("--");
+  add_partitions(silent, 1, {0, 1});
+  Model full = silent;
+  silent.brokers[0].fenced = true;
+  full.brokers[0].capacity = 100;
+  for (const Model& model : {silent, full})
+    EXPECT_EQ(plan_replication_factor(model, {}, {true}, 1).moves.at(0).replicas, BrokerIds{1});
+}
+
 TEST(ReplicationFactor, replaces_a_cordoned_replica_rather_than_keep_one_that_is_down) {
   Model model = model_with("----");
   add_partitions(model, 1, {0, 1, 2});

@@ -228,9 +228,10 @@ Result<void> Mover::end() {
 
 // Without an in-sync replica the controller would elect an unclean leader, if the topic allows that.
 Result<void> cancel_reassignments(Session& session, const ObservedPartitions& reassignments) {
+  TRY(const ObservedPartitions confirmed, confirm_old_replicas(session.admin(), reassignments));
   ReassignmentTargets targets;
   Names kept;
-  for (const auto& [key, move] : reassignments) {
+  for (const auto& [key, move] : confirmed) {
     if (balance::is_safe_to_cancel(move.replicas, move.adding, move.isr, move.min_isr)) targets[key] = std::nullopt;
     else kept.push_back(key.text());
   }

@@ -30,13 +30,14 @@ struct Goal {
   bool is_all_or_nothing = true;
 };
 
-Result<void> elect_leaders(Session& session) {
-  TRY(const Survey survey, survey_replicas(session));
+Result<void> elect_leaders(Session& session, const Survey& survey) {
   Partitions partitions;
   for (const balance::Partition& one : survey.model.partitions) {
     const int32_t preferred = one.replicas.front();
+    // A broker that has just failed is still in the ISR, but lists no replica.
     if (one.leader != preferred && balance::contains(one.isr, preferred) && !one.moving &&
-        !survey.model.topics[one.topic].excluded && !balance::contains(session.brokers, preferred))
+        survey.directory_of(one, preferred) != nullptr && !survey.model.topics[one.topic].excluded &&
+        !balance::contains(session.brokers, preferred))
       partitions.push_back(survey.key_of(one));
   }
   return elect_preferred_leaders(session.admin(), partitions);
@@ -92,12 +93,14 @@ Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, 
       if (goal.concerns(key, reassignment)) awaited.push_back(key);
     }
     // The measured traffic differs each time, so the leaders are not planned again for their own sake.
-    const auto is_needed = [&](const balance::Move& move) { return round == 0 || move.rule != balance::Rule::leaders; };
-    // The first survey precedes the cancellations of `prepare`.
+    const auto is_needed = [](const balance::Move& move) { return move.rule != balance::Rule::leaders; };
     const bool has_just_ended = std::ranges::any_of(survey.model.partitions, [&](const balance::Partition& one) {
-      return one.moving && (round == 0 || !survey.running.contains(survey.key_of(one)));
+      return one.moving && !survey.running.contains(survey.key_of(one));
     });
-    if (std::ranges::none_of(plan.moves, is_needed) && awaited.empty() && !mover.has_moves() && !has_just_ended) break;
+    const bool has_work =
+        std::ranges::any_of(plan.moves, is_needed) || !awaited.empty() || mover.has_moves() || has_just_ended;
+    // The first survey precedes the cordons and cancellations of `prepare`, so it proves nothing.
+    if (round > 0 && !has_work) break;
     if (round == max_rounds) return fail(refusal, "Some partitions have not moved. Run the command again.");
     TRY_VOID(mover.run(survey, std::move(plan.moves), awaited));
     TRY(survey, survey_again(session, survey));
@@ -105,7 +108,7 @@ Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, 
     TRY(plan, goal.plan(survey));
     warn_of_lost_racks(session, survey.model, plan);
   }
-  TRY_VOID(elect_leaders(session));
+  TRY_VOID(elect_leaders(session, survey));
   if (plan.problems.empty()) return {};
   Names lines = mover.failures();
   std::ranges::copy(unmet(session, survey, plan), std::back_inserter(lines));
@@ -174,23 +177,24 @@ Result<void> empty_brokers(Session& session) {
   return refuse_for(session.is_dry_run() ? Names() : objections_to_empty_brokers(session, survey));
 }
 
-Result<void> wait_until_stopped(Session& session) {
-  // A node may have become a voter during the drain.
-  TRY(const Names objections, objections_to_removal(session));
-  TRY_VOID(refuse_for(objections));
+// Asks for one broker after the other. Returns false as soon as one has a replica again: someone may have removed its
+// cordon, or it may never have had one.
+Result<bool> wait_until_stopped(Session& session) {
   for (;;) {
-    TRY(const Ids running, running_brokers(session.admin()));
-    const auto first = std::ranges::find_first_of(session.brokers, running);
-    if (first == session.brokers.end()) return {};
-    session.say_once(fmt::format("Broker {} has no replicas. Stop it now.", *first));
-    TRY_VOID(session.pause(fmt::format("Broker {} still runs. Stop it, and run the command again.", *first)));
+    TRY(Ids running, running_brokers(session.admin()));
+    // A node may have become a voter since the last check.
+    TRY(const Names objections, objections_to_removal(session));
+    TRY_VOID(refuse_for(objections));
+    TRY(const Survey survey, survey_replicas(session));
+    if (!objections_to_empty_brokers(session, survey).empty()) return false;
+    const auto next = std::ranges::find_first_of(session.brokers, running);
+    if (next == session.brokers.end()) return true;
+    session.say(fmt::format("Broker {} has no replicas. Stop it now.", *next));
+    while (balance::contains(running, *next)) {
+      TRY_VOID(session.pause(fmt::format("Broker {} still runs. Stop it, and run the command again.", *next)));
+      TRY(running, running_brokers(session.admin()));
+    }
   }
-}
-
-// A topic may have been created on the brokers while they were running without a cordon, or were fenced.
-Result<bool> have_replicas(Session& session) {
-  TRY(const Survey survey, survey_replicas(session));
-  return !objections_to_empty_brokers(session, survey).empty();
 }
 
 // A pattern such as .* also matches the topics that hold the offsets and the transactions.
@@ -237,11 +241,10 @@ Result<void> decommission(Session& session) {
     if (is_gone) session.say(fmt::format("Broker {} is not registered, and has no replicas.", id));
     return is_gone;
   });
-  for (bool has_replicas = !session.brokers.empty(); has_replicas;) {
+  for (bool is_done = session.brokers.empty(); !is_done;) {
     TRY_VOID(empty_brokers(session));
     if (session.is_dry_run()) return {};
-    TRY_VOID(wait_until_stopped(session));
-    TRY(has_replicas, have_replicas(session));
+    TRY(is_done, wait_until_stopped(session));
   }
   for (const int32_t id : session.brokers) {
     TRY_VOID(needing("ALTER on the cluster", unregister_broker(session.admin(), id)));

@@ -63,6 +63,42 @@ Result<ObservedPartitions> observe_reassignments(Admin& admin, const Reassignmen
   return found;
 }
 
+Result<std::vector<LogDir>> confirm_on_disk(Admin& admin, int32_t broker, std::vector<LogDir> directories) {
+  // The folders of all directories count, because a replica may have just moved between them.
+  std::set<std::string> folders;
+  for (LogDir& directory : directories) {
+    if (!directory.details) continue;
+    TRY(const auto listed, describe_log_dirs(admin, broker, Partitions(), directory.path));
+    const auto same = std::ranges::find(listed, directory.path, &LogDir::path);
+    directory.is_online = same != listed.end() && same->is_online && same->details;
+    if (directory.is_online) folders.insert(same->details->folders.begin(), same->details->folders.end());
+  }
+  for (LogDir& directory : directories) {
+    std::erase_if(directory.replicas, [&](const auto& replica) {
+      return !directory.is_online || (directory.details && !folders.contains(replica.first.text()));
+    });
+  }
+  return directories;
+}
+
+Result<ObservedPartitions> confirm_old_replicas(Admin& admin, ObservedPartitions reassignments) {
+  std::map<int32_t, Partitions> by_broker;
+  for (const auto& [key, move] : reassignments) {
+    if (!balance::has_any(move.adding, move.isr)) continue;
+    for (const int32_t id : balance::without(move.isr, move.adding)) by_broker[id].push_back(key);
+  }
+  for (const auto& [id, keys] : by_broker) {
+    auto directories = describe_log_dirs(admin, id, keys);
+    if (directories) directories = confirm_on_disk(admin, id, std::move(*directories));
+    if (!directories && !is_no_response(directories.error())) return unexpected(directories.error());
+    for (const Partition& key : keys) {
+      const auto lists_it = [&](const LogDir& directory) { return directory.replicas.contains(key); };
+      if (!directories || std::ranges::none_of(*directories, lists_it)) std::erase(reassignments.at(key).isr, id);
+    }
+  }
+  return reassignments;
+}
+
 Result<balance::Observation> observe_moves(Admin& admin, const Reassignments& running) {
   balance::Observation observation;
   TRY(observation.reassignments, observe_reassignments(admin, running));

@@ -85,6 +85,27 @@ void add_unavailable_partitions(Session& session, const Survey& survey, Names& l
     session.say_once(balance::first_names(excluded) + ": The excluded partition will not be fully available.");
 }
 
+// A move can end at any moment, also between this check and the stop. Its new replicas are then in sync.
+void add_partitions_of_moves(const Session& session, const Survey& survey, Names& lines) {
+  Names names;
+  for (const balance::Partition& partition : survey.model.partitions) {
+    const auto move = partition.moving ? survey.running.find(survey.key_of(partition)) : survey.running.end();
+    const balance::Topic& topic = survey.model.topics[partition.topic];
+    if (move == survey.running.end() || topic.excluded) continue;
+    Ids isr = partition.replicas;
+    std::erase_if(isr, [&](int32_t id) {
+      return !balance::contains(move->second.adding, id) &&
+             (!balance::contains(partition.isr, id) || survey.directory_of(partition, id) == nullptr);
+    });
+    const auto needed = std::clamp<int64_t>(topic.min_isr, 1, std::ssize(partition.replicas));
+    if (balance::has_any(isr, session.brokers) && std::ssize(balance::without(isr, session.brokers)) < needed)
+      names.push_back(survey.model.name_of(partition));
+  }
+  add_objection(lines, names,
+                "A running reassignment can end at any moment, and too few in-sync replicas would then remain. Wait "
+                "until it has ended, or cancel it.");
+}
+
 // The broker resolves a relative setting against its working directory, which the tool does not know.
 bool may_lie_in(const std::string& setting, const std::string& directory) {
   std::string inner = std::filesystem::path(setting + "/").lexically_normal();
@@ -109,6 +130,7 @@ Result<Names> objections_to_stop(Session& session, const Survey& survey) {
   TRY_VOID(check_brokers_exist(balance::without(session.brokers, voter_ids), survey.model));
   Names lines = survey.describe_hidden_topics();
   add_unavailable_partitions(session, survey, lines);
+  add_partitions_of_moves(session, survey, lines);
   if (!balance::has_any(voter_ids, session.brokers)) return lines;
   TRY(const RemainingVoters quorum, count_remaining_voters(session.admin(), voters, session.brokers));
   if (!quorum.are_enough()) {

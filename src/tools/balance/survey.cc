@@ -32,19 +32,26 @@ struct Sample {
 };
 using Samples = std::map<int32_t, Sample>;
 
+Result<Sample> sample_of(Admin& admin, int32_t broker) {
+  TRY(auto directories, describe_log_dirs(admin, broker));
+  return Sample{std::chrono::steady_clock::now(), std::move(directories)};
+}
+
+Result<Sample> confirmed_sample_of(Admin& admin, int32_t broker) {
+  TRY(Sample sample, sample_of(admin, broker));
+  TRY(sample.directories, confirm_on_disk(admin, broker, std::move(sample.directories)));
+  return sample;
+}
+
 // A broker that does not respond is left out. Its session will expire, or the next survey has it.
-Result<Samples> sample_sizes(Session& session) {
+Result<Samples> sample_sizes(Session& session, Result<Sample> (*take)(Admin&, int32_t)) {
   TRY(const Ids brokers, running_brokers(session.admin()));
   Samples samples;
   for (const int32_t id : brokers) {
-    auto directories = describe_log_dirs(session.admin(), id);
-    if (directories) {
-      samples[id] = {std::chrono::steady_clock::now(), std::move(*directories)};
-    } else if (is_no_response(directories.error())) {
-      session.say_once(fmt::format("{}. It counts as fenced.", directories.error().message));
-    } else {
-      return unexpected(directories.error());
-    }
+    auto sample = take(session.admin(), id);
+    if (sample) samples[id] = std::move(*sample);
+    else if (!is_no_response(sample.error())) return unexpected(sample.error());
+    else session.say_once(fmt::format("{}. It counts as fenced.", sample.error().message));
   }
   return samples;
 }
@@ -138,6 +145,40 @@ Result<void> ask_for_replicas(Admin& admin, Survey& survey) {
   return {};
 }
 
+Result<Survey> survey_once(Session& session) {
+  TRY(const Samples first, sample_sizes(session, sample_of));
+  // The brokers also apply the controller's latest changes in this time.
+  std::this_thread::sleep_for(sample_interval);
+  TRY(Survey survey, survey_replicas(session));
+  TRY(Samples second, sample_sizes(session, confirmed_sample_of));
+  for (balance::Broker& broker : survey.model.brokers) {
+    if (second.contains(broker.id))
+      set_disks(broker, second.at(broker.id).directories, session.settings.disk_limit_percent);
+    else broker.fenced = true;
+  }
+  for (balance::Partition& partition : survey.model.partitions)
+    set_sizes(partition, survey.key_of(partition), first, second);
+  survey.hidden_topics = hidden_topics(survey, first, second);
+  for (auto& [id, sample] : second) survey.directories[id] = std::move(sample.directories);
+  return survey;
+}
+
+// The broker has responded, and has no such replica that it can read.
+bool is_missing(const Survey& survey, const balance::Partition& partition, int32_t broker) {
+  return survey.directories.contains(broker) && survey.directory_of(partition, broker) == nullptr;
+}
+
+// The ISR of an idle partition keeps a replica whose disk has failed. An only replica stays in it even when offline.
+std::set<std::pair<Partition, int32_t>> missing_isr_members(const Survey& survey) {
+  std::set<std::pair<Partition, int32_t>> found;
+  for (const balance::Partition& partition : survey.model.partitions) {
+    for (const int32_t id : partition.isr) {
+      if (is_missing(survey, partition, id)) found.emplace(survey.key_of(partition), id);
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 Names Survey::describe_hidden_topics() const {
@@ -195,20 +236,25 @@ Result<Survey> survey_replicas(Session& session) {
 
 Result<Survey> survey_cluster(Session& session) {
   if (session.is_offline()) return survey_replicas(session);
-  TRY(const Samples first, sample_sizes(session));
-  // The brokers also apply the controller's latest changes in this time.
-  std::this_thread::sleep_for(sample_interval);
-  TRY(Survey survey, survey_replicas(session));
-  TRY(Samples second, sample_sizes(session));
-  for (balance::Broker& broker : survey.model.brokers) {
-    if (second.contains(broker.id))
-      set_disks(broker, second.at(broker.id).directories, session.settings.disk_limit_percent);
-    else broker.fenced = true;
+  TRY(Survey survey, survey_once(session));
+  const auto suspects = missing_isr_members(survey);
+  if (suspects.empty()) return survey;
+  // A replica that is being created or deleted is missing only for a moment.
+  TRY(survey, survey_once(session));
+  std::map<int32_t, Names> missing;
+  for (balance::Partition& partition : survey.model.partitions) {
+    std::erase_if(partition.isr, [&](int32_t id) {
+      if (!suspects.contains({survey.key_of(partition), id}) || !is_missing(survey, partition, id)) return false;
+      missing[id].push_back(survey.model.name_of(partition));
+      return true;
+    });
+    if (partition.isr.empty()) partition.leader = -1;
   }
-  for (balance::Partition& partition : survey.model.partitions)
-    set_sizes(partition, survey.key_of(partition), first, second);
-  survey.hidden_topics = hidden_topics(survey, first, second);
-  for (auto& [id, sample] : second) survey.directories[id] = std::move(sample.directories);
+  for (const auto& [id, names] : missing) {
+    session.say_once(
+        fmt::format("{}: The replica on broker {} is offline, or missing from its disk. It counts as out of sync.",
+                    balance::first_names(names), id));
+  }
   return survey;
 }
 

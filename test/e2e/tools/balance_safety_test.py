@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 from lib import wire
-from lib.balancing import BROKER, FOLLOWER_LIST, FOLLOWER_RATE, LEADER_LIST, LEADER_RATE, TOPIC, VALUE, BalanceCase
+from lib.balancing import BROKER, FOLLOWER_LIST, FOLLOWER_RATE, LEADER_LIST, LEADER_RATE, TOPIC, BalanceCase
 from lib.loop_disk import LoopDisk
 from lib.messages import ask
 from lib.node import Node, wait_until
@@ -73,12 +73,6 @@ class CombinedNode(unittest.TestCase):
 
 
 class OtherActors(BalanceCase):
-    def create_large(self, topic, replicas, **configs):
-        """Its copy lasts for minutes under a low throttle."""
-        self.assertEqual(self.admin.create_topic(topic, configs=configs, replicas=[replicas]), 0)
-        for _ in range(100):
-            self.brokers[replicas[0]].produce(topic, 0, wire.record_batch([(None, VALUE)]))
-
     def test_a_single_replica_accepts_writes_after_its_move_gets_another_target(self):
         self.create_large("one", [14], **{"min.insync.replicas": "2"})
         for id in (12, 13):
@@ -253,6 +247,18 @@ class SmallDisks(BalanceCase):
         self.leave_free(2)
         self.balance("can-stop --brokers 12")
         self.balance("can-stop --brokers 14", 2, "big-0: The partition needs its replica on broker 13")
+
+    def test_an_idle_replica_on_a_failed_disk_is_not_relied_on(self):
+        self.create([13, 14], 1)
+        (disk,) = (one for one in self.disks if (one.path / "data/big-0").exists())
+        # After this write the broker has no reason to touch the disk.
+        checkpoint = disk.path / "data/replication-offset-checkpoint"
+        wait_until(lambda: checkpoint.exists() and "big 0 2" in checkpoint.read_text(), 60, "the checkpoint is written")
+        self.balance("can-stop --brokers 14")
+        disk.shut_down()
+        self.balance("can-stop --brokers 14", 2, "big-0: Fewer in-sync replicas")
+        self.balance("replication-factor --topics big --to 1")
+        self.assertEqual(self.placement("big"), [[14]])
 
     def test_a_moved_replica_that_waits_for_its_removal_counts_as_free_space(self):
         def capacity():
