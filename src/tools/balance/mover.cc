@@ -178,11 +178,11 @@ Result<bool> Mover::step(const Reassignments& running, const Partitions& awaited
   const MonotonicTime now{Duration(std::chrono::steady_clock::now().time_since_epoch()).count()};
   TRY_VOID(follow(observation, now));
   next_step_ = client::Deadline::in(own_.is_in_doubt() ? std::chrono::seconds(0) : step_interval);
-  balance::Executor executor(observation, session_.settings);
-  if (const auto obstacles = own_.to_stop(executor.obstacles(), now); !obstacles.empty()) {
+  if (const auto obstacles = own_.to_stop(observation, session_.settings, now); !obstacles.empty()) {
     TRY_VOID(stop(obstacles, observation));
     return true;
   }
+  balance::Executor executor(observation, session_.settings);
   if (const auto wave = own_.is_in_doubt() ? std::vector<balance::Move>() : executor.take_wave(*schedule_);
       !wave.empty()) {
     TRY_VOID(start(wave, executor, observation));
@@ -228,9 +228,10 @@ Result<void> Mover::end() {
 
 // Without an in-sync replica the controller would elect an unclean leader, if the topic allows that.
 Result<void> cancel_reassignments(Session& session, const ObservedPartitions& reassignments) {
+  TRY(const ObservedPartitions confirmed, confirm_old_replicas(session.admin(), reassignments));
   ReassignmentTargets targets;
   Names kept;
-  for (const auto& [key, move] : reassignments) {
+  for (const auto& [key, move] : confirmed) {
     if (balance::is_safe_to_cancel(move.replicas, move.adding, move.isr, move.min_isr)) targets[key] = std::nullopt;
     else kept.push_back(key.text());
   }
