@@ -81,12 +81,25 @@ std::map<TopicPartition, std::pair<int64_t, int64_t>> offloaded_ranges(Cluster& 
   return ranges;
 }
 
+// Before a topic is tiered, each replica applies retention by itself. So one that keeps its disk may start later than
+// the leader, and may lead next.
+int64_t highest_surviving_start(Cluster& cluster, const TopicPartition& name, const std::vector<NodeId>& victims) {
+  int64_t highest = 0;
+  for (const NodeId id : cluster.metadata(name).replicas()) {
+    if (std::ranges::count(victims, id) == 0)
+      highest = std::max(highest, cluster.log_of(id.value, name)->log_start_offset());
+  }
+  return highest;
+}
+
 // The catalog is lost too, unless a broker without a replica of the first partition has it.
 void check_lost_disks(Environment& environment, Cluster& cluster, TierChecker& tier, Prng& random) {
-  const auto offloaded = offloaded_ranges(cluster);
+  auto offloaded = offloaded_ranges(cluster);
   if (offloaded.empty()) return;
   if (environment.trace) environment.trace("disaster: all replicas of {} are lost", offloaded.begin()->first.text());
   const std::vector<NodeId> victims = cluster.metadata(offloaded.begin()->first).state().replicas;
+  for (auto& [name, range] : offloaded)
+    range.first = std::max(range.first, highest_surviving_start(cluster, name, victims));
   for (const TopicPartition& name : cluster.partitions()) {
     const image::PartitionState partition = cluster.metadata(name).state();
     if (name.topic == ClientSide::topic && std::ranges::is_permutation(partition.replicas, victims))
