@@ -55,7 +55,9 @@ void S3Client::stop() {
 
 std::unexpected<Error> S3Client::failure(std::string_view action, std::string_view key, const Refusal& refusal) const {
   const bool is_absent = refusal.status == 404 && refusal.code == "NoSuchKey";
-  return fail(is_absent ? ErrorCode::RESOURCE_NOT_FOUND : ErrorCode::KAFKA_STORAGE_ERROR,
+  // objects::is_denied tests this cause. A refusal of the credential service has no code, and is an outage.
+  const Cause cause = refusal.code == "AccessDenied" ? Cause::locked : Cause::unspecified;
+  return fail(is_absent ? ErrorCode::RESOURCE_NOT_FOUND : ErrorCode::KAFKA_STORAGE_ERROR, cause,
               "cannot {} s3://{}/{} at {}: {}", action, settings_.bucket, key, settings_.bucket_url.authority,
               refusal.text);
 }

@@ -162,10 +162,11 @@ class S3Store final : public io::ObjectStore {
     request.result = of_uploads ? "ListMultipartUploadsResult" : "ListBucketResult";
     client_->call(std::move(request), [=, this](const S3Reply& reply) {
       if (!reply && of_uploads && refuses_cleanup(reply.error())) return done(std::move(*found));
-      const auto refuse = [&](const std::string& why) {
-        done(client_->failure(of_uploads ? "list the uploads of" : "list", query.at("prefix"), Refusal{.text = why}));
+      const auto refuse = [&](const std::string& why, const std::string& code = {}) {
+        done(client_->failure(of_uploads ? "list the uploads of" : "list", query.at("prefix"),
+                              Refusal{.code = code, .text = why}));
       };
-      if (!reply) return refuse(reply.error().text);
+      if (!reply) return refuse(reply.error().text, reply.error().code);
       auto page = of_uploads ? parse_uploads_page(reply->body) : parse_objects_page(reply->body);
       if (!page) return refuse(page.error().message);
       std::ranges::move(page->objects, std::back_inserter(*found));

@@ -120,6 +120,17 @@ TEST_F(S3Objects, OnlyNoSuchKeyMeansThatAnObjectIsAbsent) {
   }
 }
 
+TEST_F(S3Objects, OnlyTheCodeAccessDeniedIsADenial) {
+  for (const auto& [code, cause] :
+       {std::pair("AccessDenied", Cause::locked), {"KMS.AccessDeniedException", Cause::unspecified}}) {
+    script({s3_error(403, code)});
+    EXPECT_EQ(get(0, 1).error().cause, cause);
+    EXPECT_EQ(head().error().cause, cause);
+    const auto list = [&](const auto& done) { store().list("AccessDenied/", done); };
+    EXPECT_EQ(net.result_of<std::vector<io::ObjectInfo>>(list).error().cause, cause);
+  }
+}
+
 TEST_F(S3Objects, HeadNeedsASize) {
   script({respond(403), range("1", "bytes 0-0/9")});
   EXPECT_EQ(head(), 9U);
