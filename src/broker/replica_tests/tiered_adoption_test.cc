@@ -45,6 +45,17 @@ class TieredAdoption : public TieredTest {
     }
   }
 
+  // Each segment becomes a history of its own, and none has this cluster's lineage.
+  void split_histories() {
+    int64_t time = 1000;
+    for (const std::string& key : keys(".rsm-manifest")) {
+      objects::Manifest manifest = objects::decode_manifest(cluster_->bucket.objects.at(key)).value();
+      manifest.segment->event_timestamp = --time;
+      manifest.lineage = {1, static_cast<uint64_t>(time)};
+      cluster_->bucket.objects[key] = objects::encode_manifest(manifest);
+    }
+  }
+
   // The catalog gets only the start of the next upload.
   void lose_disks_during_upload() {
     fail_store(StoreFault::hold, StoreOperation::head);
@@ -92,10 +103,18 @@ TEST_F(TieredAdoption, they_do_so_without_the_catalog_too) {
 
 TEST_F(TieredAdoption, a_complete_upload_counts_although_the_catalog_lacks_its_end) {
   lose_disks_during_upload();
-  fail_store(StoreFault::error, StoreOperation::list);
+  fail_store(StoreFault::error, StoreOperation::head);
   cluster_->elect("t", 1, {1});
   expect_refusals();
   heal_store();
+  expect_log({"a", "b", "c", "-", "d"});
+}
+
+TEST_F(TieredAdoption, such_an_upload_needs_no_listing_and_no_choice_of_a_history) {
+  lose_disks_during_upload();
+  split_histories();
+  fail_store(StoreFault::error, StoreOperation::list);
+  cluster_->elect("t", 1, {1});
   expect_log({"a", "b", "c", "-", "d"});
 }
 
@@ -135,13 +154,7 @@ TEST_F(TieredAdoption, an_unclean_leader_that_has_never_fetched_continues_behind
 }
 
 TEST_F(TieredAdoption, an_empty_leader_does_not_choose_between_histories_of_other_lineages) {
-  int64_t time = 1000;
-  for (const std::string& key : keys(".rsm-manifest")) {
-    objects::Manifest manifest = objects::decode_manifest(cluster_->bucket.objects.at(key)).value();
-    manifest.segment->event_timestamp = --time;
-    manifest.lineage = {1, static_cast<uint64_t>(time)};
-    cluster_->bucket.objects[key] = objects::encode_manifest(manifest);
-  }
+  split_histories();
   replace_disks();
   lose_catalog();
   cluster_->elect("t", 1, {1});

@@ -73,13 +73,58 @@ Result<Adoption::Segments> Adoption::own_segments(Result<objects::FoundLineages>
               count);
 }
 
+void Adoption::find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done) {
+  const auto uploads = std::make_shared<Segments>();
+  for (const auto& [key, segment] : services_.segments_of(id).unfinished()) {
+    if (segment->state == SegmentState::copy_started) uploads->push_back(*segment);
+  }
+  verify_uploads(uploads, 0, done);
+}
+
+void Adoption::verify_uploads(const std::shared_ptr<Segments>& uploads, size_t index, const io::Done<Segments>& done) {
+  if (index == uploads->size()) return done(std::move(*uploads));
+  const auto leave_out = [=, this](const Result<void>& is_incomplete) {
+    if (!is_incomplete) return done(unexpected(is_incomplete.error()));
+    uploads->erase(uploads->begin() + static_cast<ptrdiff_t>(index));
+    verify_uploads(uploads, index, done);
+  };
+  const auto on_verified = [=, this](const Result<void>& verified) {
+    if (verified) return verify_uploads(uploads, index + 1, done);
+    objects::is_unusable(verified.error()) ? leave_out({}) : confirm_denial(verified.error(), leave_out);
+  };
+  services_.writer.verify(std::make_shared<catalog::RemoteSegment>((*uploads)[index]), on_verified);
+}
+
+void Adoption::confirm_denial(const Error& error, const io::Done<>& done) {
+  if (!objects::is_denied(error)) return done(unexpected(error));
+  client_.read_owner(ownership_.id(), [error, done](const Result<objects::Owner>& owner) {
+    done(owner ? Result<void>() : unexpected(error));
+  });
+}
+
 void Adoption::fill_gaps(const Partition& leader) {
   const auto pause = pauses_.find(leader.id());
   if (pause != pauses_.end() && services_.context.now().monotonic < pause->second.end) return;
   if (!ownership_.is_owner() || filling_.contains(leader.id())) return;
   if (ranges_in_neither_tier(services_.segments_of(leader.id()), *leader.log()).empty()) return;
   filling_.insert(leader.id());
-  search(leader, std::bind_front(&Adoption::on_found, this, leader.log_id()));
+  find_complete_uploads(leader.id(), [this, log = leader.log_id()](const Result<Segments>& uploads) {
+    const Partition* same = services_.partitions.still_with(log);
+    if (!same || !uploads || !gap_fillers(*same, *uploads).empty()) return on_found(log, uploads);
+    search(*same, std::bind_front(&Adoption::on_found, this, log));
+  });
+}
+
+// The earliest candidate for an offset is taken. A later upload may continue with records that this log never had.
+Adoption::Segments Adoption::gap_fillers(const Partition& leader, const Segments& candidates) const {
+  OffsetRanges gaps = ranges_in_neither_tier(services_.segments_of(leader.id()), *leader.log());
+  Segments fillers;
+  for (const catalog::RemoteSegment& segment : candidates) {
+    if (services_.find(segment, SegmentState::delete_started)) continue;
+    if (subtract_range(gaps, segment.start_offset, catalog::agreed_end(segment, history_of(*leader.log()))))
+      fillers.push_back(segment);
+  }
+  return fillers;
 }
 
 void Adoption::on_found(const store::LogId& log, const Result<Segments>& found) {
@@ -94,15 +139,7 @@ void Adoption::on_found(const store::LogId& log, const Result<Segments>& found) 
         fmt::format("{} cannot take its missing offsets from the bucket: {}", leader->name(), found.error().message));
     if (found.error().code == ErrorCode::KAFKA_STORAGE_ERROR) return;
   }
-  const catalog::PartitionCatalog& known = services_.segments_of(id);
-  OffsetRanges gaps = ranges_in_neither_tier(known, *leader->log());
-  const auto adopted = std::make_shared<Segments>();
-  // The earliest upload of an offset is taken. A later one may continue with records that this log never had.
-  for (const catalog::RemoteSegment& segment : found.value_or(Segments())) {
-    if (services_.find(segment, SegmentState::delete_started)) continue;
-    if (subtract_range(gaps, segment.start_offset, catalog::agreed_end(segment, history_of(*leader->log()))))
-      adopted->push_back(segment);
-  }
+  const auto adopted = std::make_shared<Segments>(gap_fillers(*leader, found.value_or(Segments())));
   if (adopted->empty()) {
     Pause& pause = pauses_[id];
     const Duration interval = context.server().milliseconds("remote.log.manager.task.interval.ms");

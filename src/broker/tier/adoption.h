@@ -3,8 +3,9 @@
 
 // Adds segments to the catalog that only the bucket knows of (doc/internals/protocols/bucket-ownership.md).
 //
-// A leader whose log has offsets in neither tier lists its partition's folder. It publishes the complete segments that
-// agree with its leader epochs and have such offsets. It changes no object.
+// A leader whose log has offsets in neither tier verifies the catalog's unfinished uploads, and then lists its
+// partition's folder. It publishes the complete segments that agree with its leader epochs and have such offsets.
+// It changes no object.
 //
 // Owner: RemoteLogManager. Reactor 0.
 
@@ -32,6 +33,10 @@ class Adoption {
   // The partition's complete segments of this cluster's lineage, in the order of their uploads. A few searches run at
   // a time. INVALID_REQUEST: the bucket has several lineages, and none is known to be this cluster's.
   void search(const Partition& partition, io::Done<Segments> done);
+  // The catalog's unfinished uploads whose objects are complete. `done` runs at once if there is none to verify.
+  void find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done);
+  // It succeeds if the store has denied that request, but returns the owner object. Any other error is an outage.
+  void confirm_denial(const Error& error, const io::Done<>& done);
 
  private:
   struct Pause {
@@ -41,6 +46,8 @@ class Adoption {
 
   void start_searches();
   Result<Segments> own_segments(Result<objects::FoundLineages> found) const;
+  void verify_uploads(const std::shared_ptr<Segments>& uploads, size_t index, const io::Done<Segments>& done);
+  Segments gap_fillers(const Partition& leader, const Segments& candidates) const;
   void on_found(const store::LogId& log, const Result<Segments>& found);
   void publish(const TopicIdPartition& id, const std::shared_ptr<Segments>& segments);
 

@@ -10,18 +10,6 @@
 
 namespace castellan::tier {
 
-namespace {
-
-std::set<Uuid> unfinished_uploads(const catalog::PartitionCatalog& segments) {
-  std::set<Uuid> ids;
-  for (const auto& [key, segment] : segments.unfinished()) {
-    if (segment->state == SegmentState::copy_started) ids.insert(segment->id);
-  }
-  return ids;
-}
-
-}  // namespace
-
 void EmptyLeaders::visit(Partition& leader) {
   const auto advanced = advance(leader);
   if (advanced) return;
@@ -66,28 +54,30 @@ Result<void> EmptyLeaders::begin_search(const Partition& leader) {
     else search->emplace(unexpected(found.error()));
     services_.visit_after(id, {});
   };
-  add_listed_segments(leader, std::move(known), [this, end](Result<Adoption::Segments> all) {
+  add_stored_segments(leader, std::move(known), [this, end](Result<Adoption::Segments> all) {
     all ? objects::find_latest_history(client_, std::move(*all), end) : end(unexpected(all.error()));
   });
   return {};
 }
 
-void EmptyLeaders::add_listed_segments(const Partition& leader, Adoption::Segments known,
+void EmptyLeaders::add_stored_segments(const Partition& leader, Adoption::Segments known,
                                        const io::Done<Adoption::Segments>& done) {
-  const std::set<Uuid> uploads = unfinished_uploads(services_.segments_of(leader.id()));
   // Segments that the catalog of a restored cluster lacks are later uploads of the owner.
-  if (!ownership_.is_owner() || (!known.empty() && uploads.empty())) return done(std::move(known));
+  if (!ownership_.is_owner()) return done(std::move(known));
+  const auto add_uploads = [=, this, id = leader.id()] {
+    adoption_.find_complete_uploads(id, [=](Result<Adoption::Segments> all) {
+      if (all) all->insert(all->end(), known.begin(), known.end());
+      done(std::move(all));
+    });
+  };
+  if (!known.empty()) return add_uploads();
   adoption_.search(leader, [=, this, name = leader.name()](Result<Adoption::Segments> listed) {
-    if (listed && !known.empty()) {
-      std::erase_if(*listed, [&](const catalog::RemoteSegment& one) { return !uploads.contains(one.id); });
-      listed->insert(listed->end(), known.begin(), known.end());
-    }
-    if (listed || !objects::is_denied(listed.error())) return done(std::move(listed));
-    // A policy without s3:ListBucket must not stop the partition. A refusal of all requests is an outage.
-    client_.read_owner(ownership_.id(), [=, refusal = listed.error()](const Result<objects::Owner>& owner) {
-      if (!owner) return done(unexpected(refusal));
+    if (listed) return done(std::move(listed));
+    // A policy without s3:ListBucket must not stop the partition.
+    adoption_.confirm_denial(listed.error(), [=, refusal = listed.error()](const Result<void>& is_denied) {
+      if (!is_denied) return done(unexpected(refusal));
       logging::server.warn("{} continues without a search of the bucket: {}", name, refusal.message);
-      done(known);
+      add_uploads();
     });
   });
 }

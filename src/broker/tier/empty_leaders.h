@@ -35,7 +35,7 @@ class EmptyLeaders {
   Result<void> begin_search(const Partition& leader);
   // The bucket may have more than the catalog's finished segments: the catalog may have been on the lost disks too, or
   // an uploader may have been lost before its last record.
-  void add_listed_segments(const Partition& leader, Adoption::Segments known, const io::Done<Adoption::Segments>& done);
+  void add_stored_segments(const Partition& leader, Adoption::Segments known, const io::Done<Adoption::Segments>& done);
   Result<void> install(Partition& leader, log::RemotePrefix prefix);
   Result<void> abort_open_transactions(Partition& leader);
 
