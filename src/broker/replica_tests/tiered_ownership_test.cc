@@ -11,6 +11,8 @@ namespace castellan::broker::tiered_ownership_test {
 
 using namespace std::chrono_literals;
 
+const std::string metadata_folder = "/data/__cluster_metadata-0";
+
 class TieredOwnership : public TieredTest {
  protected:
   void begin_with_segments() {
@@ -47,6 +49,25 @@ class TieredOwnership : public TieredTest {
     write_segments({"sent"});
     EXPECT_TRUE(eventually([&] { return is_offloaded(1); }));
     EXPECT_EQ(std::ssize(consume(1)), log(1).log_end_offset());
+  }
+
+  // The metadata log of broker 1 has one batch, at the owner's offset.
+  void store_metadata_batch(int64_t timestamp) {
+    const int64_t offset = owner().position.offset;
+    record::BatchBuilder builder({.base_offset = offset, .leader_epoch = 1});
+    builder.append(timestamp, std::nullopt, as_bytes("record"));
+    ASSERT_TRUE(cluster_->disk(1).make_directories(metadata_folder));
+    ASSERT_TRUE(
+        cluster_->disk(1).replace_file(fmt::format("{}/{:020}.log", metadata_folder, offset), builder.finish()));
+  }
+
+  void delete_metadata_log() { ASSERT_TRUE(cluster_->disk(1).remove_all(metadata_folder)); }
+
+  void start_from_backup() {
+    restart([&] {
+      edit_owner([](auto& owner) { owner.position.timestamp = 1; });
+      store_metadata_batch(2);
+    });
   }
 
   void replace_catalog() {
@@ -104,6 +125,44 @@ TEST_F(TieredOwnership, a_cluster_from_a_backup_only_reads_until_it_takes_over) 
   cluster_->set_config("t", "retention.bytes", "-1");
   edit_owner([](auto& owner) { owner.position.offset -= 1000; });
   expect_offloading();
+}
+
+TEST_F(TieredOwnership, the_catalog_tells_brokers_without_that_metadata_that_the_cluster_is_from_a_backup) {
+  begin_with_segments();
+  start_from_backup();
+  const auto before = contents();
+  cluster_->restart(2, [] {});
+  restart([&] { delete_metadata_log(); });
+  expect_only_reads();
+  EXPECT_TRUE(contents() == before);
+  edit_owner([](auto& owner) { owner.lineage = {7, 7}; });  // as in a take-over
+  expect_offloading();
+}
+
+TEST_F(TieredOwnership, such_a_broker_changes_nothing_until_it_has_read_the_catalog) {
+  begin_with_segments();
+  start_from_backup();
+  const auto before = contents();
+  cluster_->cut_off(3);
+  restart([&] { delete_metadata_log(); });
+  cluster_->run_for(20s);
+  EXPECT_TRUE(contents() == before);
+}
+
+TEST_F(TieredOwnership, a_broker_that_has_the_position_withdraws_that_record) {
+  begin_with_segments();
+  start_from_backup();
+  restart([&] { store_metadata_batch(1); });
+  restart([&] { delete_metadata_log(); });
+  expect_offloading();
+}
+
+TEST_F(TieredOwnership, a_broker_whose_metadata_is_behind_records_nothing) {
+  begin_with_segments();
+  const int64_t records = metadata_records();
+  restart([&] { edit_owner([](auto& owner) { owner.position.offset += 1000; }); });
+  cluster_->run_for(10s);
+  EXPECT_EQ(metadata_records(), records);
 }
 
 TEST_F(TieredOwnership, a_new_catalog_does_not_undo_a_take_over) {

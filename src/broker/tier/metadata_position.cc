@@ -44,14 +44,15 @@ Result<objects::MetadataPosition> metadata_position_at(io::FileSystem& files, co
   return found.offset == offset ? found : objects::MetadataPosition{.offset = offset};
 }
 
-Result<bool> contradicts_metadata_log(io::FileSystem& files, const std::string& folder,
-                                      objects::MetadataPosition position) {
+Result<PositionOrigin> origin_of_position(io::FileSystem& files, const std::string& folder,
+                                          objects::MetadataPosition position) {
+  using enum PositionOrigin;
   constexpr int64_t max_clock_skew_ms = 3'600'000;
   TRY(const auto found, first_position_from(files, folder, position.offset));
-  if (found.timestamp < 0 || position.timestamp < 0) return false;
-  if (found.offset == position.offset) return found.timestamp != position.timestamp;
+  if (found.timestamp < 0 || position.timestamp < 0) return unknown;
+  if (found.offset == position.offset) return found.timestamp == position.timestamp ? own : foreign;
   // A cluster that has started from an old backup writes low offsets at late times.
-  return saturating_subtract(position.timestamp, found.timestamp) > max_clock_skew_ms;
+  return saturating_subtract(position.timestamp, found.timestamp) > max_clock_skew_ms ? foreign : unknown;
 }
 
 }  // namespace castellan::tier

@@ -16,8 +16,10 @@ namespace castellan::tier {
 Result<objects::MetadataPosition> metadata_position_at(io::FileSystem& files, const std::string& folder,
                                                        int64_t offset);
 
-// True if the log proves that the position is one of another log. Retention can delete that proof.
-Result<bool> contradicts_metadata_log(io::FileSystem& files, const std::string& folder,
-                                      objects::MetadataPosition position);
+// Whose log a position belongs to. A snapshot can take the place of the records that would show it.
+enum class PositionOrigin : uint8_t { unknown, own, foreign };
+
+Result<PositionOrigin> origin_of_position(io::FileSystem& files, const std::string& folder,
+                                          objects::MetadataPosition position);
 
 }  // namespace castellan::tier

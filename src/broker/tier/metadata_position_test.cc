@@ -21,8 +21,8 @@ struct MetadataPositions : ::testing::Test {
     }
   }
 
-  bool contradicts(int64_t offset, int64_t timestamp) {
-    return contradicts_metadata_log(files, "/log", {offset, timestamp}).value();
+  PositionOrigin origin(int64_t offset, int64_t timestamp) {
+    return origin_of_position(files, "/log", {offset, timestamp}).value();
   }
 
   io::MemoryFileSystem files;
@@ -32,18 +32,19 @@ TEST_F(MetadataPositions, a_position_has_the_timestamp_of_its_batch_or_none) {
   for (const objects::MetadataPosition position :
        {objects::MetadataPosition{9, -1}, {11, 1000}, {12, 1200}, {14, -1}}) {
     EXPECT_EQ(metadata_position_at(files, "/log", position.offset).value(), position);
-    EXPECT_FALSE(contradicts(position.offset, position.timestamp));
+    EXPECT_EQ(origin(position.offset, position.timestamp),
+              position.timestamp < 0 ? PositionOrigin::unknown : PositionOrigin::own);
   }
 }
 
 TEST_F(MetadataPositions, another_timestamp_at_the_same_offset_is_another_log) {
-  EXPECT_TRUE(contradicts(11, 1001));
-  EXPECT_FALSE(contradicts(11, -1));
+  EXPECT_EQ(origin(11, 1001), PositionOrigin::foreign);
+  EXPECT_EQ(origin(11, -1), PositionOrigin::unknown);
 }
 
 TEST_F(MetadataPositions, a_deleted_offset_contradicts_only_with_a_much_later_time) {
-  EXPECT_FALSE(contradicts(5, 60'000));
-  EXPECT_TRUE(contradicts(5, 86'400'000));
+  EXPECT_EQ(origin(5, 60'000), PositionOrigin::unknown);
+  EXPECT_EQ(origin(5, 86'400'000), PositionOrigin::foreign);
 }
 
 }  // namespace castellan::tier::metadata_position_test

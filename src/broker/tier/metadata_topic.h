@@ -62,6 +62,11 @@ class MetadataTopic : private MetadataReader::Listener {
   // After a success the record is committed, and the catalog has applied it or dropped it as an invalid transition.
   // It retries for 30 s. After an error the record may still be committed later.
   void publish(const catalog::RemoteSegment& segment, io::Done<> done, const catalog::Headers& headers = {});
+  // Whether a broker has recorded that another cluster continues that lineage of the bucket. The result is empty until
+  // the metadata partition of such records has been read.
+  std::optional<bool> is_foreign(const Uuid& lineage) const;
+  // It publishes that unless the topic already says so. An error is not reported, and the next call tries again.
+  void record_lineage(const Uuid& lineage, bool is_foreign);
   // It keeps only a summary of the partitions that have left this broker, unless they are still in use.
   void unload(const std::function<bool(const TopicIdPartition&)>& is_in_use);
   // The index of that partition's metadata partition. It is 0 while the topic does not exist.
@@ -77,6 +82,8 @@ class MetadataTopic : private MetadataReader::Listener {
   // The callers of catch_up() that wait for the segments of a summary.
   using Loads = std::multimap<TopicIdPartition, std::function<void()>>;
 
+  // The records of lineages name this partition. No broker keeps its segments, so other programs skip them.
+  TopicIdPartition lineage_partition() const { return {leaders_.topic_id(), 0}; }
   void create_if_missing();
   bool needs_segments(const TopicIdPartition& partition) const;
   void start_loads();
@@ -99,6 +106,7 @@ class MetadataTopic : private MetadataReader::Listener {
   std::set<TopicIdPartition> changed_;  // on_changed has not run for these yet
   Loads waiting_loads_;
   Loads running_loads_;
+  std::set<Uuid> foreign_lineages_;
 
   mutable std::shared_mutex catalog_mutex_;
   catalog::Catalog catalog_;

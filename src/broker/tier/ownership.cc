@@ -3,7 +3,6 @@
 
 #include "broker/tier/ownership.h"
 
-#include "broker/tier/metadata_position.h"
 #include "common/base/saturating.h"
 #include "common/logging/logger.h"
 
@@ -71,7 +70,7 @@ void Ownership::on_read(const Result<objects::Owner>& owner) {
 }
 
 void Ownership::compare(const objects::Owner& owner, MonotonicTime began, const Step& if_own) {
-  constexpr std::chrono::seconds max_metadata_lag{5};
+  constexpr std::chrono::seconds max_wait{5};
   constexpr std::chrono::milliseconds poll_interval{100};
   if (services_.is_stopped) return;
   if (!owner.successor.value.is_zero()) {
@@ -79,29 +78,35 @@ void Ownership::compare(const objects::Owner& owner, MonotonicTime began, const 
                                                   owner.successor, take_over_advice));
   }
   const auto again = [=, this] { compare(owner, began, if_own); };
-  const MonotonicTime now = context_.now().monotonic;
-  const bool is_ahead = owner.position.offset > context_.image().last_offset.value;
-  // Another broker may have written it just now.
-  if (is_ahead && now - began < max_metadata_lag) {
-    context_.deadlines.add(now + poll_interval, again);
+  const auto wait = [&] {
+    const MonotonicTime now = context_.now().monotonic;
+    if (now - began < max_wait) context_.deadlines.add(now + poll_interval, again);
+    return now - began < max_wait;
+  };
+  if (owner.position.offset > context_.image().last_offset.value) {
+    // Another broker may have written it just now. This broker may also be behind, so the refusal is not recorded.
+    if (!wait()) refuse_foreign(owner);
     return;
   }
-  if (is_ahead || (owner.position == compared_ && is_compared_foreign_)) {
-    return refuse(Standing::replaced,
-                  fmt::format("its owner has a metadata record at offset {} that this broker lacks, as after a start "
-                              "from a backup. {}",
-                              owner.position.offset, take_over_advice));
+  if (owner.position == compared_) {
+    std::optional<bool> is_foreign = services_.metadata.is_foreign(owner.lineage);
+    if (origin_ != PositionOrigin::unknown) {
+      is_foreign = origin_ == PositionOrigin::foreign;
+      services_.metadata.record_lineage(owner.lineage, *is_foreign);
+    }
+    if (is_foreign.has_value()) return *is_foreign ? refuse_foreign(owner) : if_own();
+    if (!wait()) postpone({ErrorCode::KAFKA_STORAGE_ERROR, fmt::format("{} is not loaded", catalog::metadata_topic)});
+    return;
   }
   // An owner spares the search if the writer is one of its own brokers. A copy of running disks lists them too.
   const auto is_writer = [&](const auto& broker) { return broker.value.incarnation_id.value == owner.writer; };
-  if (owner.position == compared_ || (is_owner() && std::ranges::any_of(context_.image().cluster.brokers, is_writer)))
-    return if_own();
+  if (is_owner() && std::ranges::any_of(context_.image().cluster.brokers, is_writer)) return if_own();
   client_.completions().on_worker(
-      std::bind_front(contradicts_metadata_log, std::ref(context_.files), metadata_folder(), owner.position),
-      [this, again, position = owner.position](const Result<bool>& is_foreign) {
-        if (!is_foreign) return postpone(is_foreign.error());
+      std::bind_front(origin_of_position, std::ref(context_.files), metadata_folder(), owner.position),
+      [this, again, position = owner.position](const Result<PositionOrigin>& origin) {
+        if (!origin) return postpone(origin.error());
         compared_ = position;
-        is_compared_foreign_ = *is_foreign;
+        origin_ = *origin;
         again();
       });
 }
@@ -120,6 +125,8 @@ void Ownership::accept(const objects::Owner& owner) {
 void Ownership::write(const Step& then) {
   const auto on_position = [this, then](const Result<objects::MetadataPosition>& position) {
     if (!position) return postpone(position.error());
+    compared_ = *position;
+    origin_ = PositionOrigin::own;
     const auto* self = context_.image().cluster.broker(context_.node_id);
     const objects::Owner owner{.cluster_id = cluster_id_,
                                .lineage = lineage_,
@@ -140,6 +147,12 @@ void Ownership::refuse(Standing standing, const std::string& reason) {
   set_standing(standing);
   for (const auto& done : std::exchange(removals_, {})) done(unexpected(error));
   end_check(task_interval());
+}
+
+void Ownership::refuse_foreign(const objects::Owner& owner) {
+  refuse(Standing::replaced, fmt::format("its owner has a metadata record at offset {} that this broker lacks, as "
+                                         "after a start from a backup. {}",
+                                         owner.position.offset, take_over_advice));
 }
 
 void Ownership::postpone(const Error& error) {

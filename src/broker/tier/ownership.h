@@ -5,11 +5,13 @@
 //
 // A *check* reads the owner object, and compares it with the metadata log. It writes the object if that is absent or
 // old. An error of the store leaves the standing as it is, but no object is removed without a check just before.
+// The catalog records the result of the comparison for brokers whose metadata log begins too late.
 //
 // Owner: RemoteLogManager. Reactor 0.
 
 #pragma once
 
+#include "broker/tier/metadata_position.h"
 #include "broker/tier/services.h"
 #include "remote/objects/store_client.h"
 
@@ -55,6 +57,7 @@ class Ownership final : public objects::Writer::Guard {
   void accept(const objects::Owner& owner);
   void write(const Step& then);
   void refuse(Standing standing, const std::string& reason);
+  void refuse_foreign(const objects::Owner& owner);
   void postpone(const Error& error);
   void set_standing(Standing standing);
   void end_check(Duration pause);
@@ -76,8 +79,8 @@ class Ownership final : public objects::Writer::Guard {
   Standing standing_ = Standing::unknown;
   Uuid lineage_;
   std::optional<int64_t> first_offset_;        // of this process's first image
-  objects::MetadataPosition compared_;         // The metadata log was last searched for this position.
-  bool is_compared_foreign_ = false;           // the result of that search
+  objects::MetadataPosition compared_;         // This broker has last searched for this position, or written it.
+  PositionOrigin origin_{};                    // of that position
   std::optional<MonotonicTime> confirmed_at_;  // Invariant: it is set exactly for an owner.
   bool is_checking_ = false;
   std::optional<Deadlines::Id> next_check_;

@@ -2,6 +2,7 @@
 # Castellan authors
 """doc/internals/protocols/bucket-ownership.md: drills, backups, wrong prefixes and lost disks on real nodes."""
 
+import json
 import shutil
 import subprocess
 import threading
@@ -158,6 +159,28 @@ class BucketOwner(TieredCase):
         self.assert_serves(self.restored("--history", "newest"), "t")
         self.written = abandoned[:-3]
         self.assert_serves(self.restored("--history", "t-0:1"), "t")
+
+    def test_a_backup_only_reads_also_after_its_metadata_log_has_lost_the_position(self):
+        short_log = {"metadata.log.max.record.bytes.between.snapshots": 1000, "metadata.log.segment.ms": 1000}
+        short_log |= {"metadata.max.retention.ms": 2000, "metadata.max.idle.interval.ms": 20}
+        node = self.production(self.new_node(folder_settings(self.root) | short_log))
+        node.stop()
+        backup = shutil.copytree(node.data, node.folder / "backup")
+        self.offload(node.start())
+        node.stop()
+        shutil.rmtree(node.data)
+        backup.rename(node.data)
+        owner = next(self.root.glob("tiered/castellan/owners/*")).read_text()
+        position, before = json.loads(owner.splitlines()[0])["metadataOffset"], self.contents()
+        self.wait_refusal(node.start(), "a start from a backup")
+        metadata = node.data / "__cluster_metadata-0"
+        wait_until(lambda: min(int(path.stem) for path in metadata.glob("*.log")) > position, 90, node.log_tail)
+        node.stop()
+        node.log_path.unlink()
+        with node.start().connect() as connection:
+            self.assertEqual(connection.delete_topic("t"), 0)
+        wait_until(lambda: "a start from a backup" in node.log_text(), 30, node.log_tail)
+        self.assertEqual(self.contents(), before)
 
     def test_a_wrong_prefix_stops_changes(self):
         node = self.production()
