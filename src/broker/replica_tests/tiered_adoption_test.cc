@@ -172,6 +172,17 @@ TEST_F(TieredAdoption, an_empty_leader_waits_in_a_wrong_bucket) {
   expect_log({"a", "b", "c"});
 }
 
+TEST_F(TieredAdoption, it_does_so_without_the_catalog_too) {
+  const auto right = std::exchange(cluster_->bucket.objects, {});
+  replace_disks();
+  lose_catalog();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  EXPECT_TRUE(cluster_->bucket.objects.empty());
+  cluster_->bucket.objects = right;
+  expect_log({"a", "b", "c"});
+}
+
 TEST_F(TieredAdoption, deleted_records_stay_deleted) {
   for (const int32_t broker : {1, 2}) ASSERT_TRUE(log(broker).advance_log_start(1));
   ASSERT_TRUE(eventually([&] { return keys().size() == 6; }));

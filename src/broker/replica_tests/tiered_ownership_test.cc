@@ -191,6 +191,31 @@ TEST_F(TieredOwnership, a_wrong_bucket_stops_changes_also_on_a_broker_without_re
   expect_offloading();
 }
 
+TEST_F(TieredOwnership, an_earlier_copy_of_the_bucket_is_a_wrong_one_but_an_old_owner_object_alone_is_not) {
+  begin_with_segments();
+  const auto age = [&] { edit_owner([](auto& owner) { owner.written_ms -= 3'600'000; }); };
+  const auto earlier = contents();
+  expect_offloading();
+  const auto right = std::exchange(contents(), earlier);
+  restart(age);
+  expect_only_reads();
+  contents() = right;
+  restart(age);
+  expect_offloading();
+}
+
+TEST_F(TieredOwnership, after_the_loss_of_the_catalog_only_a_bucket_with_segments_is_claimed) {
+  begin_with_segments();
+  auto right = std::exchange(contents(), {});
+  replace_catalog();
+  expect_only_reads();
+  EXPECT_TRUE(contents().empty());
+  std::erase_if(right, [](const auto& object) { return object.first.starts_with("castellan/"); });
+  contents() = right;
+  cluster_->run_for(5s);
+  expect_offloading();
+}
+
 TEST_F(TieredOwnership, a_bucket_without_an_owner_is_claimed_also_after_failed_requests) {
   for (const auto& [fault, operation] : {std::pair(StoreFault::error, StoreOperation::get),
                                          {StoreFault::error, StoreOperation::put},

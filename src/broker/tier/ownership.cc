@@ -10,8 +10,6 @@ namespace castellan::tier {
 
 namespace {
 
-// A copy of running disks is recognised once the position has advanced.
-constexpr std::chrono::milliseconds owner_refresh_interval = std::chrono::minutes(10);
 constexpr std::chrono::seconds owner_confirmation_time{1};
 constexpr std::string_view take_over_advice =
     "If this cluster is to replace the other one, stop the other one and run `castellan restore take-over`";
@@ -58,7 +56,10 @@ void Ownership::check() {
 }
 
 void Ownership::on_read(const Result<objects::Owner>& owner) {
-  if (owner) return compare(*owner, context_.now().monotonic, [this, owner] { accept(*owner); });
+  if (owner) {
+    return compare(*owner, context_.now().monotonic,
+                   [this, owner] { is_owner() ? accept(*owner) : sample_later_segments(*owner); });
+  }
   // A directory whose mount is gone looks like this, so an owner needs the same proof as at its start.
   if (is_owner() && owner.error().code == ErrorCode::RESOURCE_NOT_FOUND) set_standing(Standing::unknown);
   if (is_owner() || standing_ == Standing::replaced || !objects::may_be_absent(owner.error()))
@@ -117,9 +118,9 @@ void Ownership::accept(const objects::Owner& owner) {
   set_standing(Standing::owner);
   for (const auto& done : std::exchange(removals_, {})) done({});
   const int64_t age_ms = saturating_subtract(context_.now().wall.milliseconds, owner.written_ms);
-  const bool is_old = owner.position.offset < first_offset_ || age_ms >= owner_refresh_interval.count();
-  if (is_old) write([this] { end_check(owner_refresh_interval); });
-  else end_check(owner_refresh_interval - std::chrono::milliseconds(std::max<int64_t>(age_ms, 0)));
+  const bool is_old = owner.position.offset < first_offset_ || age_ms >= refresh_interval.count();
+  if (is_old) write([this] { end_check(refresh_interval); });
+  else end_check(refresh_interval - std::chrono::milliseconds(std::max<int64_t>(age_ms, 0)));
 }
 
 void Ownership::write(const Step& then) {

@@ -20,7 +20,7 @@ namespace castellan::tier {
 enum class Standing : uint8_t {
   unknown,    // No check has succeeded yet.
   owner,      // Only this one allows changes.
-  misplaced,  // The store has neither the owner object nor the catalog's segments.
+  misplaced,  // The store lacks the cluster's segments, and has no current owner object.
   restored,   // The cluster was restored from the bucket, and has not taken it over.
   replaced,   // Another cluster has taken over, or has continued this cluster's metadata log.
 };
@@ -49,6 +49,8 @@ class Ownership final : public objects::Writer::Guard {
 
  private:
   using Step = std::function<void()>;
+  // A copy of running disks is recognised once the position has advanced.
+  static constexpr std::chrono::milliseconds refresh_interval = std::chrono::minutes(10);
 
   void check();
   void on_read(const Result<objects::Owner>& owner);
@@ -65,10 +67,18 @@ class Ownership final : public objects::Writer::Guard {
   std::string metadata_folder() const;
   Duration task_interval() const { return context_.server().milliseconds("remote.log.manager.task.interval.ms"); }
 
-  // --- ownership_claim.cc: the steps of a check that has found no owner object
+  // --- ownership_claim.cc: the steps of a check that has found no owner object, or an old one
   void compare_earlier_owner();
+  // The catalog's newest segments, the newest one last. It fails while there is none, and the catalog is not loaded.
+  Result<std::vector<SegmentPtr>> newest_segments() const;
+  std::string prefix_of(const catalog::RemoteSegment& segment) const;
   void sample_catalog();
-  void find_any(std::vector<std::string> keys);
+  void sample_later_segments(const objects::Owner& owner);
+  void sample_leaders();
+  // These two end the check if the store has none of them.
+  void find_any(std::vector<SegmentPtr> segments, std::string_view suffix, const Step& if_found);
+  void list_any(std::vector<std::string> folders);
+  void refuse_misplaced(std::string_view missing);
   void claim();
 
   Services& services_;

@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// The store has no owner object. That is right for a new cluster, a new catalog, and a bucket of Apache Kafka or of an
-// earlier release. It is also what a wrong bucket or prefix looks like.
+// The store has no owner object, or an old one. That is right for a new cluster, a new catalog, a long stop, and a
+// bucket of Apache Kafka or of an earlier release. It is also what a wrong bucket or prefix looks like.
 
 #include "broker/tier/ownership.h"
 #include "broker/tier/topic_descriptions.h"
+#include "common/base/saturating.h"
 #include "remote/objects/format/keys.h"
+#include "replica/manager/recovery/archive_wait.h"
 
 namespace castellan::tier {
+
+namespace {
+
+constexpr size_t max_store_samples = 16;
+
+}  // namespace
 
 // A new catalog gives the cluster a new owner id, which must not end the standing of a second cluster.
 void Ownership::compare_earlier_owner() {
@@ -29,8 +37,7 @@ void Ownership::compare_earlier_owner() {
   claim();
 }
 
-void Ownership::sample_catalog() {
-  constexpr size_t max_samples = 16;
+Result<std::vector<SegmentPtr>> Ownership::newest_segments() const {
   std::multimap<int64_t, SegmentPtr> newest;  // by the time of their uploads
   bool is_loaded = true;
   for (const auto& [id, topic] : context_.image().topics.by_id) {
@@ -41,43 +48,99 @@ void Ownership::sample_catalog() {
         is_loaded = false;
       } else if (const SegmentPtr& segment = segments.newest_finished()) {
         newest.emplace(segment->event_timestamp, segment);
-        if (newest.size() > max_samples) newest.erase(newest.begin());
+        if (newest.size() > max_store_samples) newest.erase(newest.begin());
       }
     }
   }
-  if (newest.empty())
-    return is_loaded ? claim() : postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "the catalog is being loaded"});
-  // While the catalog records each segment's prefix, the setting may change. The owner object is then at the old one.
-  std::string prefix = client_.prefix();
-  if (const auto& custom = newest.rbegin()->second->custom_metadata; custom && client_.settings()->records_prefix)
-    prefix = objects::decode_custom_metadata(*custom).value_or(objects::CustomMetadata()).prefix.value_or(prefix);
-  std::vector<std::string> keys;
-  for (const auto& [time, segment] : newest) {
-    for (const std::string_view suffix : {objects::log_suffix, objects::manifest_suffix})
-      keys.push_back(prefix + objects::segment_name(*segment).append(suffix));
-  }
-  if (prefix == client_.prefix()) return find_any(std::move(keys));
-  const auto on_owner = [this, keys](const Result<objects::Owner>& owner) {
-    if (!owner) return objects::may_be_absent(owner.error()) ? find_any(keys) : postpone(owner.error());
+  if (newest.empty() && !is_loaded) return fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the catalog is being loaded");
+  std::vector<SegmentPtr> segments;
+  for (const auto& [time, segment] : newest) segments.push_back(segment);
+  return segments;
+}
+
+// While the catalog records each segment's prefix, the setting may change.
+std::string Ownership::prefix_of(const catalog::RemoteSegment& segment) const {
+  if (!segment.custom_metadata || !client_.settings()->records_prefix) return client_.prefix();
+  const auto custom = objects::decode_custom_metadata(*segment.custom_metadata);
+  return custom.value_or(objects::CustomMetadata()).prefix.value_or(client_.prefix());
+}
+
+void Ownership::sample_catalog() {
+  const auto newest = newest_segments();
+  if (!newest) return postpone(newest.error());
+  if (newest->empty()) return sample_leaders();
+  const Step claim_store = [this] { claim(); };
+  const Step sample = [=, this] { find_any(*newest, objects::manifest_suffix, claim_store); };
+  const std::string prefix = prefix_of(*newest->back());
+  if (prefix == client_.prefix()) return sample();
+  // The owner object is still at the earlier prefix.
+  const auto on_owner = [=, this](const Result<objects::Owner>& owner) {
+    if (!owner) return objects::may_be_absent(owner.error()) ? sample() : postpone(owner.error());
     lineage_ = owner->lineage;
-    compare(*owner, context_.now().monotonic, [this] { claim(); });
+    compare(*owner, context_.now().monotonic, claim_store);
   };
   client_.download<objects::Owner>(objects::owner_key(prefix, id_), {0, objects::max_cluster_object_bytes},
                                    objects::decode_owner, on_owner);
 }
 
-void Ownership::find_any(std::vector<std::string> keys) {
-  const std::string key = std::move(keys.back());
-  keys.pop_back();
-  client_.expect_byte(key, 0, [this, keys](const Result<void>& found) {
-    if (found || found.error().code == ErrorCode::CORRUPT_MESSAGE) return claim();
+// An owner that uploads keeps its object fresh. So this one may remain from an earlier bucket or prefix of the cluster.
+void Ownership::sample_later_segments(const objects::Owner& owner) {
+  const int64_t fresh_until = saturating_add(owner.written_ms, 2 * refresh_interval.count());
+  if (context_.now().wall.milliseconds <= fresh_until) return accept(owner);
+  auto later = newest_segments();
+  if (!later) return postpone(later.error());
+  std::erase_if(*later, [&](const SegmentPtr& segment) { return segment->event_timestamp <= fresh_until; });
+  if (later->empty()) return accept(owner);
+  find_any(std::move(*later), objects::manifest_suffix, [this, owner] { accept(owner); });
+}
+
+// The catalog has no segment, but it may have lost its records. Only a leader's log shows whether there are none.
+void Ownership::sample_leaders() {
+  std::vector<std::string> folders;  // of the leaders that lack records
+  bool leads = false;
+  for (const auto& [id, topic] : context_.image().topics.by_id) {
+    if (!is_tiered_topic(context_.image(), id)) continue;
+    for (const auto& [index, partition] : topic.partitions) {
+      if (partition.leader() != context_.node_id || folders.size() == max_store_samples) continue;
+      Partition* leader = services_.partitions.unstalled_from({id, index});
+      if (!leader || leader->id() != TopicIdPartition{id, index} || leader->offline() || !leader->leads()) continue;
+      leads = true;
+      if (store::awaits_archive(*leader) || leader->log()->local().has_remote_prefix())
+        folders.push_back(client_.prefix() + objects::partition_folder(topic.name, leader->id()) + "/");
+    }
+  }
+  if (!leads) return postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "a leader of a tiered partition must write it"});
+  folders.empty() ? claim() : list_any(std::move(folders));
+}
+
+// It tries each segment's manifest, and then its records.
+void Ownership::find_any(std::vector<SegmentPtr> segments, std::string_view suffix, const Step& if_found) {
+  const std::string key = prefix_of(*segments.back()) + objects::segment_name(*segments.back()).append(suffix);
+  if (suffix == objects::log_suffix) segments.pop_back();
+  const std::string_view next = suffix == objects::log_suffix ? objects::manifest_suffix : objects::log_suffix;
+  client_.expect_byte(key, 0, [=, this](const Result<void>& found) {
+    if (found || found.error().code == ErrorCode::CORRUPT_MESSAGE) return if_found();
     if (!objects::may_be_absent(found.error())) return postpone(found.error());
-    if (!keys.empty()) return find_any(keys);
-    refuse(Standing::misplaced,
-           fmt::format("neither its owner object nor its newest segments are under rsm.config.key.prefix={} ({}). "
-                       "Correct the bucket or the prefix. If the objects are lost, run `castellan restore take-over`",
-                       client_.prefix(), found.error().message));
+    segments.empty() ? refuse_misplaced(found.error().message) : find_any(segments, next, if_found);
   });
+}
+
+void Ownership::list_any(std::vector<std::string> folders) {
+  const std::string folder = std::move(folders.back());
+  folders.pop_back();
+  client_.list(folder, [=, this](const Result<objects::StoreClient::Listing>& listing) {
+    if (!listing && objects::is_denied(listing.error())) return refuse_misplaced(listing.error().message);
+    if (!listing) return postpone(listing.error());
+    if (!listing->empty()) return claim();
+    folders.empty() ? refuse_misplaced(folder + " is empty") : list_any(folders);
+  });
+}
+
+void Ownership::refuse_misplaced(std::string_view missing) {
+  refuse(Standing::misplaced,
+         fmt::format("neither a current owner object nor its newest segments are under rsm.config.key.prefix={} ({}). "
+                     "Correct the bucket or the prefix. If the objects are lost, run `castellan restore take-over`",
+                     client_.prefix(), missing));
 }
 
 // The object is read back, because the next start would take a lost write for a wrong prefix.
