@@ -6,6 +6,7 @@
 #include "broker/tier/log_start.h"
 #include "broker/tier/remote_log_manager.h"
 #include "common/base/planted_fault.h"
+#include "common/logging/logger.h"
 #include "log/segment.h"
 #include "remote/catalog/retention.h"
 #include "replica/manager/partitions/cold_reads.h"
@@ -35,6 +36,17 @@ void forget_irreplaceable_distrust(Services& services, const Partition& leader) 
     if (has_left_disk && !catalog::is_covered(segments, history, *segment)) irreplaceable.push_back(id);
   }
   for (const Uuid& id : irreplaceable) distrusted->second.erase(id);
+}
+
+// The operator can still restore those records, but their offsets are being given out again.
+void warn_of_abandoned_segments(const Services& services, const Partition& replica) {
+  const int64_t end = replica.log()->log_end_offset();
+  if (!replica.leads() || !replica.config().remote.is_enabled || store::awaits_archive(replica)) return;
+  if (!services.segments_of(replica.id()).has_finished_between(end, INT64_MAX)) return;
+  logging::server.warn(
+      "{} leads with a log that ends at offset {}, and does not serve the later records of the remote tier. "
+      "`castellan restore replica` brings them back",
+      replica.name(), end);
 }
 
 }  // namespace
@@ -95,7 +107,10 @@ bool RemoteLogManager::catch_up(Partition& partition, Replica& replica) {
     const auto found = replicas_.find(id);
     if (found == replicas_.end() || found->second.term != term) return;
     found->second.catalog = Replica::Catalog::current;
-    if (Partition* loaded = online(id)) loaded->waiting.look();
+    if (Partition* loaded = online(id)) {
+      warn_of_abandoned_segments(services_, *loaded);
+      loaded->waiting.look();
+    }
     visit_after(id, {});
   });
   if (planted(Fault::retention_before_catalog_loaded) && partition.leads())

@@ -182,6 +182,20 @@ class BucketOwner(TieredCase):
         wait_until(lambda: "a start from a backup" in node.log_text(), 30, node.log_tail)
         self.assertEqual(self.contents(), before)
 
+    def test_an_outdated_leader_names_the_remedy(self):
+        node = self.production()
+        node.stop()
+        outdated = shutil.copytree(node.data / "t-0", node.folder / "outdated")
+        self.offload(node.start())
+        self.lose_folders(node, "t-0")
+        outdated.rename(node.data / "t-0")
+        node.start()
+        wait_until(lambda: "does not serve the later records" in node.log_text(), 30, node.log_tail)
+        node.stop()
+        shutil.rmtree(node.data / "t-0")
+        self.succeeds(node, "replica", "--topic", "t", "--partition", 0, "--yes")
+        self.assert_serves(node.start(), "t")
+
     def test_a_wrong_prefix_stops_changes(self):
         node = self.production()
         before = self.contents()
