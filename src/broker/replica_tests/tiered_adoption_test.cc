@@ -8,6 +8,7 @@
 #include "broker/testing/test_tiered_cluster.h"
 #include "metadata/image/apply.h"
 #include "protocol/record/control.h"
+#include "remote/objects/format/cluster_objects.h"
 #include "remote/objects/format/manifest.h"
 
 namespace castellan::broker::tiered_adoption_test {
@@ -181,6 +182,23 @@ TEST_F(TieredAdoption, it_does_so_without_the_catalog_too) {
   EXPECT_TRUE(cluster_->bucket.objects.empty());
   cluster_->bucket.objects = right;
   expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, an_empty_leader_of_a_replaced_cluster_begins_only_if_the_bucket_has_none_of_its_objects) {
+  const TopicId catalog = cluster_->image.topics.by_name("__remote_log_metadata")->id;
+  Bytes& object = cluster_->bucket.objects.at(objects::owner_key("", catalog));
+  objects::Owner owner = objects::decode_owner(object).value();
+  owner.successor = TopicId(Uuid{7, 7});
+  object = objects::encode_owner(owner);
+  replace_disks();
+  lose_catalog();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  lose_segments();
+  fail_store(StoreFault::error, StoreOperation::list);
+  expect_refusals();
+  heal_store();
+  expect_log({});
 }
 
 TEST_F(TieredAdoption, deleted_records_stay_deleted) {

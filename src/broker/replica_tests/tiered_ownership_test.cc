@@ -172,6 +172,21 @@ TEST_F(TieredOwnership, a_new_catalog_does_not_undo_a_take_over) {
   expect_only_reads();
 }
 
+TEST_F(TieredOwnership, a_second_cluster_stays_one_if_it_replaces_its_catalog_while_no_topic_is_tiered) {
+  begin_with_segments();
+  start_from_backup();
+  const auto before = contents();
+  cluster_->set_config("t", "remote.log.delete.on.disable", "true");
+  cluster_->set_config("t", "remote.storage.enable", "false");
+  replace_catalog();
+  cluster_->run_for(5s);
+  cluster_->set_config("t", "remote.storage.enable", "true");
+  expect_only_reads();
+  cluster_->delete_topic("t");
+  cluster_->run_for(5s);
+  EXPECT_TRUE(contents() == before);
+}
+
 TEST_F(TieredOwnership, a_new_catalog_keeps_the_lineage) {
   begin_with_segments();
   const Uuid lineage = owner().lineage;

@@ -74,11 +74,11 @@ Result<Adoption::Segments> Adoption::own_segments(Result<objects::FoundLineages>
 }
 
 void Adoption::find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done) {
-  const auto uploads = std::make_shared<Segments>();
+  Segments uploads;
   for (const auto& [key, segment] : services_.segments_of(id).unfinished()) {
-    if (segment->state == SegmentState::copy_started) uploads->push_back(*segment);
+    if (segment->state == SegmentState::copy_started) uploads.push_back(*segment);
   }
-  verify_uploads(uploads, 0, done);
+  keep_complete(std::move(uploads), done);
 }
 
 void Adoption::verify_uploads(const std::shared_ptr<Segments>& uploads, size_t index, const io::Done<Segments>& done) {

@@ -35,6 +35,10 @@ class Adoption {
   void search(const Partition& partition, io::Done<Segments> done);
   // The catalog's unfinished uploads whose objects are complete. `done` runs at once if there is none to verify.
   void find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done);
+  // Those of the segments whose objects are complete, likewise.
+  void keep_complete(Segments segments, const io::Done<Segments>& done) {
+    verify_uploads(std::make_shared<Segments>(std::move(segments)), 0, done);
+  }
   // It succeeds if the store has denied that request, but returns the owner object. Any other error is an outage.
   void confirm_denial(const Error& error, const io::Done<>& done);
 

@@ -6,26 +6,50 @@
 #include "common/logging/logger.h"
 #include "protocol/record/control.h"
 #include "remote/catalog/log_start.h"
+#include "remote/objects/format/keys.h"
 #include "replica/manager/recovery/archive_wait.h"
 
 namespace castellan::tier {
 
+namespace {
+
+bool has_local_records(const log::Log& log) { return log.segments().start_offset() < log.log_end_offset(); }
+
+// The segments that have the local records from `start` on. None if a record is in no segment.
+std::optional<Adoption::Segments> copies_of_local_records(const log::Log& log, int64_t start,
+                                                          const Adoption::Segments& by_start_offset) {
+  Adoption::Segments copies;
+  int64_t end = std::max(start, log.segments().start_offset());
+  for (const catalog::RemoteSegment& segment : by_start_offset) {
+    if (segment.start_offset > end || end >= log.log_end_offset()) break;
+    const int64_t agreed = catalog::agreed_end(segment, history_of(log));
+    if (agreed <= end) continue;
+    copies.push_back(segment);
+    end = agreed;
+  }
+  return end >= log.log_end_offset() ? std::optional(std::move(copies)) : std::nullopt;
+}
+
+}  // namespace
+
 void EmptyLeaders::visit(Partition& leader) {
+  const bool has_records = has_local_records(*leader.log());
   const auto advanced = advance(leader);
   if (advanced) return;
   const bool is_expected = advanced.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED;
   services_.visit_after(leader.id(), std::chrono::milliseconds(is_expected ? 100 : 1000));
   if (is_expected) return;
   services_.context.lines.complain(
-      fmt::format("{} has an empty log, and serves nothing until it can continue behind its remote segments: {}",
-                  leader.name(), advanced.error().message));
+      fmt::format("{} has {} log, and serves nothing until it can continue behind its remote segments: {}",
+                  leader.name(), has_records ? "an outdated" : "an empty", advanced.error().message));
 }
 
 Result<void> EmptyLeaders::advance(Partition& leader) {
-  if (leader.log()->local().has_remote_prefix()) {
-    TRY_VOID(abort_open_transactions(leader));
-    adoption_.fill_gaps(leader);
-  } else {
+  const bool is_empty = !has_local_records(*leader.log());
+  const bool has_prefix = leader.log()->local().has_remote_prefix();
+  // Without any record, it cannot rely on the catalog, which may have been on the same disks.
+  if ((is_empty && !has_prefix) ||
+      services_.segments_of(leader.id()).has_finished_between(leader.log()->log_end_offset(), INT64_MAX)) {
     const auto search = searches_.find(leader.id());
     if (search == searches_.end()) return begin_search(leader);
     if (!*search->second) return {};
@@ -33,6 +57,10 @@ Result<void> EmptyLeaders::advance(Partition& leader) {
     if (prefix && prefix->end_offset > leader.log()->log_end_offset()) return install(leader, std::move(*prefix));
     searches_.erase(search);
     if (!prefix) return unexpected(prefix.error());
+  }
+  if (is_empty && has_prefix) {
+    TRY_VOID(abort_open_transactions(leader));
+    adoption_.fill_gaps(leader);
   }
   store::end_archive_wait(services_.context, leader);
   services_.visit_after(leader.id(), {});
@@ -45,23 +73,29 @@ Result<void> EmptyLeaders::begin_search(const Partition& leader) {
   // Under a wrong prefix, all segments would look lost.
   if (ownership_.standing() == Standing::unknown)
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "the store has not returned the owner object yet");
-  if (ownership_.standing() == Standing::misplaced || (known.empty() && ownership_.standing() == Standing::replaced))
+  if (ownership_.standing() == Standing::misplaced)
     return fail(ErrorCode::KAFKA_STORAGE_ERROR, "this cluster does not own the remote storage");
 
   const auto search = searches_[leader.id()] = std::make_shared<Search>();
-  const auto end = [this, search, id = leader.id()](const Result<objects::FoundPartition>& found) {
-    if (found) search->emplace(found->prefix);
-    else search->emplace(unexpected(found.error()));
+  const OnPrefix end = [this, search, id = leader.id()](Result<log::RemotePrefix> prefix) {
+    search->emplace(std::move(prefix));
     services_.visit_after(id, {});
   };
-  add_stored_segments(leader, std::move(known), [this, end](Result<Adoption::Segments> all) {
-    all ? objects::find_latest_history(client_, std::move(*all), end) : end(unexpected(all.error()));
+  const auto on_found = [this, end, log = leader.log_id()](Result<objects::FoundPartition> found) {
+    const Partition* same = services_.partitions.still_with(log);
+    if (!found) return end(unexpected(found.error()));
+    if (!same) return end(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the log was opened again"));
+    verify_copies(*same, std::move(*found), end);
+  };
+  add_stored_segments(leader, std::move(known), [this, end, on_found](Result<Adoption::Segments> all) {
+    all ? objects::find_latest_history(client_, std::move(*all), on_found) : end(unexpected(all.error()));
   });
   return {};
 }
 
 void EmptyLeaders::add_stored_segments(const Partition& leader, Adoption::Segments known,
                                        const io::Done<Adoption::Segments>& done) {
+  if (known.empty() && ownership_.standing() == Standing::replaced) return expect_no_objects(leader, done);
   // Segments that the catalog of a restored cluster lacks are later uploads of the owner.
   if (!ownership_.is_owner()) return done(std::move(known));
   const auto add_uploads = [=, this, id = leader.id()] {
@@ -82,6 +116,40 @@ void EmptyLeaders::add_stored_segments(const Partition& leader, Adoption::Segmen
   });
 }
 
+void EmptyLeaders::expect_no_objects(const Partition& leader, const io::Done<Adoption::Segments>& done) {
+  const std::string folder = client_.prefix() + objects::partition_folder(leader.topic(), leader.id()) + "/";
+  client_.list(folder, [done](const Result<objects::StoreClient::Listing>& listing) {
+    if (listing && listing->empty()) return done(Adoption::Segments());
+    done(fail(ErrorCode::KAFKA_STORAGE_ERROR,
+              "this cluster does not own the remote storage, and adopts them after `castellan restore take-over` ({})",
+              listing ? "the bucket has objects of this partition" : listing.error().message));
+  });
+}
+
+void EmptyLeaders::verify_copies(const Partition& leader, objects::FoundPartition found, const OnPrefix& done) {
+  const log::Log& log = *leader.log();
+  const int64_t last = log.log_end_offset() - 1;
+  if (!has_local_records(log) || found.prefix.end_offset <= last + 1) return done(std::move(found.prefix));
+  const auto remote_epochs = log::LeaderEpochCache::of(found.prefix.epochs, found.prefix.end_offset);
+  const auto remote_epoch = remote_epochs.epoch_for_offset(last);
+  if (last >= found.prefix.log_start && remote_epoch != log.leader_epochs().epoch_for_offset(last)) {
+    logging::server.warn("{} does not serve the later records of the remote tier, because its log diverges from them",
+                         leader.name());
+    return done(log::RemotePrefix());
+  }
+  const auto without_copy = fail(ErrorCode::KAFKA_STORAGE_ERROR,
+                                 "the store lacks a copy of some local records. To give them up, stop the broker and "
+                                 "move the partition's folder out of the log directory");
+  auto copies = copies_of_local_records(log, found.prefix.log_start, found.segments);
+  if (!copies) return done(without_copy);
+  const size_t count = copies->size();
+  adoption_.keep_complete(std::move(*copies),
+                          [=, prefix = std::move(found.prefix)](const Result<Adoption::Segments>& complete) {
+                            if (!complete) return done(unexpected(complete.error()));
+                            complete->size() == count ? done(prefix) : done(without_copy);
+                          });
+}
+
 // These are the steps of a follower that restarts behind the remote tier.
 Result<void> EmptyLeaders::install(Partition& leader, log::RemotePrefix prefix) {
   store::ReplicaManager& partitions = services_.partitions;
@@ -96,7 +164,7 @@ Result<void> EmptyLeaders::install(Partition& leader, log::RemotePrefix prefix) 
       catalog::recorded_start(services_.segments_of(leader.id()), {epochs, prefix.log_start, prefix.end_offset});
   prefix.log_start = std::max({prefix.log_start, recorded, log.log_start_offset()});
   TRY_VOID(partitions.seal(leader));
-  if (log.segments().first_offset() != prefix.log_start) {
+  if (log.segments().first_offset() != prefix.log_start || log.log_end_offset() != prefix.log_start) {
     if (auto emptied = log.truncate_fully_and_start_at(prefix.log_start); !emptied) {
       partitions.on_storage_error(leader, emptied.error());
       return emptied;

@@ -16,25 +16,35 @@ namespace {
 
 constexpr size_t max_store_samples = 16;
 
+// A topic whose description may name an earlier owner. The catalog can be deleted only while no topic is tiered, and a
+// second cluster does not remove the description of a topic whose tiering it disables.
+std::optional<TopicId> topic_to_look_up(const image::Image& image) {
+  std::optional<TopicId> disabled;
+  for (const auto& [id, topic] : image.topics.by_id) {
+    if (is_tiered_topic(image, id)) return id;
+    if (!disabled && image.configs.of_topic(topic.name).contains("remote.storage.enable")) disabled = id;
+  }
+  return disabled;
+}
+
 }  // namespace
 
 // A new catalog gives the cluster a new owner id, which must not end the standing of a second cluster.
 void Ownership::compare_earlier_owner() {
-  const auto without_earlier_owner = [this](const Error& error) {
-    objects::may_be_absent(error) ? sample_catalog() : postpone(error);
+  const std::optional<TopicId> topic = topic_to_look_up(context_.image());
+  if (!topic) return claim();
+  const auto without_earlier_owner = [this, is_tiered = is_tiered_topic(context_.image(), *topic)](const Error& error) {
+    if (!objects::may_be_absent(error)) return postpone(error);
+    is_tiered ? sample_catalog() : claim();
   };
   const auto on_owner = [=, this](const Result<objects::Owner>& owner) {
     if (!owner) return without_earlier_owner(owner.error());
     lineage_ = owner->lineage;
     compare(*owner, context_.now().monotonic, [this] { claim(); });
   };
-  for (const auto& [id, topic] : context_.image().topics.by_id) {
-    if (!is_tiered_topic(context_.image(), id)) continue;
-    return client_.read_description(id, [=, this](const Result<objects::TopicDescription>& description) {
-      description ? client_.read_owner(description->owner, on_owner) : without_earlier_owner(description.error());
-    });
-  }
-  claim();
+  client_.read_description(*topic, [=, this](const Result<objects::TopicDescription>& description) {
+    description ? client_.read_owner(description->owner, on_owner) : without_earlier_owner(description.error());
+  });
 }
 
 Result<std::vector<SegmentPtr>> Ownership::newest_segments() const {

@@ -11,10 +11,12 @@ namespace castellan::store {
 
 namespace {
 
-// Nothing was uploaded before the first leader epoch.
+// Nothing was uploaded before the first leader epoch. An incomplete replica resigns instead.
 bool may_lack_archive(const Partition& partition, int32_t leader_epoch) {
+  const Replica& replica = partition.replica();
+  const bool is_empty = partition.log()->segments().start_offset() == partition.log()->log_end_offset();
   return partition.config().remote.is_enabled && leader_epoch > 0 &&
-         partition.log()->segments().start_offset() == partition.log()->log_end_offset();
+         (is_empty || (replica.folder() == Replica::Folder::shortened && !replica.is_incomplete()));
 }
 
 }  // namespace
