@@ -67,6 +67,26 @@ class TieredAdoption : public TieredTest {
     ASSERT_EQ(metadata_records(), 7);
   }
 
+  // The broker has emptied its log at offset 1, and its checkpoint still has the log start 0.
+  void crash_before_the_log_start_is_stored(bool loses_catalog) {
+    for (const int32_t broker : {1, 2}) ASSERT_TRUE(log(broker).advance_log_start(1));
+    ASSERT_TRUE(eventually([&] { return keys().size() == 6; }));
+    replace_disks();
+    if (loses_catalog) lose_catalog();
+    fail_store(StoreFault::error);
+    cluster_->elect("t", 1, {1});
+    expect_refusals();
+    cluster_->disk(1).fail_when([](auto /*operation*/, const std::string& path) {
+      return path.contains("log-start-offset-checkpoint") || path.ends_with(".start") ? std::optional(ENOSPC)
+                                                                                      : std::nullopt;
+    });
+    heal_store();
+    ASSERT_TRUE(eventually([&] { return log(1).log_end_offset() == 1; }));
+    cluster_->elect("t", -1, {1});
+    cluster_->restart(1, [&] { cluster_->disk(1).fail_when(nullptr); });
+    cluster_->elect("t", 1, {1});
+  }
+
   void expect_log(Values values) {
     ASSERT_TRUE(eventually([&] { return cluster_->isr("t").size() == 2; }));
     ASSERT_EQ(cluster_->produce(1, "t", "new"), ErrorCode::NONE);
@@ -208,6 +228,16 @@ TEST_F(TieredAdoption, deleted_records_stay_deleted) {
   cluster_->elect("t", 1, {1});
   expect_log({"b", "c"});
   EXPECT_EQ(log(1).log_start_offset(), 1);
+}
+
+TEST_F(TieredAdoption, an_emptied_log_is_not_taken_for_an_installed_prefix) {
+  crash_before_the_log_start_is_stored(false);
+  expect_log({"b", "c"});
+}
+
+TEST_F(TieredAdoption, nor_is_it_without_the_catalog) {
+  crash_before_the_log_start_is_stored(true);
+  expect_log({"b", "c"});
 }
 
 TEST_F(TieredAdoption, the_log_ends_before_a_lost_last_segment) {

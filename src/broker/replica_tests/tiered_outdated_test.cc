@@ -9,11 +9,13 @@ namespace castellan::broker::tiered_outdated_test {
 
 using namespace std::chrono_literals;
 
-// The only replica gets an old copy of its folder, which has the records "a" and "-". Its checkpoints show the loss.
+// Broker 1 gets an old copy of its folder, which has the records "a" and "-". Its checkpoints show the loss.
+// The other replica is gone.
 class TieredOutdated : public TieredTest {
  protected:
   void SetUp() override {
-    begin();
+    begin({1, 2});
+    leave_out(2);
     write_segments({"a"});
     ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
     const auto entries = cluster_->disk(1).list(folder).value();
@@ -74,6 +76,16 @@ TEST_F(TieredOutdated, it_keeps_its_records_until_their_copies_are_verified) {
   expect_log({"a", "-", "b", "c"});
 }
 
+TEST_F(TieredOutdated, it_keeps_records_that_the_catalog_has_forgotten) {
+  cluster_->run_for(2s);
+  const int64_t forgotten = metadata_records() + 2;  // These records describe the segments of "a" and "-".
+  offload_more();
+  ASSERT_TRUE(cluster_->partition(3, "__remote_log_metadata").log()->advance_log_start(forgotten));
+  fail_store(StoreFault::error, StoreOperation::list);
+  restore_old_copy();
+  expect_refusal_with_old_log();
+}
+
 TEST_F(TieredOutdated, it_needs_no_store_if_the_archive_has_nothing_later) {
   append("lost");
   cluster_->at(1).partitions().flusher().flush(cluster_->partition(1, "t"));
@@ -86,8 +98,8 @@ TEST_F(TieredOutdated, it_needs_no_store_if_the_archive_has_nothing_later) {
 TEST_F(TieredOutdated, it_keeps_records_that_diverge_from_the_archive) {
   offload_more();
   for (auto& [name, bytes] : old_copy_) {
-    if (name.ends_with(".log")) record::set_leader_epoch(bytes, 1);
-    if (name == "leader-epoch-checkpoint") bytes = to_bytes(as_bytes("0\n2\n0 0\n1 1\n"));
+    if (name.ends_with(".log")) record::set_leader_epoch(bytes, 2);
+    if (name == "leader-epoch-checkpoint") bytes = to_bytes(as_bytes("0\n2\n1 0\n2 1\n"));
   }
   restore_old_copy();
   expect_log({"a", "-"});

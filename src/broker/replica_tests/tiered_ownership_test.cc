@@ -174,12 +174,13 @@ TEST_F(TieredOwnership, a_new_catalog_does_not_undo_a_take_over) {
 
 TEST_F(TieredOwnership, a_second_cluster_stays_one_if_it_replaces_its_catalog_while_no_topic_is_tiered) {
   begin_with_segments();
-  start_from_backup();
+  restart([&] { edit_owner([](auto& owner) { owner.position.offset += 1000; }); });
+  cluster_->run_for(10s);
   const auto before = contents();
   cluster_->set_config("t", "remote.log.delete.on.disable", "true");
   cluster_->set_config("t", "remote.storage.enable", "false");
   replace_catalog();
-  cluster_->run_for(5s);
+  cluster_->run_for(10s);
   cluster_->set_config("t", "remote.storage.enable", "true");
   expect_only_reads();
   cluster_->delete_topic("t");

@@ -45,20 +45,22 @@ void EmptyLeaders::visit(Partition& leader) {
 }
 
 Result<void> EmptyLeaders::advance(Partition& leader) {
-  const bool is_empty = !has_local_records(*leader.log());
-  const bool has_prefix = leader.log()->local().has_remote_prefix();
-  // Without any record, it cannot rely on the catalog, which may have been on the same disks.
-  if ((is_empty && !has_prefix) ||
-      services_.segments_of(leader.id()).has_finished_between(leader.log()->log_end_offset(), INT64_MAX)) {
+  log::Log& log = *leader.log();
+  const bool is_empty = !has_local_records(log);
+  // A crash can leave an emptied log with its earlier start, which looks like a remote prefix but has no leader epoch.
+  const bool has_history = log.leader_epochs().epoch_for_offset(log.log_end_offset() - 1).has_value();
+  // A log without a history cannot rely on the catalog, which may have been on the same disks.
+  if ((is_empty && !(has_history && log.local().has_remote_prefix())) ||
+      services_.segments_of(leader.id()).has_finished_between(log.log_end_offset(), INT64_MAX)) {
     const auto search = searches_.find(leader.id());
     if (search == searches_.end()) return begin_search(leader);
     if (!*search->second) return {};
     auto prefix = **search->second;
-    if (prefix && prefix->end_offset > leader.log()->log_end_offset()) return install(leader, std::move(*prefix));
+    if (prefix && prefix->end_offset > log.log_end_offset()) return install(leader, std::move(*prefix));
     searches_.erase(search);
     if (!prefix) return unexpected(prefix.error());
   }
-  if (is_empty && has_prefix) {
+  if (is_empty && log.local().has_remote_prefix()) {
     TRY_VOID(abort_open_transactions(leader));
     adoption_.fill_gaps(leader);
   }
@@ -132,15 +134,18 @@ void EmptyLeaders::verify_copies(const Partition& leader, objects::FoundPartitio
   if (!has_local_records(log) || found.prefix.end_offset <= last + 1) return done(std::move(found.prefix));
   const auto remote_epochs = log::LeaderEpochCache::of(found.prefix.epochs, found.prefix.end_offset);
   const auto remote_epoch = remote_epochs.epoch_for_offset(last);
-  if (last >= found.prefix.log_start && remote_epoch != log.leader_epochs().epoch_for_offset(last)) {
+  if (remote_epoch && remote_epoch != log.leader_epochs().epoch_for_offset(last)) {
     logging::server.warn("{} does not serve the later records of the remote tier, because its log diverges from them",
                          leader.name());
     return done(log::RemotePrefix());
   }
   const auto without_copy = fail(ErrorCode::KAFKA_STORAGE_ERROR,
-                                 "the store lacks a copy of some local records. To give them up, stop the broker and "
-                                 "move the partition's folder out of the log directory");
-  auto copies = copies_of_local_records(log, found.prefix.log_start, found.segments);
+                                 "the store lacks a copy of some local records. Restore those objects, or save the "
+                                 "partition's folder and replace it with `castellan restore replica`");
+  // The first segment that the catalog knows does not prove that the records before it have expired.
+  const int64_t start = catalog::recorded_start(services_.segments_of(leader.id()),
+                                                {remote_epochs, log.log_start_offset(), found.prefix.end_offset});
+  auto copies = copies_of_local_records(log, std::max(start, log.log_start_offset()), found.segments);
   if (!copies) return done(without_copy);
   const size_t count = copies->size();
   adoption_.keep_complete(std::move(*copies),
@@ -164,7 +169,8 @@ Result<void> EmptyLeaders::install(Partition& leader, log::RemotePrefix prefix) 
       catalog::recorded_start(services_.segments_of(leader.id()), {epochs, prefix.log_start, prefix.end_offset});
   prefix.log_start = std::max({prefix.log_start, recorded, log.log_start_offset()});
   TRY_VOID(partitions.seal(leader));
-  if (log.segments().first_offset() != prefix.log_start || log.log_end_offset() != prefix.log_start) {
+  if (log.segments().first_offset() != prefix.log_start || log.log_start_offset() != prefix.log_start ||
+      log.log_end_offset() != prefix.log_start) {
     if (auto emptied = log.truncate_fully_and_start_at(prefix.log_start); !emptied) {
       partitions.on_storage_error(leader, emptied.error());
       return emptied;
@@ -186,15 +192,18 @@ Result<void> EmptyLeaders::install(Partition& leader, log::RemotePrefix prefix) 
 // producer would otherwise decide them again, and could commit what was aborted.
 Result<void> EmptyLeaders::abort_open_transactions(Partition& leader) {
   const WallTime now = services_.context.now().wall;
-  for (const auto& [producer_id, state] : std::map(leader.log()->producers().all())) {
+  Bytes markers;  // One append has them all, because a log with the first of them would no longer look empty.
+  for (const auto& [producer_id, state] : leader.log()->producers().all()) {
     if (state.current_transaction_first_offset < 0) continue;
     const record::EndTransactionMarker abort{.coordinator_epoch = std::max(state.coordinator_epoch, 0)};
-    Bytes marker = record::end_transaction_batch(now.milliseconds, producer_id, state.epoch, abort);
-    TRY_VOID(services_.partitions.append(leader, marker, now, log::AppendOrigin::coordinator));
-    services_.partitions.after_append(leader);
+    std::ranges::copy(record::end_transaction_batch(now.milliseconds, producer_id, state.epoch, abort),
+                      std::back_inserter(markers));
     logging::server.warn("{}: the transaction from offset {} is aborted, because its marker is lost", leader.name(),
                          state.current_transaction_first_offset);
   }
+  if (markers.empty()) return {};
+  TRY_VOID(services_.partitions.append(leader, markers, now, log::AppendOrigin::coordinator));
+  services_.partitions.after_append(leader);
   return {};
 }
 

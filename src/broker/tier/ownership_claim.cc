@@ -22,7 +22,8 @@ std::optional<TopicId> topic_to_look_up(const image::Image& image) {
   std::optional<TopicId> disabled;
   for (const auto& [id, topic] : image.topics.by_id) {
     if (is_tiered_topic(image, id)) return id;
-    if (!disabled && image.configs.of_topic(topic.name).contains("remote.storage.enable")) disabled = id;
+    if (disabled || topic.name == catalog::metadata_topic) continue;
+    if (image.configs.of_topic(topic.name).contains("remote.storage.enable")) disabled = id;
   }
   return disabled;
 }

@@ -182,17 +182,6 @@ class BucketOwner(TieredCase):
         wait_until(lambda: "a start from a backup" in node.log_text(), 30, node.log_tail)
         self.assertEqual(self.contents(), before)
 
-    def test_an_old_copy_of_a_folder_continues_behind_the_archive(self):
-        node = self.production()
-        node.stop()
-        outdated = shutil.copytree(node.data / "t-0", node.folder / "outdated")
-        self.offload(node.start())
-        node.stop()
-        shutil.rmtree(node.data / "t-0")
-        outdated.rename(node.data / "t-0")
-        self.forget_active_segment()
-        self.assert_serves(node.start(), "t")
-
     def test_an_outdated_leader_without_checkpoints_names_the_remedy(self):
         node = self.production()
         node.stop()

@@ -68,8 +68,8 @@ Result<void> LogManager::reduce_to_kept_records(const Partition& partition, Dire
   TRY_VOID(kept_.rename_folder(directory.state->folder_path(name), stray));
   logging::server.warn("the committed records that {} has truncated are in {} now", partition.name(), stray);
   strays_.add(directory, name, stray);
-  // There is no delay, because the next start would keep all files of a stray.
-  if (auto others = kept_.other_files_in(stray)) remove_later(directory, std::move(*others), 0, bytes);
+  if (auto others = kept_.other_files_in(stray))
+    remove_later(directory, std::move(*others), partition.config().file_delete_delay_ms, bytes);
   else logging::server.warn("{} keeps its segments too: {}", stray, others.error().message);
   return {};
 }

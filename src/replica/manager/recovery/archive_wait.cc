@@ -11,7 +11,7 @@ namespace castellan::store {
 
 namespace {
 
-// Nothing was uploaded before the first leader epoch. An incomplete replica resigns instead.
+// Nothing was uploaded before the first leader epoch. An incomplete replica resigns, and does not wait.
 bool may_lack_archive(const Partition& partition, int32_t leader_epoch) {
   const Replica& replica = partition.replica();
   const bool is_empty = partition.log()->segments().start_offset() == partition.log()->log_end_offset();
