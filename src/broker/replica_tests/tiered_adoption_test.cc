@@ -204,6 +204,19 @@ TEST_F(TieredAdoption, it_does_so_without_the_catalog_too) {
   expect_log({"a", "b", "c"});
 }
 
+TEST_F(TieredAdoption, an_empty_leader_beside_a_whole_log_does_not_keep_a_new_cluster_from_its_bucket) {
+  begin({1, 2});
+  fail_store(StoreFault::error);
+  cluster_->bucket.objects.clear();
+  cluster_->restart(3, [] {});
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  cluster_->create_topic("whole", {1}, {{"remote.storage.enable", "true"}});
+  expect_refusals();
+  heal_store();
+  expect_log({});
+}
+
 TEST_F(TieredAdoption, an_empty_leader_of_a_replaced_cluster_begins_only_if_the_bucket_has_none_of_its_objects) {
   const TopicId catalog = cluster_->image.topics.by_name("__remote_log_metadata")->id;
   Bytes& object = cluster_->bucket.objects.at(objects::owner_key("", catalog));

@@ -107,21 +107,25 @@ void Ownership::sample_later_segments(const objects::Owner& owner) {
 
 // The catalog has no segment, but it may have lost its records. Only a leader's log shows whether there are none.
 void Ownership::sample_leaders() {
-  std::vector<std::string> folders;  // of the leaders that lack records
-  bool leads = false;
+  std::vector<std::string> offloaded, lost;  // the folders of such leaders
+  bool has_whole_log = false;
   for (const auto& [id, topic] : context_.image().topics.by_id) {
     if (!is_tiered_topic(context_.image(), id)) continue;
     for (const auto& [index, partition] : topic.partitions) {
-      if (partition.leader() != context_.node_id || folders.size() == max_store_samples) continue;
+      if (partition.leader() != context_.node_id || offloaded.size() == max_store_samples) continue;
       Partition* leader = services_.partitions.unstalled_from({id, index});
       if (!leader || leader->id() != TopicIdPartition{id, index} || leader->offline() || !leader->leads()) continue;
-      leads = true;
-      if (store::awaits_archive(*leader) || leader->log()->local().has_remote_prefix())
-        folders.push_back(client_.prefix() + objects::partition_folder(topic.name, leader->id()) + "/");
+      const std::string folder = client_.prefix() + objects::partition_folder(topic.name, leader->id()) + "/";
+      if (leader->log()->local().has_remote_prefix()) offloaded.push_back(folder);
+      else if (!store::awaits_archive(*leader)) has_whole_log = true;
+      else if (lost.size() < max_store_samples) lost.push_back(folder);
     }
   }
-  if (!leads) return postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "a leader of a tiered partition must write it"});
-  folders.empty() ? claim() : list_any(std::move(folders));
+  if (!offloaded.empty()) return list_any(std::move(offloaded));
+  // An empty leader also waits after a crash of a cluster that has never uploaded. Only a new disk leaves no whole log.
+  if (has_whole_log) return claim();
+  if (!lost.empty()) return list_any(std::move(lost));
+  postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "a leader of a tiered partition must write it"});
 }
 
 // It tries each segment's manifest, and then its records.
