@@ -102,7 +102,9 @@ void check_lost_disks(Environment& environment, Cluster& cluster, TierChecker& t
     range.first = std::max(range.first, highest_surviving_start(cluster, name, victims));
   for (const TopicPartition& name : cluster.partitions()) {
     const image::PartitionState partition = cluster.metadata(name).state();
-    if (name.topic == ClientSide::topic && std::ranges::is_permutation(partition.replicas, victims))
+    if (!std::ranges::is_permutation(partition.replicas, victims)) continue;
+    tier.lose_local_copies(name);
+    if (name.topic == ClientSide::topic)
       tier.reader.lose_markers_from(name.index,
                                     cluster.log_of(partition.leader.value, name)->segments().start_offset());
   }

@@ -42,6 +42,7 @@ void TierChecker::check_copies(int broker, const TopicPartition& name, const log
   for (int64_t offset = log.log_start_offset(); offset < log.segments().start_offset(); ++offset) {
     const RemoteRecords::Uploaded* uploaded = remote.find(offset, log.leader_epochs());
     if ((uploaded && uploaded->copies > 0) || is_due_for_deletion(name, offset, uploaded)) continue;
+    if (reader.lost_in_both_tiers.contains({name, offset})) continue;
     if (!is_current) {  // The world may have run while this checker waited for the partition's lock.
       remote.update();
       return check_copies(broker, name, log, true);
@@ -50,6 +51,23 @@ void TierChecker::check_copies(int broker, const TopicPartition& name, const log
                                        "{} of broker {} starts at {} and locally at {}, and the bucket {} offset {}",
                                        name.text(), broker, log.log_start_offset(), log.segments().start_offset(),
                                        uploaded ? "no longer has" : "never had", offset);
+  }
+}
+
+// A replica verifies a copy when it deletes its own. So an offset that one of them has deleted is never excused.
+void TierChecker::lose_local_copies(const TopicPartition& name) {
+  const auto remote = remote_.find(name);
+  if (remote == remote_.end()) return;
+  int64_t start = 0;
+  for (const NodeId id : cluster_.metadata(name).state().replicas)
+    start = std::max(start, cluster_.log_of(id.value, name)->segments().start_offset());
+  const log::Log& log = *cluster_.log_of(cluster_.metadata(name).leader().value, name);
+  remote->second.update();
+  bool has_later_copy = false;
+  for (int64_t offset = log.log_end_offset() - 1; offset >= start; --offset) {
+    const RemoteRecords::Uploaded* uploaded = remote->second.find(offset, log.leader_epochs());
+    if (uploaded && uploaded->copies > 0) has_later_copy = true;
+    else if (has_later_copy) reader.lost_in_both_tiers.emplace(name, offset);
   }
 }
 

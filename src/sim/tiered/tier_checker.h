@@ -31,6 +31,8 @@ class TierChecker {
   void add_remote_records(const TopicPartition& name, const log::Log& log, ReplicaFiles& files);
   std::string different_producers();
   std::string pending_cleanup();
+  // All replicas are about to lose their disks. It records the holes of the bucket that only those disks cover.
+  void lose_local_copies(const TopicPartition& name);
 
   TierReader reader;
 

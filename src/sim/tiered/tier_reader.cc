@@ -67,11 +67,16 @@ std::pair<TierReader::Version, const log::Log*> TierReader::replica_of(const Sca
 void TierReader::fetch(Scan& scan) {
   const auto [version, log] = replica_of(scan);
   if (log) scan.position = std::max(scan.position, log->log_start_offset());
+  while (lost_in_both_tiers.contains({scan.name, scan.position})) ++scan.position;
   if (scan.fetches_left == 0 || scan.position >= scan.end) return;
   --scan.fetches_left;
   Clients& clients = workloads_.clients;
   wire::FetchRequest request{.max_wait_ms = 300, .min_bytes = 1, .max_bytes = 1 << 20};
-  request.isolation_level = scan.name.topic == ClientSide::topic ? 1 : 0;
+  // A hole may have had a marker, so the broker rightly refuses read_committed before it.
+  const auto hole = lost_in_both_tiers.lower_bound({scan.name, scan.position});
+  scan.reads_committed =
+      scan.name.topic == ClientSide::topic && (hole == lost_in_both_tiers.end() || hole->first != scan.name);
+  request.isolation_level = scan.reads_committed ? 1 : 0;
   const int32_t max_bytes = !environment_.calm && clients.random.chance(0.3) ? 200 : 1 << 20;
   request.topics.push_back(
       {.topic = scan.name.topic,
@@ -125,7 +130,7 @@ void TierReader::check(Scan& scan, const log::Log& log, const Fetched& fetched) 
     if (workloads_.clients.random.chance(0.05)) check_time_search(scan, batch);
     scan.position = std::max(scan.position, batch.next_offset());
   }
-  if (scan.name.topic == ClientSide::topic) check_outcomes(scan, fetched);
+  if (scan.reads_committed) check_outcomes(scan, fetched);
 }
 
 // All responses must agree on whether a batch is aborted, wherever they begin and whichever tier serves them.

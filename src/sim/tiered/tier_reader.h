@@ -25,6 +25,9 @@ class TierReader {
   // All replicas of that partition of the transactions lose their disks. A commit from that offset on may be undone.
   void lose_markers_from(int32_t index, int64_t offset);
 
+  // The store has lost these offsets while they were still local, and then all replicas have lost their disks.
+  std::set<std::pair<TopicPartition, int64_t>> lost_in_both_tiers;
+
  private:
   struct Scan {
     TopicPartition name;
@@ -32,6 +35,7 @@ class TierReader {
     int64_t position = 0;
     int64_t end = 0;
     int fetches_left = INT32_MAX;
+    bool reads_committed = false;  // in its last fetch
     ErrorCode last_error = ErrorCode::NONE;
     ClientConnection connection;
   };
