@@ -21,7 +21,7 @@ class Clients {
   // fetch sessions, so the load has no such first-time costs.
   explicit Clients(const Options& options);
 
-  // Starts the counts and latencies anew. Each record must be consumed, as it is after each of the other calls.
+  // Resets the counts and latencies. Each record must be consumed, as it is after each of the other calls.
   void reset_ledger() { ledger_ = {}; }
   Ledger& ledger() { return ledger_; }
 
