@@ -5,10 +5,13 @@ import argparse
 import json
 import select
 import sys
+import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from lib import records  # noqa: E402
+
+_output = threading.Lock()  # print writes the text and its newline separately, and kcat's events come from two threads.
 
 
 def arguments():
@@ -40,7 +43,8 @@ def consumed(offset, expected):
 
 
 def _event(**fields):
-    print(json.dumps(fields), flush=True)
+    with _output:
+        print(json.dumps(fields), flush=True)
 
 
 def assigned(partitions):
