@@ -50,7 +50,7 @@ class Tally:
     def summary(self) -> str:
         lines = []
         slowest = [f"{seconds:6.1f} s  {name}" for seconds, name in sorted(self.durations, reverse=True)[:10]]
-        for word, names in (("slowest:", slowest), ("failed:", self.failures), ("skipped:", self.skipped)):
+        for word, names in (("slowest:", slowest), ("skipped:", self.skipped), ("failed:", self.failures)):
             if names:
                 lines += [word, *(f"  {name}" for name in names)]
         return "\n".join([*lines, f"{self.passed} passed, {len(self.failures)} failed, {len(self.skipped)} skipped"])
