@@ -231,5 +231,36 @@ TEST_F(TieredUpload, the_quotas_hold_back_without_an_error) {
   EXPECT_EQ(error_of(fetch_at(1, 1)), ErrorCode::NONE);
 }
 
+TEST_F(TieredUpload, an_attempt_with_a_manifest_leaves_no_parts_of_an_interrupted_retry) {
+  begin();
+  fail_store(StoreFault::error, StoreOperation::head);
+  write_segments({"a"});
+  cluster_->run_for(20s);
+  ASSERT_EQ(keys(".rsm-manifest").size(), 1U);
+  const std::string attempt = keys(".log").at(0);
+  cluster_->restart(1, [&] {
+    cluster_->bucket.uploads[99].key = attempt;
+    cluster_->store_faults = nullptr;
+  });
+  ASSERT_TRUE(eventually([&] { return keys(attempt).empty() && is_offloaded(1); }));
+  EXPECT_TRUE(eventually([&] { return cluster_->bucket.uploads.empty(); }));
+}
+
+TEST_F(TieredUpload, the_deletion_of_a_finished_segment_lists_no_uploads) {
+  begin();
+  write_segments({"a"});
+  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
+  int listings = 0;
+  cluster_->store_faults = [&](StoreOperation operation, const std::string& /*key*/) {
+    listings += operation == StoreOperation::abort_uploads ? 1 : 0;
+    return StoreFault::none;
+  };
+  cluster_->set_config("t", "retention.bytes", "1");
+  cluster_->run_for(20s);
+  heal_store();
+  EXPECT_TRUE(keys().empty());
+  EXPECT_EQ(listings, 0);
+}
+
 }  // namespace tiered_upload_test
 }  // namespace castellan::broker

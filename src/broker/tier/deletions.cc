@@ -68,13 +68,13 @@ void Deletions::delete_next(const TopicIdPartition& id) {
   services_.metrics.add(segment->topic, Count::delete_requests);
   const bool has_news =
       headers.deletion == catalog::DeletionCause::topic_deleted && !services_.segments_of(id).is_topic_deleted();
-  if (segment->state == SegmentState::delete_started && !has_news) return remove_objects(segment);
+  if (segment->state == SegmentState::delete_started && !has_news) return remove_objects(segment, segment->state);
   // The record may be committed although its request fails.
   services_.distrusted[id].insert(segment->id);
   const auto on_published = [this, segment](const Result<void>& published) {
     // The upload may have finished meanwhile, with custom metadata that names its objects.
     const SegmentPtr started = published ? services_.find(*segment, SegmentState::delete_started) : nullptr;
-    if (started) remove_objects(started);
+    if (started) remove_objects(started, segment->state);
     else on_ended(segment, published);
   };
   services_.publish(*segment, SegmentState::delete_started, on_published, headers);
@@ -101,7 +101,7 @@ void Deletions::verify_replacement(Deletion& deletion) {
   });
 }
 
-void Deletions::remove_objects(const SegmentPtr& segment) {
+void Deletions::remove_objects(const SegmentPtr& segment, SegmentState state_before) {
   const auto on_removed = [this, segment](const Result<void>& removed) {
     removals_.release();
     if (!removed) return on_ended(segment, removed);
@@ -110,7 +110,7 @@ void Deletions::remove_objects(const SegmentPtr& segment) {
     services_.reader.forget(segment->id);
     services_.publish(*segment, SegmentState::delete_finished, std::bind_front(&Deletions::on_ended, this, segment));
   };
-  removals_.acquire([this, segment, on_removed] { services_.writer.remove(segment, on_removed); });
+  removals_.acquire([=, this] { services_.writer.remove(segment, state_before, on_removed); });
 }
 
 void Deletions::on_ended(const SegmentPtr& segment, const Result<void>& result) {

@@ -42,7 +42,7 @@ class Deletions {
 
   void delete_next(const TopicIdPartition& id);
   void verify_replacement(Deletion& deletion);
-  void remove_objects(const SegmentPtr& segment);
+  void remove_objects(const SegmentPtr& segment, SegmentState state_before);
   void on_ended(const SegmentPtr& segment, const Result<void>& result);
 
   Services& services_;

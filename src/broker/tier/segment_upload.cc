@@ -155,7 +155,8 @@ bool SegmentUpload::is_deleted() const {
 
 // Another broker has deleted the segment, perhaps before its last object arrived.
 void SegmentUpload::end_as_deleted() {
-  services_.writer.remove(std::make_shared<catalog::RemoteSegment>(segment_), [](const Result<void>& /*removed*/) {});
+  services_.writer.remove(std::make_shared<catalog::RemoteSegment>(segment_), SegmentState::copy_started,
+                          [](const Result<void>& /*removed*/) {});
   end(Outcome::deleted);
 }
 

@@ -179,7 +179,8 @@ Result<void> Rig::verify(const catalog::SegmentPtr& segment) {
 
 Result<void> Rig::remove(const catalog::SegmentPtr& segment) {
   Result<void> outcome = fail(ErrorCode::REQUEST_TIMED_OUT, "the removal has not ended");
-  writer().remove(segment, [&](Result<void> result) { outcome = std::move(result); });
+  writer().remove(segment, catalog::SegmentState::copy_started,
+                  [&](Result<void> result) { outcome = std::move(result); });
   settle();
   return outcome;
 }

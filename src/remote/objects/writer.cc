@@ -50,15 +50,13 @@ struct Writer::State {
     }));
   }
 
-  // A manifest proves that the upload has completed. Amazon prices a listing of uploads like a dozen of these requests.
-  void remove(const std::string& stem, const io::Done<>& done) {
-    const auto then_abort = [=, this](const Result<void>& removed) {
-      removed ? around.store.abort_uploads(stem + std::string(log_suffix), completions.on_loop(done)) : done(removed);
-    };
-    around.store.head(stem + std::string(manifest_suffix),
-                      completions.on_loop<uint64_t>([=, this](const Result<uint64_t>& manifest) {
-                        remove_objects(stem, 0, manifest ? done : io::Done<>(then_abort));
-                      }));
+  // Amazon prices a listing of uploads like a PUT. A manifest cannot spare it, because a failed attempt that has one
+  // may be written again.
+  void remove(const std::string& stem, bool was_finished, const io::Done<>& done) {
+    remove_objects(stem, 0, [=, this](const Result<void>& removed) {
+      if (!removed || was_finished) return done(removed);
+      around.store.abort_uploads(stem + std::string(log_suffix), completions.on_loop(done));
+    });
   }
 
   // The manifest goes first, so that a listing never shows a manifest without its segment.
@@ -101,12 +99,13 @@ void Writer::verify(const catalog::SegmentPtr& segment, const io::Done<>& done) 
   if (!state_->completions.is_stopped()) state_->verify(segment, false, done);
 }
 
-void Writer::remove(const catalog::SegmentPtr& segment, const io::Done<>& done) {
+void Writer::remove(const catalog::SegmentPtr& segment, catalog::SegmentState state_before, const io::Done<>& done) {
   if (state_->completions.is_stopped()) return;
   const std::string stem = key_stem(*segment, state_->around.settings.key_prefix);
-  if (!state_->guard) return state_->remove(stem, done);
-  state_->guard->confirm_removal(state_->completions.on_loop(
-      [=, this](const Result<void>& confirmed) { confirmed ? state_->remove(stem, done) : done(confirmed); }));
+  const auto on_confirmed = [=, this](const Result<void>& confirmed) {
+    confirmed ? state_->remove(stem, state_before == catalog::SegmentState::copy_finished, done) : done(confirmed);
+  };
+  state_->guard ? state_->guard->confirm_removal(state_->completions.on_loop(on_confirmed)) : on_confirmed({});
 }
 
 void Writer::stop() {

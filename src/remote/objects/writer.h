@@ -43,8 +43,9 @@ class Writer {
   // RESOURCE_NOT_FOUND or CORRUPT_MESSAGE: the remote copy is certainly bad. KAFKA_STORAGE_ERROR: that is unknown.
   void verify(const catalog::SegmentPtr& segment, const io::Done<>& done);
 
-  // It removes the three objects, the manifest first. Without a manifest it also aborts unfinished multipart uploads.
-  void remove(const catalog::SegmentPtr& segment, const io::Done<>& done);
+  // It removes the three objects, the manifest first. It also aborts unfinished multipart uploads, unless the catalog
+  // had the segment in copy_finished before this deletion.
+  void remove(const catalog::SegmentPtr& segment, catalog::SegmentState state_before, const io::Done<>& done);
 
   void stop();
 

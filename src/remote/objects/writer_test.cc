@@ -244,13 +244,6 @@ TEST(Writer, verify_does_not_blame_a_copy_for_an_outage_a_bad_download_or_a_miss
   EXPECT_TRUE(result.error().message.contains("needs the key pair first")) << result.error().message;
 }
 
-TEST(Writer, the_removal_of_a_complete_segment_lists_no_uploads) {
-  Rig rig;
-  must(rig.remove(rig.uploaded(usual_segment())));
-  EXPECT_TRUE(rig.bucket.objects.empty());
-  EXPECT_EQ(rig.count(Operation::abort_uploads, ""), 0);
-}
-
 TEST(Writer, a_removal_that_fails_leaves_no_manifest_without_its_segment) {
   Rig rig;
   const auto segment = rig.uploaded(usual_segment());
