@@ -57,7 +57,8 @@ pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(DEFLATE REQUIRED IMPORTED_TARGET libdeflate)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(KERBEROS REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
-set_property(TARGET PkgConfig::KERBEROS PROPERTY INTERFACE_INCLUDE_DIRECTORIES "")  # its headers are in the usual place too
+# Its headers are in the usual place too. From the second run on, CMake also has their folder among the options.
+set_target_properties(PkgConfig::KERBEROS PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "" INTERFACE_COMPILE_OPTIONS "")
 pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # only its headers: it is loaded when needed (auth/tls/curl.h)
 pkg_check_modules(EDIT REQUIRED libedit)  # likewise (tools/shell/line_editor.h)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
