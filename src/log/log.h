@@ -157,6 +157,10 @@ class Log {
   TruncationCost truncation_cost(int64_t offset) const;
   // Empties the log; it goes on at `offset`.
   Result<void> truncate_fully_and_start_at(int64_t offset);
+  // Skips the offsets up to `known_end`, whose records are lost.
+  Result<void> continue_at(int64_t known_end, WallTime now);
+  // open() leaves that call to the owner if the remote tier may have those records. This is its offset, or 0.
+  int64_t lost_end() const { return lost_end_; }
   // Moves the log start forward (DeleteRecords, snapshots); not beyond the high watermark. The caller has it in the directory's
   // checkpoint before it answers. Segments below are deleted by the next delete_old_segments.
   Result<void> advance_log_start(int64_t offset);
@@ -183,7 +187,6 @@ class Log {
   Log(io::FileSystem& files, std::string directory, const LogConfig& config);
 
   Result<void> recover(const OpenOptions& options);
-  Result<void> continue_at(int64_t known_end, WallTime now);
   Result<void> maybe_roll(size_t incoming, int64_t first_offset, int64_t last_offset, int64_t timestamp, WallTime now);
   Result<void> roll_at(int64_t base_offset, WallTime now);
   // `batches_` describes `bytes`.
@@ -199,6 +202,7 @@ class Log {
   LocalTier local_{parts_};
   std::vector<BatchPlace> batches_;  // of the append at hand
   int64_t last_flush_ms_ = 0;
+  int64_t lost_end_ = 0;
 };
 
 // --- log_copy.cc: for a reader that copies or replays

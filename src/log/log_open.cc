@@ -50,6 +50,7 @@ Result<void> Log::recover(const OpenOptions& options) {
     TRY_VOID(recovery.load_producers());  // A roll writes their snapshot.
     TRY_VOID(continue_at(recovery.known_end(), options.now));
   }
+  if (log_end_offset() < options.known_end) lost_end_ = options.known_end;
   TRY_VOID(recovery.finish());
   // If the flush fails, the marks stay, and the next open does the same work again.
   if ((has_lost_end || plan.rebuild_from || !findings.old_marks.empty()) && flush()) {

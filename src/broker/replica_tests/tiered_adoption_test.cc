@@ -6,7 +6,6 @@
 #include <ranges>
 
 #include "broker/testing/test_tiered_cluster.h"
-#include "metadata/image/apply.h"
 #include "protocol/record/control.h"
 #include "remote/objects/format/cluster_objects.h"
 #include "remote/objects/format/manifest.h"
@@ -107,7 +106,6 @@ class TieredAdoption : public TieredTest {
 
 TEST_F(TieredAdoption, replicas_with_new_disks_continue_behind_the_archive) {
   replace_disks();
-  fail_store(StoreFault::error, StoreOperation::list);
   cluster_->elect("t", 1, {1});
   expect_log({"a", "b", "c"});
 }
@@ -131,10 +129,9 @@ TEST_F(TieredAdoption, a_complete_upload_counts_although_the_catalog_lacks_its_e
   expect_log({"a", "b", "c", "-", "d"});
 }
 
-TEST_F(TieredAdoption, such_an_upload_needs_no_listing_and_no_choice_of_a_history) {
+TEST_F(TieredAdoption, such_an_upload_needs_no_choice_of_a_history) {
   lose_disks_during_upload();
   split_histories();
-  fail_store(StoreFault::error, StoreOperation::list);
   cluster_->elect("t", 1, {1});
   expect_log({"a", "b", "c", "-", "d"});
 }
@@ -159,19 +156,20 @@ TEST_F(TieredAdoption, the_wait_for_the_store_survives_a_restart) {
   expect_log({"a", "b", "c"});
 }
 
-TEST_F(TieredAdoption, an_unclean_leader_that_has_never_fetched_continues_behind_the_archive) {
-  begin({1, 2});
-  leave_out(2);
-  write_segments({"a", "b"});
-  ASSERT_TRUE(eventually([&] { return is_offloaded(1); }));
-  wire::PartitionChangeRecord change{.partition_id = 0, .topic_id = cluster_->image.topics.by_name("t")->id.value};
-  change.leader_recovery_state = static_cast<int8_t>(image::LeaderRecoveryState::RECOVERING);
-  TestBroker::must(image::apply(cluster_->image, {.version = 1, .message = change}, cluster_->image.last_offset + 1));
-  cluster_->grants = false;  // The test's controller never ends a recovery.
-  leave_out(1);
-  cluster_->reconnect(2);
-  cluster_->run_for(10s);
-  EXPECT_EQ(consume(2), (Values{"a", "b"}));
+TEST_F(TieredAdoption, segments_that_the_catalog_has_lost_count_beside_its_others) {
+  ASSERT_TRUE(cluster_->partition(3, "__remote_log_metadata").log()->advance_log_start(4));
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  expect_log({"a", "b", "c"});
+}
+
+TEST_F(TieredAdoption, an_empty_leader_waits_while_all_its_objects_are_absent) {
+  const auto all = lose_segments();
+  replace_disks();
+  cluster_->elect("t", 1, {1});
+  expect_refusals();
+  cluster_->bucket.objects = all;
+  expect_log({"a", "b", "c"});
 }
 
 TEST_F(TieredAdoption, an_empty_leader_does_not_choose_between_histories_of_other_lineages) {
@@ -193,28 +191,17 @@ TEST_F(TieredAdoption, an_empty_leader_waits_in_a_wrong_bucket) {
   expect_log({"a", "b", "c"});
 }
 
-TEST_F(TieredAdoption, it_does_so_without_the_catalog_too) {
+TEST_F(TieredAdoption, it_does_so_without_the_catalog_and_beside_new_topics_too) {
   const auto right = std::exchange(cluster_->bucket.objects, {});
   replace_disks();
   lose_catalog();
   cluster_->elect("t", 1, {1});
+  for (const int32_t broker : {1, 3})
+    cluster_->create_topic(fmt::format("new{}", broker), {broker}, {{"remote.storage.enable", "true"}});
   expect_refusals();
   EXPECT_TRUE(cluster_->bucket.objects.empty());
   cluster_->bucket.objects = right;
   expect_log({"a", "b", "c"});
-}
-
-TEST_F(TieredAdoption, an_empty_leader_beside_a_whole_log_does_not_keep_a_new_cluster_from_its_bucket) {
-  begin({1, 2});
-  fail_store(StoreFault::error);
-  cluster_->bucket.objects.clear();
-  cluster_->restart(3, [] {});
-  replace_disks();
-  cluster_->elect("t", 1, {1});
-  cluster_->create_topic("whole", {1}, {{"remote.storage.enable", "true"}});
-  expect_refusals();
-  heal_store();
-  expect_log({});
 }
 
 TEST_F(TieredAdoption, an_empty_leader_of_a_replaced_cluster_begins_only_if_the_bucket_has_none_of_its_objects) {

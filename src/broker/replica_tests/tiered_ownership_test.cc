@@ -234,11 +234,13 @@ TEST_F(TieredOwnership, after_the_loss_of_the_catalog_only_a_bucket_with_segment
 
 TEST_F(TieredOwnership, a_bucket_without_an_owner_is_claimed_also_after_failed_requests) {
   for (const auto& [fault, operation] : {std::pair(StoreFault::error, StoreOperation::get),
+                                         {StoreFault::error, StoreOperation::list},
                                          {StoreFault::error, StoreOperation::put},
                                          {StoreFault::lose, StoreOperation::put}}) {
     begin_with_segments();
     std::erase_if(contents(), [](const auto& object) { return object.first.starts_with("castellan/"); });
-    fail_store(fault, operation, operation == StoreOperation::get ? ".rsm-manifest" : owner_key());
+    const std::string suffix = operation == StoreOperation::get ? ".rsm-manifest" : "";
+    fail_store(fault, operation, operation == StoreOperation::put ? owner_key() : suffix);
     restart();
     expect_only_reads();
     heal_store();

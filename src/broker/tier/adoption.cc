@@ -39,9 +39,10 @@ bool subtract_range(OffsetRanges& ranges, int64_t start, int64_t end) {
 
 }  // namespace
 
-void Adoption::search(const Partition& partition, io::Done<Segments> done) {
-  waiting_.emplace_back(client_.prefix() + objects::partition_folder(partition.topic(), partition.id()) + "/",
-                        std::move(done));
+void Adoption::search(const Partition& partition, Accepted accepted, const io::Done<Segments>& done) {
+  waiting_.emplace_back(
+      client_.prefix() + objects::partition_folder(partition.topic(), partition.id()) + "/",
+      [=, this](Result<objects::FoundLineages> found) { done(own_segments(std::move(found), accepted)); });
   start_searches();
 }
 
@@ -52,7 +53,7 @@ void Adoption::start_searches() {
     const auto end = [this, done = waiting_.front().second](Result<objects::FoundLineages> found) {
       --running_searches_;
       start_searches();
-      done(own_segments(std::move(found)));
+      done(std::move(found));
     };
     client_.list(waiting_.front().first, [this, end](const Result<objects::StoreClient::Listing>& listing) {
       listing ? objects::find_lineages(client_, *listing, end) : end(unexpected(listing.error()));
@@ -60,13 +61,15 @@ void Adoption::start_searches() {
   }
 }
 
-Result<Adoption::Segments> Adoption::own_segments(Result<objects::FoundLineages> found) const {
+Result<Adoption::Segments> Adoption::own_segments(Result<objects::FoundLineages> found, Accepted accepted) const {
   if (!found) return unexpected(found.error());
   std::vector<objects::Lineage>& lineages = found->lineages;
   const size_t count = lineages.size();
   if (count == 0) return Segments();
-  if (count > 1) std::erase_if(lineages, [this](const auto& one) { return one.id != ownership_.lineage(); });
+  if (count > 1 || accepted == Accepted::own_lineage)
+    std::erase_if(lineages, [this](const auto& one) { return one.id != ownership_.lineage(); });
   if (lineages.size() == 1) return std::move(lineages.front().segments);
+  if (accepted == Accepted::own_lineage) return Segments();
   return fail(ErrorCode::INVALID_REQUEST,
               "the bucket has {} histories of it. `castellan restore replica` lists them. Move the objects of the "
               "unwanted ones out of the partition's folder",
@@ -111,7 +114,7 @@ void Adoption::fill_gaps(const Partition& leader) {
   find_complete_uploads(leader.id(), [this, log = leader.log_id()](const Result<Segments>& uploads) {
     const Partition* same = services_.partitions.still_with(log);
     if (!same || !uploads || !gap_fillers(*same, *uploads).empty()) return on_found(log, uploads);
-    search(*same, std::bind_front(&Adoption::on_found, this, log));
+    search(*same, Accepted::only_history_too, std::bind_front(&Adoption::on_found, this, log));
   });
 }
 

@@ -30,9 +30,12 @@ class Adoption {
   // The next call of fill_gaps searches at once.
   void reset_pause(const TopicIdPartition& id) { pauses_.erase(id); }
 
-  // The partition's complete segments of this cluster's lineage, in the order of their uploads. A few searches run at
-  // a time. INVALID_REQUEST: the bucket has several lineages, and none is known to be this cluster's.
-  void search(const Partition& partition, io::Done<Segments> done);
+  enum class Accepted : uint8_t {
+    own_lineage,       // The last segment must name this cluster's lineage. Otherwise the result is empty.
+    only_history_too,  // INVALID_REQUEST: the bucket has several histories, and none is known to be this cluster's.
+  };
+  // The complete segments of one history of the partition, in the order of their uploads. A few searches run at a time.
+  void search(const Partition& partition, Accepted accepted, const io::Done<Segments>& done);
   // The catalog's unfinished uploads whose objects are complete. `done` runs at once if there is none to verify.
   void find_complete_uploads(const TopicIdPartition& id, const io::Done<Segments>& done);
   // Those of the segments whose objects are complete, likewise.
@@ -49,7 +52,7 @@ class Adoption {
   };
 
   void start_searches();
-  Result<Segments> own_segments(Result<objects::FoundLineages> found) const;
+  Result<Segments> own_segments(Result<objects::FoundLineages> found, Accepted accepted) const;
   void verify_uploads(const std::shared_ptr<Segments>& uploads, size_t index, const io::Done<Segments>& done);
   Segments gap_fillers(const Partition& leader, const Segments& candidates) const;
   void on_found(const store::LogId& log, const Result<Segments>& found);
@@ -58,7 +61,7 @@ class Adoption {
   Services& services_;
   objects::StoreClient& client_;
   const Ownership& ownership_;
-  std::deque<std::pair<std::string, io::Done<Segments>>> waiting_;  // with their folders
+  std::deque<std::pair<std::string, io::Done<objects::FoundLineages>>> waiting_;  // with their folders
   int running_searches_ = 0;
   std::set<TopicIdPartition> filling_;
   std::map<TopicIdPartition, Pause> pauses_;

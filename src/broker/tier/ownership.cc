@@ -26,7 +26,10 @@ std::string Ownership::metadata_folder() const {
 }
 
 void Ownership::on_image() {
-  if (!first_offset_) first_offset_ = context_.image().last_offset.value;
+  if (!first_offset_) {
+    first_offset_ = context_.image().last_offset.value;
+    first_id_ = catalog_id();
+  }
   if (catalog_id() != id_) check();
 }
 

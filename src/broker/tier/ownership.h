@@ -20,7 +20,7 @@ namespace castellan::tier {
 enum class Standing : uint8_t {
   unknown,    // No check has succeeded yet.
   owner,      // Only this one allows changes.
-  misplaced,  // The store lacks the cluster's segments, and has no current owner object.
+  misplaced,  // The store has no current owner object, and its segments are not those of the catalog.
   restored,   // The cluster was restored from the bucket, and has not taken it over.
   replaced,   // Another cluster has taken over, or has continued this cluster's metadata log.
 };
@@ -79,6 +79,10 @@ class Ownership final : public objects::Writer::Guard {
   void find_any(std::vector<SegmentPtr> segments, std::string_view suffix, const Step& if_found);
   void list_any(std::vector<std::string> folders);
   void refuse_misplaced(std::string_view missing);
+  void claim_without_tiered_topic();
+  // A cluster that writes no owner object may still use the store. Its later uploads are the only sign of it.
+  void claim_unless_continued();
+  void look_for_later_uploads(std::vector<SegmentPtr> samples);
   void claim();
 
   Services& services_;
@@ -89,6 +93,7 @@ class Ownership final : public objects::Writer::Guard {
   Standing standing_ = Standing::unknown;
   Uuid lineage_;
   std::optional<int64_t> first_offset_;        // of this process's first image
+  TopicId first_id_;                           // of the catalog in that image
   objects::MetadataPosition compared_;         // This broker has last searched for this position, or written it.
   PositionOrigin origin_{};                    // of that position
   std::optional<MonotonicTime> confirmed_at_;  // Invariant: it is set exactly for an owner.

@@ -6,6 +6,7 @@
 
 #include "broker/tier/ownership.h"
 #include "broker/tier/topic_descriptions.h"
+#include "broker/tier/unknown_uploads.h"
 #include "common/base/saturating.h"
 #include "remote/objects/format/keys.h"
 #include "replica/manager/recovery/archive_wait.h"
@@ -33,10 +34,10 @@ std::optional<TopicId> topic_to_look_up(const image::Image& image) {
 // A new catalog gives the cluster a new owner id, which must not end the standing of a second cluster.
 void Ownership::compare_earlier_owner() {
   const std::optional<TopicId> topic = topic_to_look_up(context_.image());
-  if (!topic) return claim();
+  if (!topic) return claim_without_tiered_topic();
   const auto without_earlier_owner = [this, is_tiered = is_tiered_topic(context_.image(), *topic)](const Error& error) {
     if (!objects::may_be_absent(error)) return postpone(error);
-    is_tiered ? sample_catalog() : claim();
+    is_tiered ? sample_catalog() : claim_without_tiered_topic();
   };
   const auto on_owner = [=, this](const Result<objects::Owner>& owner) {
     if (!owner) return without_earlier_owner(owner.error());
@@ -80,15 +81,14 @@ void Ownership::sample_catalog() {
   const auto newest = newest_segments();
   if (!newest) return postpone(newest.error());
   if (newest->empty()) return sample_leaders();
-  const Step claim_store = [this] { claim(); };
-  const Step sample = [=, this] { find_any(*newest, objects::manifest_suffix, claim_store); };
+  const Step sample = [=, this] { find_any(*newest, objects::manifest_suffix, [this] { claim_unless_continued(); }); };
   const std::string prefix = prefix_of(*newest->back());
   if (prefix == client_.prefix()) return sample();
   // The owner object is still at the earlier prefix.
   const auto on_owner = [=, this](const Result<objects::Owner>& owner) {
     if (!owner) return objects::may_be_absent(owner.error()) ? sample() : postpone(owner.error());
     lineage_ = owner->lineage;
-    compare(*owner, context_.now().monotonic, claim_store);
+    compare(*owner, context_.now().monotonic, [this] { claim(); });
   };
   client_.download<objects::Owner>(objects::owner_key(prefix, id_), {0, objects::max_cluster_object_bytes},
                                    objects::decode_owner, on_owner);
@@ -108,23 +108,26 @@ void Ownership::sample_later_segments(const objects::Owner& owner) {
 // The catalog has no segment, but it may have lost its records. Only a leader's log shows whether there are none.
 void Ownership::sample_leaders() {
   std::vector<std::string> offloaded, lost;  // the folders of such leaders
-  bool has_whole_log = false;
+  int32_t highest_epoch = 0;
+  int32_t highest_whole_epoch = -1;  // among this broker's leaders that have their whole logs
   for (const auto& [id, topic] : context_.image().topics.by_id) {
     if (!is_tiered_topic(context_.image(), id)) continue;
     for (const auto& [index, partition] : topic.partitions) {
+      highest_epoch = std::max(highest_epoch, partition.leader_epoch().value);
       if (partition.leader() != context_.node_id || offloaded.size() == max_store_samples) continue;
       Partition* leader = services_.partitions.unstalled_from({id, index});
       if (!leader || leader->id() != TopicIdPartition{id, index} || leader->offline() || !leader->leads()) continue;
       const std::string folder = client_.prefix() + objects::partition_folder(topic.name, leader->id()) + "/";
       if (leader->log()->local().has_remote_prefix()) offloaded.push_back(folder);
-      else if (!store::awaits_archive(*leader)) has_whole_log = true;
+      else if (!store::awaits_archive(*leader) || !leader->replica().has_lost_records())
+        highest_whole_epoch = std::max(highest_whole_epoch, leader->leader_epoch());
       else if (lost.size() < max_store_samples) lost.push_back(folder);
     }
   }
   if (!offloaded.empty()) return list_any(std::move(offloaded));
-  // An empty leader also waits after a crash of a cluster that has never uploaded. Only a new disk leaves no whole log.
-  if (has_whole_log) return claim();
   if (!lost.empty()) return list_any(std::move(lost));
+  // A partition in its first epoch may have been created after the others have lost their disks.
+  if (highest_whole_epoch >= std::min(highest_epoch, 1)) return claim();
   postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "a leader of a tiered partition must write it"});
 }
 
@@ -156,6 +159,41 @@ void Ownership::refuse_misplaced(std::string_view missing) {
          fmt::format("neither a current owner object nor its newest segments are under rsm.config.key.prefix={} ({}). "
                      "Correct the bucket or the prefix. If the objects are lost, run `castellan restore take-over`",
                      client_.prefix(), missing));
+}
+
+// The catalog can still have the segments of deleted topics, and an owner would remove them.
+void Ownership::claim_without_tiered_topic() {
+  if (id_ != first_id_ || services_.metadata.has_read_all()) return claim_unless_continued();
+  postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "the catalog is being loaded"});
+}
+
+void Ownership::claim_unless_continued() {
+  std::vector<SegmentPtr> samples;
+  for (const auto& [id, segments] : services_.metadata.catalog().partitions()) {
+    if (segments.newest_finished() && services_.metadata.has_read(id)) samples.push_back(segments.newest_finished());
+  }
+  std::ranges::sort(samples, std::greater(), &catalog::RemoteSegment::event_timestamp);
+  samples.resize(std::min(samples.size(), max_store_samples));
+  look_for_later_uploads(std::move(samples));
+}
+
+void Ownership::look_for_later_uploads(std::vector<SegmentPtr> samples) {
+  if (samples.empty()) return claim();
+  const SegmentPtr sample = samples.back();
+  samples.pop_back();
+  const std::string folder = prefix_of(*sample) + objects::partition_folder(sample->topic, sample->partition) + "/";
+  client_.list(folder, [=, this](const Result<objects::StoreClient::Listing>& listing) {
+    if (!listing) return objects::is_denied(listing.error()) ? claim() : postpone(listing.error());
+    // This cluster publishes the start of each upload before its objects, so the catalog is read after the listing.
+    services_.metadata.catch_up(sample->partition, [=, this] {
+      const int64_t start = last_unknown_upload(*listing, services_.segments_of(sample->partition)).value_or(-1);
+      if (start < sample->end_offset) return look_for_later_uploads(samples);
+      refuse(Standing::misplaced,
+             fmt::format("{} has a later segment at offset {} that this cluster has not uploaded, as after a start "
+                         "from a backup. If no other cluster uses the bucket, run `castellan restore take-over`",
+                         folder, start));
+    });
+  });
 }
 
 // The object is read back, because the next start would take a lost write for a wrong prefix.

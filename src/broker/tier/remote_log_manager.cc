@@ -120,6 +120,7 @@ void RemoteLogManager::forget(const TopicIdPartition& id) {
   if (replicas_.erase(id) == 0) return;
   metrics_.clear(id);
   metrics_.clear_overdue(id);
+  empty_leaders_.forget(id);
   first_snapshots_.forget(id);
   local_retention_.forget(id);
 }

@@ -67,9 +67,13 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
   if (partition->config().remote.is_enabled) store_log_start(*partition);
   replicas_[id].leads = partition->leads();
   descriptions_.on_visit(*partition, surroundings_.has_lease());
-  // Nothing is uploaded before the catalog exists, and a cluster with too few brokers never creates it.
   if (store::awaits_archive(*partition) && !context_.image().topics.by_name(catalog::metadata_topic))
-    store::end_archive_wait(context_, *partition);
+    return empty_leaders_.visit(*partition);
+  if (store::awaits_archive(*partition) && replicas_[id].reports_stall &&
+      replicas_[id].catalog == Replica::Catalog::loading) {
+    context_.lines.warn(fmt::format("{} may lack uploaded records, and serves nothing until it has read {}-{}",
+                                    partition->name(), catalog::metadata_topic, metadata_.index_of(id)));
+  }
   if (!catch_up(*partition, replicas_[id]) && !replicas_[id].reports_stall) return;
 
   // The age of a segment is in its index, which may be cold.

@@ -92,7 +92,14 @@ int64_t restart_offset(const Findings& findings, const OpenOptions& options, con
   if (!findings.index_files.empty()) active = findings.index_files.rbegin()->first;
   if (findings.manifest && !findings.manifest->segments.empty())
     active = std::max(active.value_or(0), findings.manifest->segments.rbegin()->second.end_offset);
-  return std::max(options.log_start_offset, active.value_or(options.known_end));
+  return std::max(options.log_start_offset, active.value_or(options.is_reopened ? options.known_end : 0));
+}
+
+bool may_be_behind_remote_tier(const Findings& findings, const OpenOptions& options, const LogConfig& config,
+                               int64_t witnessed_end) {
+  if (!config.is_tiered || !options.only_replica || options.is_reopened) return false;
+  const bool is_empty = findings.segments.empty() && witnessed_end <= options.log_start_offset;
+  return is_empty || witnessed_end < options.recovery_point;
 }
 
 // The first row that fits decides.

@@ -70,6 +70,10 @@ Plan decide(const Findings& findings, const OpenOptions& options, const LogConfi
 
 // The base offset of the new segment of a folder that has none.
 int64_t restart_offset(const Findings& findings, const OpenOptions& options, const LogConfig& config);
+// The folder of an only replica is empty or an old copy, so a gap up to OpenOptions::known_end could hide remote
+// records. `witnessed_end` is the highest offset that any of its files records.
+bool may_be_behind_remote_tier(const Findings& findings, const OpenOptions& options, const LogConfig& config,
+                               int64_t witnessed_end);
 
 struct Flaw {
   enum class Kind : uint8_t { invalid_bytes, missing_offsets };

@@ -30,12 +30,12 @@ Result<void> Recovery::restore() {
   if (log_.config.is_tiered && options_.log_start_offset < segments.first_offset())
     log_.remote_start = options_.log_start_offset;
   TRY_VOID(epochs_.load());
-  known_end_ = options_.known_end;
   if (options_.only_replica) {
     const auto last_epoch = epochs_.cache().latest();
-    known_end_ = std::max({known_end_, findings_.witnessed_end, last_epoch ? last_epoch->start_offset : 0,
+    known_end_ = std::max({findings_.witnessed_end, last_epoch ? last_epoch->start_offset : 0,
                            findings_.manifest ? findings_.manifest->synced_end : 0});
   }
+  const int64_t witnessed_end = std::exchange(known_end_, std::max(known_end_, options_.known_end));
   // The manifest may know segments behind the last file. They are fetched again, or known_end_ passes over them.
   TRY_VOID(log_.manifest.truncate(segments.active_offset()));
   for (const DamagedRange& range : options_.known_damage) log_.integrity.add_known(range);
@@ -45,6 +45,8 @@ Result<void> Recovery::restore() {
   log_.recovery_point =
       plan_.scan_from ? std::min({plan_.recovery_point, plan_.rebuild_from.value_or(INT64_MAX), segments.end_offset()})
                       : segments.end_offset();
+  if (may_be_behind_remote_tier(findings_, options_, log_.config, std::max(witnessed_end, segments.end_offset())))
+    known_end_ = witnessed_end;
   const int64_t end = std::max(segments.end_offset(), known_end_);
   TRY(const bool epochs_changed, epochs_.finish(log_.log_start_offset(), end));
   if (epochs_changed) log_.is_unchanged_since_clean_stop = false;

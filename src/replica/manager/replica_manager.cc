@@ -254,8 +254,7 @@ void ReplicaManager::update(const image::Topic& topic, int32_t index, const imag
   const bool rebuilt = !fresh && make_lost_folder(*slot, metadata);
   if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline() &&
       !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata)) {
-    if (slot->replica().folder() == Replica::Folder::shortened) set_loss_mark(context_, *slot, false);
-    slot->step(Replica::InSync{});
+    mark_in_sync(context_, *slot);
   }
   // The controller elects when it learns of a directory, but from its earlier state. So the report is sent twice.
   const auto assigned = metadata.directory_of(context_.node_id);

@@ -34,7 +34,7 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   logs_.sync_renamed();
   ++directory.partitions;
   partition.set_log(context_.now().monotonic, std::move(log), directory.path);
-  if (partition.replica().folder() == Replica::Folder::shortened) set_loss_mark(context_, partition, true);
+  write_loss_mark(context_, partition);
   partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);

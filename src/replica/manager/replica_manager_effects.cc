@@ -45,6 +45,18 @@ Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span
   return appended;
 }
 
+Result<void> ReplicaManager::skip_lost_offsets(Partition& partition, int64_t end) {
+  const auto ready = prepare_append(partition);
+  auto skipped = ready ? partition.log()->continue_at(end, context_.now().wall) : ready;
+  if (skipped) {
+    flusher_.flush(partition);
+    after_append(partition);
+  } else if (skipped.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
+    on_append_error(partition, skipped.error());
+  }
+  return skipped;
+}
+
 Result<int64_t> ReplicaManager::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
   TRY(const auto appended, append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator));

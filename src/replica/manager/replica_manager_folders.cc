@@ -51,11 +51,9 @@ void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, 
     logging::server.info("{} is online again", partition.name());
     context_.metrics.log_recoveries.add();
   }
-  if (partition.replica().folder() == Replica::Folder::present &&
-      (lacks_synced || partition.replica().is_incomplete())) {
-    partition.step(Replica::FolderMissing{Replica::Folder::shortened});
-    set_loss_mark(context_, partition, true);
-  }
+  if (partition.replica().folder() == Replica::Folder::recreated) write_loss_mark(context_, partition);
+  else if (lacks_synced || partition.replica().is_incomplete() || partition.log()->lost_end() > 0)
+    mark_folder(context_, partition, Replica::Folder::shortened);
   collect_removals(partition);
   note_damage(partition);
   lower_checkpoints(partition);
@@ -76,7 +74,7 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
   if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
   partition.reopening()->options = options;
   const auto folder = directory.state->folder_path(partition.topic_partition());
-  if (has_loss_mark(context_, folder)) partition.step(Replica::FolderMissing{Replica::Folder::shortened});
+  if (const auto marked = read_loss_mark(context_, folder)) partition.step(Replica::FolderMissing{*marked});
   if (is_relied_on(context_.node_id, metadata)) {
     // A running broker does not register again, so a replica that has lost records must resign.
     if (all_opened_) partition.reopening()->expected_end = options.recovery_point;

@@ -34,8 +34,8 @@ bool is_folder_due(const Eligibility& eligibility, Replica::Folder folder) {
 
 wire::LogReport report_log(const Replica& replica, const std::optional<LogOutline>& log) {
   using enum wire::LogCondition;
-  const bool has_new_folder =
-      replica.folder() != Replica::Folder::present && replica.folder() != Replica::Folder::shortened;
+  using enum Replica::Folder;
+  const bool has_new_folder = replica.folder() == lost || replica.folder() == deferred || replica.folder() == recreated;
   if (has_new_folder && (!log || log->end == 0)) return {.condition = replaced};
   if (!log) return {.condition = offline};
   wire::LogReport report{.condition = log->is_damaged ? damaged : intact,

@@ -71,7 +71,7 @@ ReplicaActions Replica::step(const Event& event) {
       },
 
       [&](const InSync&) {
-        if (folder_ == Folder::recreated || folder_ == Folder::shortened) folder_ = Folder::present;
+        if (folder_ != Folder::lost && folder_ != Folder::deferred) folder_ = Folder::present;
       },
       [&](const MatchedLeader& matched) { matched_epoch_ = matched.leader_epoch; },
   };

@@ -86,6 +86,8 @@ class Replica {
     recreated,
     // Its log ends below the recovery point, and the replica has not been in the ISR since.
     shortened,
+    // It leads a tiered partition in place of a last leader that may have uploaded more. No loss is known yet.
+    unconfirmed,
   };
 
   // --- events that change the phase
@@ -157,7 +159,9 @@ class Replica {
   bool has_resigned() const { return last_report_.as_lost; }
 
   // It is known to lack records that it has acknowledged.
-  bool has_lost_records() const { return is_incomplete_ || folder_ != Folder::present; }
+  bool has_lost_records() const {
+    return is_incomplete_ || (folder_ != Folder::present && folder_ != Folder::unconfirmed);
+  }
 
   Folder folder() const { return folder_; }
   bool is_sealed() const { return is_sealed_; }

@@ -57,7 +57,7 @@ void TierChecker::check_copies(int broker, const TopicPartition& name, const log
 // A replica verifies a copy when it deletes its own. So an offset that one of them has deleted is never excused.
 void TierChecker::lose_local_copies(const TopicPartition& name) {
   const auto remote = remote_.find(name);
-  if (remote == remote_.end()) return;
+  if (remote == remote_.end() || !environment_.plan.has(Disturbance::lost_object)) return;
   int64_t start = 0;
   for (const NodeId id : cluster_.metadata(name).state().replicas)
     start = std::max(start, cluster_.log_of(id.value, name)->segments().start_offset());

@@ -162,7 +162,7 @@ class BucketOwner(TieredCase):
 
     def test_a_backup_only_reads_also_after_its_metadata_log_has_lost_the_position(self):
         short_log = {"metadata.log.max.record.bytes.between.snapshots": 1000, "metadata.log.segment.ms": 1000}
-        short_log |= {"metadata.max.retention.ms": 2000, "metadata.max.idle.interval.ms": 20}
+        short_log |= {"metadata.max.idle.interval.ms": 20}
         node = self.production(self.new_node(folder_settings(self.root) | short_log))
         node.stop()
         backup = shutil.copytree(node.data, node.folder / "backup")
@@ -172,7 +172,14 @@ class BucketOwner(TieredCase):
         backup.rename(node.data)
         owner = next(self.root.glob("tiered/castellan/owners/*")).read_text()
         position, before = json.loads(owner.splitlines()[0])["metadataOffset"], self.contents()
-        self.wait_refusal(node.start(), "a start from a backup")
+
+        def catalog_bytes():
+            return sum(path.stat().st_size for path in node.data.glob(CATALOG + "-*/*.log"))
+
+        without_lineage = catalog_bytes()
+        node.start()
+        wait_until(lambda: catalog_bytes() > without_lineage, 90, node.log_tail)
+        node.restart(properties={"metadata.max.retention.ms": 2000})
         metadata = node.data / "__cluster_metadata-0"
         wait_until(lambda: min(int(path.stem) for path in metadata.glob("*.log")) > position, 90, node.log_tail)
         node.stop()
@@ -180,6 +187,24 @@ class BucketOwner(TieredCase):
         with node.start().connect() as connection:
             self.assertEqual(connection.delete_topic("t"), 0)
         wait_until(lambda: "a start from a backup" in node.log_text(), 30, node.log_tail)
+        self.assertEqual(self.contents(), before)
+
+    def test_a_backup_does_not_claim_a_bucket_that_an_earlier_release_has_continued(self):
+        node = self.production()
+        node.stop()
+        backup = shutil.copytree(node.data, node.folder / "backup")
+        self.offload(node.start())
+        node.stop()
+        shutil.rmtree(self.root / "tiered/castellan")
+        shutil.rmtree(node.data)
+        backup.rename(node.data)
+        before = self.contents()
+        with node.start().connect() as connection:
+            self.assertEqual(connection.delete_topic("t"), 0)
+        node.stop()
+        node.log_path.unlink()
+        node.start()
+        wait_until(lambda: "that this cluster has not uploaded" in node.log_text(), 30, node.log_tail)
         self.assertEqual(self.contents(), before)
 
     def test_an_outdated_leader_without_checkpoints_names_the_remedy(self):

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// A leader of a tiered partition that has lost its log, or the end of it, *awaits its archive*: it serves nothing until
+// A leader of a tiered partition that may lack uploaded records *awaits its archive*: it serves nothing until
 // broker/tier has let it continue behind the remote segments. It would otherwise give their offsets to new records.
 //
 // The loss mark (loss_mark.h) stays meanwhile, so the wait survives a restart.

@@ -11,28 +11,59 @@ namespace castellan::store {
 
 namespace {
 
-std::string loss_mark_in(const std::string& folder) { return io::join(folder, "castellan.records-lost"); }
+constexpr std::string_view lost_records_mark = "castellan.records-lost";
+constexpr std::string_view unconfirmed_mark = "castellan.archive-unchecked";
 
-Result<void> change_loss_mark(io::FileSystem& files, const std::string& folder, bool is_marked) {
-  if (!is_marked) return files.remove(loss_mark_in(folder));
-  TRY_VOID(files.open(loss_mark_in(folder), io::OpenMode::create));
+Result<void> create_or_remove_mark(io::FileSystem& files, const std::string& path, bool is_marked) {
+  if (!is_marked) return files.remove(path);
+  TRY_VOID(files.open(path, io::OpenMode::create));
   return {};
 }
 
-}  // namespace
-
-bool has_loss_mark(const Context& context, const std::string& folder) {
-  return context.files.exists(loss_mark_in(folder));
-}
-
-void set_loss_mark(Context& context, Partition& partition, bool is_marked) {
+void set_folder_mark(Context& context, Partition& partition, std::string_view name, bool is_marked) {
   io::FileSystem& files = context.files;
   const std::string folder = partition.log()->folder().directory();
-  if (const auto changed = change_loss_mark(files, folder, is_marked); !changed)
+  if (const auto changed = create_or_remove_mark(files, io::join(folder, name), is_marked); !changed)
     return logging::server.warn("{}", changed.error().message);
   context.workers_for(folder, DiskWork::background_sync).run([&files, folder, lease = partition.lease_folder()] {
     if (const auto synced = files.sync_directory(folder); !synced) logging::server.warn("{}", synced.error().message);
   });
+}
+
+// After a restart, a tiered replica on a new disk would otherwise look like one of a partition without records.
+std::string_view folder_mark_of(const Partition& partition) {
+  switch (partition.replica().folder()) {
+    case Replica::Folder::shortened: return lost_records_mark;
+    case Replica::Folder::recreated: return partition.config().remote.is_enabled ? lost_records_mark : "";
+    case Replica::Folder::unconfirmed: return unconfirmed_mark;
+    default: return "";
+  }
+}
+
+}  // namespace
+
+std::optional<Replica::Folder> read_loss_mark(const Context& context, const std::string& folder) {
+  if (context.files.exists(io::join(folder, lost_records_mark))) return Replica::Folder::shortened;
+  if (context.files.exists(io::join(folder, unconfirmed_mark))) return Replica::Folder::unconfirmed;
+  return std::nullopt;
+}
+
+void write_loss_mark(Context& context, Partition& partition) {
+  if (const auto name = folder_mark_of(partition); !name.empty()) set_folder_mark(context, partition, name, true);
+}
+
+void mark_folder(Context& context, Partition& partition, Replica::Folder state) {
+  if (partition.replica().folder() == state) return;
+  partition.step(Replica::FolderMissing{state});
+  write_loss_mark(context, partition);
+}
+
+void mark_in_sync(Context& context, Partition& partition) {
+  if (partition.replica().folder() == Replica::Folder::present) return;
+  for (const std::string_view name : {lost_records_mark, unconfirmed_mark}) {
+    if (context.files.exists(partition.log()->folder().path(name))) set_folder_mark(context, partition, name, false);
+  }
+  partition.step(Replica::InSync{});
 }
 
 }  // namespace castellan::store

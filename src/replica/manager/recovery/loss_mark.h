@@ -6,19 +6,29 @@
 // The checkpoints show a loss only once, because they are lowered to the log end. Without the mark, the next process
 // would report a complete log, and the controller would stop waiting for the other replicas.
 //
+// An unconfirmed leader (archive_wait.h) has a mark of another name.
+//
 // Reactor 0.
 
 #pragma once
 
 #include <string>
 
+#include "replica/state/replica.h"
+
 namespace castellan::store {
 
 struct Context;
 class Partition;
 
-bool has_loss_mark(const Context& context, const std::string& folder);
+// It returns shortened, unconfirmed, or nothing for a folder without a mark.
+std::optional<partition::Replica::Folder> read_loss_mark(const Context& context, const std::string& folder);
+
 // The partition has a log. A failure is only logged, because the replica must serve in order to catch up.
-void set_loss_mark(Context& context, Partition& partition, bool is_marked);
+// This one writes the mark of the replica's present state, if that state has one.
+void write_loss_mark(Context& context, Partition& partition);
+// These two change both the state and the mark.
+void mark_folder(Context& context, Partition& partition, partition::Replica::Folder state);
+void mark_in_sync(Context& context, Partition& partition);
 
 }  // namespace castellan::store
