@@ -285,8 +285,14 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     }
   }
   auto records = records_of(*read, limits, result);
-  if (!records && io::is_not_found(records.error())) broker.partitions().on_read_error(partition, records.error());
-  if (!records) return refuse(records.error().code);
+  if (!records) {
+    const Error& error = records.error();
+    // An error of the remote tier's cache says nothing about the partition's disk.
+    const bool is_local = read->file->path().starts_with(log.folder().directory());
+    const bool is_disk_error = error.code == ErrorCode::KAFKA_STORAGE_ERROR && !io::is_shortage(error);
+    if (io::is_not_found(error) || (is_local && is_disk_error)) broker.partitions().on_read_error(partition, error);
+    return refuse(error.code);
+  }
   data.records = std::move(*records);
   result.bytes += read->length;
   return data;

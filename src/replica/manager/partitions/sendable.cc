@@ -4,17 +4,28 @@
 #include "replica/manager/partitions/sendable.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 namespace castellan::store {
+
+namespace {
+
+// An error of sendfile only closes the connection. That of a read reaches the partition and its log directory.
+bool would_sendfile_fail(int fd, uint64_t end) {
+  // A file system that has shut down refuses even an empty read, which needs no disk.
+  if (char unused = 0; ::pread(fd, &unused, 0, 0) < 0) return true;
+  struct stat status{};
+  return ::fstat(fd, &status) == 0 && std::cmp_less(status.st_size, end);
+}
+
+}  // namespace
 
 Result<wire::Records> sendable(const log::FetchData& data) {
   constexpr uint32_t copy_below_bytes = 16 << 10;
   if (!data.file || data.length == 0) return wire::Records::empty();
   if (data.length >= copy_below_bytes && !data.corrected_epoch) {
     auto [fd, owner] = data.file->descriptor();
-    // Where sendfile meets the end of the file, the connection has to be closed.
-    struct stat status{};
-    if (fd >= 0 && (::fstat(fd, &status) != 0 || std::cmp_greater_equal(status.st_size, data.position + data.length))) {
+    if (fd >= 0 && !would_sendfile_fail(fd, data.position + data.length)) {
       return wire::Records::of_file(
           {.owner = std::move(owner), .fd = fd, .position = data.position, .length = data.length});
     }
