@@ -8,6 +8,7 @@
 #include "log/directory/meta_properties.h"
 #include "metadata/image/image.h"
 #include "replica/manager/directories/directory_moves.h"
+#include "replica/manager/directories/missing_files.h"
 #include "replica/manager/replica_manager.h"
 #include "protocol/wire/directory_reports.h"
 #include "protocol/wire/messages/describe_log_dirs_request.h"
@@ -31,22 +32,40 @@ Result<wire::DirectoryDetails> details_of(Broker& broker, const store::LogDirect
   return details;
 }
 
-}  // namespace
+// By the path of the directory. One that cannot be read has no value.
+using DetailsByDirectory = std::map<std::string, std::optional<wire::DirectoryDetails>>;
 
-void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::DescribeLogDirsRequest& body) {
-  std::set<std::pair<std::string, int32_t>> wanted;
-  if (body.topics) {
-    for (const auto& topic : *body.topics) {
-      for (const int32_t index : topic.partitions) wanted.emplace(topic.topic, index);
-    }
+DetailsByDirectory details_of_all(Broker& broker, std::string_view listed_path) {
+  DetailsByDirectory all;
+  for (const auto& directory : broker.partitions().directories().all()) {
+    if (!directory->online()) continue;
+    auto details = details_of(broker, *directory, listed_path);
+    auto& entry = all[directory->path];
+    if (details) entry = std::move(*details);
+    // After a removal or an unmount the open files still serve, and a drain can rescue their records.
+    else if (!io::is_not_found(details.error()) && !io::is_shortage(details.error())) broker.partitions().fail_directory(*directory, details.error());
   }
-  // A request for some partitions does not visit all of them.
+  return all;
+}
+
+// No value stands for all partitions.
+using WantedReplicas = std::optional<std::set<std::pair<std::string, int32_t>>>;
+
+// A request for some partitions does not visit all of them.
+std::vector<Partition*> online_replicas(Broker& broker, const WantedReplicas& wanted) {
   std::vector<Partition*> selected;
-  for (const auto& [topic, index] : wanted) selected.push_back(broker.partitions().find(topic, index).partition);
-  if (!body.topics) {
+  if (wanted) {
+    for (const auto& [topic, index] : *wanted) selected.push_back(broker.partitions().find(topic, index).partition);
+  } else {
     for (const auto& [id, partition] : broker.partitions().all()) selected.push_back(partition.get());
   }
-  const auto details_request = std::ranges::find(body.unknown_tagged_fields, wire::directory_details_tag, &wire::RawTaggedField::tag);
+  std::erase_if(selected, [](const Partition* partition) { return !partition || partition->offline(); });
+  return selected;
+}
+
+void reply_with_log_dirs(Broker& broker, const RequestPtr& request, const WantedReplicas& wanted, const DetailsByDirectory& all_details,
+                         const std::set<TopicIdPartition>& omitted) {
+  const std::vector<Partition*> selected = online_replicas(broker, wanted);
   wire::DescribeLogDirsResponse response;
   for (const auto& directory : broker.partitions().directories().all()) {
     auto& result = response.results.emplace_back();
@@ -56,9 +75,8 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
       result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);
       continue;
     }
-    if (details_request != body.unknown_tagged_fields.end()) {
-      const auto details = details_of(broker, *directory, as_text(details_request->bytes));
-      if (details) result.unknown_tagged_fields.push_back(wire::encode_directory_details(*details));
+    if (const auto details = all_details.find(directory->path); details != all_details.end()) {
+      if (details->second) result.unknown_tagged_fields.push_back(wire::encode_directory_details(*details->second));
       else result.error_code = static_cast<int16_t>(ErrorCode::KAFKA_STORAGE_ERROR);
     }
     if (request->version() >= 4) {
@@ -69,13 +87,13 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
     }
     std::map<std::string, std::vector<Partition*>> by_topic;
     for (Partition* partition : selected) {
-      if (partition && !partition->offline() && partition->directory() == directory->path) by_topic[partition->topic()].push_back(partition);
+      if (partition->directory() == directory->path && !omitted.contains(partition->id())) by_topic[partition->topic()].push_back(partition);
     }
     std::map<std::string, std::vector<std::pair<Partition*, log::Log*>>> moving;
     for (const auto& [id, move] : broker.moves().all()) {
       auto* partition = broker.partitions().hosted(id);
       if (!partition || partition->offline() || move->directory != directory->path) continue;
-      if (body.topics && !wanted.contains({partition->topic(), partition->index()})) continue;
+      if (wanted && !wanted->contains({partition->topic(), partition->index()})) continue;
       moving[partition->topic()].emplace_back(partition, move->log.get());
       by_topic[partition->topic()];
     }
@@ -97,6 +115,31 @@ void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::Describe
     }
   }
   reply(*request, response);
+}
+
+}  // namespace
+
+void handle_describe_log_dirs(Broker& broker, RequestPtr request, wire::DescribeLogDirsRequest& body) {
+  WantedReplicas wanted;
+  if (body.topics) {
+    wanted.emplace();
+    for (const auto& topic : *body.topics) {
+      for (const int32_t index : topic.partitions) wanted->emplace(topic.topic, index);
+    }
+  }
+  const auto details_request = std::ranges::find(body.unknown_tagged_fields, wire::directory_details_tag, &wire::RawTaggedField::tag);
+  if (details_request == body.unknown_tagged_fields.end()) return reply_with_log_dirs(broker, request, wanted, {}, {});
+  const std::string_view listed_path = as_text(details_request->bytes);
+  DetailsByDirectory details = details_of_all(broker, listed_path);
+  const auto* listed = broker.partitions().directories().named_by_client(listed_path);
+  if (!listed || !details[listed->path]) return reply_with_log_dirs(broker, request, wanted, details, {});
+  // The balancer takes a replica of the listed directory as proof that its records are there.
+  std::vector<Partition*> replicas = online_replicas(broker, wanted);
+  std::erase_if(replicas, [&](const Partition* partition) { return partition->directory() != listed->path; });
+  store::find_missing_segments(broker.context(), broker.partitions(), listed->path, replicas,
+                               [&broker, request = std::move(request), wanted = std::move(wanted), details = std::move(details)](const auto& incomplete) {
+                                 reply_with_log_dirs(broker, request, wanted, details, incomplete);
+                               });
 }
 
 }  // namespace castellan::broker

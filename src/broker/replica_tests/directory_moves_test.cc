@@ -69,6 +69,15 @@ class DirectoryMoves : public testing::Test {
   std::string from_, to_;
 };
 
+TEST_F(DirectoryMoves, take_an_unmounted_target_offline_and_do_not_create_it_again) {
+  begin();
+  TestBroker::must(disk_->remove_all(to_));
+  EXPECT_EQ(move("t", to_), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_FALSE(test_->broker->partitions().directories().by_path(to_)->online());
+  EXPECT_FALSE(disk_->exists(to_));
+  EXPECT_EQ(values(), (Values{"a", "b"}));
+}
+
 TEST_F(DirectoryMoves, take_a_partition_with_all_its_records_to_another_directory_while_it_is_written) {
   begin();
   EXPECT_EQ(move("t", to_), ErrorCode::NONE);

@@ -6,6 +6,7 @@
 #include "common/logging/logger.h"
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
+#include "replica/manager/directories/missing_files.h"
 #include "replica/manager/partitions/cold_reads.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/change_queue.h"
@@ -41,6 +42,10 @@ ErrorCode DirectoryMoves::begin(Partition& partition, const std::string& directo
   if (const auto* running = find(id); running && running->directory == directory) return ErrorCode::NONE;
   end(id);  // a move elsewhere ends
   if (partition.directory() == directory) return ErrorCode::NONE;
+  if (const auto mounted = check_still_mounted(context_.files, *to); !mounted) {
+    partitions_.fail_directory(*to, mounted.error());
+    return mounted.error().code;
+  }
   auto made = make(partition, directory);
   if (!made) {
     context_.lines.complain(

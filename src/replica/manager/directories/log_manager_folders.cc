@@ -10,6 +10,7 @@
 #include "metadata/balance/throttle_marks.h"
 #include "replica/manager/context.h"
 #include "replica/manager/directories/log_manager.h"
+#include "replica/manager/directories/missing_files.h"
 
 namespace castellan::store {
 
@@ -155,6 +156,7 @@ Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& 
 
 Result<std::unique_ptr<log::Log>> LogManager::create_log(const Partition& partition, Directory& directory,
                                                          const log::LogConfig& config) {
+  TRY_VOID(check_still_mounted(context_.files, directory));
   const auto name = partition.topic_partition();
   directory.state->forget(name);  // what a checkpoint still says is of an earlier one of that name
   const auto folder = directory.state->folder_path(name);
