@@ -66,7 +66,8 @@ struct Model {
   std::vector<Broker> brokers;
   std::vector<Topic> topics;
   std::vector<Partition> partitions;
-  std::map<uint32_t, BrokerIds> avoided;  // by index into `partitions`: brokers that have failed to copy it
+  std::map<uint32_t, BrokerIds> avoided;     // by index into `partitions`: brokers that have failed to copy it
+  std::map<uint32_t, BrokerIds> unwritable;  // likewise: members of the ISR whose disk is full
 
   // Adds the unregistered brokers that still have replicas, as dead ones.
   void complete_brokers();

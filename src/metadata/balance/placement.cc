@@ -67,6 +67,8 @@ bool Placement::has_leaving_replica(uint32_t partition) const {
 // The controller refuses a reassignment that names a cordoned broker, even one that has the replica already.
 bool Placement::is_movable(uint32_t partition) const {
   const Partition& one = model_.partitions[partition];
+  // The leader's files are not confirmed, so any other replica may have the only copy.
+  if (one.isr.empty() && one.replicas.size() > 1) return false;
   return !one.moving && one.leader >= 0 && !model_.topics[one.topic].excluded && !has_leaving_replica(partition);
 }
 

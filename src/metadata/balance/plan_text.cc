@@ -33,6 +33,9 @@ std::string reason_of(Problem::Kind kind, const Settings& settings) {
              "on none";
     case below_min_isr: return "The replication factor would be below min.insync.replicas. Lower that setting first";
     case no_leader: return "A partition without a leader cannot be copied. Start a broker that has its records";
+    case none_in_sync:
+      return "No in-sync replica is confirmed, so the one that would be removed may have the only copy. Start or "
+             "repair the partition's brokers";
     case no_room_in_rack:
       return fmt::format("Replicas share a rack, because no disk in another rack has room below its limit of {} %",
                          limit);

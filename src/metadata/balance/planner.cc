@@ -120,27 +120,40 @@ class Planner {
     return contains(model_.partitions[partition].isr, model_.brokers[broker].id) && !model_.brokers[broker].fenced;
   }
 
-  // The replicas that must be added so that `factor` lie on brokers that stay. A lower factor first removes those that
-  // are not in sync, or it would shrink the ISR further than it must.
+  // A lower factor first removes the replicas that are not in sync or cannot write, or it would shrink the ISR further
+  // than it must.
+  std::tuple<bool, bool, bool> removal_rank(uint32_t partition, uint32_t broker) const {
+    const Broker& one = model_.brokers[broker];
+    const bool is_full = model_.unwritable.contains(partition) && contains(model_.unwritable.at(partition), one.id);
+    return {!is_in_sync(partition, broker), is_full, one.is_leaving()};
+  }
+
+  // The replicas that must be added so that `factor` lie on brokers that stay.
   int64_t missing_replicas(uint32_t partition, size_t factor) const {
-    int64_t staying = 0;
-    int64_t lagging = 0;
-    auto surplus = std::ssize(placement_.replicas(partition)) - static_cast<int64_t>(factor);
-    for (const uint32_t broker : placement_.replicas(partition)) {
-      const bool stays = !model_.brokers[broker].is_leaving();
-      staying += stays ? 1 : 0;
-      if (!is_in_sync(partition, broker)) stays ? ++lagging : --surplus;
-    }
-    return static_cast<int64_t>(factor) - staying + std::clamp<int64_t>(surplus, 0, lagging);
+    const std::span<const uint32_t> replicas = placement_.replicas(partition);
+    std::vector<uint32_t> kept(replicas.begin(), replicas.end());
+    std::ranges::sort(kept, {}, [&](uint32_t broker) { return removal_rank(partition, broker); });
+    kept.resize(std::min(kept.size(), factor));
+    std::erase_if(kept, [this](uint32_t broker) { return model_.brokers[broker].is_leaving(); });
+    return static_cast<int64_t>(factor - kept.size());
+  }
+
+  // Without a replica in sync only the leader may be replaced, because its successor gets all that it still serves.
+  bool may_remove_only_copy(uint32_t partition, size_t factor) const {
+    const std::span<const uint32_t> replicas = placement_.replicas(partition);
+    if (std::ranges::any_of(replicas, [&](uint32_t broker) { return is_in_sync(partition, broker); })) return false;
+    const auto is_leaving_follower = [&](uint32_t broker) {
+      return model_.brokers[broker].is_leaving() && model_.brokers[broker].id != model_.partitions[partition].leader;
+    };
+    return factor < replicas.size() || std::ranges::any_of(replicas, is_leaving_follower);
   }
 
   // The replica that the partition misses least.
   uint32_t most_dispensable(uint32_t partition) const {
     const std::span<const uint32_t> replicas = placement_.replicas(partition);
     return std::ranges::max(replicas, {}, [&](uint32_t broker) {
-      return std::tuple(!is_in_sync(partition, broker), model_.brokers[broker].is_leaving(),
-                        placement_.in_rack_of(partition, broker), !placement_.has_room(broker, 0),
-                        broker != replicas.front(), load_for(partition, broker));
+      return std::tuple(removal_rank(partition, broker), placement_.in_rack_of(partition, broker),
+                        !placement_.has_room(broker, 0), broker != replicas.front(), load_for(partition, broker));
     });
   }
 
@@ -178,6 +191,7 @@ class Planner {
       return report(Problem::Kind::stops_writes, partition);
     if (std::ssize(receivers) < missing) return report(Problem::Kind::no_room, partition);
     if (model_.partitions[partition].leader < 0) return report(Problem::Kind::no_leader, partition);
+    if (may_remove_only_copy(partition, factor)) return report(Problem::Kind::none_in_sync, partition);
     if (missing > 0 && would_lose_rack(partition, factor, receivers))
       return report(Problem::Kind::loses_rack, partition);
 

@@ -33,6 +33,7 @@ struct Problem {
     stops_writes,
     below_min_isr,
     no_leader,
+    none_in_sync,
     no_room_in_rack,
     disk_over_limit,
     rack_missing,

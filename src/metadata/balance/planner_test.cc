@@ -208,6 +208,31 @@ TEST(ReplicationFactor, shrinks_by_a_member_of_the_isr_that_is_silent_or_has_a_f
     EXPECT_EQ(plan_replication_factor(model, {}, {true}, 1).moves.at(0).replicas, BrokerIds{1});
 }
 
+TEST(ReplicationFactor, removes_a_replica_that_cannot_write_before_it_minds_racks_and_cordons) {
+  Model model = model_with("bbaa");
+  add_partitions(model, 1, {0, 1, 2});
+  model.unwritable[0] = {2};
+  EXPECT_EQ(plan_replication_factor(model, {}, {true}, 2).moves.at(0).replicas, (BrokerIds{0, 1}));
+  model.brokers[1].cordoned = true;
+  EXPECT_EQ(plan_replication_factor(model, {}, {true}, 2).moves.at(0).replicas, (BrokerIds{0, 3}));
+  model.partitions[0].isr = {2};
+  EXPECT_EQ(plan_replication_factor(model, {}, {true}, 1).moves.at(0).replicas, BrokerIds{2});
+}
+
+TEST(UnconfirmedLeader, may_be_replaced_but_no_other_replica_is_removed) {
+  Model model = model_with("aab");
+  add_partitions(model, 1, {0, 1});
+  model.partitions[0].isr = {};
+  EXPECT_TRUE(plan_rebalance(model, {}).moves.empty());
+  model.partitions[0].isr = {1};
+  model.brokers[1].fenced = true;
+  EXPECT_EQ(kinds_of(plan_replication_factor(model, {}, {true}, 1)), Kinds{none_in_sync});
+  model.brokers[1].cordoned = true;
+  EXPECT_EQ(kinds_of(plan_drain(model, {}, {1})), Kinds{none_in_sync});
+  std::swap(model.brokers[0].cordoned, model.brokers[1].cordoned);
+  EXPECT_EQ(plan_drain(model, {}, {0}).moves.at(0).replicas, (BrokerIds{2, 1}));
+}
+
 TEST(ReplicationFactor, replaces_a_cordoned_replica_rather_than_keep_one_that_is_down) {
   Model model = model_with("----");
   add_partitions(model, 1, {0, 1, 2});
