@@ -11,7 +11,7 @@ from lib.messages import ask
 from lib.node import wait_until
 from lib.paths import castellan_binary
 from lib.quorum import Broker, Quorum
-from lib.runbook import node_id, start
+from lib.runbook import start
 
 TOPIC, BROKER = 2, 4
 LEADER_LIST, FOLLOWER_LIST = (f"{side}.replication.throttled.replicas" for side in ("leader", "follower"))
@@ -139,12 +139,12 @@ class BalanceCase(unittest.TestCase):
             return all(leader == replicas[0] and set(isr) == set(replicas) for leader, replicas, isr in states)
 
         wait_until(preferred_replicas_lead, 60, lambda: str(self.admin.replicas(["t"])))
-        for partition, replicas in enumerate(self.placement()):
-            leader = self.brokers[replicas[0]]
-            wait_until(lambda: self.values(leader, partition) == [VALUE] * 4, 60, f"{node_id(leader)} serves all")  # noqa: B023
+        partitions = range(len(self.placement()))
+        wait_until(lambda: all(self.values(one) == [VALUE] * 4 for one in partitions), 60, "the leaders serve all")
 
-    @staticmethod
-    def values(leader: Broker, partition: int) -> list[bytes] | None:
+    def values(self, partition: int) -> list[bytes] | None:
+        """The continuous mode may still change the preferred replica, so each call looks it up."""
+        leader = self.brokers[self.placement()[partition][0]]
         try:
             with leader.connect(timeout=60) as connection:
                 return [value for _, _, value in connection.read_all("t", partition)]
