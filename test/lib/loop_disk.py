@@ -79,6 +79,10 @@ class LoopDisk:
         finally:
             os.close(descriptor)
 
+    def detach(self):
+        """As `umount -l`: open files stay usable, and the mount point is an empty folder."""
+        self._unmount("--lazy")
+
     def remount(self):
         """Drops the page cache and replays the journal. No process may have a file open."""
         self._unmount()

@@ -4,6 +4,7 @@
 // `drain --log-dir`: moves the replicas of one log directory to the broker's other directories (KIP-113).
 
 #include <ostream>
+#include <thread>
 
 #include "protocol/wire/messages/alter_replica_log_dirs_request.h"
 #include "protocol/wire/messages/alter_replica_log_dirs_response.h"
@@ -31,10 +32,33 @@ struct DirectoryPlan {
   Names too_large;                     // replicas that fit nowhere
   size_t running = 0;
   int64_t bytes_left = 0;
+  bool has_other_copies = false;  // They share the broker's throttle.
 };
 
+using DirectoryPaths = std::set<std::string>;
+
+// A broker lists an idle directory as online after its disk has failed or was unmounted.
+Result<DirectoryPaths> readable_directories(Session& session, int32_t broker, const std::vector<LogDir>& directories) {
+  DirectoryPaths readable;
+  const auto online = std::ranges::count_if(directories, &LogDir::is_online);
+  // A busy disk can miss one check.
+  for (int attempt = 0; attempt < 2 && std::ssize(readable) < online; ++attempt) {
+    std::this_thread::sleep_for(std::chrono::seconds(attempt));
+    TRY(const auto confirmed, confirm_on_disk(session.admin(), broker, directories));
+    for (const LogDir& directory : confirmed) {
+      if (directory.is_online) readable.insert(directory.path);
+    }
+  }
+  for (const LogDir& directory : directories) {
+    if (!readable.contains(directory.path))
+      session.say(fmt::format("Broker {} cannot read {}, so no replica moves there.", broker, directory.path));
+  }
+  return readable;
+}
+
 // Each replica goes to the directory that has the most room left.
-Result<DirectoryPlan> plan_directory(Session& session, int32_t broker, const std::string& path) {
+Result<DirectoryPlan> plan_directory(Session& session, int32_t broker, const std::string& path,
+                                     const DirectoryPaths& readable) {
   TRY(const auto directories, describe_log_dirs(session.admin(), broker));
   TRY(const LogDir* drained, find_log_dir(directories, broker, path));
   if (!drained->is_online)
@@ -47,6 +71,7 @@ Result<DirectoryPlan> plan_directory(Session& session, int32_t broker, const std
     int64_t left = directory.disk().room_after_deletions(session.settings.disk_limit_percent);
     for (const auto& [key, copied] : directory.future_replicas) {
       const auto moving = unplaced.extract(key);
+      plan.has_other_copies |= !moving;
       if (!moving) continue;
       ++plan.running;
       plan.bytes_left -= std::min(copied, moving.mapped());
@@ -54,12 +79,13 @@ Result<DirectoryPlan> plan_directory(Session& session, int32_t broker, const std
       if (missing > left) plan.without_room.push_back(key);
       else left -= missing;
     }
-    if (directory.accepts_replicas()) room[directory.path] = left;
+    if (directory.accepts_replicas() && readable.contains(directory.path)) room[directory.path] = left;
   }
   if (room.empty())
     return fail(refusal, "Broker {} has no other directory that accepts replicas. Drain the whole broker.", broker);
   // A copy into the directory ends soon, and is moved out again.
   plan.running += drained->future_replicas.size();
+  plan.has_other_copies |= !drained->future_replicas.empty();
   for (const auto& [key, bytes] : unplaced) plan.waiting.push_back({key, bytes});
   std::ranges::stable_sort(plan.waiting, std::greater{}, &DirectoryMove::bytes);
   for (DirectoryMove& move : plan.waiting) {
@@ -107,10 +133,11 @@ void print_directory_plan(Session& session, const DirectoryPlan& plan) {
   session.has_printed_json = true;
 }
 
-Result<void> move_replicas_off(Session& session, Throttles& throttles, int32_t broker, const std::string& path) {
+Result<void> move_replicas_off(Session& session, Throttles& throttles, int32_t broker, const std::string& path,
+                               const DirectoryPaths& readable) {
   std::map<Partition, int> attempts;
   for (Estimate estimate;;) {
-    TRY(DirectoryPlan plan, plan_directory(session, broker, path));
+    TRY(DirectoryPlan plan, plan_directory(session, broker, path, readable));
     // A move to the replica's own directory cancels its copy. Apache Kafka refuses that while the directory is
     // cordoned.
     for (const Partition& key : plan.without_room) {
@@ -122,7 +149,7 @@ Result<void> move_replicas_off(Session& session, Throttles& throttles, int32_t b
     std::erase_if(plan.waiting,
                   [&](const DirectoryMove& move) { return attempts[move.partition] == max_directory_attempts; });
     if (plan.waiting.empty() && plan.running == 0) return {};
-    TRY_VOID(throttles.limit_directory_moves(broker, Throttles::Occasion::check));
+    TRY_VOID(throttles.limit_directory_moves(broker, plan.has_other_copies, Throttles::Occasion::check));
     size_t running = plan.running;
     for (const DirectoryMove& move : plan.waiting) {
       if (std::cmp_greater_equal(running++, session.settings.max_moves_per_broker)) break;
@@ -146,7 +173,8 @@ Result<void> drain_directory(Session& session, int32_t broker, const std::string
   TRY(const auto directories, describe_log_dirs(session.admin(), broker, Partitions()));
   TRY(const LogDir* drained, find_log_dir(directories, broker, given_path));
   const std::string& path = drained->path;
-  TRY(const DirectoryPlan plan, plan_directory(session, broker, path));
+  TRY(const DirectoryPaths readable, readable_directories(session, broker, directories));
+  TRY(const DirectoryPlan plan, plan_directory(session, broker, path, readable));
   TRY_VOID(check_directory_room(session, broker, plan));
   if (session.is_dry_run()) {
     print_directory_plan(session, plan);
@@ -156,8 +184,8 @@ Result<void> drain_directory(Session& session, int32_t broker, const std::string
   catch_interrupts();
   TRY_VOID(cordon(session, broker, path));
   Throttles throttles(session);
-  TRY_VOID(throttles.limit_directory_moves(broker, Throttles::Occasion::start));
-  const auto moved = move_replicas_off(session, throttles, broker, path);
+  TRY_VOID(throttles.limit_directory_moves(broker, plan.has_other_copies, Throttles::Occasion::start));
+  const auto moved = move_replicas_off(session, throttles, broker, path, readable);
   const auto ended = throttles.end_directory_limit(broker);
   TRY_VOID(moved);
   TRY_VOID(ended);

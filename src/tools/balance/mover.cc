@@ -60,6 +60,9 @@ void Mover::avoid_failed_receivers(Survey& survey) const {
 
 Result<void> Mover::follow(const balance::Observation& observation, MonotonicTime now) {
   using Outcome = balance::OwnMoves::Ended::Outcome;
+  for (const ThrottledMove& move : own_.throttled()) {
+    for (const int32_t id : move.receivers) new_replicas_.emplace(Partition{move.topic, move.index}, id);
+  }
   Partitions gone = own_.partitions();
   std::erase_if(gone, [&](const Partition& key) { return observation.reassignments.contains(key); });
   TRY(const ObservedPartitions states, observe_partitions(session_.admin(), gone));

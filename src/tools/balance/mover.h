@@ -9,7 +9,7 @@
 
 #include "metadata/balance/own_moves.h"
 #include "tools/balance/observer.h"
-#include "tools/balance/survey.h"
+#include "tools/balance/safety.h"
 #include "tools/balance/throttles.h"
 
 namespace castellan::cli::balancer {
@@ -44,6 +44,8 @@ class Mover {
   void avoid_failed_receivers(Survey& survey) const;
   // A line for each move that was stopped.
   const Names& failures() const { return failures_; }
+  // Those of all moves that it has started or taken over.
+  const NewReplicas& new_replicas() const { return new_replicas_; }
   size_t finished() const { return finished_; }
   int64_t copied_bytes() const { return copied_bytes_; }
 
@@ -65,6 +67,7 @@ class Mover {
   balance::OwnMoves own_;
   std::map<Partition, Ids> failed_receivers_;
   Names failures_;
+  NewReplicas new_replicas_;
   size_t finished_ = 0;
   int64_t copied_bytes_ = 0;
   // These are set during run().

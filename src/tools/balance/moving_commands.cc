@@ -34,9 +34,9 @@ Result<void> elect_leaders(Session& session, const Survey& survey) {
   Partitions partitions;
   for (const balance::Partition& one : survey.model.partitions) {
     const int32_t preferred = one.replicas.front();
-    // A broker that has just failed is still in the ISR, but lists no replica.
+    // The ISR still has a broker that has just failed, or whose disk has just filled.
     if (one.leader != preferred && balance::contains(one.isr, preferred) && !one.moving &&
-        survey.directory_of(one, preferred) != nullptr && !survey.model.topics[one.topic].excluded &&
+        survey.can_write(one, preferred) && !survey.model.topics[one.topic].excluded &&
         !balance::contains(session.brokers, preferred))
       partitions.push_back(survey.key_of(one));
   }
@@ -109,9 +109,9 @@ Result<void> move_in_rounds(Session& session, const Goal& goal, Survey& survey, 
     warn_of_lost_racks(session, survey.model, plan);
   }
   TRY_VOID(elect_leaders(session, survey));
-  if (plan.problems.empty()) return {};
-  Names lines = mover.failures();
+  Names lines = plan.problems.empty() ? Names() : mover.failures();
   std::ranges::copy(unmet(session, survey, plan), std::back_inserter(lines));
+  std::ranges::copy(objections_to_new_replicas(survey, mover.new_replicas()), std::back_inserter(lines));
   return refuse_for(lines);
 }
 
@@ -174,6 +174,7 @@ Result<void> empty_brokers(Session& session) {
     return has_any(move.removing, brokers) && !has_any(move.adding, brokers);
   };
   TRY_VOID(reach(session, {plan, concerns, is_served_by, prepare}, survey));
+  warn_of_stray_folders(session, survey);
   return refuse_for(session.is_dry_run() ? Names() : objections_to_empty_brokers(session, survey));
 }
 

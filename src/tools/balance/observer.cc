@@ -15,6 +15,10 @@ Partitions partitions_in(const Reassignments& running) {
   return keys;
 }
 
+bool lists_replica(const std::vector<LogDir>& directories, const Partition& key) {
+  return std::ranges::any_of(directories, [&](const LogDir& directory) { return directory.replicas.contains(key); });
+}
+
 }  // namespace
 
 balance::RunningBroker running_broker_of(const std::vector<LogDir>& directories, const Reassignments& running) {
@@ -68,10 +72,15 @@ Result<std::vector<LogDir>> confirm_on_disk(Admin& admin, int32_t broker, std::v
   std::set<std::string> folders;
   for (LogDir& directory : directories) {
     if (!directory.details) continue;
-    TRY(const auto listed, describe_log_dirs(admin, broker, Partitions(), directory.path));
+    Partitions keys;
+    for (const auto& [key, bytes] : directory.replicas) keys.push_back(key);
+    TRY(const auto listed, describe_log_dirs(admin, broker, keys, directory.path));
     const auto same = std::ranges::find(listed, directory.path, &LogDir::path);
     directory.is_online = same != listed.end() && same->is_online && same->details;
-    if (directory.is_online) folders.insert(same->details->folders.begin(), same->details->folders.end());
+    if (!directory.is_online) continue;
+    directory.details->folders = same->details->folders;
+    folders.insert(same->details->folders.begin(), same->details->folders.end());
+    std::erase_if(directory.replicas, [&](const auto& replica) { return !lists_replica(listed, replica.first); });
   }
   for (LogDir& directory : directories) {
     std::erase_if(directory.replicas, [&](const auto& replica) {
@@ -84,7 +93,7 @@ Result<std::vector<LogDir>> confirm_on_disk(Admin& admin, int32_t broker, std::v
 Result<ObservedPartitions> confirm_old_replicas(Admin& admin, ObservedPartitions reassignments) {
   std::map<int32_t, Partitions> by_broker;
   for (const auto& [key, move] : reassignments) {
-    if (!balance::has_any(move.adding, move.isr)) continue;
+    if (move.adding.empty()) continue;
     for (const int32_t id : balance::without(move.isr, move.adding)) by_broker[id].push_back(key);
   }
   for (const auto& [id, keys] : by_broker) {
@@ -92,8 +101,10 @@ Result<ObservedPartitions> confirm_old_replicas(Admin& admin, ObservedPartitions
     if (directories) directories = confirm_on_disk(admin, id, std::move(*directories));
     if (!directories && !is_no_response(directories.error())) return unexpected(directories.error());
     for (const Partition& key : keys) {
-      const auto lists_it = [&](const LogDir& directory) { return directory.replicas.contains(key); };
-      if (!directories || std::ranges::none_of(*directories, lists_it)) std::erase(reassignments.at(key).isr, id);
+      balance::ObservedPartition& move = reassignments.at(key);
+      // A partial copy that still grows must remain possible to cancel, because it may fill its disk.
+      if (!directories || (balance::has_any(move.adding, move.isr) && !lists_replica(*directories, key)))
+        std::erase(move.isr, id);
     }
   }
   return reassignments;

@@ -18,11 +18,11 @@ using ObservedPartitions = std::map<Partition, balance::ObservedPartition>;
 Result<ObservedPartitions> observe_partitions(Admin& admin, const Partitions& partitions);
 // Without sizes.
 Result<ObservedPartitions> observe_reassignments(Admin& admin, const Reassignments& running);
-// Has the broker read each of its directories. One that it cannot read becomes offline, and a replica without a folder
-// is removed. A broker notices neither by itself while the partitions are idle.
+// Has the broker read each of its directories, and adds their folders. One that it cannot read becomes offline, and a
+// replica that lacks its folder or a segment is removed. A broker may notice neither while the partitions are idle.
 Result<std::vector<LogDir>> confirm_on_disk(Admin& admin, int32_t broker, std::vector<LogDir> directories);
-// For the reassignments with a new replica in sync, it removes the old replicas from the ISR that their broker does not
-// confirm. A broker that has lost power stays in the ISR until its session expires.
+// Removes the old replicas from the ISR whose broker is silent: one that has lost power stays there until its session
+// expires. If a new replica is in sync, it also removes those that their broker does not confirm.
 Result<ObservedPartitions> confirm_old_replicas(Admin& admin, ObservedPartitions reassignments);
 // A broker that does not respond counts as fenced.
 Result<balance::Observation> observe_moves(Admin& admin, const Reassignments& running);

@@ -14,8 +14,6 @@ namespace castellan::cli::balancer {
 namespace {
 
 constexpr std::string_view metadata_log_folder = "__cluster_metadata-0";
-// A broker takes a disk with less room for full.
-constexpr int64_t least_writable_bytes = 1 << 20;
 
 void add_objection(Names& lines, const Names& subjects, std::string_view text) {
   if (!subjects.empty()) lines.push_back(fmt::format("{}: {}", balance::first_names(subjects), text));
@@ -25,17 +23,7 @@ Result<Voters> voters_of(Session& session) {
   return session.is_offline() ? Voters() : needing("DESCRIBE on the cluster", describe_voters(session.admin()));
 }
 
-std::set<const LogDir*> writable_directories(const Survey& survey) {
-  std::set<const LogDir*> found;
-  for (const auto& [id, directories] : survey.directories) {
-    for (const LogDir& directory : directories) {
-      if (directory.disk().room_after_deletions(100) >= least_writable_bytes) found.insert(&directory);
-    }
-  }
-  return found;
-}
-
-// The controller elects the first replica that is in sync, whatever room its disk has.
+// The controller elects the first replica that is in sync, whatever the state of its disk.
 bool would_be_elected(int32_t id, const Survey& survey, const balance::Partition& partition, const Ids& isr) {
   const Ids replicas = survey.present_replicas(partition);
   const auto first = std::ranges::find_first_of(replicas, isr);
@@ -48,24 +36,23 @@ void add_unavailable_partitions(Session& session, const Survey& survey, Names& l
   for (const balance::Broker& broker : survey.model.brokers) {
     if (broker.fenced) absent.push_back(broker.id);
   }
-  const std::set<const LogDir*> writable = writable_directories(survey);
   Names below_minimum;
   Names without_spare;
   Names excluded;
   std::map<int32_t, Names> unwritable;
   for (const balance::Partition& partition : survey.model.partitions) {
-    if (!balance::has_any(partition.isr, session.brokers)) continue;
+    // A stop takes nothing from a partition whose unconfirmed replicas are all offline.
+    const Ids isr = partition.leader < 0 ? partition.isr : survey.controllers_isr(partition);
+    if (!balance::has_any(isr, session.brokers)) continue;
     const balance::Topic& topic = survey.model.topics[partition.topic];
     const auto replicas = std::ssize(survey.present_replicas(partition));
     const auto needed = std::max<int64_t>(std::min<int64_t>(topic.min_isr, replicas), 1);
     const Ids remaining = balance::without(partition.isr, absent);
-    // A replica of an idle partition stays in the ISR when it can no longer write.
-    Ids failing = remaining;
-    std::erase_if(failing, [&](int32_t id) {
-      return session.is_offline() || writable.contains(survey.directory_of(partition, id));
-    });
-    if (std::ssize(remaining) - std::ssize(failing) >= needed) {
-      std::erase_if(failing, [&](int32_t id) { return !would_be_elected(id, survey, partition, remaining); });
+    const Ids electable = balance::without(isr, absent);
+    Ids failing = electable;
+    std::erase_if(failing, [&](int32_t id) { return session.is_offline() || survey.can_write(partition, id); });
+    if (std::ssize(electable) - std::ssize(failing) >= needed) {
+      std::erase_if(failing, [&](int32_t id) { return !would_be_elected(id, survey, partition, electable); });
       if (failing.empty()) continue;
     }
     const std::string name = survey.model.name_of(partition);
@@ -171,6 +158,33 @@ Names objections_to_empty_brokers(const Session& session, const Survey& survey) 
                 "in sync. Start them and run the command again, or give it another target with "
                 "kafka-reassign-partitions.sh --additional.");
   return lines;
+}
+
+Names objections_to_new_replicas(const Survey& survey, const NewReplicas& added) {
+  Names names;
+  for (const auto& [key, id] : added) {
+    if (survey.unconfirmed.contains(key) && balance::contains(survey.unconfirmed.at(key), id))
+      names.push_back(fmt::format("{} on broker {}", key.text(), id));
+  }
+  Names lines;
+  add_objection(lines, names,
+                "The new replica is offline, or missing from its disk. Check the log and the mounts of that broker, "
+                "and drain it before you restart it.");
+  return lines;
+}
+
+void warn_of_stray_folders(Session& session, const Survey& survey) {
+  for (const auto& [id, directories] : survey.directories) {
+    for (const LogDir& directory : directories) {
+      if (!balance::contains(session.brokers, id) || !directory.details) continue;
+      Names strays = directory.details->folders;
+      std::erase_if(strays, [](const std::string& folder) { return !folder.ends_with("-stray"); });
+      if (strays.empty()) continue;
+      session.say_once(fmt::format(
+          "Warning: {}: The stray folder in {} of broker {} may have records that no replica has. It is not moved.",
+          balance::first_names(strays), directory.path, id));
+    }
+  }
 }
 
 Result<Names> objections_to_empty_directory(Session& session, int32_t broker, const std::string& path) {

@@ -17,6 +17,8 @@ namespace {
 
 constexpr std::chrono::seconds sample_interval{1};
 constexpr const char* min_isr_key = "min.insync.replicas";
+// A broker takes a disk with less room for full.
+constexpr int64_t least_writable_bytes = 1 << 20;
 
 struct Sample {
   std::chrono::steady_clock::time_point taken;
@@ -145,8 +147,23 @@ Result<void> ask_for_replicas(Admin& admin, Survey& survey) {
   return {};
 }
 
-Result<Survey> survey_once(Session& session) {
-  TRY(const Samples first, sample_sizes(session, sample_of));
+// A replica of an idle partition stays in the ISR when it can no longer write.
+void find_unwritable_replicas(Survey& survey) {
+  std::set<const LogDir*> full;
+  for (const auto& [id, directories] : survey.directories) {
+    for (const LogDir& directory : directories) {
+      if (directory.disk().room_after_deletions(100) < least_writable_bytes) full.insert(&directory);
+    }
+  }
+  for (uint32_t at = 0; !full.empty() && at < survey.model.partitions.size(); ++at) {
+    const balance::Partition& partition = survey.model.partitions[at];
+    for (const int32_t id : partition.isr) {
+      if (full.contains(survey.directory_of(partition, id))) survey.model.unwritable[at].push_back(id);
+    }
+  }
+}
+
+Result<Survey> survey_once(Session& session, const Samples& first) {
   // The brokers also apply the controller's latest changes in this time.
   std::this_thread::sleep_for(sample_interval);
   TRY(Survey survey, survey_replicas(session));
@@ -160,6 +177,7 @@ Result<Survey> survey_once(Session& session) {
     set_sizes(partition, survey.key_of(partition), first, second);
   survey.hidden_topics = hidden_topics(survey, first, second);
   for (auto& [id, sample] : second) survey.directories[id] = std::move(sample.directories);
+  find_unwritable_replicas(survey);
   return survey;
 }
 
@@ -193,6 +211,19 @@ Ids Survey::present_replicas(const balance::Partition& partition) const {
   const auto move = partition.moving ? running.find(key_of(partition)) : running.end();
   if (move == running.end()) return partition.replicas;
   return balance::without(move->second.replicas, balance::without(move->second.adding, partition.isr));
+}
+
+Ids Survey::controllers_isr(const balance::Partition& partition) const {
+  Ids isr = partition.isr;
+  if (const auto found = unconfirmed.find(key_of(partition)); found != unconfirmed.end())
+    isr.insert(isr.end(), found->second.begin(), found->second.end());
+  return isr;
+}
+
+bool Survey::can_write(const balance::Partition& partition, int32_t broker) const {
+  const auto full = model.unwritable.find(static_cast<uint32_t>(&partition - model.partitions.data()));
+  if (full != model.unwritable.end() && balance::contains(full->second, broker)) return false;
+  return directory_of(partition, broker) != nullptr;
 }
 
 const LogDir* Survey::directory_of(const balance::Partition& partition, int32_t broker) const {
@@ -236,19 +267,28 @@ Result<Survey> survey_replicas(Session& session) {
 
 Result<Survey> survey_cluster(Session& session) {
   if (session.is_offline()) return survey_replicas(session);
-  TRY(Survey survey, survey_once(session));
+  TRY(Samples online, sample_sizes(session, sample_of));
+  TRY(Survey survey, survey_once(session, online));
   const auto suspects = missing_isr_members(survey);
   if (suspects.empty()) return survey;
   // A replica that is being created or deleted is missing only for a moment.
-  TRY(survey, survey_once(session));
+  TRY(online, sample_sizes(session, sample_of));
+  TRY(survey, survey_once(session, online));
   std::map<int32_t, Names> missing;
   for (balance::Partition& partition : survey.model.partitions) {
+    const Partition key = survey.key_of(partition);
+    // A replica that has lost its files serves from those that are open, so a move can still rescue its records.
+    bool is_served = false;
     std::erase_if(partition.isr, [&](int32_t id) {
-      if (!suspects.contains({survey.key_of(partition), id}) || !is_missing(survey, partition, id)) return false;
-      missing[id].push_back(survey.model.name_of(partition));
+      if (!suspects.contains({key, id}) || !is_missing(survey, partition, id)) return false;
+      missing[id].push_back(key.text());
+      survey.unconfirmed[key].push_back(id);
+      const auto size = online.contains(id) ? online.at(id).size_of(key) : std::nullopt;
+      is_served |= size.has_value();
+      partition.bytes = std::max(partition.bytes, size.value_or(0));
       return true;
     });
-    if (partition.isr.empty()) partition.leader = -1;
+    if (partition.isr.empty() && !is_served) partition.leader = -1;
   }
   for (const auto& [id, names] : missing) {
     session.say_once(

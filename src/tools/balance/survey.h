@@ -15,11 +15,17 @@ struct Survey {
   std::map<int32_t, std::vector<LogDir>> directories;  // of the brokers that have responded
   // Brokers have replicas of these topics, but Metadata omits them. The principal may lack the right to describe them.
   Names hidden_topics;
+  // Members of the controller's ISR whose replica is offline or lacks files. The model's ISR omits them.
+  std::map<Partition, Ids> unconfirmed;
 
   // One line, or none.
   Names describe_hidden_topics() const;
   // The old replicas of a moving partition, and those of its new ones that are in sync.
   Ids present_replicas(const balance::Partition& partition) const;
+  // It decides the elections, and its unconfirmed members may still serve from their open files.
+  Ids controllers_isr(const balance::Partition& partition) const;
+  // That member of the ISR is confirmed, and its disk is not full. `partition` must be an element of the model.
+  bool can_write(const balance::Partition& partition, int32_t broker) const;
   // Null if the broker does not list that replica.
   const LogDir* directory_of(const balance::Partition& partition, int32_t broker) const;
   Partition key_of(const balance::Partition& partition) const {

@@ -18,6 +18,11 @@ using balance::replication_rates;
 
 constexpr const char* tool_owner = "tool";
 
+int64_t directory_rate_in(const config::ConfigMap& settings) {
+  const auto rate = settings.find(directory_rates().keys.front());
+  return rate == settings.end() ? INT64_MAX : parse_number<int64_t>(rate->second).value_or(INT64_MAX);
+}
+
 }  // namespace
 
 Result<void> Throttles::write_lists(const std::vector<ThrottledMove>& moves) {
@@ -112,18 +117,26 @@ Result<void> Throttles::cover(const std::vector<ThrottledMove>& moves, const bal
   return {};
 }
 
-Result<void> Throttles::limit_directory_moves(int32_t broker, Occasion occasion) {
+Result<void> Throttles::limit_directory_moves(int32_t broker, bool is_shared, Occasion occasion) {
   TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
   if (occasion == Occasion::check && settings.contains(directory_rates().keys.front())) return {};
-  if (!directory_rates().operators_rate(settings))
-    return alter_broker_settings(session_.admin(), broker,
-                                 directory_rates().set(settings, session_.throttle, tool_owner));
-  session_.say(fmt::format("Broker {} keeps its own throttle for moves between log directories.", broker));
-  return {};
+  if (directory_rates().operators_rate(settings)) {
+    session_.say(fmt::format("Broker {} keeps its own throttle for moves between log directories.", broker));
+    return {};
+  }
+  if (const int64_t current = directory_rate_in(settings); is_shared && current < session_.throttle) {
+    session_.say(fmt::format("Another command has set the throttle for the log directories of broker {} to {}/s.",
+                             broker, size_text(current)));
+    return {};
+  }
+  return alter_broker_settings(session_.admin(), broker,
+                               directory_rates().set(settings, session_.throttle, tool_owner));
 }
 
 Result<void> Throttles::end_directory_limit(int32_t broker) {
   TRY(const auto settings, describe_dynamic_settings(session_.admin(), broker));
+  // A lower rate belongs to another command, which removes it at its own end.
+  if (directory_rate_in(settings) < session_.throttle) return {};
   const auto changes = directory_rates().remove(settings);
   return changes.empty() ? Result<void>{} : alter_broker_settings(session_.admin(), broker, changes);
 }

@@ -22,8 +22,9 @@ class Throttles {
   enum class Occasion : uint8_t { start, check };
   Result<void> cover(const std::vector<ThrottledMove>& moves, const balance::Observation& observation,
                      Occasion occasion);
-  // A check sets the rate again if another command has ended and removed it.
-  Result<void> limit_directory_moves(int32_t broker, Occasion occasion);
+  // A check sets the rate again if another command has ended and removed it. If the rate is shared with copies out of
+  // another directory, the lower one holds.
+  Result<void> limit_directory_moves(int32_t broker, bool is_shared, Occasion occasion);
   Result<void> end_directory_limit(int32_t broker);
 
   // The topics and running brokers with marked throttles that no move needs, as "topic t" and "broker 1".

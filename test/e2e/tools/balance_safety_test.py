@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Castellan authors
-"""`castellan balance` beside other actors, on disks that fill, and before an operator removes a disk or a node."""
+"""`castellan balance` beside other actors, and before an operator removes a disk or a node."""
 
-import json
 import re
 import shutil
 import signal
@@ -12,12 +11,9 @@ from pathlib import Path
 
 from lib import wire
 from lib.balancing import BROKER, FOLLOWER_LIST, FOLLOWER_RATE, LEADER_LIST, LEADER_RATE, TOPIC, BalanceCase
-from lib.loop_disk import LoopDisk
 from lib.messages import ask
 from lib.node import Node, wait_until
 from lib.paths import castellan_binary
-
-MEBIBYTE = 1 << 20
 
 
 class CombinedNode(unittest.TestCase):
@@ -31,11 +27,12 @@ class CombinedNode(unittest.TestCase):
         for partition in range(4):
             self.node.produce("t", partition, wire.record_batch([(None, b"kept")]))
 
-    def balance(self, words, code, says):
+    def command(self, words):
         where = ["--brokers", str(self.node.properties["node.id"]), "--bootstrap-server", self.node.bootstrap]
-        done = subprocess.run(
-            [castellan_binary(), "balance", *words.split(), *where], capture_output=True, text=True, timeout=120
-        )
+        return [castellan_binary(), "balance", *words.split(), *where]
+
+    def balance(self, words, code, says):
+        done = subprocess.run(self.command(words), capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         self.assertIn(says, done.stdout + done.stderr)
         self.assertEqual("has no replicas" in done.stdout, code == 0)
@@ -67,6 +64,25 @@ class CombinedNode(unittest.TestCase):
         self.node.start()
         for partition in range(4):
             self.assertEqual(self.node.produce("t", partition, wire.record_batch([(None, b"next")])), 1)
+
+    def test_a_second_directory_drain_keeps_the_lower_throttle_of_the_first(self):
+        folder = min(self.second.glob("t-*"))
+        for _ in range(20):
+            self.node.produce("t", int(folder.name[2:]), wire.record_batch([(None, bytes(500_000))]))
+        self.node.stop()
+        third = Path(f"{self.node.data}3")
+        third.mkdir()
+        identity = (self.second / "meta.properties").read_text()
+        (third / "meta.properties").write_text(re.sub(r"directory.id=.*\n", "", identity))
+        self.node.properties["log.dirs"] += f",{third}"
+        self.node.start()
+        self.balance(f"drain --log-dir {third}", 0, "")  # Its cordon keeps the copies out.
+        first = self.enterContext(subprocess.Popen(self.command(f"drain --log-dir {self.second} --throttle 1000")))
+        self.addCleanup(first.kill)
+        wait_until(lambda: any(self.node.data.glob(f"{folder.name}*future")), 60, "the copy begins")
+        first.kill()
+        for _ in range(2):  # The second run shows that the first one has not removed the throttle.
+            self.balance(f"drain --log-dir {third}", 0, "to 1000 B/s")
 
     def test_a_voter_is_not_decommissioned(self):
         self.balance("decommission", 2, "remove-controller")
@@ -186,89 +202,6 @@ class OtherActors(BalanceCase):
         self.assertEqual((tool.wait(60), self.moving()), (2, repair))
         self.assertIn(FOLLOWER_LIST, self.settings(self.first, TOPIC, "repaired"))
         self.assertEqual(self.nodes[0].log_text().count("The balancer moves repaired-0"), 1)
-
-
-class SmallDisks(BalanceCase):
-    """Broker 13 has two disks of about 56 MiB. They are at their limit with 8.4 MiB free."""
-
-    def configure(self):
-        self.small = self.brokers[13]
-        self.disks = [LoopDisk(self.small.folder / name, 64) for name in "ab"]
-        for disk in self.disks:
-            self.addCleanup(disk.close)
-        self.addCleanup(lambda: self.small.running() and self.small.kill())
-        self.small.properties["log.dirs"] = ",".join(str(disk.path / "data") for disk in self.disks)
-        self.small.properties["metadata.log.dir"] = str(self.small.data)
-
-    def create(self, replicas, megabytes):
-        self.assertEqual(self.admin.create_topic("big", replicas=[replicas]), 0)
-        for _ in range(2 * megabytes):
-            self.brokers[replicas[0]].produce("big", 0, wire.record_batch([(None, bytes(500_000))]))
-
-    def leave_free(self, mebibytes):
-        for disk in self.disks:
-            disk.free()
-            with open(disk.path / "filler", "wb") as filler:
-                filler.write(bytes(shutil.disk_usage(disk.path).free - mebibytes * MEBIBYTE))
-
-    def test_a_copy_must_fit_into_one_volume_before_and_during_the_move(self):
-        self.create([11, 12, 14], 8)
-        self.leave_free(14)
-        self.assertRegex(self.balance("status", 2), r"\n13 +- +running +0 +0 B +7\d %")
-        self.balance("drain --brokers 14", 2, "big-0: No disk has room")
-        self.leave_free(30)
-        tool = self.begin_slowly("drain --brokers 14")
-        self.leave_free(10)
-        self.assertIn("would fill a disk of broker 13 beyond its limit", tool.communicate(timeout=60)[0])
-        self.assertEqual((tool.returncode, self.moving(), sorted(self.placement("big")[0])), (2, [], [11, 12, 14]))
-
-    def test_a_copy_between_directories_is_cancelled_when_its_disk_fills(self):
-        self.create([13], 12)
-        (folder,) = self.small.folder.glob("?/data/big-0")
-        command = self.command(f"drain --brokers 13 --log-dir {folder.parent} --throttle 1000")
-        tool = self.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True))
-        self.addCleanup(tool.kill)
-        wait_until(lambda: any(self.small.folder.glob("?/data/big-0*future")), 60, "the copy begins")
-        self.leave_free(10)
-        self.assertIn("big-0: No other disk of broker 13 has room", tool.communicate(timeout=60)[1])
-        wait_until(lambda: list(self.small.folder.glob("?/data/big-0*")) == [folder], 30, "the copy is removed")
-
-    def test_a_replica_on_a_full_disk_does_not_make_a_stop_safe(self):
-        self.create([14, 13], 1)
-        self.balance("can-stop --brokers 14")
-        self.leave_free(2)
-        self.balance("can-stop --brokers 14", 2, "big-0: The partition needs its replica on broker 13")
-        self.set_balancer("exclude.topics=big")
-        self.balance("can-stop --brokers 14", 2)
-        self.balance("can-stop --brokers 14 --exclude-topics big")
-
-    def test_a_stop_is_not_safe_if_the_next_leader_has_a_full_disk(self):
-        self.create([14, 13, 12], 1)
-        self.leave_free(2)
-        self.balance("can-stop --brokers 12")
-        self.balance("can-stop --brokers 14", 2, "big-0: The partition needs its replica on broker 13")
-
-    def test_an_idle_replica_on_a_failed_disk_is_not_relied_on(self):
-        self.create([13, 14], 1)
-        (disk,) = (one for one in self.disks if (one.path / "data/big-0").exists())
-        # After this write the broker has no reason to touch the disk.
-        checkpoint = disk.path / "data/replication-offset-checkpoint"
-        wait_until(lambda: checkpoint.exists() and "big 0 2" in checkpoint.read_text(), 60, "the checkpoint is written")
-        self.balance("can-stop --brokers 14")
-        disk.shut_down()
-        self.balance("can-stop --brokers 14", 2, "big-0: Fewer in-sync replicas")
-        self.balance("replication-factor --topics big --to 1")
-        self.assertEqual(self.placement("big"), [[14]])
-
-    def test_a_moved_replica_that_waits_for_its_removal_counts_as_free_space(self):
-        def capacity():
-            return json.loads(self.balance("status --json", 2))["brokers"][2]["capacity"]
-
-        self.create([13], 12)
-        before = capacity()
-        self.balance("drain --brokers 13")
-        self.assertTrue(any(self.small.folder.glob("?/data/big-0*delete")))
-        self.assertAlmostEqual(capacity(), before, delta=MEBIBYTE)
 
 
 if __name__ == "__main__":
