@@ -142,6 +142,25 @@ TEST_F(OutdatedOnlyReplica, nor_does_an_empty_one) {
   expect_archive_and_no_reused_offset();
 }
 
+TEST_F(OutdatedOnlyReplica, a_restart_during_the_wait_reuses_no_offset) {
+  fail_store(StoreFault::error);
+  restore_old_copy();
+  cluster_->run_for(70s);
+  cluster_->elect("t", -1, {1});
+  cluster_->restart(1, [] {});
+  heal_store();
+  cluster_->elect("t", 1, {1});
+  expect_archive_and_no_reused_offset();
+}
+
+TEST_F(OutdatedOnlyReplica, nor_does_the_end_of_tiering) {
+  fail_store(StoreFault::error);
+  restore_old_copy();
+  cluster_->set_config("t", "remote.log.delete.on.disable", "true");
+  cluster_->set_config("t", "remote.storage.enable", "false");
+  EXPECT_EQ(list_offset(1, -1), 5);
+}
+
 // Broker 2 has left the ISR, and has lost nothing. Broker 1 then loses its log, and the controller elects broker 2.
 class OutdatedFollower : public TieredTest {
  protected:
@@ -211,6 +230,17 @@ TEST_F(OutdatedFollower, it_does_not_replace_its_records_with_those_of_another_l
   lose_catalog();
   elect_uncleanly();
   EXPECT_EQ(list_offset(2, -1), 2);
+}
+
+TEST_F(OutdatedFollower, it_waits_for_the_catalog_only_if_the_bucket_has_later_segments) {
+  for (const bool is_behind : {false, true}) {
+    begin({1, 2});
+    is_behind ? fall_behind({"a"}) : write_segments({"a"});
+    cluster_->cut_off(3);
+    elect_uncleanly();
+    cluster_->run_for(10s);
+    EXPECT_EQ(cluster_->produce(2, "t", "new"), is_behind ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::NONE);
+  }
 }
 
 TEST_F(OutdatedFollower, the_last_leader_needs_neither_the_store_nor_the_catalog) {

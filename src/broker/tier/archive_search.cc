@@ -85,6 +85,13 @@ void ArchiveSearch::list_unknown_segments(const Partition& leader, bool has_othe
   client_.list(folder_of(client_, leader), on_listed);
 }
 
+void ArchiveSearch::if_later_key(const Partition& leader, const std::function<void()>& then) {
+  const int64_t end = leader.log()->log_end_offset();
+  client_.list(folder_of(client_, leader), [=](const Result<objects::StoreClient::Listing>& listing) {
+    if (listing && last_unknown_upload(*listing, catalog::PartitionCatalog()) >= end) then();
+  });
+}
+
 void ArchiveSearch::find_prefix(const store::LogId& log, Segments segments, const OnPrefix& done) {
   objects::find_latest_history(client_, std::move(segments), [=, this](Result<objects::FoundPartition> found) {
     const Partition* same = services_.partitions.still_with(log);

@@ -13,20 +13,40 @@ namespace castellan::tier {
 
 namespace {
 
-// An outage of the store must not stop a leader whose log is complete as far as the catalog knows.
-constexpr std::chrono::seconds optional_search_timeout{10};
+// An outage of the store or of the catalog must not stop a leader whose log is complete as far as the other one shows.
+constexpr std::chrono::seconds optional_wait_timeout{10};
 
 }  // namespace
 
-void EmptyLeaders::visit(Partition& leader) {
+EmptyLeaders::Wait& EmptyLeaders::wait_of(const Partition& leader) {
   Wait& wait = waits_[leader.id()];
-  if (wait.leader_epoch != leader.leader_epoch()) {
-    wait = {.leader_epoch = leader.leader_epoch(),
-            .deadline = services_.context.now().monotonic + optional_search_timeout};
-  }
-  wait.lost_end = std::max(wait.lost_end, leader.log()->lost_end());
+  if (wait.leader_epoch != leader.leader_epoch()) wait = {.leader_epoch = leader.leader_epoch()};
+  return wait;
+}
+
+bool EmptyLeaders::has_timed_out(const Partition& leader, std::optional<MonotonicTime>& deadline) {
+  const MonotonicTime now = services_.context.now().monotonic;
+  if (!deadline) deadline = now + optional_wait_timeout;
+  services_.visit_after(leader.id(), std::chrono::milliseconds(500));
+  return now >= *deadline;
+}
+
+void EmptyLeaders::require_archive(const TopicIdPartition& id) {
+  if (const auto found = waits_.find(id); found != waits_.end()) found->second.needs_archive = true;
+}
+
+void EmptyLeaders::visit_without_catalog(Partition& leader) {
+  Wait& wait = wait_of(leader);
+  if (wait.needs_archive || leader.replica().has_lost_records() || !has_history(*leader.log())) return;
+  if (!wait.catalog_deadline) archive_.if_later_key(leader, [this, id = leader.id()] { require_archive(id); });
+  if (!has_timed_out(leader, wait.catalog_deadline)) return;
+  logging::server.warn("{} continues without reading {}, which is unavailable", leader.name(), catalog::metadata_topic);
+  end_wait(leader);
+}
+
+void EmptyLeaders::visit(Partition& leader) {
   const bool has_records = has_local_records(*leader.log());
-  const auto advanced = advance(leader, wait);
+  const auto advanced = advance(leader, wait_of(leader));
   if (advanced) return;
   const bool is_expected = advanced.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED;
   services_.visit_after(leader.id(), std::chrono::milliseconds(is_expected ? 100 : 1000));
@@ -43,26 +63,23 @@ void EmptyLeaders::cancel(const TopicIdPartition& id) {
 Result<void> EmptyLeaders::advance(Partition& leader, Wait& wait) {
   log::Log& log = *leader.log();
   // Nothing is uploaded before the catalog exists, and a cluster with too few brokers never creates it.
-  if (!services_.context.image().topics.by_name(catalog::metadata_topic)) return serve(leader, wait);
-  if (log.log_end_offset() >= wait.archive_end) return serve(leader, wait);
+  if (!services_.context.image().topics.by_name(catalog::metadata_topic)) return serve(leader);
+  if (log.log_end_offset() >= wait.archive_end) return serve(leader);
   if (!has_history(log) || services_.segments_of(leader.id()).has_finished_between(log.log_end_offset(), INT64_MAX))
-    wait.deadline.reset();
+    wait.needs_archive = true;
   if (!wait.search) begin_search(leader, wait);
   auto found = *wait.search;
   if (found && *found) {
     wait.archive_end = (*found)->end_offset;
-    return wait.archive_end > log.log_end_offset() ? install(leader, std::move(**found)) : serve(leader, wait);
+    return wait.archive_end > log.log_end_offset() ? install(leader, std::move(**found)) : serve(leader);
   }
   if (found) wait.search = nullptr;
-  if (!wait.deadline) return found ? unexpected(found->error()) : Result<void>();
-  if (services_.context.now().monotonic < *wait.deadline) {
-    services_.visit_after(leader.id(), std::chrono::milliseconds(500));
-    return {};
-  }
+  if (wait.needs_archive) return found ? unexpected(found->error()) : Result<void>();
+  if (!has_timed_out(leader, wait.store_deadline)) return {};
   logging::server.warn("{} continues without a search of the bucket: {}", leader.name(),
                        found ? found->error().message : "it has not succeeded in time");
   wait.archive_end = 0;
-  return serve(leader, wait);
+  return serve(leader);
 }
 
 void EmptyLeaders::begin_search(Partition& leader, Wait& wait) {
@@ -78,22 +95,26 @@ void EmptyLeaders::begin_search(Partition& leader, Wait& wait) {
   archive_.find_segments(leader, [=, this, log = leader.log_id()](Result<Adoption::Segments> all) {
     if (!all) return end(unexpected(all.error()));
     if (std::ranges::none_of(*all, is_later)) return end(log::RemotePrefix());
-    if (const auto same = waits_.find(log.partition); same != waits_.end()) same->second.deadline.reset();
+    require_archive(log.partition);
     archive_.find_prefix(log, std::move(*all), end);
   });
 }
 
-Result<void> EmptyLeaders::serve(Partition& leader, const Wait& wait) {
+Result<void> EmptyLeaders::serve(Partition& leader) {
   log::Log& log = *leader.log();
   if (leader.replica().has_lost_records() && !has_local_records(log) && log.local().has_remote_prefix())
     TRY_VOID(abort_open_transactions(leader));
-  if (log.log_end_offset() < wait.lost_end) TRY_VOID(services_.partitions.skip_lost_offsets(leader, wait.lost_end));
+  TRY_VOID(services_.partitions.skip_lost_offsets(leader));
   if (leader.offline()) return {};
   adoption_.fill_gaps(leader);
+  end_wait(leader);
+  return {};
+}
+
+void EmptyLeaders::end_wait(Partition& leader) {
   store::end_archive_wait(services_.context, leader);
   services_.visit_after(leader.id(), {});
   forget(leader.id());
-  return {};
 }
 
 // These are the steps of a follower that restarts behind the remote tier.

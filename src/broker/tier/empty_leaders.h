@@ -25,6 +25,8 @@ class EmptyLeaders {
   // The leader awaits its archive, and the catalog is current or does not exist. The partition may be offline
   // afterwards.
   void visit(Partition& leader);
+  // The leader awaits its archive, and the catalog is being loaded.
+  void visit_without_catalog(Partition& leader);
   // Its leader or its log has changed.
   void cancel(const TopicIdPartition& id);
   void forget(const TopicIdPartition& id) { waits_.erase(id); }
@@ -34,16 +36,22 @@ class EmptyLeaders {
   using Search = std::optional<Result<log::RemotePrefix>>;
   struct Wait {
     int32_t leader_epoch = -1;
-    std::optional<MonotonicTime> deadline;  // It is set while nothing shows that the log lacks uploaded records.
+    bool needs_archive = false;  // The log is empty, or a later segment exists. Neither deadline applies then.
+    std::optional<MonotonicTime> catalog_deadline;
+    std::optional<MonotonicTime> store_deadline;
     std::shared_ptr<Search> search;
     int64_t archive_end = INT64_MAX;  // A search sets it, and the leader serves once its log has reached it.
-    int64_t lost_end = 0;             // This keeps Log::lost_end() across the installation.
   };
 
+  Wait& wait_of(const Partition& leader);
+  // The first call sets the deadline. Each call asks for another visit.
+  bool has_timed_out(const Partition& leader, std::optional<MonotonicTime>& deadline);
+  void require_archive(const TopicIdPartition& id);
   // OPERATION_NOT_ATTEMPTED: it waits for something that needs no operator.
   Result<void> advance(Partition& leader, Wait& wait);
   void begin_search(Partition& leader, Wait& wait);
-  Result<void> serve(Partition& leader, const Wait& wait);
+  Result<void> serve(Partition& leader);
+  void end_wait(Partition& leader);
   Result<void> install(Partition& leader, log::RemotePrefix prefix);
   Result<void> abort_open_transactions(Partition& leader);
 

@@ -128,6 +128,12 @@ void Ownership::sample_leaders() {
   if (!lost.empty()) return list_any(std::move(lost));
   // A partition in its first epoch may have been created after the others have lost their disks.
   if (highest_whole_epoch >= std::min(highest_epoch, 1)) return claim();
+  if (highest_whole_epoch == 0) {
+    return postpone(
+        {ErrorCode::KAFKA_STORAGE_ERROR,
+         "the leader of an older tiered partition must confirm the bucket and the prefix. If all of them are "
+         "offline or run another program, check these settings and run `castellan restore take-over`"});
+  }
   postpone({ErrorCode::OPERATION_NOT_ATTEMPTED, "a leader of a tiered partition must write it"});
 }
 

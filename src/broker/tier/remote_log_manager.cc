@@ -103,6 +103,10 @@ void RemoteLogManager::on_replica_changed(const TopicIdPartition& id) {
   // The same leader goes on with its upload in a new epoch.
   if (!partition || !partition->leads() || !partition->config().remote.copies()) uploads_.cancel(id);
   visit_after(id, {});
+  // Disabling also ends a wait for the archive.
+  if (!partition || is_tiered || !partition->leads()) return;
+  if (const auto skipped = services_.partitions.skip_lost_offsets(*partition); !skipped)
+    context_.lines.complain(fmt::format("{} reuses its lost offsets: {}", partition->name(), skipped.error().message));
 }
 
 void RemoteLogManager::on_replica_removed(const TopicIdPartition& id) {

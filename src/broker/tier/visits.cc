@@ -69,10 +69,13 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
   descriptions_.on_visit(*partition, surroundings_.has_lease());
   if (store::awaits_archive(*partition) && !context_.image().topics.by_name(catalog::metadata_topic))
     return empty_leaders_.visit(*partition);
-  if (store::awaits_archive(*partition) && replicas_[id].reports_stall &&
-      replicas_[id].catalog == Replica::Catalog::loading) {
-    context_.lines.warn(fmt::format("{} may lack uploaded records, and serves nothing until it has read {}-{}",
-                                    partition->name(), catalog::metadata_topic, metadata_.index_of(id)));
+  if (store::awaits_archive(*partition)) {
+    const bool was_loading = replicas_[id].catalog == Replica::Catalog::loading;
+    if (was_loading && replicas_[id].reports_stall) {
+      context_.lines.warn(fmt::format("{} may lack uploaded records, and serves nothing while it waits for {}-{}",
+                                      partition->name(), catalog::metadata_topic, metadata_.index_of(id)));
+    }
+    if (!catch_up(*partition, replicas_[id])) empty_leaders_.visit_without_catalog(*partition);
   }
   if (!catch_up(*partition, replicas_[id]) && !replicas_[id].reports_stall) return;
 

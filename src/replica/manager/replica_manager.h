@@ -90,8 +90,8 @@ class ReplicaManager {
   std::vector<Partition*> unstalled(Periodic task);
   log::LogConfig log_config_of(const Partition& partition) const;
 
-  // The leader continues at that offset (Log::lost_end). The partition may be offline after an error.
-  Result<void> skip_lost_offsets(Partition& partition, int64_t end);
+  // The leader continues at the end that its loss mark records, if any. The partition may be offline after an error.
+  Result<void> skip_lost_offsets(Partition& partition);
   // To a partition that this broker leads. An error of the disk goes to on_append_error. Any reactor, unless
   // Partition::appends_on_reactor_0.
   Result<log::AppendResult> append(Partition& partition, std::span<uint8_t> batches, WallTime now,

@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
+#include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/tiered_log_start.h"
 
@@ -45,7 +46,11 @@ Result<log::AppendResult> ReplicaManager::append(Partition& partition, std::span
   return appended;
 }
 
-Result<void> ReplicaManager::skip_lost_offsets(Partition& partition, int64_t end) {
+Result<void> ReplicaManager::skip_lost_offsets(Partition& partition) {
+  if (partition.replica().folder() != Replica::Folder::shortened) return {};
+  const log::Log& log = *partition.log();
+  const int64_t end = std::max(log.lost_end(), read_lost_end(context_, log.folder().directory()));
+  if (log.log_end_offset() >= end) return {};
   const auto ready = prepare_append(partition);
   auto skipped = ready ? partition.log()->continue_at(end, context_.now().wall) : ready;
   if (skipped) {

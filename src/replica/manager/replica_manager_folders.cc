@@ -52,7 +52,8 @@ void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, 
     context_.metrics.log_recoveries.add();
   }
   if (partition.replica().folder() == Replica::Folder::recreated) write_loss_mark(context_, partition);
-  else if (lacks_synced || partition.replica().is_incomplete() || partition.log()->lost_end() > 0)
+  else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
+  else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
   collect_removals(partition);
   note_damage(partition);

@@ -3,6 +3,7 @@
 
 #include "replica/manager/recovery/loss_mark.h"
 
+#include "common/base/parse_number.h"
 #include "common/logging/logger.h"
 #include "replica/manager/context.h"
 #include "replica/manager/partitions/partition.h"
@@ -46,6 +47,20 @@ std::optional<Replica::Folder> read_loss_mark(const Context& context, const std:
   if (context.files.exists(io::join(folder, lost_records_mark))) return Replica::Folder::shortened;
   if (context.files.exists(io::join(folder, unconfirmed_mark))) return Replica::Folder::unconfirmed;
   return std::nullopt;
+}
+
+int64_t read_lost_end(const Context& context, const std::string& folder) {
+  const auto text = context.files.read_file(io::join(folder, lost_records_mark));
+  return text ? parse_number<int64_t>(as_text(*text)).value_or(0) : 0;
+}
+
+void store_lost_end(Context& context, Partition& partition) {
+  const log::Log& log = *partition.log();
+  mark_folder(context, partition, Replica::Folder::shortened);
+  if (log.lost_end() <= read_lost_end(context, log.folder().directory())) return;
+  const std::string text = std::to_string(log.lost_end());
+  if (const auto stored = context.files.replace_file(log.folder().path(lost_records_mark), as_bytes(text)); !stored)
+    logging::server.warn("{}", stored.error().message);
 }
 
 void write_loss_mark(Context& context, Partition& partition) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// An empty file in the folder of a replica that has lost records, until that replica is in the ISR again.
+// A file in the folder of a replica that has lost records, until that replica is in the ISR again.
 //
 // The checkpoints show a loss only once, because they are lowered to the log end. Without the mark, the next process
 // would report a complete log, and the controller would stop waiting for the other replicas.
@@ -23,10 +23,14 @@ class Partition;
 
 // It returns shortened, unconfirmed, or nothing for a folder without a mark.
 std::optional<partition::Replica::Folder> read_loss_mark(const Context& context, const std::string& folder);
+// The offset that store_lost_end has written, or 0.
+int64_t read_lost_end(const Context& context, const std::string& folder);
 
 // The partition has a log. A failure is only logged, because the replica must serve in order to catch up.
 // This one writes the mark of the replica's present state, if that state has one.
 void write_loss_mark(Context& context, Partition& partition);
+// This one writes Log::lost_end() into the mark. It waits for the sync, because the checkpoints are lowered next.
+void store_lost_end(Context& context, Partition& partition);
 // These two change both the state and the mark.
 void mark_folder(Context& context, Partition& partition, partition::Replica::Folder state);
 void mark_in_sync(Context& context, Partition& partition);
