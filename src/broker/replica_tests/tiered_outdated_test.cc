@@ -251,6 +251,14 @@ TEST_F(OutdatedFollower, the_last_leader_needs_neither_the_store_nor_the_catalog
   EXPECT_EQ(cluster_->produce(2, "t", "new"), ErrorCode::NONE);
 }
 
+TEST_F(OutdatedFollower, a_broker_that_has_seen_the_first_catalog_appear_claims_without_any_leader) {
+  cluster_->elect("t", -1, {});
+  cluster_->delete_topic("__remote_log_metadata");
+  cluster_->restart(3, [&] { cluster_->bucket.objects.clear(); });
+  cluster_->create_topic("__remote_log_metadata", {3}, {{"retention.ms", "-1"}});
+  EXPECT_TRUE(eventually([&] { return !cluster_->bucket.objects.empty(); }));
+}
+
 TEST_F(OutdatedFollower, an_empty_one_does_not_keep_a_new_cluster_from_its_bucket) {
   fail_store(StoreFault::error);
   cluster_->bucket.objects.clear();

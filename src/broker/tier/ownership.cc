@@ -28,8 +28,9 @@ std::string Ownership::metadata_folder() const {
 void Ownership::on_image() {
   if (!first_offset_) {
     first_offset_ = context_.image().last_offset.value;
-    first_id_ = catalog_id();
+    if (catalog_id().value.is_zero()) new_catalog_.emplace();
   }
+  if (new_catalog_ == TopicId()) new_catalog_ = catalog_id();
   if (catalog_id() != id_) check();
 }
 

@@ -93,10 +93,11 @@ class Ownership final : public objects::Writer::Guard {
   Standing standing_ = Standing::unknown;
   Uuid lineage_;
   std::optional<int64_t> first_offset_;        // of this process's first image
-  TopicId first_id_;                           // of the catalog in that image
   objects::MetadataPosition compared_;         // This broker has last searched for this position, or written it.
   PositionOrigin origin_{};                    // of that position
   std::optional<MonotonicTime> confirmed_at_;  // Invariant: it is set exactly for an owner.
+  // It is set if this process began without a catalog, and names the first one. Nothing was uploaded before that one.
+  std::optional<TopicId> new_catalog_;
   bool is_checking_ = false;
   std::optional<Deadlines::Id> next_check_;
   std::vector<io::Done<>> removals_;  // They wait for a check.
