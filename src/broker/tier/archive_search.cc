@@ -85,10 +85,11 @@ void ArchiveSearch::list_unknown_segments(const Partition& leader, bool has_othe
   client_.list(folder_of(client_, leader), on_listed);
 }
 
-void ArchiveSearch::if_later_key(const Partition& leader, const std::function<void()>& then) {
+void ArchiveSearch::find_later_key(const Partition& leader, const io::Done<bool>& done) {
   const int64_t end = leader.log()->log_end_offset();
   client_.list(folder_of(client_, leader), [=](const Result<objects::StoreClient::Listing>& listing) {
-    if (listing && last_unknown_upload(*listing, catalog::PartitionCatalog()) >= end) then();
+    if (!listing) return done(unexpected(listing.error()));
+    done(last_unknown_upload(*listing, catalog::PartitionCatalog()) >= end);
   });
 }
 

@@ -31,8 +31,8 @@ class ArchiveSearch {
   void find_segments(Partition& leader, const io::Done<Segments>& done);
   // A prefix that does not end behind the log means that nothing continues it.
   void find_prefix(const store::LogId& log, Segments segments, const OnPrefix& done);
-  // `then` runs later if the folder has a manifest that starts at or behind the log end. It needs no catalog.
-  void if_later_key(const Partition& leader, const std::function<void()>& then);
+  // It reports whether the folder has a manifest that starts at or behind the log end. It needs no catalog.
+  void find_later_key(const Partition& leader, const io::Done<bool>& done);
 
  private:
   // The catalog may have been on the lost disks too, or an outdated replica may lead it.

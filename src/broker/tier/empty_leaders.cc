@@ -38,7 +38,14 @@ void EmptyLeaders::require_archive(const TopicIdPartition& id) {
 void EmptyLeaders::visit_without_catalog(Partition& leader) {
   Wait& wait = wait_of(leader);
   if (wait.needs_archive || leader.replica().has_lost_records() || !has_history(*leader.log())) return;
-  if (!wait.catalog_deadline) archive_.if_later_key(leader, [this, id = leader.id()] { require_archive(id); });
+  if (!std::exchange(wait.has_listed, true)) {
+    archive_.find_later_key(leader, [this, id = leader.id(), epoch = wait.leader_epoch](const Result<bool>& is_found) {
+      const auto same = waits_.find(id);
+      if (same == waits_.end() || same->second.leader_epoch != epoch) return;
+      same->second.has_listed = is_found.has_value();
+      same->second.needs_archive |= is_found.value_or(false);
+    });
+  }
   if (!has_timed_out(leader, wait.catalog_deadline)) return;
   logging::server.warn("{} continues without reading {}, which is unavailable", leader.name(), catalog::metadata_topic);
   end_wait(leader);

@@ -37,6 +37,7 @@ class EmptyLeaders {
   struct Wait {
     int32_t leader_epoch = -1;
     bool needs_archive = false;  // The log is empty, or a later segment exists. Neither deadline applies then.
+    bool has_listed = false;     // The listing without the catalog is running, or has succeeded.
     std::optional<MonotonicTime> catalog_deadline;
     std::optional<MonotonicTime> store_deadline;
     std::shared_ptr<Search> search;
