@@ -250,5 +250,35 @@ TEST(GapCopying, a_read_committed_consumer_waits_before_a_lost_abort_marker) {
   EXPECT_EQ(error_of(cluster.call<wire::FetchResponse>(1, request, 12)), ErrorCode::KAFKA_STORAGE_ERROR);
 }
 
+TEST(GapCopying, a_copy_of_a_compacted_log_shows_a_former_leader_where_it_diverges) {
+  TestCluster cluster(3);
+  cluster.cut_off(3);
+  cluster.create_topic("t", {1, 2, 3}, {{"cleanup.policy", "compact"}});
+  const auto append = [&](int32_t broker, int64_t offset, std::string_view value) {
+    store::Partition& leader = cluster.partition(broker, "t");
+    record::BatchBuilder builder({.base_offset = offset, .leader_epoch = leader.leader_epoch()});
+    builder.append(1, as_bytes("key"), as_bytes(value));
+    ASSERT_TRUE(leader.log()->append_as_follower(builder.finish(), WallTime{1}));
+    cluster.at(broker).partitions().after_append(leader);
+    cluster.run_for(std::chrono::seconds(1));
+  };
+  append(1, 0, "common");
+  cluster.cut_off(1);
+  append(1, 1, "uncommitted");
+  // Compaction has removed all of epoch 1, and the start of epoch 2.
+  for (int epoch = 1; epoch <= 2; ++epoch) cluster.elect("t", 2, {2});
+  append(2, 5, "latest");
+  const std::vector<log::EpochEntry> epochs{{0, 0}, {1, 1}, {2, 3}};
+  cluster.partition(2, "t").log()->epoch_file().replace(log::LeaderEpochCache::of(epochs, 6));
+  cluster.reconnect(3);
+  cluster.run_for(std::chrono::seconds(3));
+  EXPECT_EQ(cluster.partition(3, "t").log()->leader_epochs().entries(), epochs);
+
+  cluster.elect("t", 3, {3});
+  cluster.reconnect(1);
+  cluster.run_for(std::chrono::seconds(3));
+  EXPECT_EQ(cluster.values(1, "t"), (std::vector<std::string>{"common", "latest"}));
+}
+
 }  // namespace gap_copying_test
 }  // namespace castellan::broker

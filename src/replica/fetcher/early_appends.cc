@@ -3,6 +3,7 @@
 
 #include "replica/fetcher/early_appends.h"
 
+#include "replica/fetcher/epoch_starts.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::fetcher {
@@ -41,6 +42,7 @@ EarlyAppends append_early(store::PartitionAccess& access, store::ReplicaManager&
       if (!is_permitted(*partition, fetcher) || !is_ordinary(*partition, access.context().node_id)) continue;
       log::Log& log = *partition->log();
       if (log.log_end_offset() <= data.log_start_offset) continue;  // The log may have to be emptied first.
+      if (find_epoch_gap(log, data.records.view)) continue;
       partition->step(store::Replica::MatchedLeader{partition->leader_epoch()});
       const auto appended = log.append_as_follower(log::confirmed_batches(data.records.view, true),
                                                    access.context().clock.wall(), partition->leader_epoch() + 1);

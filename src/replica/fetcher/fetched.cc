@@ -104,6 +104,8 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     return start_from_remote_tier(partition, data.log_start_offset);
   if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
   const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
+  if (const auto gap = find_epoch_gap(*partition.log(), data.records.view); gap && !diverges && gap != followed.gap)
+    return learn_epoch_starts(partition, *gap);
   const auto taken = diverges ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
                               : append(partition, data, is_appended);
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
@@ -145,12 +147,15 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     const int64_t end = log.log_end_offset();
     TRY_VOID(make_room_for_first_batch(log, data.records.view, data.log_start_offset));
     if (log.log_end_offset() < end) partitions_.after_truncation(partition);
+    const auto gap = find_epoch_gap(log, data.records.view);
     // A leader that has learned of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
     TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view, true), context_.now().wall,
                                                   partition.leader_epoch() + 1));
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
+    if (const Followed* entry = gap ? followed(partition.id()) : nullptr; entry && entry->gap == gap)
+      apply_epoch_starts(log, entry->epoch_starts);
     metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));
     return {};
   }();
@@ -289,20 +294,6 @@ void Fetcher::begin_at_leaders_start(const TopicIdPartition& id) {
         else partitions_.after_truncation(there);
         fetch_again(there);
       });
-}
-
-void Fetcher::ask_offset(Partition& partition, LeaderClient::Position position,
-                         std::function<void(Partition&, int64_t)> done) {
-  const auto on_offset = [weak = weak_from_this(), id = partition.id(), leader_epoch = partition.leader_epoch(),
-                          asked = position_of(partition), done = std::move(done)](const Result<int64_t>& offset) {
-    const auto self = weak.lock();
-    auto* follower = self && !self->stopped_ ? self->still_followed(id, leader_epoch) : nullptr;
-    if (!follower) return;
-    if (!self->ends_as_in(*follower, asked)) return self->fetch_again(*follower);
-    if (offset) done(*follower, *offset);
-    else self->pause(id, *self->followed(id), offset.error());
-  };
-  leaders_.list_offset(partition, position, on_offset);
 }
 
 }  // namespace castellan::fetcher

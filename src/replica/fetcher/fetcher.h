@@ -21,6 +21,7 @@
 #include "common/base/result.h"
 #include "log/leader_epochs.h"
 #include "replica/fetcher/early_appends.h"
+#include "replica/fetcher/epoch_starts.h"
 #include "replica/fetcher/leader_client.h"
 #include "replica/manager/partitions/partition.h"
 #include "replica/state/leader_session.h"
@@ -75,6 +76,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
     bool paused = false;
     bool is_left_out = false;  // it is paused until its flush ends
     int64_t lag = 0;
+    std::optional<EpochGap> gap;  // The leader has reported epoch_starts for it.
+    std::vector<log::EpochEntry> epoch_starts;
   };
   struct Divergence {
     int32_t leader_epoch = -1;
@@ -119,6 +122,9 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   std::function<void(Result<log::RemotePrefix>)> prefix_receiver(Partition& partition);
   Result<void> install_prefix(Partition& partition, log::RemotePrefix prefix);
 
+  // The result returns the partition while it has this leader and this log end. After a change it fetches again.
+  std::function<Partition*()> while_unchanged(Partition& partition);
+  void learn_epoch_starts(Partition& partition, EpochGap gap);
   void ask_offset(Partition& partition, LeaderClient::Position position,
                   std::function<void(Partition&, int64_t offset)> done);
   void pause(const TopicIdPartition& id, Followed& followed, const Error& error);

@@ -7,6 +7,8 @@
 #include "protocol/wire/codec.h"
 #include "protocol/wire/messages/list_offsets_request.h"
 #include "protocol/wire/messages/list_offsets_response.h"
+#include "protocol/wire/messages/offset_for_leader_epoch_request.h"
+#include "protocol/wire/messages/offset_for_leader_epoch_response.h"
 #include "replica/manager/context.h"
 #include "replica/state/leader_session.h"
 
@@ -52,6 +54,16 @@ Result<Response> decode_response(int16_t version, const Result<Bytes>& body) {
   if (!decoded && decoded.error().code == ErrorCode::CORRUPT_MESSAGE)
     decoded.error().code = ErrorCode::NETWORK_EXCEPTION;
   return decoded;
+}
+
+Result<log::EpochEndOffset> only_epoch_end(const Result<wire::OffsetForLeaderEpochResponse>& response) {
+  if (!response) return unexpected(response.error());
+  if (response->topics.empty() || response->topics[0].partitions.empty())
+    return fail(ErrorCode::UNKNOWN_SERVER_ERROR, "the response to OffsetForLeaderEpoch lacks the partition");
+  const auto& end = response->topics[0].partitions[0];
+  if (const auto error = static_cast<ErrorCode>(end.error_code); error != ErrorCode::NONE)
+    return fail(error, "{}", error_name(error));
+  return log::EpochEndOffset{end.leader_epoch, end.end_offset};
 }
 
 }  // namespace
@@ -143,6 +155,20 @@ void LeaderClient::list_offset(const store::Partition& partition, Position posit
   send<wire::ListOffsetsResponse>(
       partition.leader(), request, context_.image().features.version_or_minimum().list_offsets_request_version(), {},
       [done = std::move(done)](const Result<wire::ListOffsetsResponse>& response) { done(only_offset(response)); });
+}
+
+void LeaderClient::end_of_epoch(const store::Partition& partition, int32_t epoch,
+                                std::function<void(Result<log::EpochEndOffset>)> done) {
+  constexpr int16_t version = 4;  // Every release with KRaft supports it.
+  wire::OffsetForLeaderEpochRequest request;
+  request.replica_id = context_.node_id.value;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = partition.topic();
+  topic.partitions.push_back(
+      {.partition = partition.index(), .current_leader_epoch = partition.leader_epoch(), .leader_epoch = epoch});
+  send<wire::OffsetForLeaderEpochResponse>(
+      partition.leader(), request, version, {},
+      [done = std::move(done)](const auto& response) { done(only_epoch_end(response)); });
 }
 
 }  // namespace castellan::fetcher

@@ -43,6 +43,9 @@ class LeaderClient {
   void fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,
                 std::function<void(const Result<PartitionData>&)> done);
   void list_offset(const store::Partition& partition, Position position, std::function<void(Result<int64_t>)> done);
+  // The response to OffsetForLeaderEpoch.
+  void end_of_epoch(const store::Partition& partition, int32_t epoch,
+                    std::function<void(Result<log::EpochEndOffset>)> done);
 
  private:
   int16_t complete(wire::FetchRequest& request) const;

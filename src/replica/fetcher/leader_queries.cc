@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// A fetcher's requests for one partition, which is not fetched until the response has come.
+
+#include "replica/fetcher/fetcher.h"
+
+namespace castellan::fetcher {
+
+std::function<Partition*()> Fetcher::while_unchanged(Partition& partition) {
+  return [weak = weak_from_this(), id = partition.id(), asked = position_of(partition)]() -> Partition* {
+    const auto self = weak.lock();
+    auto* follower = self && !self->stopped_ ? self->still_followed(id, asked.leader_epoch) : nullptr;
+    if (!follower || self->ends_as_in(*follower, asked)) return follower;
+    self->fetch_again(*follower);
+    return nullptr;
+  };
+}
+
+void Fetcher::learn_epoch_starts(Partition& partition, EpochGap gap) {
+  stop_asking(partition.id());
+  const auto on_starts = [this, gap](Partition& follower, Result<std::vector<log::EpochEntry>> starts) {
+    Followed& entry = *followed(follower.id());
+    if (!starts) return pause(follower.id(), entry, starts.error());
+    entry.gap = gap;
+    entry.epoch_starts = std::move(*starts);
+    fetch_again(follower);
+  };
+  ask_epoch_starts(leaders_, partition, gap, while_unchanged(partition), on_starts);
+}
+
+void Fetcher::ask_offset(Partition& partition, LeaderClient::Position position,
+                         std::function<void(Partition&, int64_t)> done) {
+  const auto on_offset = [weak = weak_from_this(), same = while_unchanged(partition),
+                          done = std::move(done)](const Result<int64_t>& offset) {
+    const auto self = weak.lock();  // `done` may remove this fetcher's last partition.
+    Partition* follower = same();
+    if (!follower) return;
+    if (offset) done(*follower, *offset);
+    else self->pause(follower->id(), *self->followed(follower->id()), offset.error());
+  };
+  leaders_.list_offset(partition, position, on_offset);
+}
+
+}  // namespace castellan::fetcher
