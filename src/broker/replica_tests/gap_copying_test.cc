@@ -272,6 +272,8 @@ TEST(GapCopying, a_copy_of_a_compacted_log_shows_a_former_leader_where_it_diverg
   cluster.partition(2, "t").log()->epoch_file().replace(log::LeaderEpochCache::of(epochs, 6));
   cluster.reconnect(3);
   cluster.run_for(std::chrono::seconds(3));
+  cluster.restart(3, [] {});
+  cluster.run_for(std::chrono::seconds(1));
   EXPECT_EQ(cluster.partition(3, "t").log()->leader_epochs().entries(), epochs);
 
   cluster.elect("t", 3, {3});

@@ -43,10 +43,11 @@ void ask_epoch_starts(LeaderClient& leaders, const store::Partition& partition, 
   });
 }
 
-void apply_epoch_starts(log::Log& log, std::span<const log::EpochEntry> starts) {
+Result<void> apply_epoch_starts(log::Log& log, std::span<const log::EpochEntry> starts) {
   log::LeaderEpochCache epochs = log.leader_epochs();
   for (const log::EpochEntry& start : starts) epochs.insert(start);
   log.epoch_file().copy_from(std::move(epochs), log.log_end_offset());
+  return log.epoch_file().write_if_possible();
 }
 
 }  // namespace castellan::fetcher

@@ -31,7 +31,7 @@ void ask_epoch_starts(LeaderClient& leaders, const store::Partition& partition, 
                       const std::function<void(store::Partition&, Result<std::vector<log::EpochEntry>>)>& done,
                       const std::vector<log::EpochEntry>& found = {});
 
-// The log has the batch behind the gap now.
-void apply_epoch_starts(log::Log& log, std::span<const log::EpochEntry> starts);
+// The log has the batch behind the gap now. The file is written at once, because a recovery could not derive them.
+Result<void> apply_epoch_starts(log::Log& log, std::span<const log::EpochEntry> starts);
 
 }  // namespace castellan::fetcher

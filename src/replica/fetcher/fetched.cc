@@ -104,8 +104,10 @@ void Fetcher::take(Partition& partition, Followed& followed, const PartitionData
     return start_from_remote_tier(partition, data.log_start_offset);
   if (error != ErrorCode::NONE) return pause(id, followed, {error, std::string(error_name(error))});
   const bool diverges = data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
-  if (const auto gap = find_epoch_gap(*partition.log(), data.records.view); gap && !diverges && gap != followed.gap)
+  if (const auto gap = find_epoch_gap(*partition.log(), data.records.view); gap && !diverges && gap != followed.gap) {
+    throttle_.count(partition, static_cast<int64_t>(data.records.view.size()));
     return learn_epoch_starts(partition, *gap);
+  }
   const auto taken = diverges ? cut(partition, {data.diverging_epoch.epoch, data.diverging_epoch.end_offset})
                               : append(partition, data, is_appended);
   if (partition.offline()) return;  // its truncation runs on a worker, and `followed` is gone
@@ -155,7 +157,7 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     if (const Followed* entry = gap ? followed(partition.id()) : nullptr; entry && entry->gap == gap)
-      apply_epoch_starts(log, entry->epoch_starts);
+      TRY_VOID(apply_epoch_starts(log, entry->epoch_starts));
     metrics_.bytes_in.add(static_cast<uint64_t>(result.bytes));
     return {};
   }();

@@ -166,9 +166,29 @@ void LeaderClient::end_of_epoch(const store::Partition& partition, int32_t epoch
   topic.topic = partition.topic();
   topic.partitions.push_back(
       {.partition = partition.index(), .current_leader_epoch = partition.leader_epoch(), .leader_epoch = epoch});
-  send<wire::OffsetForLeaderEpochResponse>(
-      partition.leader(), request, version, {},
-      [done = std::move(done)](const auto& response) { done(only_epoch_end(response)); });
+  const NodeId leader = partition.leader();
+  const auto on_response = [this, leader, weak = std::weak_ptr(epoch_requests_),
+                            done = std::move(done)](const auto& response) {
+    if (const auto requests = weak.lock()) {
+      --requests->at(leader).in_flight;
+      send_epoch_requests(leader);
+    }
+    done(only_epoch_end(response));
+  };
+  (*epoch_requests_)[leader].waiting.emplace_back(
+      [=, this] { send<wire::OffsetForLeaderEpochResponse>(leader, request, version, {}, on_response); });
+  send_epoch_requests(leader);
+}
+
+void LeaderClient::send_epoch_requests(NodeId leader) {
+  constexpr int max_in_flight = 4;
+  EpochRequests& requests = epoch_requests_->at(leader);
+  while (requests.in_flight < max_in_flight && !requests.waiting.empty()) {
+    const auto start = std::move(requests.waiting.front());
+    requests.waiting.pop_front();
+    ++requests.in_flight;
+    start();
+  }
 }
 
 }  // namespace castellan::fetcher

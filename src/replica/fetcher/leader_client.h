@@ -9,7 +9,10 @@
 
 #pragma once
 
+#include <deque>
 #include <functional>
+#include <map>
+#include <memory>
 
 #include "protocol/wire/messages/fetch_request.h"
 #include "protocol/wire/messages/fetch_response.h"
@@ -43,11 +46,17 @@ class LeaderClient {
   void fetch_at(const store::Partition& partition, int64_t offset, int32_t last_fetched_epoch,
                 std::function<void(const Result<PartitionData>&)> done);
   void list_offset(const store::Partition& partition, Position position, std::function<void(Result<int64_t>)> done);
-  // The response to OffsetForLeaderEpoch.
+  // The response to OffsetForLeaderEpoch. Only a few of these requests are in flight, because each takes a connection.
   void end_of_epoch(const store::Partition& partition, int32_t epoch,
                     std::function<void(Result<log::EpochEndOffset>)> done);
 
  private:
+  struct EpochRequests {
+    int in_flight = 0;
+    std::deque<std::function<void()>> waiting;
+  };
+
+  void send_epoch_requests(NodeId leader);
   int16_t complete(wire::FetchRequest& request) const;
   template <class Request>
   void send_by(io::Channel& channel, NodeId leader, const Request& request, int16_t version, Duration wait,
@@ -58,6 +67,9 @@ class LeaderClient {
 
   store::Context& context_;
   io::Channel& channel_;
+  // They are by leader. A response can outlive this object, and so has a weak pointer to them.
+  std::shared_ptr<std::map<NodeId, EpochRequests>> epoch_requests_ =
+      std::make_shared<std::map<NodeId, EpochRequests>>();
 };
 
 }  // namespace castellan::fetcher
