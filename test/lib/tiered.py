@@ -106,6 +106,17 @@ class TieredCase(unittest.TestCase):
         """Only the active segment is local."""
         wait_until(lambda: len(local_segments(node, topic)) == 1, 60, node.log_tail)
 
+    def drop_last_catalog_batch(self, node: Node) -> None:
+        """The stopped node's last upload is unfinished afterwards, as after a crash."""
+        log = max(node.data.glob("__remote_log_metadata-*/*.log"), key=lambda path: path.stat().st_size)
+        batches, ends = log.read_bytes(), [0]
+        while ends[-1] < len(batches):
+            ends.append(ends[-1] + 12 + int.from_bytes(batches[ends[-1] + 8 : ends[-1] + 12]))
+        for path in [*log.parent.iterdir(), *node.data.glob("re*-offset-checkpoint")]:
+            if path.name != "partition.metadata":
+                path.unlink()
+        log.write_bytes(batches[: ends[-2]])
+
     def assert_serves(self, leader: Node, topic: str) -> None:
         """A consumer gets all records from offset 0. It repeats a fetch after a retriable error."""
         read: Records = []

@@ -264,14 +264,7 @@ class BucketOwner(TieredCase):
     def test_a_restored_replica_serves_a_segment_that_the_catalog_has_not_finished(self):
         node = self.production()
         self.lose_folders(node, "t-*")
-        log = max(node.data.glob(CATALOG + "-*/*.log"), key=lambda path: path.stat().st_size)
-        batches, ends = log.read_bytes(), [0]
-        while ends[-1] < len(batches):
-            ends.append(ends[-1] + 12 + int.from_bytes(batches[ends[-1] + 8 : ends[-1] + 12]))
-        for path in log.parent.iterdir():
-            if path.name != "partition.metadata":
-                path.unlink()
-        log.write_bytes(batches[: ends[-2]])
+        self.drop_last_catalog_batch(node)
         self.succeeds(node, "replica", "--topic", "t", "--partition", 0, "--yes")
         self.assert_serves(node.start(), "t")
         self.assertIn("1 segment(s) that __remote_log_metadata lacks", node.log_text())

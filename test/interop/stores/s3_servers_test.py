@@ -48,15 +48,16 @@ class S3Servers(TieredCase):
         keys = listed_keys()
         self.assertEqual(len(keys), 3 * 3, keys)
 
-        # A crash leaves such an upload, and no manifest. Its segment's deletion aborts it.
-        log_key = next(key for key in keys if key.endswith(".log"))
+        # A crash leaves such an upload of an unfinished segment. That segment's deletion aborts it.
+        log_key = max(key for key in keys if key.endswith(".log"))
         uploads = f"prefix={quote(log_key, safe='')}&uploads="
         self.assertTrue(request("POST", f"/{quote(log_key)}?uploads="))
         self.assertEqual(listed_keys(uploads), [log_key])
         self.assertTrue(request("DELETE", "/" + quote(log_key)))
         self.assertIn(log_key, self.findings(node)["missing-objects"])
-        self.assertTrue(request("DELETE", "/" + quote(log_key.removesuffix(".log") + ".rsm-manifest")))
-        with node.connect() as connection:
+        node.stop()
+        self.drop_last_catalog_batch(node)
+        with node.start().connect() as connection:
             self.assertEqual(connection.delete_topic("t"), 0)
         wait_until(lambda: not listed_keys() and not listed_keys(uploads), 60, node.log_tail, interval=0.1)
 
