@@ -83,6 +83,13 @@ std::string table_name(const Message& message, const Struct& structure) {
   return structure.name == message.name ? message.name : message.name + "::" + structure.name;
 }
 
+// Each record of an application causes these messages (protocol/wire/unrolled.h).
+bool is_unrolled(const Message& message) {
+  constexpr std::string_view names[] = {"RequestHeader", "ResponseHeader", "ProduceRequest", "ProduceResponse", "FetchRequest", "FetchResponse",
+                                        "OffsetCommitRequest", "OffsetCommitResponse", "OffsetCommitKey", "OffsetCommitValue"};
+  return std::ranges::find(names, message.name) != std::end(names);
+}
+
 std::string tables_of_struct(const Message& message, const Struct& structure) {
   const std::string type = table_name(message, structure);
   const std::string prefix = structure.name == message.name ? message.name : message.name + "_" + structure.name;
@@ -119,8 +126,12 @@ std::string tables_of_struct(const Message& message, const Struct& structure) {
     for (const auto& [tag, index] : tagged) out += fmt::format("{}, ", index);
     out += "};\n";
   }
-  out += fmt::format("constexpr StructInfo {0}_table = {{\"{1}\", {2}, {3}, offsetof({4}, unknown_tagged_fields)}};\n\n", prefix, structure.name,
-                     structure.fields.empty() ? "{}" : prefix + "_fields", tagged.empty() ? "{}" : prefix + "_tagged", type);
+  const bool unrolls = is_unrolled(message);
+  if (unrolls) out += fmt::format("extern const UnrolledOperations {}_unrolled;\n", prefix);
+  out += fmt::format("constexpr StructInfo {0}_table = {{\"{1}\", {2}, {3}, offsetof({4}, unknown_tagged_fields){5}}};\n\n", prefix, structure.name,
+                     structure.fields.empty() ? "{}" : prefix + "_fields", tagged.empty() ? "{}" : prefix + "_tagged", type,
+                     unrolls ? ", &" + prefix + "_unrolled" : "");
+  if (unrolls) out += fmt::format("constexpr UnrolledOperations {0}_unrolled = unroll<{0}_table>();\n\n", prefix);
   return out;
 }
 

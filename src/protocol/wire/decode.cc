@@ -7,6 +7,7 @@
 
 #include "protocol/wire/codec.h"
 #include "protocol/wire/message.h"
+#include "protocol/wire/unrolled.h"
 #include "protocol/wire/utf8.h"
 
 namespace castellan::wire {
@@ -16,6 +17,8 @@ namespace {
 // ask for gigabytes. No message that means something comes near to this.
 constexpr size_t memory_free = size_t{64} << 20;
 constexpr size_t memory_per_byte = 8;
+// An array of this size is allocated before its elements are read. A larger one grows, because its count may be false.
+constexpr size_t memory_in_advance = 16 << 10;
 
 size_t fixed_size(FieldKind kind) {
   switch (kind) {
@@ -32,7 +35,7 @@ size_t fixed_size(FieldKind kind) {
   }
 }
 
-class Decoder {
+class Decoder final : FieldDecoder {
  public:
   Decoder(const MessageInfo& info, int16_t version, Reader& reader)
       : info_(info),
@@ -56,11 +59,11 @@ class Decoder {
     return *static_cast<T*>(value);
   }
 
-  bool wrong(std::string problem) {
+  [[gnu::cold]] bool wrong(std::string problem) {
     problem_ = std::move(problem);
     return false;
   }
-  bool ended() { return wrong("the bytes end here"); }
+  [[gnu::cold]] bool ended() { return wrong("the bytes end here"); }
 
   bool charge(size_t size) {
     if (size > memory_left_) return wrong("its elements take far more memory than its bytes");
@@ -69,12 +72,19 @@ class Decoder {
   }
 
   // On the way out of a failure: builds "topics[2].name" from its end.
-  bool failed_in(std::string_view name) {
+  [[gnu::cold]] bool failed_in(std::string_view name) {
     path_ = path_.empty() || path_.front() == '[' ? fmt::format("{}{}", name, path_) : fmt::format("{}.{}", name, path_);
     return false;
   }
 
   bool read_struct(const StructInfo& structure, void* object) {
+    if (!(structure.unrolled ? structure.unrolled->read(*this, reader_, version_, object) : read_members(structure, object))) return false;
+    return !flexible_ || read_tagged_fields(structure, object) || failed_in("taggedFields");
+  }
+
+  bool read_member(const FieldInfo& field, void* object) override { return read_field(field, object) || failed_in(field.name); }
+
+  bool read_members(const StructInfo& structure, void* object) {
     for (const auto& field : structure.fields) {
       if (field.tagged || !field.versions.contains(version_)) continue;
       // Most fields are numbers, and the call of read_field would cost more than they do.
@@ -82,7 +92,7 @@ class Decoder {
       if (!(is_fixed ? read_fixed(field.kind, static_cast<std::byte*>(object) + field.offset) : read_field(field, object)))
         return failed_in(field.name);
     }
-    return !flexible_ || read_tagged_fields(structure, object) || failed_in("taggedFields");
+    return true;
   }
 
   bool read_tagged_fields(const StructInfo& structure, void* object) {
@@ -197,9 +207,10 @@ class Decoder {
         if (!read_fixed(field.kind, element)) return failed_in(fmt::format("[{}]", i));
       return true;
     }
+    std::byte* elements = count > 0 && count * operations.element_size <= memory_in_advance ? operations.resize(vector, count) : nullptr;
     for (size_t i = 0; i < count; ++i) {
       if (!charge(operations.element_size)) return false;
-      void* element = operations.append(vector);
+      void* element = elements ? elements + i * operations.element_size : operations.append(vector);
       if (field.kind == FieldKind::STRUCT) {
         if (!read_struct(*field.structure, element)) return failed_in(fmt::format("[{}]", i));
         continue;

@@ -9,6 +9,7 @@
 #include "protocol/wire/codec.h"
 #include "protocol/wire/encoded_array.h"
 #include "protocol/wire/message.h"
+#include "protocol/wire/unrolled.h"
 
 namespace castellan::wire {
 namespace {
@@ -34,7 +35,7 @@ int64_t integer_at(FieldKind kind, const void* value) {
 // Most fields are these, and the calls for a general field would cost more than they do.
 bool is_plain_integer(const FieldInfo& field) { return field.kind <= FieldKind::INT64 && !field.vector && !field.optional; }
 
-class Encoder {
+class Encoder final : FieldEncoder {
  public:
   Encoder(const MessageInfo& info, int16_t version, Writer& writer)
       : info_(info), writer_(writer), version_(version), flexible_(info.is_flexible(version)) {}
@@ -70,33 +71,35 @@ class Encoder {
     return is_plain_integer(field) ? integer_at(field.kind, address(field, object)) == field.default_number : is_default(field, object);
   }
 
-  bool wrong(ErrorCode code, std::string_view problem) {
+  [[gnu::cold]] bool wrong(ErrorCode code, std::string_view problem) {
     code_ = code;
     problem_ = problem;
     return false;
   }
 
   // On the way out of a failure: builds "topics[2].name" from its end.
-  bool failed_in(std::string_view name) {
+  [[gnu::cold]] bool failed_in(std::string_view name) {
     path_ = path_.empty() || path_.front() == '[' ? fmt::format("{}{}", name, path_) : fmt::format("{}.{}", name, path_);
     return false;
   }
 
   bool write_struct(const StructInfo& structure, const void* object) {
+    if (structure.unrolled) return structure.unrolled->write(*this, writer_, version_, flexible_, object);
     for (const auto& field : structure.fields) {
-      if (field.versions.contains(version_)) {
-        if (field.tagged) continue;
-        if (is_plain_integer(field)) write_integer(field.kind, address(field, object));
-        else if (!write_field(field, object)) return failed_in(field.name);
-      } else if (!field.ignorable && !has_default(field, object)) {
-        wrong(ErrorCode::UNSUPPORTED_VERSION, "it is set, but this version cannot carry it");
-        return failed_in(field.name);
-      }
+      if (is_plain_integer(field) && !field.tagged && field.versions.contains(version_)) write_integer(field.kind, address(field, object));
+      else if (!write_member(field, object)) return false;
     }
     return write_tagged_fields(structure, object);
   }
 
-  bool write_tagged_fields(const StructInfo& structure, const void* object) {
+  bool write_member(const FieldInfo& field, const void* object) override {
+    if (field.versions.contains(version_)) return field.tagged || write_field(field, object) || failed_in(field.name);
+    if (field.ignorable || has_default(field, object)) return true;
+    wrong(ErrorCode::UNSUPPORTED_VERSION, "it is set, but this version cannot carry it");
+    return failed_in(field.name);
+  }
+
+  bool write_tagged_fields(const StructInfo& structure, const void* object) override {
     const auto& unknown = at<std::vector<RawTaggedField>>(static_cast<const std::byte*>(object) + structure.unknown_tagged_fields);
     if (!flexible_) {
       if (unknown.empty()) return true;
@@ -109,6 +112,7 @@ class Encoder {
       if (field.versions.contains(version_) && !has_default(field, object)) known |= uint64_t{1} << i;
     }
     writer_.put_varint(static_cast<uint32_t>(std::popcount(known) + unknown.size()));
+    if (known == 0 && unknown.empty()) return true;
     size_t next_unknown = 0;
     const auto write_unknown = [&](uint64_t below) {
       for (; next_unknown < unknown.size() && unknown[next_unknown].tag < below; ++next_unknown) {
@@ -150,7 +154,7 @@ class Encoder {
     const size_t count = &field == replacement.array ? replacement.count : field.vector->count(value);
     if (count > INT32_MAX - 1) return wrong(ErrorCode::INVALID_REQUEST, "it has too many elements");
     write_length(count, compact);
-    if (&field != replacement.array) return write_elements(field, value);
+    if (&field != replacement.array) return count == 0 || write_elements(field, value);
     for (const Records& part : replacement.parts) writer_.put_records(part);
     return true;
   }

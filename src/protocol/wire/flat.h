@@ -5,7 +5,7 @@
 // tables that encode.cc and decode.cc walk (protocol/wire/tables.h), and it writes and reads the same bytes, several times as fast.
 //
 // Only records of the metadata log have it: a cluster has a million PartitionRecords, and each node reads them all, and writes them all
-// into each snapshot. For a request it would be code without a use (decision 1).
+// into each snapshot. The most frequent requests use its fields (protocol/wire/unrolled.h).
 //
 // What is not as usual (unknown tagged fields, a value that the version cannot carry, bytes that are cut) it leaves to the tables: they
 // know all rules, and what to say of an error.

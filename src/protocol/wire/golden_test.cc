@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <deque>
 #include <fstream>
 #include <set>
 
@@ -222,6 +223,48 @@ TEST(Golden, code_and_tables_say_the_same_of_flat_records) {
     }
   }
   EXPECT_TRUE(names.contains("PartitionRecord") && names.contains("PartitionChangeRecord"));
+}
+
+// A copy of a message's tables without their unrolled code (protocol/wire/unrolled.h).
+struct Interpreted {
+  explicit Interpreted(const MessageInfo& original) : info(original) { info.root = copy(*info.root); }
+  const StructInfo* copy(const StructInfo& original) {
+    auto& own = fields.emplace_back(original.fields.begin(), original.fields.end());
+    for (FieldInfo& field : own)
+      if (field.structure) field.structure = copy(*field.structure);
+    return &structs.emplace_back(StructInfo{original.name, own, original.tagged, original.unknown_tagged_fields});
+  }
+  MessageInfo info;
+  std::deque<std::vector<FieldInfo>> fields;
+  std::deque<StructInfo> structs;
+};
+
+Result<Bytes> transcode(const MessageInfo& info, BytesView bytes, int16_t from, int16_t to) {
+  const auto message = info.create();
+  Reader reader(bytes);
+  TRY_VOID(decode_message(info, message.get(), from, reader));
+  Writer writer;
+  TRY_VOID(encode_message(info, message.get(), to, writer));
+  return writer.take_bytes();
+}
+
+TEST(Golden, unrolled_code_gives_the_same_bytes_and_errors_as_the_interpreter) {
+  std::set<std::string_view> compared;
+  for (const auto& vector : vectors()) {
+    if (!vector.info->root->unrolled) continue;
+    compared.insert(vector.info->name);
+    const Interpreted interpreted(*vector.info);
+    const auto agree = [&](BytesView bytes, int16_t to) {
+      return transcode(*vector.info, bytes, vector.version, to) == transcode(interpreted.info, bytes, vector.version, to);
+    };
+    for (int16_t to = vector.info->valid.first; to <= vector.info->valid.last; ++to) ASSERT_TRUE(agree(vector.bytes, to)) << vector.name << " as " << to;
+    for (size_t at = 0; at < vector.bytes.size(); at += stride<size_t>(1)) {
+      Bytes changed = vector.bytes;
+      changed[at] ^= 1;
+      ASSERT_TRUE(agree(changed, vector.version) && agree(BytesView(changed).first(at), vector.version)) << vector.name << " at byte " << at;
+    }
+  }
+  EXPECT_EQ(compared.size(), 10u);
 }
 
 }  // namespace golden_test

@@ -52,6 +52,10 @@ class Reader {
   }
 
   bool get_varint(uint32_t& value) {
+    if (remaining() > 0 && bytes_[position_] < 0x80) {
+      value = bytes_[position_++];
+      return true;
+    }
     const size_t used = get_varint32(rest(), value);
     if (used == 0 || (strict() && used != varint_size(value))) return false;
     position_ += used;

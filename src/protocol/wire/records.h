@@ -36,7 +36,7 @@ struct Records {
   std::shared_ptr<const void> owner;
   std::vector<FileSlice> slices;        // then, in order, what is in files
 
-  static Records empty() { return of({}); }
+  static Records empty() { return {.is_null = false}; }
   static Records of(BytesView view, std::shared_ptr<const void> owner = nullptr);
   static Records of_bytes(Bytes bytes);
   static Records of_file(FileSlice slice);

@@ -67,6 +67,7 @@ inline constexpr OptionalOperations optional_operations = {
 };
 
 struct StructInfo;
+struct UnrolledOperations;
 
 struct FieldInfo {
   std::string_view name;                          // "topicId", as Kafka prints it in JSON
@@ -91,6 +92,7 @@ struct StructInfo {
   std::span<const FieldInfo> fields;
   std::span<const uint16_t> tagged;               // indexes of the tagged fields, by rising tag
   uint32_t unknown_tagged_fields;                 // offset of the std::vector<RawTaggedField>
+  const UnrolledOperations* unrolled = nullptr;   // of the most frequent messages (protocol/wire/unrolled.h)
 };
 
 class Reader;

@@ -5,6 +5,33 @@
 
 namespace castellan::wire {
 
+namespace {
+
+// A vector zeroes what it adds to its size, so the size grows in small steps, and only the capacity in large ones.
+constexpr size_t size_step = 256;
+
+void reserve_for(Bytes& bytes, size_t size) {
+  if (size + size_step > bytes.capacity()) bytes.reserve(size + size / 2 + size_step);
+}
+
+}  // namespace
+
+[[gnu::noinline]] uint8_t* Writer::grow(size_t at) {
+  if (counting_) return nullptr;
+  reserve_for(bytes_, used_);
+  bytes_.resize(used_ + size_step);
+  return bytes_.data() + at;
+}
+
+[[gnu::noinline]] void Writer::grow_with(BytesView view) {
+  const size_t at = std::exchange(used_, used_ + view.size());
+  if (counting_) return;
+  bytes_.resize(at);
+  reserve_for(bytes_, used_);
+  bytes_.insert(bytes_.end(), view.begin(), view.end());
+  bytes_.resize(used_ + size_step);
+}
+
 void Writer::put_records(const Records& records) {
   if (records.owner && records.view.size() >= borrow_from) {
     external_ += records.view.size();

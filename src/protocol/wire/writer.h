@@ -46,21 +46,21 @@ class Writer {
   uint8_t* extend(size_t count) {
     const size_t at = used_;
     used_ += count;
-    if (counting_) return nullptr;
-    if (used_ > bytes_.size()) bytes_.resize(used_ + used_ / 2 + 64);
-    return bytes_.data() + at;
+    return used_ <= bytes_.size() ? bytes_.data() + at : grow(at);
   }
   template <class T>
   void put(T value) {
     if (uint8_t* to = extend(sizeof(T))) store_big_endian(to, value);
   }
   void put_bytes(BytesView view) {
+    if (used_ + view.size() > bytes_.size()) return grow_with(view);
     uint8_t* to = extend(view.size());
     if (to && !view.empty()) std::memcpy(to, view.data(), view.size());
   }
   void put_text(std::string_view text) { put_bytes(as_bytes(text)); }
   void put_uuid(const Uuid& id) { put(id.high), put(id.low); }
   void put_varint(uint32_t value) {
+    if (value < 0x80) return put(static_cast<uint8_t>(value));
     uint8_t scratch[10];
     put_bytes({scratch, castellan::put_varint(scratch, value)});
   }
@@ -89,6 +89,10 @@ class Writer {
   OutputChain take_chain();
 
  private:
+  // A writer that only counts has no memory, so each of its writes comes here.
+  uint8_t* grow(size_t at);
+  void grow_with(BytesView view);
+
   Bytes bytes_;                              // the first used_ of them are written
   size_t used_ = 0;
   size_t external_ = 0;
