@@ -65,9 +65,8 @@ Partition* Fetcher::still_followed(const TopicIdPartition& id, int32_t leader_ep
 }
 
 // The offset alone is not enough: a record may have been truncated, and another have come in its place.
-bool Fetcher::ends_as_in(Partition& partition, const partition::FetchPosition& asked) const {
-  const auto now = position_of(partition);
-  return now.offset == asked.offset && now.last_fetched_epoch == asked.last_fetched_epoch;
+bool Fetcher::ends_as_in(const Partition& partition, const partition::FetchPosition& asked) {
+  return partition.log()->log_end_offset() == asked.offset && last_fetched_epoch(partition) == asked.last_fetched_epoch;
 }
 
 void Fetcher::take(const Response& response, const Asked& asked, const EarlyAppends& early) {
@@ -152,8 +151,8 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
     const auto gap = find_epoch_gap(log, data.records.view);
     // A leader that has learned of a later epoch meanwhile may have truncated its log: what has that epoch is fetched
     // under it.
-    TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view, true), context_.now().wall,
-                                                  partition.leader_epoch() + 1));
+    TRY(const auto result, log.append_as_follower(log::confirmed_batches(data.records.view, true),
+                                                  context_.clock.wall(), partition.leader_epoch() + 1));
     if (result.bytes == 0)
       return fail(ErrorCode::CORRUPT_MESSAGE, "the batch at offset {} has an impossible length or leader epoch", end);
     if (const Followed* entry = gap ? followed(partition.id()) : nullptr; entry && entry->gap == gap)
@@ -170,7 +169,7 @@ Result<void> Fetcher::append(Partition& partition, const PartitionData& data, bo
   if (!appended || log.log_end_offset() < data.high_watermark) return appended;
   // A new leader's high watermark can be below committed records of earlier epochs.
   const bool may_lack_committed = partition.replica().is_incomplete() && !data.records.view.empty() &&
-                                  position_of(partition).last_fetched_epoch < partition.leader_epoch();
+                                  last_fetched_epoch(partition) < partition.leader_epoch();
   if (may_lack_committed) force_response_if_unhealthy(partition);
   else partitions_.on_caught_up(partition, !data.records.view.empty());
   return appended;
@@ -190,7 +189,7 @@ Result<void> Fetcher::advance_log_start(Partition& partition, int64_t leader_log
 // The leader learns the log start only now, so that deleted records stay deleted if this replica leads after a crash.
 void Fetcher::on_log_start_stored(const TopicIdPartition& id) {
   // A partition that is not being fetched reports its start when it resumes.
-  if (!session_.positions().contains(id) && !apart_.contains(id)) return;
+  if (!session_.position(id) && !apart_.contains(id)) return;
   fresh_.insert(id);
   send_soon();
 }

@@ -118,13 +118,17 @@ void Fetcher::on_image() {
   send_soon();
 }
 
+int32_t Fetcher::last_fetched_epoch(const Partition& partition) {
+  const auto latest = partition.log()->leader_epochs().latest();
+  return latest && !planted(Fault::replica_epoch_not_told) ? latest->epoch : -1;
+}
+
 partition::FetchPosition Fetcher::position_of(Partition& partition) const {
   const auto& log = *partition.log();
-  const auto latest = log.leader_epochs().latest();
   const auto* directory = partitions_.directories().by_path(partition.directory());
   return {.offset = log.log_end_offset(),
           .leader_epoch = partition.leader_epoch(),
-          .last_fetched_epoch = latest && !planted(Fault::replica_epoch_not_told) ? latest->epoch : -1,
+          .last_fetched_epoch = last_fetched_epoch(partition),
           .log_start_offset = partition.stored_log_start(),
           .max_bytes = static_cast<int32_t>(context_.server().values.integer("replica.fetch.max.bytes")),
           .directory = directory ? directory->id.value : Uuid{}};
@@ -197,19 +201,13 @@ void Fetcher::send_apart() {
   request.session_epoch = -1;  // no session: it is asked once
   ++apart_in_flight_;
   ask(std::move(request), 0,
-      [this, asked = once.positions()](const Result<Response>& response, const EarlyAppends& none) {
+      [this, once = std::move(once)](const Result<Response>& response, const EarlyAppends& none) {
         --apart_in_flight_;
-        for (const auto& [id, position] : asked) {
+        for (const auto& id : once.keys()) {
           if (apart_.erase(id) > 0) fresh_.insert(id);  // else the whole request has taken it over
         }
         if (!response) return on_no_response(response.error());
-        take(
-            *response,
-            [&asked](const TopicIdPartition& key) {
-              const auto found = asked.find(key);
-              return found == asked.end() ? nullptr : &found->second;
-            },
-            none);
+        take(*response, [&once](const TopicIdPartition& key) { return once.position(key); }, none);
         send();
       });
 }

@@ -17,6 +17,7 @@
 #include <memory>
 #include <set>
 #include <span>
+#include <unordered_map>
 
 #include "common/base/result.h"
 #include "log/leader_epochs.h"
@@ -133,7 +134,8 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   // The partition, when it is still copied from here, under that leader epoch.
   Partition* still_followed(const TopicIdPartition& id, int32_t leader_epoch);
   partition::FetchPosition position_of(Partition& partition) const;
-  bool ends_as_in(Partition& partition, const partition::FetchPosition& asked) const;
+  static int32_t last_fetched_epoch(const Partition& partition);
+  static bool ends_as_in(const Partition& partition, const partition::FetchPosition& asked);
   Followed* followed(const TopicIdPartition& id);
 
   store::Context& context_;
@@ -144,7 +146,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
   const FetchReactors& reactors_;
   NodeId leader_;
   io::Placement placement_;
-  std::map<TopicIdPartition, Followed> followed_;
+  std::unordered_map<TopicIdPartition, Followed> followed_;
   // The last one of each partition. It outlives the entry in followed_, which a truncation on a worker removes.
   std::map<TopicIdPartition, Divergence> divergences_;
   std::set<TopicIdPartition> fresh_;     // to be asked for in the next request, whichever that is

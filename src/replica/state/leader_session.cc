@@ -10,24 +10,35 @@
 namespace castellan::partition {
 
 void LeaderSession::set(const TopicIdPartition& key, const FetchPosition& position) {
-  const auto [entry, is_new] = positions_.try_emplace(key, position);
-  if (!is_new && entry->second == position) return;
-  if (position.offset > entry->second.offset) last_served_[key] = requests_;
-  entry->second = position;
-  changed_.insert(key);
-  forgotten_.erase(key);
+  const auto [place, is_new] = entries_.try_emplace(key, Entry{position});
+  Entry& entry = place->second;
+  if (!is_new && entry.position == position) return;
+  if (position.offset > entry.position.offset) entry.last_served = requests_;
+  entry.position = position;
+  if (!std::exchange(entry.has_changed, true)) changed_.push_back(key);
+  if (is_new) forgotten_.erase(key);
 }
 
 void LeaderSession::remove(const TopicIdPartition& key) {
-  if (positions_.erase(key) == 0) return;
-  last_served_.erase(key);
-  changed_.erase(key);
-  forgotten_.insert(key);
+  if (entries_.erase(key) > 0) forgotten_.insert(key);
 }
 
 const FetchPosition* LeaderSession::position(const TopicIdPartition& key) const {
-  const auto found = positions_.find(key);
-  return found == positions_.end() ? nullptr : &found->second;
+  const auto found = entries_.find(key);
+  return found == entries_.end() ? nullptr : &found->second.position;
+}
+
+const FetchPosition* LeaderSession::asked(const TopicIdPartition& key) const {
+  const auto found = entries_.find(key);
+  return found == entries_.end() || found->second.has_changed ? nullptr : &found->second.position;
+}
+
+std::vector<TopicIdPartition> LeaderSession::keys() const {
+  std::vector<TopicIdPartition> keys;
+  keys.reserve(entries_.size());
+  for (const auto& [key, entry] : entries_) keys.push_back(key);
+  std::ranges::sort(keys);
+  return keys;
 }
 
 void LeaderSession::fill(wire::FetchRequest& request) {
@@ -35,7 +46,9 @@ void LeaderSession::fill(wire::FetchRequest& request) {
   const bool is_full = next_epoch_ == epoch_of_a_new_session;
   request.session_id = session_id_;  // makes the leader drop the abandoned session
   request.session_epoch = next_epoch_;
-  const auto name = [&request](const TopicIdPartition& key, const FetchPosition& position) {
+  const auto name = [&request](const TopicIdPartition& key, Entry& entry) {
+    entry.has_changed = false;
+    const FetchPosition& position = entry.position;
     if (request.topics.empty() || request.topics.back().topic_id != key.topic.value)
       request.topics.emplace_back().topic_id = key.topic.value;
     auto& to = request.topics.back().partitions.emplace_back();
@@ -51,15 +64,16 @@ void LeaderSession::fill(wire::FetchRequest& request) {
   if (is_full) {
     // The leader fills its response in this order, and without a session it cannot rotate the partitions itself.
     std::vector<std::pair<uint64_t, TopicIdPartition>> order;
-    order.reserve(positions_.size());
-    for (const auto& [key, position] : positions_) {
-      const auto served = last_served_.find(key);
-      order.emplace_back(served == last_served_.end() ? 0 : served->second, key);
-    }
+    order.reserve(entries_.size());
+    for (const auto& [key, entry] : entries_) order.emplace_back(entry.last_served, key);
     std::ranges::sort(order);
-    for (const auto& [served, key] : order) name(key, positions_.at(key));
+    for (const auto& [served, key] : order) name(key, entries_.at(key));
   } else {
-    for (const auto& key : changed_) name(key, positions_.at(key));
+    std::ranges::sort(changed_);
+    for (const auto& key : changed_) {
+      const auto found = entries_.find(key);
+      if (found != entries_.end() && found->second.has_changed) name(key, found->second);
+    }
     for (const auto& key : forgotten_) {
       if (request.forgotten_topics_data.empty() || request.forgotten_topics_data.back().topic_id != key.topic.value) {
         request.forgotten_topics_data.emplace_back().topic_id = key.topic.value;

@@ -12,8 +12,9 @@
 
 #pragma once
 
-#include <map>
 #include <set>
+#include <unordered_map>
+#include <vector>
 
 #include "common/base/error_code.h"
 #include "common/base/topic_partition.h"
@@ -44,11 +45,10 @@ class LeaderSession {
   void remove(const TopicIdPartition& key);
   const FetchPosition* position(const TopicIdPartition& key) const;
   // What the request at hand asks for there; nothing when that has changed since: its response is of no use then.
-  const FetchPosition* asked(const TopicIdPartition& key) const {
-    return changed_.contains(key) ? nullptr : position(key);
-  }
-  const std::map<TopicIdPartition, FetchPosition>& positions() const { return positions_; }
-  bool empty() const { return positions_.empty(); }
+  const FetchPosition* asked(const TopicIdPartition& key) const;
+  // Returns them sorted.
+  std::vector<TopicIdPartition> keys() const;
+  bool empty() const { return entries_.empty(); }
 
   // Session id and epoch, and the partitions to name in this request.
   void fill(wire::FetchRequest& request);
@@ -61,11 +61,16 @@ class LeaderSession {
  private:
   static constexpr int32_t epoch_of_a_new_session = 0;
 
-  std::map<TopicIdPartition, FetchPosition> positions_;
-  std::map<TopicIdPartition, uint64_t> last_served_;  // the number of the last request that brought records
+  struct Entry {
+    FetchPosition position;
+    uint64_t last_served = 0;  // the number of the last request that brought records
+    bool has_changed = false;  // since the last request
+  };
+
+  std::unordered_map<TopicIdPartition, Entry> entries_;
   uint64_t requests_ = 0;
-  std::set<TopicIdPartition> changed_;    // since the last request
-  std::set<TopicIdPartition> forgotten_;  // the leader still has them
+  std::vector<TopicIdPartition> changed_;  // It keeps a key that was removed after its change.
+  std::set<TopicIdPartition> forgotten_;   // the leader still has them
   bool restarts_ = false;
   int32_t session_id_ = 0;
   int32_t next_epoch_ = epoch_of_a_new_session;
