@@ -35,9 +35,8 @@ bool must_tell(FetchSession::Cached& cached, const FetchResult& result) {
   return told;
 }
 
-std::vector<FetchPartition> partitions_of(const wire::FetchRequest& request, bool uses_topic_ids) {
-  std::vector<FetchPartition> result;
-  std::map<FetchKey, size_t> seen;
+template <class Visit>
+void for_each_asked(const wire::FetchRequest& request, bool uses_topic_ids, const Visit& visit) {
   for (const auto& topic : request.topics) {
     for (const auto& asked : topic.partitions) {
       FetchPartition partition;
@@ -51,11 +50,19 @@ std::vector<FetchPartition> partitions_of(const wire::FetchRequest& request, boo
       partition.log_start_offset = asked.log_start_offset;
       partition.replica_directory_id = asked.replica_directory_id;
       partition.high_watermark = asked.high_watermark;
-      const auto [place, is_new] = seen.try_emplace(partition.key, result.size());
-      if (is_new) result.push_back(std::move(partition));
-      else result[place->second] = std::move(partition);  // named twice: the last one counts
+      visit(partition);
     }
   }
+}
+
+std::vector<FetchPartition> partitions_of(const wire::FetchRequest& request, bool uses_topic_ids) {
+  std::vector<FetchPartition> result;
+  std::map<FetchKey, size_t, FetchSession::IndexFirst> seen;
+  for_each_asked(request, uses_topic_ids, [&](FetchPartition& partition) {
+    const auto [place, is_new] = seen.try_emplace(partition.key, result.size());
+    if (is_new) result.push_back(std::move(partition));
+    else result[place->second] = std::move(partition);  // named twice: the last one counts
+  });
   return result;
 }
 
@@ -85,8 +92,7 @@ FetchContext FetchSessions::open(MonotonicTime now, int16_t version, const wire:
   else if (session->uses_topic_ids != context.uses_topic_ids) context.error = ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
   if (context.error != ErrorCode::NONE) return context;
 
-  std::vector<FetchPartition> changed = partitions_of(request, context.uses_topic_ids);
-  for (const FetchPartition& partition : changed) session->ask(partition);
+  for_each_asked(request, context.uses_topic_ids, [&](const FetchPartition& partition) { session->ask(partition); });
   for (const auto& topic : request.forgotten_topics_data) {
     for (const int32_t partition : topic.partitions) {
       FetchKey key;
@@ -99,7 +105,7 @@ FetchContext FetchSessions::open(MonotonicTime now, int16_t version, const wire:
   if (session->size() == 0) {
     // Nothing is left to read: the session is over, this request is answered for itself.
     remove(*session);
-    context.partitions = std::move(changed);
+    context.partitions = partitions_of(request, context.uses_topic_ids);
     return context;
   }
   touch(now, *session);
@@ -122,10 +128,7 @@ void FetchSessions::set_watch(FetchContext& context, std::shared_ptr<SessionWatc
 
 void FetchSessions::add_changed(FetchContext& context) {
   if (context.session->epoch != context.session_epoch) return;  // they are left to the later request
-  auto changed = context.session->activate_changed();
-  std::ranges::sort(changed, {}, &FetchSession::Cached::position);
-  for (const auto* cached : changed) context.partitions.push_back(cached->asked);
-  context.idle_partitions -= changed.size();
+  context.session->append_last_activated(context, context.session->activate_changed());
 }
 
 void FetchSessions::for_each_idle(const std::function<void(const FetchPartition&, const FetchResult&, IdleWatch&)>& visit) const {
@@ -157,7 +160,7 @@ FetchOutcome FetchSessions::finish(MonotonicTime now, const FetchContext& contex
   if (session.size() == 0) return outcome;  // a later request has forgotten all, which ends it
   // No request has come since, so the session has the partitions of the context, and none of them is idle.
   for (size_t i = 0; i < results.size(); ++i) {
-    FetchSession::Cached& cached = session.at(context.partitions[i].key);
+    FetchSession::Cached& cached = *context.cached[i];
     outcome.include[i] = must_tell(cached, results[i]);
     if (results[i].has_records) session.move_to_end(cached);
     else if (!idle.empty() && idle[i]) session.make_idle(cached, std::move(idle[i]));
@@ -211,11 +214,19 @@ FetchSessions::EvictionKey FetchSessions::eviction_key(const FetchSession& sessi
 }
 
 void FetchSessions::touch(MonotonicTime now, FetchSession& session) {
+  const bool is_old = now - session.created > eviction_age;
+  const bool was_old = session.last_used - session.created > eviction_age;
+  if (session.counted_size == session.size() && is_old == was_old) {
+    if (auto place = by_last_used_.extract({session.last_used, session.id})) {
+      place.value().first = session.last_used = now;
+      by_last_used_.insert(by_last_used_.end(), std::move(place));
+      return;
+    }
+  }
   forget_places(session);
   session.last_used = now;
   session.counted_size = session.size();
   by_last_used_.emplace(now, session.id);
-  const bool is_old = now - session.created > eviction_age;
   if (!session.is_follower || is_old) evictable_by_followers_.insert(eviction_key(session));
   if (is_old) evictable_by_all_.insert(eviction_key(session));
   partition_count_ += session.counted_size;

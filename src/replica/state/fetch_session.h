@@ -88,6 +88,10 @@ class SessionWatch {
 };
 
 class FetchSession;
+struct CachedPartition;
+
+// A request of a busy session visits about so many partitions. Vectors reserve room for them.
+inline constexpr size_t usual_changes = 4;
 
 struct FetchContext {
   enum class Kind { ONE_SHOT, NEW_SESSION, INCREMENTAL };
@@ -101,6 +105,7 @@ struct FetchContext {
   std::shared_ptr<SessionWatch> watch;     // the session's; null before set_watch
   std::shared_ptr<FetchSession> session;   // of INCREMENTAL; stays usable when the cache drops it meanwhile
   int32_t session_epoch = 0;               // that this request left behind
+  std::vector<CachedPartition*> cached;    // the session's entries of `partitions`; valid until its next request
 };
 
 struct FetchOutcome {

@@ -7,20 +7,34 @@
 
 #pragma once
 
+#include <algorithm>
+#include <span>
+
 #include "replica/state/fetch_session.h"
 
 namespace castellan::partition {
 
+// The offsets are those that the reader received last. A response omits what has not changed.
+struct CachedPartition {
+  FetchPartition asked;
+  int64_t high_watermark = -1;
+  int64_t log_start_offset = -1;
+  uint64_t position = 0;            // in the order of reading
+  std::unique_ptr<IdleWatch> idle;  // Invariant: null exactly while the partition is in the session's active_
+  size_t active_index = 0;
+};
+
 class FetchSession {
  public:
-  // The offsets are those that the reader received last. A response omits what has not changed.
-  struct Cached {
-    FetchPartition asked;
-    int64_t high_watermark = -1;
-    int64_t log_start_offset = -1;
-    uint64_t position = 0;            // in the order of reading
-    std::unique_ptr<IdleWatch> idle;  // Invariant: null exactly while the partition is in active_
+  using Cached = CachedPartition;
+  // Keys mostly differ in the index, which is the cheapest to compare. A client could choose keys with equal hashes.
+  struct IndexFirst {
+    bool operator()(const FetchKey& a, const FetchKey& b) const {
+      if (a.partition != b.partition) return a.partition < b.partition;
+      return a.topic_id != b.topic_id ? a.topic_id < b.topic_id : a.topic < b.topic;
+    }
   };
+  using Partitions = std::map<FetchKey, Cached, IndexFirst>;
 
   int32_t id = 0;
   bool is_follower = false;
@@ -36,66 +50,78 @@ class FetchSession {
     Cached& cached = place->second;
     cached.asked = partition;
     if (is_new) cached.position = ++last_position_;
-    activate(cached);
+    if (is_new || cached.idle) activate(cached);
     return cached;
   }
 
   void forget(const FetchKey& key) {
     const auto place = all_.find(key);
     if (place == all_.end()) return;
-    active_.erase(place->second.position);
+    if (!place->second.idle) deactivate(place->second);
     all_.erase(place);
   }
 
-  // Activates the idle partitions that the watch has reported, and returns them.
-  std::vector<const Cached*> activate_changed() {
-    std::vector<const Cached*> changed;
+  // Activates the idle partitions that the watch has reported. Returns their number.
+  size_t activate_changed() {
+    const size_t before = active_.size();
     for (const FetchKey& key : watch ? watch->take_changed() : std::vector<FetchKey>{}) {
       const auto place = all_.find(key);
-      if (place == all_.end() || !place->second.idle) continue;
-      activate(place->second);
-      changed.push_back(&place->second);
+      if (place != all_.end() && place->second.idle) activate(place->second);
     }
-    return changed;
+    return active_.size() - before;
   }
 
   void activate_all() {
-    for (auto& [key, cached] : all_) activate(cached);
+    for (auto& [key, cached] : all_) {
+      if (cached.idle) activate(cached);
+    }
   }
 
   void make_idle(Cached& cached, std::unique_ptr<IdleWatch> idle) {
-    active_.erase(cached.position);
+    deactivate(cached);
     cached.idle = std::move(idle);
   }
 
   // A partition that had records waits behind the others, or the same ones could fill every response.
-  void move_to_end(Cached& cached) {
-    auto node = active_.extract(cached.position);
-    node.key() = cached.position = ++last_position_;
-    active_.insert(active_.end(), std::move(node));
-  }
+  void move_to_end(Cached& cached) { cached.position = ++last_position_; }
 
   // Gives the context the partitions that are not idle.
   void fill(FetchContext& context) const {
     context.partitions.clear();
-    context.partitions.reserve(active_.size());
-    for (const auto& [position, cached] : active_) context.partitions.push_back(cached->asked);
-    context.idle_partitions = all_.size() - active_.size();
+    context.cached.clear();
+    context.partitions.reserve(std::min(active_.size() + usual_changes, all_.size()));
+    context.cached.reserve(context.partitions.capacity());
     context.watch = watch;
+    append_last_activated(context, active_.size());
   }
 
-  Cached& at(const FetchKey& key) { return all_.at(key); }
-  const std::map<FetchKey, Cached>& all() const { return all_; }
+  void append_last_activated(FetchContext& context, size_t count) const {
+    auto& cached = context.cached;
+    cached.insert(cached.end(), active_.end() - static_cast<ptrdiff_t>(count), active_.end());
+    const auto added = std::span(cached).last(count);
+    if (count > 1) std::ranges::sort(added, {}, &Cached::position);
+    for (const Cached* partition : added) context.partitions.push_back(partition->asked);
+    context.idle_partitions = all_.size() - active_.size();
+  }
+
+  const Partitions& all() const { return all_; }
   size_t size() const { return all_.size(); }
 
  private:
   void activate(Cached& cached) {
     cached.idle.reset();
-    active_.try_emplace(cached.position, &cached);
+    cached.active_index = active_.size();
+    active_.push_back(&cached);
   }
 
-  std::map<FetchKey, Cached> all_;
-  std::map<uint64_t, Cached*> active_;  // by position
+  void deactivate(const Cached& cached) {
+    active_.back()->active_index = cached.active_index;
+    active_[cached.active_index] = active_.back();
+    active_.pop_back();
+  }
+
+  Partitions all_;
+  std::vector<Cached*> active_;
   uint64_t last_position_ = 0;
 };
 

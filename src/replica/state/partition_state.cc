@@ -228,7 +228,7 @@ ErrorCode PartitionState::check_append() const {
 
 std::optional<ErrorCode> PartitionState::check_replicated(int64_t end) const {
   if (high_watermark_ < end) return std::nullopt;
-  return static_cast<int32_t>(maximal_isr().size()) < min_isr() ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode::NONE;
+  return static_cast<int32_t>(pending_ ? maximal_isr().size() : metadata_.isr.size()) < min_isr() ? ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode::NONE;
 }
 
 // A member of the ELR counts, so nothing is committed without it. That holds under Apache Kafka's controllers too.
@@ -258,7 +258,8 @@ Effects PartitionState::advance_high_watermark(MonotonicTime now) {
   // KIP-966: what fewer than the minimum hold is not committed.
   if (static_cast<int32_t>(metadata_.isr.size()) < min_isr() && !planted(Fault::isr_minimum_ignored)) return effects;
   int64_t lowest = std::min(log_end_, high_watermark_limit_);
-  const std::vector<NodeId> counted = followers_.empty() ? std::vector<NodeId>{} : maximal_isr();
+  const std::vector<NodeId> with_pending = pending_ ? maximal_isr() : std::vector<NodeId>{};
+  const std::vector<NodeId>& counted = pending_ ? with_pending : metadata_.isr;
   for (const auto& [id, follower] : followers_) {
     if (follower.log_end >= lowest) continue;
     if (planted(Fault::high_watermark_without_one) && id == followers_.rbegin()->first) continue;
