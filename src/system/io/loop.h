@@ -21,6 +21,9 @@ class Loop {
   // must not see a half-done change. Cheaper than post, but other handlers may run first, and no order is promised.
   // From another thread it is the same as post.
   virtual void defer(std::function<void()> task) { post(std::move(task)); }
+  // The same, but the handlers of all input that the loop has already seen run first. One run of the task then covers
+  // them all.
+  virtual void defer_behind_input(std::function<void()> task) { defer(std::move(task)); }
   // Runs `task` when the current handler has returned, before any other handler of this loop. The loop's thread.
   virtual void after_handler(std::function<void()> task) { defer(std::move(task)); }
   // Runs `task` now. If it stalls the loop, the log names it instead of the caller. The loop's thread.

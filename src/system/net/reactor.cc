@@ -98,6 +98,11 @@ void Reactor::defer(std::function<void()> task) {
   else core_->inbox.put(std::move(task));
 }
 
+void Reactor::defer_behind_input(std::function<void()> task) {
+  if (in_loop()) core_->turns.defer_behind_input(std::move(task));
+  else core_->inbox.put(std::move(task));
+}
+
 Turns& Reactor::turns() { return core_->turns; }
 
 bool Reactor::in_loop() const { return core_->thread.load(std::memory_order_relaxed) == std::this_thread::get_id(); }

@@ -40,6 +40,8 @@ class Reactor {
   bool in_loop() const;
   // After the current handler has returned, normally in the same turn (system/net/turns.h). From another thread like post.
   void defer(std::function<void()> task);
+  // The same, after the handlers of the other sockets that the last poll has reported.
+  void defer_behind_input(std::function<void()> task);
   Turns& turns();
 
   // Runs the task on the loop's thread once that time has passed; never when the loop ends before. On that thread only.

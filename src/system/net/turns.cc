@@ -41,6 +41,16 @@ void Turns::defer(Task task) {
   post_backlog();
 }
 
+void Turns::defer_behind_input(Task task) {
+  behind_input_.push_back(std::move(task));
+  if (behind_input_.size() > 1) return;
+  post_([this] {
+    std::ranges::move(behind_input_, std::back_inserter(deferred_));
+    behind_input_.clear();
+    run([] {}, [] { return "deferred tasks"; });
+  });
+}
+
 void Turns::after_handler(Task task) {
   if (depth_ == 0) return post_([this, task = std::move(task)] { run(task); });
   after_handler_.push_back(std::move(task));
@@ -53,7 +63,8 @@ void Turns::end_handler() {
 }
 
 void Turns::discard() {
-  while (!deferred_.empty() || !backlog_.empty()) {
+  while (!deferred_.empty() || !backlog_.empty() || !behind_input_.empty()) {
+    std::exchange(behind_input_, {});
     std::exchange(deferred_, {});
     std::exchange(backlog_, {});
   }

@@ -62,6 +62,8 @@ class Turns {
   // The same, described by the name of the function that created the task.
   void run(const Task& task);
   void defer(Task task);
+  // Defers `task` to a turn that follows those of the last poll. All such tasks share that turn and its time slice.
+  void defer_behind_input(Task task);
   // Runs `task` when no handler is on the stack any more, before the next deferred task.
   void after_handler(Task task);
   // Drops all tasks. The loop has stopped.
@@ -108,6 +110,7 @@ class Turns {
   std::deque<Task> deferred_;  // by the current turn
   std::deque<Task> backlog_;   // by earlier turns; kept apart so that other clients do not wait behind it
   bool backlog_posted_ = false;
+  std::vector<Task> behind_input_;  // Invariant: their turn is posted exactly while there are any
   std::vector<Task> after_handler_;
   std::atomic<Clock::time_point> running_since_{Clock::time_point::max()};
   Duration slowest_time_{0};

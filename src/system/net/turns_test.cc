@@ -55,6 +55,20 @@ TEST_F(TurnsTest, deferred_tasks_run_after_the_outermost_handler_without_a_poll)
   EXPECT_TRUE(posted_.empty());
 }
 
+TEST_F(TurnsTest, tasks_behind_the_input_share_one_later_turn_and_its_slice) {
+  std::string order;
+  for (const char name : {'a', 'b', 'c'})
+    turns_.run([&] { turns_.defer_behind_input([&, name] { order += name, test_time += Turns::slice; }); });
+  EXPECT_EQ(order, "");
+  ASSERT_EQ(posted_.size(), 1U);
+  run_posted();
+  EXPECT_EQ(order, "ab");
+  run_posted();
+  turns_.defer_behind_input([&] { order += 'd'; });
+  run_posted();
+  EXPECT_EQ(order, "abcd");
+}
+
 TEST_F(TurnsTest, a_task_deferred_outside_a_turn_is_posted) {
   bool ran = false;
   turns_.defer([&] { ran = true; });

@@ -30,6 +30,7 @@ class BrokerThreads::OtherReactor final : public io::Loop, public io::Channel {
 
   void post(std::function<void()> task) override { reactor_->post(std::move(task)); }
   void defer(std::function<void()> task) override { reactor_->defer(std::move(task)); }
+  void defer_behind_input(std::function<void()> task) override { reactor_->defer_behind_input(std::move(task)); }
   void after_handler(std::function<void()> task) override { reactor_->turns().after_handler(std::move(task)); }
   void run_timed(const std::function<void()>& task) override { reactor_->turns().run(task); }
   void wake_at(MonotonicTime due) override { reactor_->arm(due); }
