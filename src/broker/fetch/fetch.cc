@@ -157,36 +157,36 @@ bool is_offloaded_gap(store::RemoteTier& tier, Partition& partition, const store
   return copy.error().code != ErrorCode::RESOURCE_NOT_FOUND && copy.error().code != ErrorCode::CORRUPT_MESSAGE;
 }
 
-PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result) {
+// `data` has its default value.
+void read_one(Processor& processor, FetchTarget& target, const FetchLimits& limits, int64_t room, bool first, FetchResult& result, PartitionData& data) {
+  target.is_at_end = false;
   if (target.denied || has_unknown_id(target, limits)) {
     result.at_once = true;
-    return not_found(target.index, target.denied ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : ErrorCode::UNKNOWN_TOPIC_ID);
+    data = not_found(target.index, target.denied ? ErrorCode::TOPIC_AUTHORIZATION_FAILED : ErrorCode::UNKNOWN_TOPIC_ID);
+    return;
   }
   if (!target.partition) {
     result.at_once = true;
-    return limits.has_waited ? refused(target.index, target.why_none) : not_found(target.index, target.why_none);
+    data = limits.has_waited ? refused(target.index, target.why_none) : not_found(target.index, target.why_none);
+    return;
   }
   Broker& broker = processor.broker();
   const auto locked = processor.partitions().lock(target.partition);
   Partition& partition = *locked;
   target.changes_seen = partition.waiting.changes();
   target.is_throttled = partition.is_throttled_as_leader();
-  if (limits.version >= 13 && partition.id().topic != target.topic_id) {
-    result.at_once = true;
-    return refused(target.index, ErrorCode::INCONSISTENT_TOPIC_ID);
-  }
   const auto refuse = [&](ErrorCode error) {
     result.at_once = true;
     if (error == ErrorCode::KAFKA_STORAGE_ERROR && limits.version <= 5) error = ErrorCode::NOT_LEADER_OR_FOLLOWER;
-    auto data = refused(target.index, error);
+    data = refused(target.index, error);
     // librdkafka reads uninitialized memory for a CurrentLeader without a leader id.
     const bool names_leader = limits.version >= 16 && partition.leader() != no_node;
     if (names_leader && (error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::FENCED_LEADER_EPOCH)) {
       data.current_leader.leader_id = partition.leader().value;
       data.current_leader.leader_epoch = partition.leader_epoch();
     }
-    return data;
   };
+  if (limits.version >= 13 && partition.id().topic != target.topic_id) return refuse(ErrorCode::INCONSISTENT_TOPIC_ID);
   if (const auto error = check(partition, target, limits); error != ErrorCode::NONE) return refuse(error);
   log::Log& log = *partition.log();
   if (target.offset < log.log_start_offset()) return refuse(ErrorCode::OFFSET_OUT_OF_RANGE);
@@ -195,7 +195,8 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   if (divergence.error != ErrorCode::NONE) return refuse(divergence.error);
   if (!divergence.at && target.offset > log.log_end_offset()) return refuse(ErrorCode::OFFSET_OUT_OF_RANGE);
 
-  auto data = empty_answer(target.index);
+  data.partition_index = target.index;
+  data.records.is_null = false;
   data.high_watermark = log.high_watermark();
   data.last_stable_offset = log.last_stable_offset();
   data.log_start_offset = log.log_start_offset();
@@ -205,14 +206,14 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     data.aborted_transactions.reset();
     data.diverging_epoch.epoch = divergence.at->epoch;
     data.diverging_epoch.end_offset = divergence.at->end_offset;
-    return data;
+    return;
   }
   if (target.max_bytes < 0) return refuse(ErrorCode::INVALID_REQUEST);
   if (!limits.rack.empty() && partition.leads()) {
     if (const auto closer = fetcher::closest_replica(partition, processor.image().cluster, limits.listener, limits.rack, target.offset)) {
       result.at_once = true;
       data.preferred_read_replica = closer->value;
-      return data;
+      return;
     }
   }
   const bool from_follower = limits.replica_id >= 0;
@@ -220,23 +221,29 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   if (is_remote && from_follower) {
     result.at_once = true;
     data.error_code = static_cast<int16_t>(ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE);
-    return data;
+    return;
   }
   const int64_t limit = visible_end(log, limits);
-  if (target.offset >= limit || limits.without_records) return data;
+  target.is_at_end = target.offset >= limit;
+  if (target.is_at_end || limits.without_records) return;
   const auto most = static_cast<uint32_t>(std::min<int64_t>(target.max_bytes, room));
-  if (is_remote) return read_remote(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first, limits.read_committed}, limits, std::move(data), result);
+  if (is_remote) {
+    data = read_remote(*broker.partitions().remote_tier(), partition, {target.offset, most, limit, first, limits.read_committed}, limits, std::move(data), result);
+    return;
+  }
   const bool copies = from_follower && !limits.compares;
   if (copies && !partition.damage().empty()) partition.repairs().note_follower_end(NodeId{limits.replica_id}, target.offset);
   if (from_follower && broker.replication().holds_back(processor.context(), partition, NodeId{limits.replica_id})) {
     result.throttled = true;
-    return data;
+    return;
   }
   auto read = log.read(target.offset, most, limit, first);
   if (read && !from_follower && partition.topic() == store::remote_log_metadata_topic) {
     if (auto checked = check_first_checksum(log, *read); !checked) read = unexpected(std::move(checked).error());
   }
-  if (read && from_follower) {
+  const bool follows_end = limits.continues_session || limits.has_waited;
+  auto recent = read && follows_end ? store::find_recent(partition, processor.context().clock.monotonic(), *read) : std::nullopt;
+  if (read && from_follower && !recent) {
     if (auto checked = check_first_batch(log, *read); !checked) read = unexpected(std::move(checked).error());
     else if (read->corrected_epoch) {
       processor.context().lines.warn(fmt::format("{}: the batch at offset {} has a damaged leader epoch. It is copied with epoch {}", partition.name(),
@@ -259,7 +266,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
     result.at_once |= read && read->length > 0;
   }
   if (!read) {
-    if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return data;  // not in memory
+    if (read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) return;  // not in memory
     broker.partitions().on_read_error(partition, read.error());
     processor.context().lines.complain(fmt::format("{} cannot be read at {}: {}", partition.name(), target.offset, read.error().message));
     return refuse(read.error().code);
@@ -284,7 +291,7 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
       data.aborted_transactions->push_back({.producer_id = transaction.producer_id, .first_offset = transaction.first_offset});
     }
   }
-  auto records = records_of(*read, limits, result);
+  auto records = recent ? Result<wire::Records>(std::move(*recent)) : records_of(*read, limits, result);
   if (!records) {
     const Error& error = records.error();
     // An error of the remote tier's cache says nothing about the partition's disk.
@@ -295,7 +302,6 @@ PartitionData read_one(Processor& processor, FetchTarget& target, const FetchLim
   }
   data.records = std::move(*records);
   result.bytes += read->length;
-  return data;
 }
 
 }  // namespace
@@ -327,24 +333,30 @@ void note_follower(Processor& processor, const std::vector<FetchTarget>& targets
   }
 }
 
-FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets, const FetchLimits& limits) {
-  FetchResult result;
-  result.partitions.reserve(targets.size());
+FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets, const FetchLimits& limits, std::vector<PartitionData> earlier) {
+  FetchResult result{.partitions = std::move(earlier)};
+  result.partitions.reserve(targets.capacity());
   int64_t room = limits.max_bytes;
-  for (auto& target : targets) {
+  for (size_t i = 0; i < targets.size(); ++i) {
+    FetchTarget& target = targets[i];
+    if (i == result.partitions.size()) result.partitions.emplace_back();
+    else if (target.is_at_end && target.partition && !target.denied) continue;
+    else result.partitions[i] = {};
+    PartitionData& data = result.partitions[i];
     const int64_t before = result.bytes;
     const bool was_at_once = result.at_once;
     std::optional<io::CachedReads> reads;
     if (!limits.may_block) reads.emplace();
     // The first records come whole however large they are, or a reader with small limits would stand still (KIP-74).
-    result.partitions.push_back(read_one(processor, target, limits, room, result.bytes == 0, result));
+    read_one(processor, target, limits, room, result.bytes == 0, result, data);
     if (limits.skips_cold && reads && (!reads->missing().empty() || !result.cold.empty())) {
       result.cold.clear();
       result.bytes = before;
       result.at_once = was_at_once;
       FetchLimits positions_only = limits;
       positions_only.without_records = true;
-      result.partitions.back() = read_one(processor, target, positions_only, room, false, result);
+      data = {};
+      read_one(processor, target, positions_only, room, false, result, data);
     } else if (reads && !reads->missing().empty()) {
       // Most likely it is where the records begin, or an index on the way there.
       io::FileRange missing = reads->missing().front();

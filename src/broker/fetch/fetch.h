@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Reading partitions for one Fetch: what is there now, in order, within the request's limits. Nothing is
-// copied: a partition's records are a range of its segment's file.
+// Reading partitions for one Fetch: what is there now, in order, within the request's limits. A partition's
+// records are a range of its segment's file, or a copy if they are few.
 //
 // Plain functions; any reactor. Each partition is locked while it is read.
 
@@ -39,6 +39,7 @@ struct FetchTarget {
   // By read_targets.
   uint64_t changes_seen = 0;  // of the partition's waiting list
   bool is_throttled = false;  // as a leader
+  bool is_at_end = false;     // it had nothing to read; a change of the partition must clear this
 };
 
 struct FetchLimits {
@@ -54,6 +55,7 @@ struct FetchLimits {
   bool may_block = false;  // what is not in memory is waited for
   bool skips_cold = false;  // a partition whose records are not in memory has none
   bool without_records = false;
+  bool continues_session = false;
   bool has_waited = false;  // every partition was there when the fetch came
 };
 
@@ -66,8 +68,8 @@ struct FetchResult {
   std::vector<io::FileRange> cold;
 };
 
-// It is located.
-FetchTarget target_of(Processor& processor, const partition::FetchContext& context, const partition::FetchPartition& asked);
+// Appends a located target for each partition of the context that has none yet.
+void add_targets(Processor& processor, const partition::FetchContext& context, std::vector<FetchTarget>& targets);
 
 // Looks the partitions up, for the functions below.
 void locate(Processor& processor, std::span<FetchTarget> targets);
@@ -85,6 +87,8 @@ bool has_no_news(const store::Partition& partition, const FetchTarget& target, c
 // A follower asks for what lies behind its log: the leader notes how far it is.
 void note_follower(Processor& processor, const std::vector<FetchTarget>& targets, const FetchLimits& limits);
 
-FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets, const FetchLimits& limits);
+// `earlier` has the partitions of the last read, if that found no records. A target that is still at its end keeps its entry.
+FetchResult read_targets(Processor& processor, std::vector<FetchTarget>& targets, const FetchLimits& limits,
+                         std::vector<wire::FetchResponse::PartitionData> earlier = {});
 
 }  // namespace castellan::broker

@@ -9,24 +9,26 @@
 
 namespace castellan::broker {
 
-FetchTarget target_of(Processor& processor, const partition::FetchContext& context,
-                      const partition::FetchPartition& asked) {
-  FetchTarget target{.topic_id = TopicId{asked.key.topic_id},
-                     .index = asked.key.partition,
-                     .offset = asked.fetch_offset,
-                     .max_bytes = asked.max_bytes,
-                     .leader_epoch = asked.current_leader_epoch,
-                     .last_fetched_epoch = asked.last_fetched_epoch,
-                     .log_start = asked.log_start_offset};
-  if (!context.uses_topic_ids) {
-    target.topic = asked.key.topic;
-  } else if (const auto* known = processor.image().topics.topic(target.topic_id)) {
-    target.topic = known->name;
-  } else if (context.kind == partition::FetchContext::Kind::INCREMENTAL) {
-    target.topic = processor.partitions().name_of_deleted(target.topic_id);  // the session keeps the name that it knew
+void add_targets(Processor& processor, const partition::FetchContext& context, std::vector<FetchTarget>& targets) {
+  if (targets.empty()) targets.reserve(context.partitions.capacity());
+  const image::Topic* known = nullptr;
+  for (const partition::FetchPartition& asked : std::span(context.partitions).subspan(targets.size())) {
+    FetchTarget& target = targets.emplace_back();
+    target.topic_id = TopicId{asked.key.topic_id};
+    target.index = asked.key.partition;
+    target.offset = asked.fetch_offset;
+    target.max_bytes = asked.max_bytes;
+    target.leader_epoch = asked.current_leader_epoch;
+    target.last_fetched_epoch = asked.last_fetched_epoch;
+    target.log_start = asked.log_start_offset;
+    if (context.uses_topic_ids && (!known || known->id != target.topic_id))
+      known = processor.image().topics.topic(target.topic_id);
+    if (!context.uses_topic_ids) target.topic = asked.key.topic;
+    else if (known) target.topic = known->name;
+    else if (context.kind == partition::FetchContext::Kind::INCREMENTAL)  // The session keeps the name that it knew.
+      target.topic = processor.partitions().name_of_deleted(target.topic_id);
+    locate(processor, {&target, 1});
   }
-  locate(processor, {&target, 1});
-  return target;
 }
 
 void locate(Processor& processor, std::span<FetchTarget> targets) {

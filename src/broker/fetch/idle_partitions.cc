@@ -73,7 +73,7 @@ IdlePartitions* IdlePartitions::begin_request(Processor& processor, const Reques
   if (!idle) return nullptr;
   ++idle->requests_;
   processor.broker().metrics().count_idle_fetches(context.idle_partitions);
-  if (context.is_follower) idle->time_->set({processor.now().monotonic, limits.max_wait});
+  if (context.is_follower) idle->time_->set({processor.context().clock.monotonic(), limits.max_wait});
   return idle;
 }
 
@@ -100,6 +100,7 @@ partition::IdleWatches IdlePartitions::watch(Processor& processor, const partiti
 void IdlePartitions::on_change(const partition::FetchKey& key) {
   {
     const std::lock_guard lock(mutex_);
+    changed_.reserve(partition::usual_changes);
     changed_.push_back(key);
   }
   waiting.pass_on();
@@ -127,8 +128,9 @@ std::string IdlePartitions::find_lost_change(Broker& broker) {
     const Watch& watch = static_cast<Watch&>(idle);
     if (!watch.change.is_watching()) return;
     const FetchLimits& limits = watch.session->limits_;
-    const partition::FetchContext context{.uses_topic_ids = asked.key.topic.empty()};
-    const FetchTarget target = target_of(broker.processor(0), context, asked);
+    std::vector<FetchTarget> targets;
+    add_targets(broker.processor(0), {.uses_topic_ids = asked.key.topic.empty(), .partitions = {asked}}, targets);
+    const FetchTarget& target = targets.front();
     const Partition* partition = target.partition ? broker.partitions().table().find(target.partition.id()) : nullptr;
     if (!partition && broker.applying()) return;  // the image lacks its name, and it is about to be removed
     const auto* follower = partition ? partition->state().follower(NodeId{limits.replica_id}) : nullptr;

@@ -136,6 +136,43 @@ TEST_F(IdlePartitionsTest, a_request_that_was_overtaken_leaves_the_change_to_the
   EXPECT_EQ(told(test_.send(next(1), 12)), Indexes{5});
 }
 
+TEST_F(IdlePartitionsTest, a_reader_at_the_end_gets_new_records_without_a_read_of_the_file) {
+  append(42);
+  test_.send(next(1), 12);
+  const auto reads = std::make_shared<int>(0);
+  test_.files->fail_when([reads](auto operation, const std::string& path) {
+    *reads += operation == io::MemoryFileSystem::Operation::read && path.ends_with(".log");
+    return std::optional<int>();
+  });
+  append(42), append(42);
+  const auto records = [&] {
+    const auto response = test_.call<wire::FetchResponse>(next_from(42, 1, 1), 12);
+    EXPECT_EQ(values_of(response).size(), 2U);
+    return to_bytes(response.responses.at(0).partitions.at(0).records.view);
+  };
+  const Bytes from_memory = records();
+  EXPECT_EQ(*reads, 0);
+  test_.pass(seconds(2));
+  EXPECT_EQ(records(), from_memory);
+  EXPECT_GT(*reads, 0);
+}
+
+TEST_F(IdlePartitionsTest, a_waiting_fetch_reads_only_the_partition_that_woke_it) {
+  const auto locks_of_a_wakeup = [&](int32_t first, int32_t count) {
+    auto request = fetch("t", first, 0);
+    for (int32_t index = first + 1; index < first + count; ++index)
+      request.topics[0].partitions.push_back({.partition = index, .partition_max_bytes = 1 << 20});
+    request.max_wait_ms = 500, request.min_bytes = 1;
+    const auto waiting = test_.send(request, 12);
+    locks_ = 0;
+    append(first);
+    EXPECT_EQ(told(waiting).size(), static_cast<size_t>(count));
+    return int{locks_};
+  };
+  append(99);
+  EXPECT_EQ(locks_of_a_wakeup(0, 1), locks_of_a_wakeup(1, 10));
+}
+
 TEST_F(IdlePartitionsTest, a_forgotten_partition_wakes_nobody) {
   auto request = next(1);
   request.forgotten_topics_data.push_back({.topic = "t", .partitions = {9}});

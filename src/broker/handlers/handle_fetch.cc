@@ -38,14 +38,14 @@ std::vector<NodeId> leaders_in(const wire::FetchResponse& response) {
 class WaitingFetch : public store::Waiting {
  public:
   WaitingFetch(Processor& processor, RequestPtr request, partition::FetchContext&& context, IdlePartitions* idle, std::vector<FetchTarget>&& targets, const FetchLimits& limits, int64_t min_bytes)
-      : Waiting(processor.context().loop, limits.replica_id >= 0 ? store::Sees::log_end : store::Sees::committed),
+      : Waiting(processor.context().loop, limits.replica_id >= 0 ? store::Sees::log_end : store::Sees::committed, Checked::behind_input),
         processor_(processor), request_(std::move(request)), context_(std::move(context)), idle_(idle), targets_(std::move(targets)), limits_(limits), min_bytes_(min_bytes) {}
 
   bool try_complete() override {
     if (answered_) return true;
     if (!just_located_) processor_.refresh();
     add_changed();
-    if (warming_ || still_too_little()) return false;
+    if (warming_ || (limits_.has_waited && still_too_little(take_changed_targets()))) return false;
     auto result = read();
     if (!result) return false;
     if (disk_timer_ && result->bytes == 0 && !result->at_once && (limits_.compares || partition_count() == 1)) return false;
@@ -87,10 +87,18 @@ class WaitingFetch : public store::Waiting {
   void add_changed() {
     if (!idle_ || !limits_.has_waited || !idle_->has_changed()) return;
     processor_.broker().fetch_sessions()->add_changed(context_);
-    for (size_t i = targets_.size(); i < context_.partitions.size(); ++i) {
-      const FetchTarget& target = targets_.emplace_back(target_of(processor_, context_, context_.partitions[i]));
-      if (target.partition && !expired_) watch(target.partition.waiting(), i);
+    const size_t first = targets_.size();
+    add_targets(processor_, context_, targets_);
+    for (size_t i = first; i < targets_.size(); ++i) {
+      if (targets_[i].partition && !expired_) watch(targets_[i].partition.waiting(), i);
     }
+  }
+
+  std::vector<size_t> take_changed_targets() {
+    std::vector<size_t> changed = take_changed();
+    std::erase(changed, idle_tag);
+    for (const size_t i : changed) targets_[i].is_at_end = false;
+    return changed;
   }
 
   void remember_sizes(const FetchResult& result) {
@@ -103,10 +111,8 @@ class WaitingFetch : public store::Waiting {
   }
 
   // Reads only the partitions that have changed, so that the cost of a change does not grow with the size of the fetch.
-  bool still_too_little() {
+  bool still_too_little(std::vector<size_t> changed) {
     if (sizes_.empty() || expired_) return false;
-    std::vector<size_t> changed = take_changed();
-    std::erase(changed, idle_tag);
     for (; sizes_.size() < targets_.size(); sizes_.push_back(0)) changed.push_back(sizes_.size());
     if (nothing_new_) nothing_new_->partitions.resize(targets_.size());
     for (const size_t i : changed) {
@@ -129,11 +135,13 @@ class WaitingFetch : public store::Waiting {
 
   // Nothing when something is cold: a reader reads it, and then it is tried again.
   std::optional<FetchResult> read() {
+    std::vector<wire::FetchResponse::PartitionData> earlier;
+    if (nothing_new_) earlier = std::move(nothing_new_->partitions);
     nothing_new_.reset();
     sizes_.clear();
     if (!std::exchange(just_located_, false)) locate(processor_, targets_);
     if (processor_.has_authorizer()) check_rights(processor_.rights(*request_), limits_, targets_);
-    auto result = read_targets(processor_, targets_, limits_);
+    auto result = read_targets(processor_, targets_, limits_, std::move(earlier));
     if (!result.cold.empty() && last_missed_.again(result.cold.front())) {
       FetchLimits waiting = limits_;
       waiting.may_block = true;
@@ -204,7 +212,7 @@ class WaitingFetch : public store::Waiting {
                       .has_diverging_epoch = data.diverging_epoch.epoch >= 0});
     }
     auto watches = idle_ ? idle_->watch(processor_, context_, targets_, limits_, told) : partition::IdleWatches{};
-    const auto outcome = broker.fetch_sessions()->finish(processor_.now().monotonic, context_, told, std::move(watches));
+    const auto outcome = broker.fetch_sessions()->finish(processor_.context().clock.monotonic(), context_, told, std::move(watches));
     wire::FetchResponse response;
     response.error_code = static_cast<int16_t>(outcome.error);
     response.session_id = outcome.session_id;
@@ -215,6 +223,7 @@ class WaitingFetch : public store::Waiting {
         auto& topic = response.responses.emplace_back();
         topic.topic = key.topic;
         topic.topic_id = key.topic_id;
+        topic.partitions.reserve(std::min(targets_.size() - i, partition::usual_changes));
       }
       response.responses.back().partitions.push_back(std::move(result.partitions[i]));
     }
@@ -262,7 +271,8 @@ void handle_fetch(Processor& processor, RequestPtr request, wire::FetchRequest& 
     reply(*request, response);
   };
   if (body.isolation_level < 0 || body.isolation_level > 1) return refuse(ErrorCode::INVALID_REQUEST);
-  auto context = broker.fetch_sessions()->open(processor.now().monotonic, version, body);
+  const MonotonicTime now = processor.context().clock.monotonic();
+  auto context = broker.fetch_sessions()->open(now, version, body);
   // Who only says so gets nothing of a follower's: no place among the sessions, no say in the high watermark, no exemption.
   context.is_follower = context.is_follower && processor.rights(*request).has(AclOperation::CLUSTER_ACTION);
   if (context.is_follower) exempt_from_quotas(*request);
@@ -277,13 +287,13 @@ void handle_fetch(Processor& processor, RequestPtr request, wire::FetchRequest& 
     limits.rack = body.rack_id;
     limits.listener = request->listener();
   }
+  limits.continues_session = context.kind == partition::FetchContext::Kind::INCREMENTAL;
   limits.read_committed = body.isolation_level == 1;
   limits.max_bytes = std::clamp<int64_t>(body.max_bytes, 0, processor.fetch_max_bytes());
   if (request->charge) limits.max_bytes = std::min(limits.max_bytes, request->charge->bytes_at_once());
   IdlePartitions* idle = IdlePartitions::begin_request(processor, *request, context, limits);
   std::vector<FetchTarget> targets;
-  targets.reserve(context.partitions.size());
-  for (const auto& asked : context.partitions) targets.push_back(target_of(processor, context, asked));
+  add_targets(processor, context, targets);
   broker.metrics().count_fetch(targets);
   if (context.is_follower) note_follower(processor, targets, limits);
   // Who asks for more than an answer may hold is not kept waiting for it.
@@ -293,7 +303,7 @@ void handle_fetch(Processor& processor, RequestPtr request, wire::FetchRequest& 
   if (waiting->done()) return;
   if (body.max_wait_ms <= 0) return waiting->expire();
   waiting->wait_for_all();
-  waiting->start(processor.context().deadlines, processor.now().monotonic + std::chrono::milliseconds(body.max_wait_ms));
+  waiting->start(processor.context().deadlines, now + limits.max_wait);
 }
 
 }  // namespace castellan::broker

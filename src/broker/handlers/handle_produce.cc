@@ -63,9 +63,12 @@ void resolve(Processor& processor, const Rights& rights, int16_t version, const 
 void resolve(Processor& processor, const wire::ProduceRequest& body, ProduceState& state) {
   const Rights rights = processor.rights(*state.request);
   bool transactional = false;
+  size_t partitions = 0;
   for (const auto& topic : body.topic_data) {
     for (const auto& data : topic.partition_data) transactional |= is_transactional(data.records.view);
+    partitions += topic.partition_data.size();
   }
+  state.batches.reserve(partitions);
   const bool lacks_id = transactional && !(body.transactional_id && rights.allow(AclOperation::WRITE, Resource::transactional_id(*body.transactional_id)));
   const bool has_several = body.topic_data.size() > 1 || (!body.topic_data.empty() && body.topic_data.front().partition_data.size() > 1);
   std::map<TopicIdPartition, size_t> positions;  // a partition that comes twice: the later records count

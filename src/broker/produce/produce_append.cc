@@ -9,6 +9,7 @@
 #include "broker/processor.h"
 #include "broker/produce/produce_claim.h"
 #include "common/base/planted_fault.h"
+#include "replica/manager/partitions/sendable.h"
 #include "replica/manager/replica_manager.h"
 
 namespace castellan::broker {
@@ -146,6 +147,7 @@ class LockedAppend {
     store::ReplicaManager& partitions = broker_.partitions();
     const auto appended = partitions.append(partition_, valid.batch, now.wall, log::AppendOrigin::client);
     if (!appended) return refuse_with_log_start(appended.error());
+    if (!appended->duplicate) store::keep_recent(processor_.context(), partition_, now.monotonic, valid.batch);
     auto& response = batch_.response;
     response.base_offset = appended->first_offset;
     response.log_append_time_ms = appended->duplicate ? appended->max_timestamp : valid.log_append_time;

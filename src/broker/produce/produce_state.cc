@@ -38,6 +38,7 @@ void ProduceState::respond(Processor& processor) {
     throttle(*request);
     return request->send_nothing();
   }
+  if (response.responses.size() == 1) response.responses.front().partition_responses.reserve(batches.size());
   std::vector<NodeId> leaders;
   for (ProducedBatch& batch : batches) {
     if (const int32_t leader = batch.response.current_leader.leader_id; leader >= 0) leaders.push_back(NodeId{leader});

@@ -18,6 +18,7 @@
 #include "replica/manager/directories/directory_threads.h"
 #include "replica/manager/metrics.h"
 #include "replica/manager/operator_lines.h"
+#include "replica/manager/partitions/recent_batches.h"
 #include "system/io/clock.h"
 #include "system/io/controller_channel.h"
 #include "system/io/file.h"
@@ -51,6 +52,7 @@ struct Context {
   Metrics metrics;
   Deadlines deadlines;
   OperatorLines lines{clock};
+  RecentBatchMemory recent_batches;
   io::Workers* recovery = nullptr;  // none: workers
   // The simulator lets other reactors run here.
   std::function<void()> before_lock;

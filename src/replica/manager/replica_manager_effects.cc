@@ -5,6 +5,7 @@
 
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
+#include "replica/manager/partitions/sendable.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 #include "replica/manager/tiered_log_start.h"
@@ -64,7 +65,9 @@ Result<void> ReplicaManager::skip_lost_offsets(Partition& partition) {
 
 Result<int64_t> ReplicaManager::append_own(Partition& partition, std::span<uint8_t> batches) {
   if (partition.under_min_isr()) return fail(ErrorCode::NOT_ENOUGH_REPLICAS, "{}", partition.name());
-  TRY(const auto appended, append(partition, batches, context_.now().wall, log::AppendOrigin::coordinator));
+  const Now now = context_.now();
+  TRY(const auto appended, append(partition, batches, now.wall, log::AppendOrigin::coordinator));
+  keep_recent(context_, partition, now.monotonic, batches);
   return appended.first_offset;
 }
 

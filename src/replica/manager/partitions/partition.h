@@ -22,6 +22,7 @@
 #include "metadata/image/partition.h"
 #include "protocol/record/validate.h"
 #include "replica/manager/partitions/partition_mutex.h"
+#include "replica/manager/partitions/recent_batches.h"
 #include "replica/manager/partitions/waiting.h"
 #include "replica/manager/recovery/repair_progress.h"
 #include "replica/manager/topic_metrics.h"
@@ -188,6 +189,7 @@ class Partition {
   void set_tiering_disabled_at(MonotonicTime time) { tiering_disabled_at_ = time; }
   const FetchPermit& fetch_permit() const { return fetch_permit_; }
   void set_fetch_permit(const FetchPermit& permit) { fetch_permit_ = permit; }
+  RecentBatches& recent_batches() { return recent_batches_; }
   RepairProgress& repairs() { return repairs_; }
   const RepairProgress& repairs() const { return repairs_; }
   // The log is not compacted while that task lives.
@@ -216,6 +218,7 @@ class Partition {
   Replica replica_;  // Invariant: it is serving exactly while there is a log
   FlushState flush_;
   FetchPermit fetch_permit_;
+  RecentBatches recent_batches_;
   RepairProgress repairs_;
   std::weak_ptr<const log::RepairTask> repair_;
   std::shared_ptr<Reopening> reopening_;

@@ -6,6 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "log/segment.h"
+#include "replica/manager/context.h"
+#include "replica/manager/partitions/partition.h"
+
 namespace castellan::store {
 
 namespace {
@@ -16,6 +20,10 @@ bool would_sendfile_fail(int fd, uint64_t end) {
   if (char unused = 0; ::pread(fd, &unused, 0, 0) < 0) return true;
   struct stat status{};
   return ::fstat(fd, &status) == 0 && std::cmp_less(status.st_size, end);
+}
+
+TailRange::Tail tail_of(Partition& partition) {
+  return {partition.log_id().number, partition.log()->segments().active().base_offset(), partition.leader_epoch()};
 }
 
 }  // namespace
@@ -36,6 +44,18 @@ Result<wire::Records> sendable(const log::FetchData& data) {
                 data.file->path());
   }
   return wire::Records::of_bytes(std::move(bytes));
+}
+
+void keep_recent(Context& context, Partition& partition, MonotonicTime now, BytesView batches) {
+  const uint64_t end = partition.log()->segments().active().size();
+  partition.recent_batches().add(context.recent_batches, now, {tail_of(partition), end - batches.size(), end}, batches);
+}
+
+std::optional<wire::Records> find_recent(Partition& partition, MonotonicTime now, const log::FetchData& data) {
+  if (data.length == 0 || !partition.leads() || !partition.damage().empty()) return std::nullopt;
+  const TailRange::Tail tail = tail_of(partition);
+  if (data.segment_base_offset != tail.segment_base_offset) return std::nullopt;
+  return partition.recent_batches().find(now, {tail, data.position, data.position + data.length});
 }
 
 }  // namespace castellan::store

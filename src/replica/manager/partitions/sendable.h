@@ -14,4 +14,12 @@ namespace castellan::store {
 // Cause::not_found if another program has shortened the file.
 Result<wire::Records> sendable(const log::FetchData& data);
 
+struct Context;
+class Partition;
+
+// The leader has just appended these batches, on the reactor of `context` (recent_batches.h).
+void keep_recent(Context& context, Partition& partition, MonotonicTime now, BytesView batches);
+// Returns the same bytes as sendable(data), if keep_recent has them.
+std::optional<wire::Records> find_recent(Partition& partition, MonotonicTime now, const log::FetchData& data);
+
 }  // namespace castellan::store

@@ -68,12 +68,13 @@ void ChangeWatch::stop() {
 
 void Waiting::note_change(Link& link) {
   const std::lock_guard lock(mutex_);
-  if (!std::exchange(link.changed, true)) changed_.push_back(&link);
+  if (std::exchange(link.changed, true)) return;
+  link.changed_before = std::exchange(last_changed_, &link);
+  ++changed_count_;
 }
 
 void Waiting::watch(WaitingList& list, size_t tag, std::optional<uint64_t> seen) {
-  if (!links_) links_.emplace();
-  Link& link = links_->emplace_back();
+  Link& link = links_.emplace_front();
   link.owner = this;
   link.list = list.shared_;
   link.tag = tag;
@@ -113,35 +114,35 @@ void Waiting::look() {
 void Waiting::look_later() {
   if (deferred_.exchange(true)) return;
   // Weak, so that a request is never destroyed by the thread that marks it.
-  loop_.defer([weak = weak_from_this()] {
+  auto check = [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     self->deferred_ = false;
     self->look();
-  });
+  };
+  if (checked_ == Checked::behind_input) loop_.defer_behind_input(std::move(check));
+  else loop_.defer(std::move(check));
 }
 
 std::vector<size_t> Waiting::take_changed() {
-  std::vector<size_t> tags;
   const std::lock_guard lock(mutex_);
-  tags.reserve(changed_.size());
-  for (Link* link : changed_) {
-    link->changed = false;
-    tags.push_back(link->tag);
+  std::vector<size_t> tags(changed_count_);
+  for (; last_changed_; last_changed_ = last_changed_->changed_before) {
+    last_changed_->changed = false;
+    tags[--changed_count_] = last_changed_->tag;
   }
-  changed_.clear();
   return tags;
 }
 
 void Waiting::leave() {
-  if (!links_) return;
-  for (Link& link : *links_) {
+  for (Link& link : links_) {
     const std::lock_guard lock(link.list->mutex);
     link.previous->next = link.next;
     link.next->previous = link.previous;
   }
-  changed_.clear();
-  links_.reset();
+  last_changed_ = nullptr;
+  changed_count_ = 0;
+  links_.clear();
 }
 
 }  // namespace castellan::store

@@ -15,7 +15,7 @@
 
 #include <array>
 #include <atomic>
-#include <deque>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -66,7 +66,8 @@ class WaitingList {
     Waiting* owner = nullptr;
     std::shared_ptr<Shared> list;
     size_t tag = 0;
-    bool changed = false;  // under the owner's mutex
+    bool changed = false;  // these two under the owner's mutex
+    Link* changed_before = nullptr;
   };
 
   struct Shared {
@@ -110,7 +111,11 @@ class ChangeWatch {
 
 class Waiting : public std::enable_shared_from_this<Waiting> {
  public:
-  explicit Waiting(io::Loop& loop, Sees sees = Sees::committed) : loop_(loop), sees_(sees) {}
+  // When it is checked after a change (io::Loop). A fetch waits for the other input, which may add to its response.
+  enum class Checked : uint8_t { after_handler, behind_input };
+
+  explicit Waiting(io::Loop& loop, Sees sees = Sees::committed, Checked checked = Checked::after_handler)
+      : loop_(loop), sees_(sees), checked_(checked) {}
   virtual ~Waiting() { leave(); }
 
   // True when the response has been sent.
@@ -141,9 +146,11 @@ class Waiting : public std::enable_shared_from_this<Waiting> {
 
   io::Loop& loop_;
   Sees sees_;
-  std::optional<std::deque<Link>> links_;  // most requests never wait, and an empty deque allocates
-  std::mutex mutex_;                       // taken after a list's
-  std::vector<Link*> changed_;
+  Checked checked_;
+  std::forward_list<Link> links_;
+  std::mutex mutex_;  // taken after a list's
+  Link* last_changed_ = nullptr;
+  size_t changed_count_ = 0;
   std::atomic<bool> deferred_ = false;
   Deadlines* deadlines_ = nullptr;
   Deadlines::Id deadline_{};
