@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include <ranges>
+#include "log/integrity/repair_copy.h"
 
-#include "log/integrity/repair.h"
+#include <ranges>
 
 namespace castellan::log {
 
