@@ -3,6 +3,7 @@
 
 #include "broker/tier/adoption.h"
 
+#include "common/base/backoff.h"
 #include "common/logging/logger.h"
 #include "remote/objects/format/keys.h"
 
@@ -146,7 +147,7 @@ void Adoption::on_found(const store::LogId& log, const Result<Segments>& found) 
   if (adopted->empty()) {
     Pause& pause = pauses_[id];
     const Duration interval = context.server().milliseconds("remote.log.manager.task.interval.ms");
-    pause.length = std::min<Duration>(std::max(2 * pause.length, interval), max_pause);
+    pause.length = next_backoff(pause.length, interval, max_pause);
     pause.end = context.now().monotonic + pause.length;
     return;
   }

@@ -3,6 +3,7 @@
 
 #include "broker/tier/deleted_topics.h"
 
+#include "common/base/backoff.h"
 #include "common/logging/logger.h"
 #include "replica/manager/directories/deleted_replicas.h"
 
@@ -85,12 +86,11 @@ void DeletedTopics::search() {
 // The image may only be behind, so the search is repeated, ever more rarely.
 void DeletedTopics::on_searched(const std::set<TopicIdPartition>& searched, const std::set<TopicIdPartition>& deleted) {
   constexpr int searches_before_warning = 6;
-  constexpr int max_doublings = 16;
+  constexpr std::chrono::seconds first_pause{1}, max_pause{1 << 16};
   for (const TopicIdPartition& id : searched) {
     Topic& topic = topics_[id.topic];
     topic.has_existed |= deleted.contains(id);
-    topic.next_search =
-        services_.context.now().monotonic + std::chrono::seconds(1 << std::min(topic.searches, max_doublings));
+    topic.next_search = services_.context.now().monotonic + exponential_backoff(topic.searches, first_pause, max_pause);
     const auto& segments = services_.segments_of(id);
     if (!topic.has_existed && ++topic.searches >= searches_before_warning && !segments.empty()) {
       logging::server.warn(

@@ -3,6 +3,7 @@
 
 #include "broker/tier/metadata_leaders.h"
 
+#include "common/base/backoff.h"
 #include "remote/catalog/events.h"
 #include "replica/manager/context.h"
 
@@ -54,7 +55,8 @@ void MetadataLeaders::finish(MetadataRequests& requests, std::string_view action
   if (requests.failures == silent_failures || (!error_retriable(code) && code != ErrorCode::BROKER_NOT_AVAILABLE))
     complain(
         fmt::format("cannot {} {} on broker {}: {}", action, catalog::metadata_topic, broker, result.error().message));
-  const std::chrono::milliseconds backoff(std::min(10 << requests.failures, 1000));
+  const Duration backoff =
+      exponential_backoff(requests.failures - 1, std::chrono::milliseconds(20), std::chrono::seconds(1));
   context_.deadlines.add(context_.now().monotonic + backoff, std::move(end));
 }
 

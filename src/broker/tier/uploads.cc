@@ -3,6 +3,8 @@
 
 #include "broker/tier/uploads.h"
 
+#include "common/base/backoff.h"
+
 namespace castellan::tier {
 
 namespace {
@@ -165,9 +167,8 @@ void Uploads::delete_attempt(const catalog::RemoteSegment& segment) {
 }
 
 Duration Uploads::backoff(int failures, Duration longest) const {
-  constexpr int max_doublings = 16;
   const auto first = services_.context.server().milliseconds("remote.log.manager.task.retry.backoff.ms");
-  return std::min<Duration>(std::min<Duration>(first, longest) * (1 << std::min(failures - 1, max_doublings)), longest);
+  return exponential_backoff(failures - 1, first, longest);
 }
 
 }  // namespace castellan::tier

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "common/base/backoff.h"
 #include "protocol/wire/api.h"
 #include "protocol/wire/messages/describe_cluster_request.h"
 #include "protocol/wire/messages/describe_cluster_response.h"
@@ -219,9 +220,8 @@ void Admin::until_known(const std::function<Result<bool>(const Route&)>& knows) 
   const auto deadline = Deadline::in(spreading_max);
   const Duration usual = std::exchange(options_.one_attempt, spreading_max);
   for (const Node& node : nodes(true).value_or(std::vector<Node>())) {
-    for (std::chrono::milliseconds wait{1}; !deadline.over() && !knows(Route::node_once(node.id)).value_or(true);
-         wait *= 2) {
-      std::this_thread::sleep_for(std::min(wait, deadline.left()));
+    for (int retries = 0; !deadline.over() && !knows(Route::node_once(node.id)).value_or(true); ++retries) {
+      std::this_thread::sleep_for(exponential_backoff(retries, std::chrono::milliseconds(1), deadline.left()));
     }
   }
   options_.one_attempt = usual;

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "client/records/assignors.h"
+#include "common/base/backoff.h"
 #include "common/config/properties.h"
 #include "protocol/record/batch.h"
 #include "system/io/channel.h"
@@ -25,9 +26,7 @@ struct Backoff {
   Milliseconds first{};
   Milliseconds longest{};
 
-  Milliseconds after(int64_t failures) const {
-    return std::min(first * (1 << std::clamp<int64_t>(failures - 1, 0, 20)), longest);
-  }
+  Milliseconds after(int64_t failures) const { return exponential_backoff<Milliseconds>(failures - 1, first, longest); }
 };
 
 struct ClientSettings {

@@ -7,6 +7,7 @@
 
 #include "auth/java_compat/system_properties.h"
 #include "auth/sasl/oauth/jwt.h"
+#include "common/base/backoff.h"
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
 #include "system/io/posix/small_file.h"
@@ -97,11 +98,12 @@ Result<std::string> WebAddress::ask(const std::string& form, const std::string& 
 Result<std::string> WebAddress::ask_with_retries(Duration pause, Duration timeout, const std::string& form,
                                                  const std::string& authorization) const {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  for (pause = std::max<Duration>(pause, std::chrono::milliseconds(1));; pause *= 2) {
+  pause = std::max<Duration>(pause, std::chrono::milliseconds(1));
+  for (int retries = 0;; ++retries) {
     auto response = ask(form, authorization);
     const Duration left = deadline - std::chrono::steady_clock::now();
     if (response || response.error().code != ErrorCode::NETWORK_EXCEPTION || left <= Duration::zero()) return response;
-    std::this_thread::sleep_for(std::min(pause, left));
+    std::this_thread::sleep_for(exponential_backoff(retries, pause, left));
   }
 }
 

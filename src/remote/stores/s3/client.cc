@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/base/backoff.h"
 #include "common/base/parse_number.h"
 #include "common/logging/logger.h"
 
@@ -161,7 +162,7 @@ std::optional<Duration> S3Client::diagnose(const Call& call, const Credentials& 
 }
 
 Duration S3Client::backoff(const Call& call, Duration first) {
-  const Duration longest = first * (1 << (call.attempts - 1));
+  const Duration longest = exponential_backoff(call.attempts - 1, first, Duration::max());
   return Duration(random_.between(longest.count() / 2, longest.count()));
 }
 
