@@ -5,6 +5,7 @@
 
 #include <bit>
 
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "protocol/wire/messages/write_txn_markers_request.h"
 #include "protocol/wire/messages/write_txn_markers_response.h"
@@ -15,7 +16,7 @@ namespace castellan::coordinator {
 namespace {
 
 constexpr std::chrono::milliseconds marker_pause_first{5};
-constexpr int marker_pause_doublings = 6;
+constexpr std::chrono::milliseconds max_marker_pause{320};
 constexpr int marker_failures_before_warning = 32;  // some eight seconds
 
 }  // namespace
@@ -87,7 +88,7 @@ void MarkerSender::on_response(Delivery delivery, const Errors& errors) {
   }
   if (!written.partitions.empty()) listener_.on_written(delivery.shard, std::move(written));
   if (delivery.partitions.empty()) return;
-  const auto pause = marker_pause_first * (1 << std::min(delivery.failures++, marker_pause_doublings));
+  const auto pause = exponential_backoff(delivery.failures++, marker_pause_first, max_marker_pause);
   context_.deadlines.add(context_.now().monotonic + pause,
                          [this, delivery = std::move(delivery)]() mutable { route(std::move(delivery)); });
 }

@@ -3,6 +3,7 @@
 
 // What a follower does with the leader's responses.
 
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "metadata/image/image.h"
@@ -224,7 +225,7 @@ Result<void> Fetcher::truncate(Partition& partition, int64_t offset) {
 
 void Fetcher::pause(const TopicIdPartition& id, Followed& followed, const Error& error) {
   const auto longest = context_.server().milliseconds("replica.fetch.backoff.ms");
-  const auto delay = std::min<Duration>(partition_pause_first * (1 << std::min(followed.attempts, 10)), longest);
+  const auto delay = exponential_backoff(std::min(followed.attempts, 10), partition_pause_first, longest);
   // Right after an election the leader may not know that it is one; that is over before anybody reads of it.
   if (++followed.attempts == 6) {
     const auto* partition = partitions_.hosted(id);

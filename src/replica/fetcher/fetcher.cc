@@ -9,6 +9,7 @@
 
 #include <bit>
 
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "metadata/image/image.h"
 #include "replica/fetcher/metrics.h"
@@ -258,7 +259,7 @@ void Fetcher::on_no_response(const Error& error) {
   if (waits_) return;
   waits_ = true;
   const auto longest = context_.server().milliseconds("replica.fetch.backoff.ms");
-  const auto delay = std::min<Duration>(retry_first * (1 << std::min(failures_, 10)), longest);
+  const auto delay = exponential_backoff(std::min(failures_, 10), retry_first, longest);
   // The first time, and then ever more rarely.
   if (++failures_; std::has_single_bit(static_cast<unsigned>(failures_))) {
     context_.lines.warn(

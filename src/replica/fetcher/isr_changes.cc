@@ -3,6 +3,7 @@
 
 #include "replica/fetcher/isr_changes.h"
 
+#include "common/base/backoff.h"
 #include "common/logging/logger.h"
 #include "protocol/wire/messages/alter_partition_request.h"
 #include "protocol/wire/messages/alter_partition_response.h"
@@ -71,7 +72,7 @@ void IsrChanges::on_response(const Sent& sent, const Result<wire::AlterPartition
   if (!response || response->error_code != 0) {
     // No controller, or one that does not know this broker's epoch yet: what is asked for stays the same.
     for (const auto& [id, wanted] : sent) waiting_.try_emplace(id, wanted);
-    backoff_ = std::clamp<Duration>(backoff_ * 2, refusal_pause_first, max_refusal_pause);
+    backoff_ = next_backoff(backoff_, refusal_pause_first, max_refusal_pause);
     return send_in(backoff_);
   }
   std::map<TopicIdPartition, partition::AlterPartitionResult> results;
@@ -93,7 +94,7 @@ void IsrChanges::on_response(const Sent& sent, const Result<wire::AlterPartition
                                      : found->second);
   }
   // A refusal may come again at once: the controller knows of a change that has not come here yet.
-  backoff_ = refused ? std::clamp<Duration>(backoff_ * 2, refusal_pause_first, max_refusal_pause) : Duration{};
+  backoff_ = refused ? next_backoff(backoff_, refusal_pause_first, max_refusal_pause) : Duration{};
   if (refused) return send_in(backoff_);
   busy_ = false;
   if (!waiting_.empty()) send_soon();

@@ -3,6 +3,7 @@
 
 #include "replica/fetcher/repairs.h"
 
+#include "common/base/backoff.h"
 #include "common/logging/logger.h"
 #include "replica/manager/context.h"
 #include "replica/manager/remote_tier.h"
@@ -14,11 +15,11 @@ namespace {
 
 constexpr std::chrono::milliseconds repair_request_backoff{200};
 constexpr int max_failed_repair_requests = 25;
-constexpr int max_postponement_doublings = 6;
+constexpr std::chrono::seconds first_postponement{1}, max_postponement{64};
 constexpr std::chrono::minutes space_retry_interval{30};
 // It doubles, because each attempt costs a resignation and a copy.
 constexpr std::chrono::minutes first_tried_lifetime{2};
-constexpr int max_tried_lifetime_doublings = 8;
+constexpr std::chrono::minutes max_tried_lifetime{512};
 
 std::unexpected<Error> no_space_error(const store::Partition& partition, uint64_t budget) {
   return fail(ErrorCode::OPERATION_NOT_ATTEMPTED,
@@ -208,7 +209,7 @@ void Repairs::note_tried(store::Partition& partition, int64_t below) {
   store::RepairProgress& progress = partition.repairs();
   progress.repair_tried[partition.leader()] = {below, broker ? broker->epoch.value : -1};
   if (std::exchange(progress.awaits_expiry, true)) return;
-  const auto lifetime = first_tried_lifetime * (1 << std::min(progress.expiries++, max_tried_lifetime_doublings));
+  const auto lifetime = exponential_backoff(progress.expiries++, first_tried_lifetime, max_tried_lifetime);
   context_.deadlines.add(context_.now().monotonic + lifetime, [this, id = partition.id()] {
     auto* damaged = stopped_ ? nullptr : partitions_.hosted(id);
     if (!damaged) return;
@@ -223,7 +224,8 @@ void Repairs::note_tried(store::Partition& partition, int64_t below) {
 void Repairs::postpone(store::Partition& partition, const Error& error) {
   cancel(partition.id());
   auto& progress = partition.repairs();
-  const auto delay = std::chrono::seconds(1 << std::min(progress.repairs_postponed++, max_postponement_doublings));
+  const auto delay =
+      exponential_backoff<std::chrono::seconds>(progress.repairs_postponed++, first_postponement, max_postponement);
   progress.next_repair_at = context_.now().monotonic + delay;
   context_.lines.warn(
       fmt::format("the repair of {} is tried again in {} s: {}", partition.name(), delay.count(), error.message));

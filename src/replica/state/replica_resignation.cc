@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "common/base/backoff.h"
 #include "replica/state/replica.h"
 
 namespace castellan::partition {
@@ -15,7 +16,7 @@ namespace {
 // Leaders and followers need this long to act on a resignation. One that is taken back earlier only churns the ISR.
 constexpr std::chrono::seconds min_resignation_time{1};
 // It doubles while a disk refuses writes although it reports free space. Each round costs metadata records.
-constexpr int max_resignation_doublings = 3;
+constexpr std::chrono::seconds max_resignation_backoff{8};
 constexpr std::chrono::seconds resignations_are_related_within{15};
 
 bool has_node(std::span<const NodeId> nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
@@ -57,7 +58,7 @@ ReplicaActions Replica::review(const ReplicaView& view) {
   // A replica without a log stays out, because another one may still be able to lead.
   if (!has_resigned() || !is_serving) return actions;
   const MonotonicTime earliest =
-      last_report_.now + min_resignation_time * (1 << std::min(resignations_in_a_row_, max_resignation_doublings));
+      last_report_.now + exponential_backoff(resignations_in_a_row_, min_resignation_time, max_resignation_backoff);
   if (view.leader != no_node && view.now < earliest) actions.review_at = earliest;
   else actions.rejoin = true;
   return actions;
