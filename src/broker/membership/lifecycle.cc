@@ -7,6 +7,7 @@
 
 #include "broker/broker.h"
 #include "broker/membership/lease.h"
+#include "common/base/backoff.h"
 #include "metadata/image/image.h"
 #include "replica/manager/replica_manager.h"
 #include "protocol/wire/messages/broker_heartbeat_request.h"
@@ -29,7 +30,7 @@ constexpr milliseconds retry_most{1000};
 
 }  // namespace
 
-void Lifecycle::retry() { again_in(std::min<Duration>(retry_first * (1 << std::min(attempts_++, 6)), retry_most)); }
+void Lifecycle::retry() { again_in(exponential_backoff(attempts_++, retry_first, retry_most)); }
 
 void Lifecycle::start(std::function<void()> ready, std::function<void(std::string)> failed) {
   ready_ = std::move(ready);

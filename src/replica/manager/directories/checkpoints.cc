@@ -5,6 +5,7 @@
 
 #include <climits>
 
+#include "common/base/backoff.h"
 #include "replica/manager/context.h"
 
 namespace castellan::store {
@@ -83,7 +84,7 @@ void Checkpoints::finish(const std::string& path, unsigned files, std::vector<Wa
   }
   if (repeats) {
     writes.files |= files;
-    writes.backoff = std::clamp<Duration>(writes.backoff * 2, first_write_backoff, max_write_backoff);
+    writes.backoff = next_backoff(writes.backoff, first_write_backoff, max_write_backoff);
     context_.deadlines.add(context_.now().monotonic + writes.backoff, [this, path] { write(path); });
     return;
   }

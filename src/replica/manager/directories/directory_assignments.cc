@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "common/base/backoff.h"
 #include "replica/manager/context.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_request.h"
 #include "protocol/wire/messages/assign_replicas_to_dirs_response.h"
@@ -68,7 +69,7 @@ void DirectoryAssignments::on_answer(const std::map<TopicIdPartition, DirectoryI
   scheduled_ = false;
   if (!response || response->error_code != 0) {
     for (const auto& [partition, directory] : sent) waiting_.emplace(partition, directory);  // what was reported since counts more
-    backoff_ = std::clamp(backoff_ * 2, backoff_first, backoff_most);
+    backoff_ = std::chrono::ceil<milliseconds>(next_backoff(backoff_, backoff_first, backoff_most));
     return send_in(backoff_);
   }
   backoff_ = {};

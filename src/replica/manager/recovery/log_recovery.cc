@@ -3,6 +3,7 @@
 
 #include "replica/manager/recovery/log_recovery.h"
 
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "replica/manager/context.h"
 #include "replica/manager/replica_manager.h"
@@ -65,7 +66,7 @@ void LogRecovery::retry_later(Partition& partition) {
   Reopening& reopening = *partition.reopening();
   const Duration limit =
       partition.replica().reopening_cause() == Replica::Cause::broken ? max_backoff_when_broken : max_recovery_backoff;
-  reopening.backoff = std::clamp<Duration>(reopening.backoff * 2, first_recovery_backoff, limit);
+  reopening.backoff = next_backoff(reopening.backoff, first_recovery_backoff, limit);
   start_in(partition, reopening.backoff);
 }
 

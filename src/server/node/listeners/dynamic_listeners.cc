@@ -4,6 +4,7 @@
 #include "server/node/listeners/dynamic_listeners.h"
 
 #include "common/base/address_text.h"
+#include "common/base/backoff.h"
 #include "common/config/dynamic_listeners.h"
 #include "common/config/listener_prefixes.h"
 #include "common/logging/logger.h"
@@ -13,7 +14,9 @@ namespace castellan::node {
 namespace {
 
 // From 250 ms to about a minute.
-Duration listener_retry_backoff(int failures) { return std::chrono::milliseconds(250) * (1 << std::min(failures, 8)); }
+Duration listener_retry_backoff(int failures) {
+  return exponential_backoff(failures, std::chrono::milliseconds(250), std::chrono::seconds(64));
+}
 
 bool has_listener(const std::vector<config::Listener>& listeners, const config::Listener& listener) {
   return std::ranges::count(listeners, listener) > 0;
