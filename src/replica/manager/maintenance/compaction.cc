@@ -6,6 +6,7 @@
 #include <thread>
 #include <tuple>
 
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "log/compaction/cleaner.h"
@@ -159,7 +160,7 @@ void Compaction::on_failed(Partition& partition, const Error& error) {
     return;
   }
   Failure& failure = failures_[partition.id()];
-  failure.backoff = std::clamp<Duration>(failure.backoff * 2, std::chrono::seconds(1), std::chrono::seconds(10));
+  failure.backoff = next_backoff(failure.backoff, std::chrono::seconds(1), std::chrono::seconds(10));
   failure.retry_at = context_.now().monotonic + failure.backoff;
   failure.usable_bytes = io::is_no_space(error) ? room_for(partition) : std::nullopt;
   cleaned_any_ |= planted(Fault::compaction_without_backoff);

@@ -3,6 +3,7 @@
 
 #include "replica/manager/maintenance/flusher.h"
 
+#include "common/base/backoff.h"
 #include "common/base/planted_fault.h"
 #include "log/directory/partition_metadata.h"
 #include "replica/manager/context.h"
@@ -200,7 +201,7 @@ void Flusher::finish(const LogId& log, const log::FlushTask& task, const Result<
 void Flusher::retry_later(Partition& partition) {
   if (planted(Fault::failed_flush_not_retried)) return;
   auto& backoff = partition.flush_.backoff;
-  backoff = std::clamp<Duration>(backoff * 2, first_flush_backoff, max_flush_backoff);
+  backoff = next_backoff(backoff, first_flush_backoff, max_flush_backoff);
   const MonotonicTime due = context_.now().monotonic + backoff;
   partition.flush_.retry_at = due;
   context_.deadlines.add(due, [this, id = partition.log_id(), due] {
