@@ -59,7 +59,7 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 pkg_check_modules(KERBEROS REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
 # Its headers are in the usual place too. From the second run on, CMake also has their folder among the options.
 set_target_properties(PkgConfig::KERBEROS PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "" INTERFACE_COMPILE_OPTIONS "")
-pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # only its headers: it is loaded when needed (auth/tls/curl.h)
+pkg_check_modules(CURL REQUIRED libcurl>=7.85)  # only its headers: it is loaded when needed (auth/http/curl.h)
 pkg_check_modules(EDIT REQUIRED libedit)  # likewise (tools/shell/line_editor.h)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 set_property(TARGET PkgConfig::RE2 PROPERTY INTERFACE_COMPILE_OPTIONS "")  # it asks for C++11

@@ -11,7 +11,7 @@
 #include <array>
 #include <cstring>
 
-#include "auth/sasl/oauth/http.h"
+#include "auth/http/send.h"
 #include "common/base/address_text.h"
 
 namespace castellan::cli::pod {
@@ -76,11 +76,11 @@ void EmptyVolumeResponder::serve() const {
 }
 
 bool has_empty_volume(const config::HostPort& pod) {
-  const auto response = sasl::send_http({.url = fmt::format("http://{}/live", address_text(pod.host, pod.port)),
-                                         .host = pod.host,
-                                         .connect_timeout = std::chrono::seconds(2),
-                                         .read_timeout = std::chrono::seconds(2)});
-  return response && response->body == empty_volume_text(pod.host);
+  const auto response = http::send({.url = fmt::format("http://{}/live", address_text(pod.host, pod.port)),
+                                    .host = pod.host,
+                                    .connect_timeout = std::chrono::seconds(2),
+                                    .timeout = std::chrono::seconds(4)});
+  return response && as_text(response->body) == empty_volume_text(pod.host);
 }
 
 }  // namespace castellan::cli::pod

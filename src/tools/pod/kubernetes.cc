@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
-#include "auth/sasl/oauth/http.h"
+#include "auth/http/send.h"
 #include "common/base/address_text.h"
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
@@ -50,21 +50,21 @@ Result<Object> call_api(const std::string& path, const Object& body = {}) {
   TRY(const std::string token, account_file("token"));
   TRY(const auto trust,
       config::SecuritySettings::of({{"ssl.truststore.location", fmt::format("{}/ca.crt", service_account)}}));
-  sasl::HttpRequest request{.url = fmt::format("https://{}/api/v1/{}", address_text(server.host, server.port), path),
-                            .host = server.host,
-                            .authorization = "Bearer " + token,
-                            .connect_timeout = std::chrono::seconds(3),
-                            .read_timeout = std::chrono::seconds(5)};
-  TRY(request.tls, tls::Context::load(trust, {.connects = true}));
+  http::Request request{.url = fmt::format("https://{}/api/v1/{}", address_text(server.host, server.port), path),
+                        .host = server.host,
+                        .headers = {{"Accept", "application/json"}, {"Authorization", "Bearer " + token}},
+                        .connect_timeout = std::chrono::seconds(3),
+                        .timeout = std::chrono::seconds(8)};
+  TRY(const auto context, tls::Context::load(trust, {.connects = true}));
   if (!body.is_null()) {
     request.url += "?fieldManager=castellan";
     request.method = "PATCH";
-    request.content_type = "application/apply-patch+yaml";
-    request.form = body.dump(-1, ' ', false, Object::error_handler_t::replace);
+    request.headers["Content-Type"] = "application/apply-patch+yaml";
+    request.body = std::make_shared<Bytes>(to_bytes(body.dump(-1, ' ', false, Object::error_handler_t::replace)));
   }
-  const auto response = sasl::send_http(request);
+  const auto response = http::send(std::move(request), context);
   if (!response) return fail(response.error().code, "the Kubernetes API, {}: {}", path, response.error().message);
-  Object object = Object::parse(response->body, nullptr, false);
+  Object object = Object::parse(as_text(response->body), nullptr, false);
   if (response->status / 100 == 2 && object.is_object()) return object;
   if (body.is_null() && response->status == 404 && text_at(object, {"reason"}) == "NotFound") return Object();
   return fail(ErrorCode::NETWORK_EXCEPTION, "the Kubernetes API, {}: HTTP status {}: {}", path, response->status,

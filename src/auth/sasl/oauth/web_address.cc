@@ -36,16 +36,16 @@ bool is_permanent_status(long status) {
 }
 
 // RFC 6749, section 5.2, or Okta's form of it. Another body may repeat the request, with its secrets.
-std::string issuer_error(const HttpResponse& response, std::string_view form, std::string_view authorization) {
-  const Json body = parse_object(response.body).value_or(Json());
+std::string issuer_error(std::string_view response, std::string_view form, std::string_view authorization) {
+  const Json body = parse_object(response).value_or(Json());
   for (const auto& [code, description] : {std::pair("error", "error_description"), {"errorCode", "errorSummary"}}) {
     if (!body.contains(code)) continue;
     return fmt::format("{} - {}", body[code].is_string() ? string_at(body, code) : "", string_at(body, description));
   }
   const bool may_echo =
-      (!authorization.empty() && response.body.contains(authorization.substr(authorization.find(' ') + 1))) ||
-      (form.contains("assertion=") && response.body.contains("eyJ"));
-  return may_echo ? "" : std::string(trimmed(response.body, " \t\r\n"));
+      (!authorization.empty() && response.contains(authorization.substr(authorization.find(' ') + 1))) ||
+      (form.contains("assertion=") && response.contains("eyJ"));
+  return may_echo ? "" : std::string(trimmed(response, " \t\r\n"));
 }
 
 }  // namespace
@@ -53,7 +53,7 @@ std::string issuer_error(const HttpResponse& response, std::string_view form, st
 Result<WebAddress> WebAddress::of(const Setup& setup, config::TextKey key) {
   constexpr std::string_view allowed = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
   WebAddress address;
-  HttpRequest& request = address.request_;
+  http::Request& request = address.request_;
   request.url = setup.settings.text(key);
   address.text_ = without_secrets(request.url);
   if (request.url.empty()) return setup.settings.refuse(key, "it is not set, and the callback handler needs it");
@@ -74,23 +74,28 @@ Result<WebAddress> WebAddress::of(const Setup& setup, config::TextKey key) {
     return std::chrono::milliseconds(setup.settings.integer(name) > 0 ? setup.settings.integer(name) : 10'000);
   };
   request.connect_timeout = timeout("sasl.login.connect.timeout.ms");
-  request.read_timeout = timeout("sasl.login.read.timeout.ms");
+  request.timeout = request.connect_timeout + timeout("sasl.login.read.timeout.ms");
   if (sealed) {
     TRY(const auto options, config::SecuritySettings::of(setup.module.options));
-    TRY(request.tls, tls::Context::load(options, {.connects = true}));
+    TRY(address.tls_, tls::Context::load(options, {.connects = true}));
   }
   return address;
 }
 
 Result<std::string> WebAddress::ask(const std::string& form, const std::string& authorization) const {
   if (file()) return io::read_small_file(path_);
-  HttpRequest request = request_;
-  request.form = form;
-  request.authorization = authorization;
-  auto response = send_http(request);
+  http::Request request = request_;
+  request.headers["Accept"] = "application/json";
+  if (!authorization.empty()) request.headers["Authorization"] = authorization;
+  if (!form.empty()) {
+    request.method = "POST";
+    request.headers["Cache-Control"] = "no-cache";
+    request.body = std::make_shared<Bytes>(to_bytes(form));
+  }
+  auto response = http::send(std::move(request), tls_);
   if (!response) return fail(response.error().code, "{}: {}", text_, response.error().message);
-  if (response->status == 200 || response->status == 201) return std::move(response->body);
-  const std::string reason = words::printable(issuer_error(*response, form, authorization), 400);
+  if (response->status == 200 || response->status == 201) return std::string(as_text(response->body));
+  const std::string reason = words::printable(issuer_error(as_text(response->body), form, authorization), 400);
   return fail(is_permanent_status(response->status) ? ErrorCode::INVALID_CONFIG : ErrorCode::NETWORK_EXCEPTION,
               "{}: HTTP status {}{}{}", text_, response->status, reason.empty() ? "" : ": ", reason);
 }

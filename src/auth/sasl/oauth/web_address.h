@@ -10,8 +10,8 @@
 
 #pragma once
 
+#include "auth/http/send.h"
 #include "auth/sasl/mechanism.h"
-#include "auth/sasl/oauth/http.h"
 
 namespace castellan::sasl {
 
@@ -32,7 +32,8 @@ class WebAddress {
 
  private:
   std::string text_, path_;
-  HttpRequest request_;
+  http::Request request_;
+  tls::ContextPtr tls_;  // It is set for https.
 };
 
 // As a form has its values.

@@ -6,12 +6,33 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "remote/stores/http/curl_transfer.h"
+#include "auth/http/transfer.h"
+#include "remote/stores/http/store_proxy.h"
 #include "remote/stores/store_thread.h"
 #include "system/io/posix/posix_file_system.h"
 
 namespace castellan::stores {
 namespace {
+
+http::Request to_http_request(HttpRequest request) {
+  return {.method = std::move(request.method),
+          .url = request.url.text(),
+          .host = request.url.host,
+          .headers = std::move(request.headers),
+          .body = std::move(request.body),
+          .max_response_bytes = request.max_response_bytes,
+          .timeout = request.timeout,
+          .stall_timeout = request.stall_timeout,
+          .checks_certificate = request.checks_certificate,
+          .keeps_dot_segments = true};
+}
+
+// No failure of a request says anything about the object.
+template <class T>
+Result<T> with_storage_error(Result<T> result) {
+  if (!result) result.error().code = ErrorCode::KAFKA_STORAGE_ERROR;
+  return result;
+}
 
 class CurlTransport final : public Transport {
  public:
@@ -50,7 +71,7 @@ class CurlTransport final : public Transport {
 
  private:
   struct Running {
-    std::unique_ptr<CurlTransfer> transfer;
+    std::unique_ptr<http::Transfer> transfer;
     io::Done<HttpResponse> done;
   };
 
@@ -63,15 +84,16 @@ class CurlTransport final : public Transport {
   // It takes `done` only if it succeeds.
   Result<void> start(HttpRequest request, io::Done<HttpResponse>& done) {
     if (!multi_) {
-      TRY(curl_, tls::loaded_curl());
+      TRY(curl_, http::loaded_curl());
       multi_ = curl_.multi_init();
       if (!multi_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "libcurl does not start");
       constexpr long max_kept_connections = 64;
       curl_.multi_set(multi_, CURLMOPT_MAXCONNECTS, max_kept_connections);
     }
-    auto& peer = peers_.try_emplace(request.url.host, tls::CurlPeer{trust_, request.url.host}).first->second;
-    auto transfer = std::make_unique<CurlTransfer>(curl_, peer, std::move(request));
-    TRY(CURL* const handle, transfer->prepare());
+    auto& peer = peers_.try_emplace(request.url.host, http::CurlPeer{trust_, request.url.host}).first->second;
+    TRY(const std::string proxy, request.may_use_proxy ? store_proxy(request.url) : Result<std::string>());
+    auto transfer = std::make_unique<http::Transfer>(curl_, peer, to_http_request(std::move(request)));
+    TRY(CURL* const handle, with_storage_error(transfer->prepare(proxy)));
     if (curl_.multi_add(multi_, handle) != CURLM_OK)
       return fail(ErrorCode::KAFKA_STORAGE_ERROR, "libcurl cannot begin a request");
     running_[handle] = {std::move(transfer), std::move(done)};
@@ -120,7 +142,7 @@ class CurlTransport final : public Transport {
       auto ended = running_.extract(message->easy_handle);
       curl_.multi_remove(multi_, ended.key());
       auto response = std::exchange(ended.mapped().transfer, nullptr)->finish(code);
-      ended.mapped().done(std::move(response));
+      ended.mapped().done(with_storage_error(std::move(response)));
     }
   }
 
@@ -136,9 +158,9 @@ class CurlTransport final : public Transport {
   std::thread thread_;
 
   // These belong to the thread. Others read the first two only while it polls.
-  tls::Curl curl_{};
+  http::Curl curl_{};
   CURLM* multi_ = nullptr;
-  std::map<std::string, tls::CurlPeer> peers_;
+  std::map<std::string, http::CurlPeer> peers_;
   std::map<CURL*, Running> running_;
   std::multimap<MonotonicTime, std::function<void()>> timers_;
 };

@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "auth/http/send.h"
 #include "remote/stores/test_transport.h"
 
 namespace castellan::stores::curl_transport_test {
@@ -102,6 +103,27 @@ TEST_F(CurlHttp, ResponseThatIsCutOrTooLargeFails) {
 
 TEST_F(CurlHttp, HeaderWithALineBreakIsNotSent) {
   EXPECT_ERROR(await(send({.headers = {{"authorization", "a\r\nb: c"}}})), KAFKA_STORAGE_ERROR, "line break");
+}
+
+TEST_F(CurlHttp, BlockingPatchSendsItsBodyAndResolvesDotSegments) {
+  const http::Request patch{.method = "PATCH",
+                            .url = url.text(),
+                            .host = url.host,
+                            .headers = {{"Content-Type", "a/b"}},
+                            .body = std::make_shared<Bytes>(to_bytes("body")),
+                            .timeout = 60s};
+  auto sent = std::async(std::launch::async, http::send, patch, nullptr);
+  accept();
+  const std::string request = serve("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", "body");
+  EXPECT_TRUE(request.starts_with("PATCH /b HTTP/1.1\r\n") && request.contains("Content-Type: a/b\r\n")) << request;
+  EXPECT_EQ(as_text(sent.get().value().body), "ok");
+}
+
+TEST_F(CurlHttp, BlockingRequestSaysWhetherARetryMayHelp) {
+  http::Request request{.url = url.text(), .host = url.host, .timeout = 1ms};
+  EXPECT_EQ(http::send(request).error().code, ErrorCode::NETWORK_EXCEPTION);
+  request.headers["Authorization"] = "a\nb";
+  EXPECT_EQ(http::send(request).error().code, ErrorCode::INVALID_CONFIG);
 }
 
 TEST_F(CurlHttp, TimersRunInOrder) {

@@ -9,16 +9,16 @@
 
 #pragma once
 
-#include <map>
-
+#include "auth/http/message.h"
 #include "remote/stores/http/url.h"
 #include "system/io/object_store.h"
 
 namespace castellan::stores {
 
-// The names are in lower case.
-using Headers = std::map<std::string, std::string, std::less<>>;
+using http::Headers;
+using HttpResponse = http::Response;
 
+// A signature needs the parts of the URL, and header names in lower case.
 struct HttpRequest {
   std::string method = "GET";
   Url url;
@@ -29,18 +29,6 @@ struct HttpRequest {
   Duration stall_timeout = std::chrono::seconds(30);  // It bounds the time with less than 1 KiB per second.
   bool checks_certificate = true;
   bool may_use_proxy = true;
-};
-
-struct HttpResponse {
-  int status = 0;
-  Headers headers;
-  Bytes body;
-
-  // It is empty if the response has no such header.
-  std::string_view header(std::string_view name) const {
-    const auto found = headers.find(name);
-    return found == headers.end() ? std::string_view() : std::string_view(found->second);
-  }
 };
 
 class Transport {

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "auth/tls/curl.h"
+#include "auth/http/curl.h"
 
 #include <dlfcn.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 
 #include <mutex>
 
 #include "auth/tls/trust.h"
 
-namespace castellan::tls {
+namespace castellan::http {
 namespace {
 
 Result<Curl> load_curl() {
@@ -40,7 +41,7 @@ int verify_curl_peer(int good, X509_STORE_CTX* check) {
   if (good) return good;
   const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto& peer = *static_cast<CurlPeer*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
-  return accept_as_java(check, peer.context->trusted, peer.refusal);
+  return tls::accept_as_java(check, peer.context->trusted, peer.refusal);
 }
 
 CURLcode set_up_curl_context(CURL*, void* native, void* data) {
@@ -84,4 +85,4 @@ CURLcode check_peer(const Curl& curl, CURL* handle, CurlPeer& peer) {
   return code;
 }
 
-}  // namespace castellan::tls
+}  // namespace castellan::http

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-#include "remote/stores/http/curl_transfer.h"
+#include "auth/http/transfer.h"
 
 #include <openssl/err.h>
 
 #include "common/base/parse_number.h"
 #include "common/base/trimmed.h"
 #include "common/base/words.h"
-#include "remote/stores/http/store_proxy.h"
 
-namespace castellan::stores {
+namespace castellan::http {
 namespace {
 
-constexpr long connect_timeout_ms = 10'000;
 // libcurl's own buffers have 16 and 64 KiB, which costs a system call for so many bytes.
 constexpr long transfer_buffer_bytes = 256 << 10;
 // A Content-Length claims at most this much memory before the bytes have arrived.
@@ -21,16 +19,16 @@ constexpr uint64_t max_reserved_bytes = 64 << 20;
 
 }  // namespace
 
-CurlTransfer::CurlTransfer(const tls::Curl& curl, tls::CurlPeer& peer, HttpRequest request)
+Transfer::Transfer(const Curl& curl, CurlPeer& peer, Request request)
     : curl_(curl), peer_(peer), request_(std::move(request)) {}
 
-CurlTransfer::~CurlTransfer() {
+Transfer::~Transfer() {
   if (handle_) curl_.cleanup(handle_);
   curl_.free_list(headers_);
 }
 
-size_t CurlTransfer::on_header(const char* bytes, size_t, size_t size, void* self) {
-  Headers& headers = static_cast<CurlTransfer*>(self)->response_.headers;
+size_t Transfer::on_header(const char* bytes, size_t, size_t size, void* self) {
+  Headers& headers = static_cast<Transfer*>(self)->response_.headers;
   const std::string_view line(bytes, size);
   constexpr size_t max_headers = 200;
   // A "100 Continue" or the response of a proxy may come first.
@@ -40,8 +38,8 @@ size_t CurlTransfer::on_header(const char* bytes, size_t, size_t size, void* sel
   return headers.size() > max_headers ? 0 : size;
 }
 
-size_t CurlTransfer::on_body(const char* bytes, size_t, size_t size, void* self) {
-  auto& transfer = *static_cast<CurlTransfer*>(self);
+size_t Transfer::on_body(const char* bytes, size_t, size_t size, void* self) {
+  auto& transfer = *static_cast<Transfer*>(self);
   Bytes& body = transfer.response_.body;
   const uint64_t limit = transfer.request_.max_response_bytes;
   transfer.is_too_large_ = body.size() + size > limit;
@@ -55,28 +53,28 @@ size_t CurlTransfer::on_body(const char* bytes, size_t, size_t size, void* self)
   return size;
 }
 
-Result<CURL*> CurlTransfer::prepare() {
+Result<CURL*> Transfer::prepare(const std::string& proxy) {
   for (const auto& [name, value] : request_.headers) {
     if (value.find_first_of("\r\n") != value.npos)
-      return fail(ErrorCode::KAFKA_STORAGE_ERROR, "the value of the header {} contains a line break", name);
+      return fail(ErrorCode::INVALID_CONFIG, "the value of the header {} contains a line break", name);
     curl_slist* longer = curl_.append(headers_, fmt::format("{}: {}", name, value).c_str());
-    if (!longer) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "libcurl cannot add a header");
+    if (!longer) return fail(ErrorCode::NETWORK_EXCEPTION, "libcurl cannot add a header");
     headers_ = longer;
   }
   handle_ = curl_.init();
-  if (!handle_) return fail(ErrorCode::KAFKA_STORAGE_ERROR, "libcurl cannot begin a request");
+  if (!handle_) return fail(ErrorCode::NETWORK_EXCEPTION, "libcurl cannot begin a request");
   CURLcode code = CURLE_OK;
   const auto set = [&](CURLoption option, auto value) {
     if (code == CURLE_OK) code = curl_.set(handle_, option, value);
   };
   set(CURLOPT_ERRORBUFFER, detail_.data());
-  set(CURLOPT_URL, request_.url.text().c_str());
-  set(CURLOPT_PATH_AS_IS, 1L);
+  set(CURLOPT_URL, request_.url.c_str());
+  set(CURLOPT_PATH_AS_IS, long{request_.keeps_dot_segments});
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_USERAGENT, "castellan");
   set(CURLOPT_HTTPHEADER, headers_);
-  if (request_.method == "PUT" || request_.method == "POST") {
+  if (request_.method == "PUT" || request_.method == "POST" || request_.method == "PATCH") {
     const BytesView body = request_.body ? BytesView(*request_.body) : BytesView();
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
     set(CURLOPT_POSTFIELDS,
@@ -92,7 +90,7 @@ Result<CURL*> CurlTransfer::prepare() {
   set(CURLOPT_WRITEDATA, this);
 
   set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_CONNECTTIMEOUT_MS, connect_timeout_ms);
+  set(CURLOPT_CONNECTTIMEOUT_MS, long{std::chrono::ceil<std::chrono::milliseconds>(request_.connect_timeout).count()});
   set(CURLOPT_TIMEOUT_MS, long{std::chrono::ceil<std::chrono::milliseconds>(request_.timeout).count()});
   set(CURLOPT_LOW_SPEED_LIMIT, 1024L);
   set(CURLOPT_LOW_SPEED_TIME, long{std::chrono::ceil<std::chrono::seconds>(request_.stall_timeout).count()});
@@ -100,28 +98,27 @@ Result<CURL*> CurlTransfer::prepare() {
   // Otherwise a request that ends waits for its name lookup, and all others wait with it. An older library refuses it.
   curl_.set(handle_, CURLOPT_QUICK_EXIT, 1L);
 #endif
-  // Both are always set, so that libcurl does not apply its own rule for the variables.
-  TRY(const std::string proxy, request_.may_use_proxy ? store_proxy(request_.url) : Result<std::string>());
+  // Both are always set, so that libcurl ignores the variables http_proxy and no_proxy.
   set(CURLOPT_PROXY, proxy.c_str());
   set(CURLOPT_NOPROXY, "");
   if (!request_.checks_certificate) {
     set(CURLOPT_SSL_VERIFYPEER, 0L);
     set(CURLOPT_SSL_VERIFYHOST, 0L);
   } else if (code == CURLE_OK) {
-    code = tls::check_peer(curl_, handle_, peer_);
+    code = check_peer(curl_, handle_, peer_);
   }
   if (code == CURLE_OK) return handle_;
-  return fail(ErrorCode::KAFKA_STORAGE_ERROR, "libcurl refuses an option: {}", curl_.error_text(code));
+  return fail(ErrorCode::INVALID_CONFIG, "libcurl refuses an option: {}", curl_.error_text(code));
 }
 
-Result<HttpResponse> CurlTransfer::finish(CURLcode code) {
+Result<Response> Transfer::finish(CURLcode code) {
   ERR_clear_error();
   if (is_too_large_)
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "the response has more than {} bytes", request_.max_response_bytes);
+    return fail(ErrorCode::INVALID_CONFIG, "the response has more than {} bytes", request_.max_response_bytes);
   if (code == CURLE_PEER_FAILED_VERIFICATION && !peer_.refusal.empty())
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", peer_.refusal);
+    return fail(ErrorCode::INVALID_CONFIG, "{}", peer_.refusal);
   if (code != CURLE_OK)
-    return fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}",
+    return fail(code == CURLE_URL_MALFORMAT ? ErrorCode::INVALID_CONFIG : ErrorCode::NETWORK_EXCEPTION, "{}",
                 detail_.front() != '\0' ? detail_.data() : curl_.error_text(code));
   long status = 0;
   curl_.get(handle_, CURLINFO_RESPONSE_CODE, &status);
@@ -129,4 +126,4 @@ Result<HttpResponse> CurlTransfer::finish(CURLcode code) {
   return std::move(response_);
 }
 
-}  // namespace castellan::stores
+}  // namespace castellan::http

@@ -14,7 +14,7 @@
 
 #include "auth/tls/context.h"
 
-namespace castellan::tls {
+namespace castellan::http {
 
 struct Curl {
   decltype(&curl_global_init) global_init;
@@ -42,7 +42,7 @@ Result<Curl> loaded_curl();
 
 // The server of a connection. It outlives that connection, which may be kept for later requests.
 struct CurlPeer {
-  ContextPtr context;  // If it is null, only plain HTTP works.
+  tls::ContextPtr context;  // If it is null, only plain HTTP works.
   std::string host;
   std::string refusal;  // It says why the certificate was refused.
 };
@@ -50,4 +50,4 @@ struct CurlPeer {
 // It replaces libcurl's trust and its check of the host name by the rules that a listener has.
 CURLcode check_peer(const Curl& curl, CURL* handle, CurlPeer& peer);
 
-}  // namespace castellan::tls
+}  // namespace castellan::http
