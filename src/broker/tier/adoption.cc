@@ -112,11 +112,13 @@ void Adoption::fill_gaps(const Partition& leader) {
   if (!ownership_.is_owner() || filling_.contains(leader.id())) return;
   if (ranges_in_neither_tier(services_.segments_of(leader.id()), *leader.log()).empty()) return;
   filling_.insert(leader.id());
-  find_complete_uploads(leader.id(), [this, log = leader.log_id()](const Result<Segments>& uploads) {
-    const Partition* same = services_.partitions.still_with(log);
-    if (!same || !uploads || !gap_fillers(*same, *uploads).empty()) return on_found(log, uploads);
-    search(*same, Accepted::only_history_too, std::bind_front(&Adoption::on_found, this, log));
-  });
+  const LogScope scope = services_.scope_of(leader);
+  const auto give_up = [this, id = leader.id()] { filling_.erase(id); };
+  const auto on_uploads = [=, this](const Partition& same, const Result<Segments>& uploads) {
+    if (!uploads || !gap_fillers(same, *uploads).empty()) return on_found(same, uploads);
+    search(same, Accepted::only_history_too, scope.bind(std::bind_front(&Adoption::on_found, this), give_up));
+  };
+  find_complete_uploads(leader.id(), scope.bind(on_uploads, give_up));
 }
 
 // The earliest candidate for an offset is taken. A later upload may continue with records that this log never had.
@@ -131,19 +133,18 @@ Adoption::Segments Adoption::gap_fillers(const Partition& leader, const Segments
   return fillers;
 }
 
-void Adoption::on_found(const store::LogId& log, const Result<Segments>& found) {
+void Adoption::on_found(const Partition& leader, const Result<Segments>& found) {
   constexpr std::chrono::hours max_pause{1};
-  const TopicIdPartition& id = log.partition;
+  const TopicIdPartition id = leader.id();
   store::Context& context = services_.context;
   filling_.erase(id);
-  const Partition* leader = services_.partitions.still_with(log);
-  if (!leader || !leader->leads() || !services_.metadata.is_loaded(id)) return;
+  if (!leader.leads() || !services_.metadata.is_loaded(id)) return;
   if (!found) {
     context.lines.complain(
-        fmt::format("{} cannot take its missing offsets from the bucket: {}", leader->name(), found.error().message));
+        fmt::format("{} cannot take its missing offsets from the bucket: {}", leader.name(), found.error().message));
     if (found.error().code == ErrorCode::KAFKA_STORAGE_ERROR) return;
   }
-  const auto adopted = std::make_shared<Segments>(gap_fillers(*leader, found.value_or(Segments())));
+  const auto adopted = std::make_shared<Segments>(gap_fillers(leader, found.value_or(Segments())));
   if (adopted->empty()) {
     Pause& pause = pauses_[id];
     const Duration interval = context.server().milliseconds("remote.log.manager.task.interval.ms");
@@ -151,7 +152,7 @@ void Adoption::on_found(const store::LogId& log, const Result<Segments>& found) 
     pause.end = context.now().monotonic + pause.length;
     return;
   }
-  logging::server.warn("{}: {} segment(s) that {} lacks are adopted from the bucket", leader->name(), adopted->size(),
+  logging::server.warn("{}: {} segment(s) that {} lacks are adopted from the bucket", leader.name(), adopted->size(),
                        catalog::metadata_topic);
   filling_.insert(id);
   publish(id, adopted);

@@ -55,7 +55,7 @@ class Adoption {
   Result<Segments> own_segments(Result<objects::FoundLineages> found, Accepted accepted) const;
   void verify_uploads(const std::shared_ptr<Segments>& uploads, size_t index, const io::Done<Segments>& done);
   Segments gap_fillers(const Partition& leader, const Segments& candidates) const;
-  void on_found(const store::LogId& log, const Result<Segments>& found);
+  void on_found(const Partition& leader, const Result<Segments>& found);
   void publish(const TopicIdPartition& id, const std::shared_ptr<Segments>& segments);
 
   Services& services_;

@@ -16,6 +16,11 @@ std::string folder_of(const objects::StoreClient& client, const Partition& parti
   return client.prefix() + objects::partition_folder(partition.topic(), partition.id()) + "/";
 }
 
+template <class T>
+auto fail_as_reopened(const io::Done<T>& done) {
+  return [done] { done(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the log was opened again")); };
+}
+
 // The segments that have the local records from `start` on. None if a record is in no segment.
 std::optional<Adoption::Segments> copies_of_local_records(const log::Log& log, int64_t start,
                                                           const Adoption::Segments& by_start_offset) {
@@ -68,21 +73,19 @@ void ArchiveSearch::list_unknown_segments(const Partition& leader, bool has_othe
       std::erase_if(*found, [&](const auto& one) { return services_.segments_of(id).find(one.id) != nullptr; });
     done(std::move(found));
   };
-  const auto on_listed = [=, this, log = leader.log_id()](const Result<objects::StoreClient::Listing>& listing) {
-    const Partition* same = services_.partitions.still_with(log);
-    if (!same) return done(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the log was opened again"));
-    if (listing && !last_unknown_upload(*listing, services_.segments_of(same->id()))) return done(Segments());
+  const auto on_listed = [=, this](const Partition& same, const Result<objects::StoreClient::Listing>& listing) {
+    if (listing && !last_unknown_upload(*listing, services_.segments_of(same.id()))) return done(Segments());
     // The uploads that a return to a backup has abandoned can have this log's epochs, and other records.
     const auto accepted = has_other_history ? Adoption::Accepted::own_lineage : Adoption::Accepted::only_history_too;
-    if (listing) return adoption_.search(*same, accepted, on_searched);
+    if (listing) return adoption_.search(same, accepted, on_searched);
     // A policy without s3:ListBucket must not stop the partition.
-    adoption_.confirm_denial(listing.error(), [=, name = same->name()](const Result<void>& is_denied) {
+    adoption_.confirm_denial(listing.error(), [=, name = same.name()](const Result<void>& is_denied) {
       if (!is_denied) return done(unexpected(listing.error()));
       logging::server.warn("{} continues without a search of the bucket: {}", name, listing.error().message);
       done(Segments());
     });
   };
-  client_.list(folder_of(client_, leader), on_listed);
+  client_.list(folder_of(client_, leader), services_.scope_of(leader).bind(on_listed, fail_as_reopened(done)));
 }
 
 void ArchiveSearch::find_later_key(const Partition& leader, const io::Done<bool>& done) {
@@ -93,12 +96,10 @@ void ArchiveSearch::find_later_key(const Partition& leader, const io::Done<bool>
   });
 }
 
-void ArchiveSearch::find_prefix(const store::LogId& log, Segments segments, const OnPrefix& done) {
-  objects::find_latest_history(client_, std::move(segments), [=, this](Result<objects::FoundPartition> found) {
-    const Partition* same = services_.partitions.still_with(log);
+void ArchiveSearch::find_prefix(const LogScope& scope, Segments segments, const OnPrefix& done) {
+  const auto on_found = [=, this](const Partition& same, Result<objects::FoundPartition> found) {
     if (!found) return done(unexpected(found.error()));
-    if (!same) return done(fail(ErrorCode::OPERATION_NOT_ATTEMPTED, "the log was opened again"));
-    if (found->left_out.empty()) return verify_copies(*same, std::move(*found), done);
+    if (found->left_out.empty()) return verify_copies(same, std::move(*found), done);
     // The objects may still be on their way from a backup of the bucket.
     if (found->segments.empty()) {
       return done(fail(ErrorCode::KAFKA_STORAGE_ERROR,
@@ -106,10 +107,11 @@ void ArchiveSearch::find_prefix(const store::LogId& log, Segments segments, cons
                        "tiered storage",
                        found->left_out.front()));
     }
-    services_.context.lines.warn(fmt::format("{} leaves out {} remote segment(s), such as {}", same->name(),
+    services_.context.lines.warn(fmt::format("{} leaves out {} remote segment(s), such as {}", same.name(),
                                              found->left_out.size(), found->left_out.front()));
-    verify_copies(*same, std::move(*found), done);
-  });
+    verify_copies(same, std::move(*found), done);
+  };
+  objects::find_latest_history(client_, std::move(segments), scope.bind(on_found, fail_as_reopened(done)));
 }
 
 void ArchiveSearch::expect_no_objects(const Partition& leader, const io::Done<Segments>& done) {

@@ -30,7 +30,7 @@ class ArchiveSearch {
 
   void find_segments(Partition& leader, const io::Done<Segments>& done);
   // A prefix that does not end behind the log means that nothing continues it.
-  void find_prefix(const store::LogId& log, Segments segments, const OnPrefix& done);
+  void find_prefix(const LogScope& scope, Segments segments, const OnPrefix& done);
   // It reports whether the folder has a manifest that starts at or behind the log end. It needs no catalog.
   void find_later_key(const Partition& leader, const io::Done<bool>& done);
 

@@ -19,7 +19,7 @@ bool DeletedTopics::is_deleted(const TopicIdPartition& id) {
   if (services_.context.now().monotonic < topic.next_search || !services_.metadata.leads_metadata_of(id)) return false;
   topic.next_search = MonotonicTime::never();
   unsearched_.insert(id);
-  if (!std::exchange(is_searching_, true)) services_.context.loop.post([this] { search(); });
+  if (!std::exchange(is_searching_, true)) services_.post([this] { search(); });
   return false;
 }
 
@@ -72,15 +72,16 @@ void DeletedTopics::load(const TopicIdPartition& id) {
 
 void DeletedTopics::search() {
   store::Context& context = services_.context;
-  is_searching_ = !unsearched_.empty() && !services_.is_stopped;
+  is_searching_ = !unsearched_.empty();
   if (!is_searching_) return;
-  context.workers.run([this, &loop = context.loop, &files = context.files, searched = std::exchange(unsearched_, {}),
+  const auto searched = std::exchange(unsearched_, {});
+  auto find_deleted = [&files = context.files, searched,
                        folder = io::join(context.static_server().metadata_log_dir, "__cluster_metadata-0"),
                        end = context.image().last_offset + 1] {
-    loop.post([this, searched, deleted = store::find_deleted_replicas(files, folder, end, no_node, searched)] {
-      if (!services_.is_stopped) on_searched(searched, deleted);
-    });
-  });
+    return store::find_deleted_replicas(files, folder, end, no_node, searched);
+  };
+  services_.completions.on_worker(std::move(find_deleted),
+                                  std::bind_front(&DeletedTopics::on_searched, this, searched));
 }
 
 // The image may only be behind, so the search is repeated, ever more rarely.

@@ -102,6 +102,8 @@ void Deletions::verify_replacement(Deletion& deletion) {
 }
 
 void Deletions::remove_objects(const SegmentPtr& segment, SegmentState state_before) {
+  CHECK(segment->state == SegmentState::delete_started, "segment {} is removed before its deletion is recorded",
+        segment->id);
   const auto on_removed = [this, segment](const Result<void>& removed) {
     removals_.release();
     if (!removed) return on_ended(segment, removed);

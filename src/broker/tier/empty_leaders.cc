@@ -99,11 +99,11 @@ void EmptyLeaders::begin_search(Partition& leader, Wait& wait) {
   const auto is_later = [log_end = leader.log()->log_end_offset()](const catalog::RemoteSegment& segment) {
     return segment.end_offset > log_end;
   };
-  archive_.find_segments(leader, [=, this, log = leader.log_id()](Result<Adoption::Segments> all) {
+  archive_.find_segments(leader, [=, this, scope = services_.scope_of(leader)](Result<Adoption::Segments> all) {
     if (!all) return end(unexpected(all.error()));
     if (std::ranges::none_of(*all, is_later)) return end(log::RemotePrefix());
-    require_archive(log.partition);
-    archive_.find_prefix(log, std::move(*all), end);
+    require_archive(scope.id());
+    archive_.find_prefix(scope, std::move(*all), end);
   });
 }
 
@@ -112,7 +112,7 @@ Result<void> EmptyLeaders::serve(Partition& leader) {
   if (leader.replica().has_lost_records() && !has_local_records(log) && log.local().has_remote_prefix())
     TRY_VOID(abort_open_transactions(leader));
   TRY_VOID(services_.partitions.skip_lost_offsets(leader));
-  if (leader.offline()) return {};
+  TRY_VOID(expect_online(leader));
   adoption_.fill_gaps(leader);
   end_wait(leader);
   return {};

@@ -21,24 +21,26 @@ bool lacks_first_snapshot(log::Log& log) {
 
 }  // namespace
 
-void FirstSnapshots::check(Partition& partition) {
+Result<void> FirstSnapshots::check(Partition& partition) {
   log::Log& log = *partition.log();
   Replica& replica = replicas_[partition.id()];
   if (replica.log_number != partition.log_id().number) replica = {.log_number = partition.log_id().number};
-  if (replica.state == State::checked && replica.awaits_rescan && log.integrity().damaged_ranges().empty())
-    return services_.partitions.rescan(partition);
-  if (replica.state != State::unchecked || services_.context.now().monotonic < replica.retry_at) return;
+  if (replica.state == State::checked && replica.awaits_rescan && log.integrity().damaged_ranges().empty()) {
+    services_.partitions.rescan(partition);
+    return expect_online(partition);
+  }
+  if (replica.state != State::unchecked || services_.context.now().monotonic < replica.retry_at) return {};
   if (!lacks_first_snapshot(log)) {
     replica.state = State::checked;
     replica.obstacle.reset();
-    return;
+    return {};
   }
   replica.state = State::restoring;
   replica.obstacle = replica.obstacle.value_or(Stall::backlog);
   const int64_t offset = log.local().start_offset();
-  rebuild_remote_snapshot(
-      services_, partition, offset,
-      std::bind_front(&FirstSnapshots::on_rebuilt, this, partition.log_id(), log.segments().truncations(), offset));
+  const auto then = std::bind_front(&FirstSnapshots::on_rebuilt, this, log.segments().truncations(), offset);
+  rebuild_remote_snapshot(services_, partition, offset, services_.scope_of(partition).bind(then));
+  return {};
 }
 
 std::optional<Stall> FirstSnapshots::obstacle(const TopicIdPartition& id) const {
@@ -52,19 +54,18 @@ Result<void> FirstSnapshots::request_rescan(Partition& partition, int64_t base_o
   return {};
 }
 
-void FirstSnapshots::on_rebuilt(const store::LogId& log, uint64_t truncations, int64_t offset,
+void FirstSnapshots::on_rebuilt(uint64_t truncations, int64_t offset, Partition& partition,
                                 const Result<Bytes>& snapshot) {
   store::Context& context = services_.context;
-  Partition* partition = services_.partitions.still_with(log);
-  if (!partition || !replicas_.contains(log.partition)) return;
-  Replica& replica = replicas_.at(log.partition);
+  if (!replicas_.contains(partition.id())) return;
+  Replica& replica = replicas_.at(partition.id());
   replica.state = State::unchecked;
-  services_.visit_after(log.partition, {});
-  const log::SegmentSet& local = partition->log()->segments();
+  services_.visit_after(partition.id(), {});
+  const log::SegmentSet& local = partition.log()->segments();
   if (local.truncations() != truncations || local.start_offset() != offset) return;
-  const Result<void> restored = snapshot ? install(*partition, offset, *snapshot) : unexpected(snapshot.error());
+  const Result<void> restored = snapshot ? install(partition, offset, *snapshot) : unexpected(snapshot.error());
   if (!restored) {
-    context.lines.complain(fmt::format("{} lacks the producer snapshot at its local start {}: {}", partition->name(),
+    context.lines.complain(fmt::format("{} lacks the producer snapshot at its local start {}: {}", partition.name(),
                                        offset, restored.error().message));
   }
   // Without a usable copy, waiting would only fill the disk.

@@ -19,8 +19,8 @@ class FirstSnapshots {
  public:
   explicit FirstSnapshots(Services& services) : services_(services) {}
 
-  // For each visit. It can take the partition offline.
-  void check(Partition& partition);
+  // Each visit calls it. It fails if it takes the partition offline for a scan.
+  Result<void> check(Partition& partition);
   // While there is one, the later snapshots may lack producers, and no upload or local deletion may rely on them.
   std::optional<Stall> obstacle(const TopicIdPartition& id) const;
   // It precedes the change that makes the scan necessary, so that a start after a crash scans too.
@@ -37,7 +37,7 @@ class FirstSnapshots {
     bool awaits_rescan = false;
   };
 
-  void on_rebuilt(const store::LogId& log, uint64_t truncations, int64_t offset, const Result<Bytes>& snapshot);
+  void on_rebuilt(uint64_t truncations, int64_t offset, Partition& partition, const Result<Bytes>& snapshot);
   Result<void> install(Partition& partition, int64_t offset, BytesView snapshot);
 
   Services& services_;

@@ -99,7 +99,7 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
     progress.verified.clear();
     progress.verified_until = now + max_verification_age;
   }
-  const auto round = std::make_shared<Round>(partition.log_id(), local.truncations(), local_start);
+  const auto round = std::make_shared<Round>(services_.scope_of(partition), local.truncations(), local_start);
   copies = copies_below(partition, local_start);
   if (planted(Fault::local_deletion_unverified) || planted(Fault::local_deletion_at_copy_started))
     for (const SegmentPtr& copy : copies) progress.verified.insert(copy->id);
@@ -118,26 +118,26 @@ void LocalRetention::start(Partition& partition, int64_t expired_end) {
 }
 
 void LocalRetention::verify_copies(const Partition& partition) {
-  if (verifying_.insert(partition.id()).second) verify_copies_from(partition.log_id(), 0);
+  if (verifying_.insert(partition.id()).second) verify_copies_from(services_.scope_of(partition), 0);
 }
 
-void LocalRetention::verify_copies_from(const store::LogId& log, int64_t offset) {
+void LocalRetention::verify_copies_from(const LogScope& scope, int64_t offset) {
   std::optional<catalog::Readable> next;
-  if (const Partition* partition = services_.partitions.still_with(log)) {
+  if (const Partition* partition = scope.find()) {
     offset = std::max(offset, partition->log()->segments().start_offset());
-    next = services_.segments_of(log.partition).next_from(services_.trusted_history(*partition), offset);
+    next = services_.segments_of(scope.id()).next_from(services_.trusted_history(*partition), offset);
   }
   if (!next) {
-    verifying_.erase(log.partition);
+    verifying_.erase(scope.id());
     return;
   }
-  services_.verifier.verify(next->segment, [this, log, copy = *next](const Result<void>& verified) {
+  services_.verifier.verify(next->segment, [this, scope, copy = *next](const Result<void>& verified) {
     if (!verified && verified.error().code == ErrorCode::KAFKA_STORAGE_ERROR) {
-      verifying_.erase(log.partition);
+      verifying_.erase(scope.id());
       return;
     }
     if (!verified) distrust(*copy.segment, verified.error());
-    verify_copies_from(log, copy.end_offset);
+    verify_copies_from(scope, copy.end_offset);
   });
 }
 
@@ -205,41 +205,43 @@ void LocalRetention::on_snapshot(const RoundPtr& round, const Result<log::Snapsh
 
 void LocalRetention::on_checked(const RoundPtr& round, std::optional<Stall> obstacle) {
   CHECK(round->unfinished_checks > 0);
+  CHECK(running_.contains(round->scope.id()));
   if (obstacle && round->obstacle != Stall::store) round->obstacle = obstacle;
   if (--round->unfinished_checks > 0) return;
-  if (const auto progress = progress_.find(round->log.partition); progress != progress_.end()) {
+  if (const auto progress = progress_.find(round->scope.id()); progress != progress_.end()) {
     progress->second.obstacle = round->obstacle.value_or(Stall::backlog);
     if (round->is_partial) progress->second.verified.merge(round->verified);
   }
   if (round->obstacle == Stall::store) {
-    store::Context& context = services_.context;
-    const Duration pause = context.server().milliseconds("remote.log.manager.task.interval.ms");
-    context.deadlines.add(context.now().monotonic + pause, [this, id = round->log.partition] {
+    const Duration pause = services_.context.server().milliseconds("remote.log.manager.task.interval.ms");
+    services_.after(pause, [this, id = round->scope.id()] {
       running_.erase(id);
       services_.visit_after(id, {});
     });
     return;
   }
-  running_.erase(round->log.partition);
+  running_.erase(round->scope.id());
   if (round->obstacle) return;
   Partition* partition = round->is_partial ? nullptr : unchanged(*round);
   const auto deleted = partition ? delete_segments(*partition, *round) : Result<void>{};
-  if (deleted) return services_.visit_after(round->log.partition, {});
+  if (deleted) return services_.visit_after(round->scope.id(), {});
   services_.context.lines.complain(
       fmt::format("local retention of {}: {}", partition->name(), deleted.error().message));
-  progress_[round->log.partition].obstacle = Stall::disk;
+  progress_[round->scope.id()].obstacle = Stall::disk;
   services_.partitions.on_storage_error(*partition, deleted.error());
-  services_.visit_after(round->log.partition, std::chrono::seconds(1));
+  services_.visit_after(round->scope.id(), std::chrono::seconds(1));
 }
 
 Partition* LocalRetention::unchanged(const Round& round) const {
-  Partition* partition = services_.partitions.still_with(round.log);
+  Partition* partition = round.scope.find();
   if (!partition || !may_delete(*partition)) return nullptr;
   const log::SegmentSet& local = partition->log()->segments();
   return local.truncations() == round.truncations && local.contains(round.local_start) ? partition : nullptr;
 }
 
 Result<void> LocalRetention::delete_segments(Partition& partition, const Round& round) {
+  CHECK(round.unfinished_checks == 0 && !round.obstacle && !round.is_partial,
+        "{} deletes segments before all checks have passed", partition.name());
   const auto copies = copies_below(partition, round.local_start);
   const auto was_verified = [&round](const SegmentPtr& copy) { return round.verified.contains(copy->id); };
   if (copies.empty() || copies.back()->end_offset < round.local_start || !std::ranges::all_of(copies, was_verified))
@@ -254,7 +256,8 @@ Result<void> LocalRetention::delete_segments(Partition& partition, const Round& 
   if (!deleted) return deleted;
   logging::server.info("local retention of {}: the local log starts at {} now", partition.name(), round.local_start);
   if (was_damaged) partitions.note_damage(partition);
-  if (round.rescans && !partition.offline()) snapshots_.check(partition);
+  // The deletion has succeeded, also if the scan takes the partition offline.
+  if (round.rescans && !partition.offline()) std::ignore = snapshots_.check(partition);
   return {};
 }
 

@@ -33,7 +33,7 @@ class LocalRetention {
 
  private:
   struct Round {
-    store::LogId log;
+    LogScope scope;
     uint64_t truncations = 0;
     int64_t local_start = 0;  // the new one
     std::set<Uuid> verified;
@@ -54,7 +54,7 @@ class LocalRetention {
   bool may_delete(const Partition& partition) const;
   bool waits_for_log_start(const Partition& partition) const;
   std::vector<SegmentPtr> copies_below(const Partition& partition, int64_t offset) const;
-  void verify_copies_from(const store::LogId& log, int64_t offset);
+  void verify_copies_from(const LogScope& scope, int64_t offset);
   void distrust(const catalog::RemoteSegment& segment, const Error& reason);
   void on_verified(const RoundPtr& round, const SegmentPtr& segment, const Result<void>& verified);
   void on_local_snapshot(const RoundPtr& round, const Result<log::SnapshotTask::Snapshot>& local);

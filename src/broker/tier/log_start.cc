@@ -3,6 +3,7 @@
 
 #include "broker/tier/log_start.h"
 
+#include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "log/segment.h"
 #include "remote/catalog/log_start.h"
@@ -12,15 +13,18 @@ namespace castellan::tier {
 
 namespace {
 
-void raise_log_start(Services& services, Partition& partition, int64_t offset, std::string_view why) {
+Result<void> raise_log_start(Services& services, Partition& partition, int64_t offset, std::string_view why) {
   log::Log& log = *partition.log();
   offset = std::min(offset, log.high_watermark());
-  if (offset <= log.log_start_offset()) return;
-  if (const auto raised = log.advance_log_start(offset); !raised)
-    return services.partitions.on_storage_error(partition, raised.error());
+  if (offset <= log.log_start_offset()) return {};
+  if (const auto raised = log.advance_log_start(offset); !raised) {
+    services.partitions.on_storage_error(partition, raised.error());
+    return expect_online(partition);
+  }
   logging::server.info("{} starts at offset {} now: {}", partition.name(), offset, why);
   partition.waiting.look();
   services.partitions.store_log_start(partition, [](const Result<void>& /*stored*/) {});
+  return expect_online(partition);
 }
 
 std::optional<int32_t> epoch_in(const catalog::RemoteSegment& segment, int64_t offset) {
@@ -44,35 +48,37 @@ SegmentPtr segment_before(const catalog::PartitionCatalog& segments, log::EpochE
   return best;
 }
 
-// Returns false while a download is running, or has failed.
-bool restore_epochs(Services& services, Partition& partition) {
+// It fails until the download has succeeded.
+Result<void> restore_epochs(Services& services, Partition& partition) {
   log::Log& log = *partition.log();
   const auto& entries = log.leader_epochs().entries();
   const log::EpochEntry known = entries.empty() ? log::EpochEntry{INT32_MAX, log.local().start_offset()} : entries[0];
-  const int64_t unknown_end = std::min(known.start_offset, log.local().start_offset());
-  if (unknown_end <= log.log_start_offset()) return true;
+  const int64_t unknown_end = std::min(planted(Fault::retention_before_catalog_loaded) ? INT64_MAX : known.start_offset,
+                                       log.local().start_offset());
+  if (unknown_end <= log.log_start_offset()) return {};
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   if (!segments.has_finished_between(log.log_start_offset(), unknown_end)) {
     // The checkpoint is from before the topic was tiered, when the first segment showed the log start.
-    raise_log_start(services, partition, unknown_end, "neither its leader epochs nor the remote tier begin earlier");
-    return true;
+    return raise_log_start(services, partition, unknown_end,
+                           "neither its leader epochs nor the remote tier begin earlier");
   }
   const SegmentPtr source = segment_before(segments, known);
-  if (!source) return true;
+  if (!source) return {};
   const auto indexes = services.reader.indexes(source);
   if (!indexes) {
     if (indexes.error().code != ErrorCode::OPERATION_NOT_ATTEMPTED) {
       services.context.lines.complain(
           fmt::format("{} lacks the leader epochs of its remote tier: {}", partition.name(), indexes.error().message));
     }
-    return false;
+    return unexpected(indexes.error());
   }
   log.local().restore_epochs((*indexes)->leader_epochs);
-  if (entries.empty() || entries.front().start_offset >= known.start_offset) return true;
+  if (entries.empty() || entries.front().start_offset >= known.start_offset) return {};
   logging::server.warn("{}: the leader epochs before offset {} are restored from the remote tier", partition.name(),
                        known.start_offset);
   services.partitions.flusher().flush(partition);
   partition.waiting.look();
+  TRY_VOID(expect_online(partition));
   // That segment's writer may have lacked the earlier epochs too.
   return restore_epochs(services, partition);
 }
@@ -85,46 +91,47 @@ int64_t covered_end(const catalog::PartitionCatalog& segments, const catalog::Hi
 
 }  // namespace
 
-bool reconcile_log_start(Services& services, Partition& partition) {
-  if (!partition.config().remote.is_enabled) return true;
-  if (!restore_epochs(services, partition) || partition.offline()) return false;
+Result<void> reconcile_log_start(Services& services, Partition& partition) {
+  if (!partition.config().remote.is_enabled) return {};
+  TRY_VOID(restore_epochs(services, partition));
   log::Log& log = *partition.log();
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   const int64_t start = std::max(catalog::recorded_start(segments, history_of(log), log.local().start_offset()),
                                  catalog::start_after_deletions(segments, history_of(log), log.local().start_offset()));
-  raise_log_start(services, partition, start, "a leader has deleted the records before it");
-  return !partition.offline();
+  return raise_log_start(services, partition, start, "a leader has deleted the records before it");
 }
 
 // The writer of a valid segment had this log's history up to the segment's end. So its epochs describe this log too.
-void adopt_uploaded_epochs(Services& services, Partition& partition) {
+Result<void> adopt_uploaded_epochs(Services& services, Partition& partition) {
   log::Log& log = *partition.log();
   const catalog::PartitionCatalog& segments = services.segments_of(partition.id());
   const int64_t end = covered_end(segments, history_of(log));
-  if (segments.finished_holding(end).empty()) return;
+  if (segments.finished_holding(end).empty()) return {};
   const SegmentPtr source = segments.first_valid_from(history_of(log), end);
-  if (!source || source->end_offset > log.high_watermark()) return;
+  if (!source || source->end_offset > log.high_watermark()) return {};
   const auto indexes = services.reader.indexes(source);
-  if (!indexes) return;
+  if (!indexes) return {};
 
   auto epochs = log::LeaderEpochCache::of((*indexes)->leader_epochs, source->end_offset);
   const auto last = epochs.latest();
-  if (!last || last->epoch != epoch_in(*source, source->end_offset - 1)) return;
+  if (!last || last->epoch != epoch_in(*source, source->end_offset - 1)) return {};
   for (const log::EpochEntry& own : log.leader_epochs().entries()) {
     if (own.epoch > last->epoch) epochs.assign(own.epoch, own.start_offset);
   }
   epochs.truncate_from_start(log.log_start_offset());
-  if (covered_end(segments, {epochs, log.log_start_offset(), log.log_end_offset()}) <= end) return;
+  if (covered_end(segments, {epochs, log.log_start_offset(), log.log_end_offset()}) <= end) return {};
   log.epoch_file().replace(std::move(epochs));
   logging::server.info("{}: the leader epochs before offset {} are taken from the remote tier", partition.name(),
                        source->end_offset);
   partition.waiting.look();
   services.partitions.flusher().flush(partition);
+  return expect_online(partition);
 }
 
-void apply_total_retention(Services& services, Partition& partition) {
+Result<void> apply_total_retention(Services& services, Partition& partition) {
+  CHECK(partition.leads(), "a follower applies the retention of {}", partition.name());
   const config::TopicConfig& config = partition.config();
-  if (!config.delete_) return;
+  if (!config.delete_) return {};
   const log::SegmentSet& local = partition.log()->segments();
   catalog::RetentionInput input{.retention_ms = config.retention_ms,
                                 .retention_bytes = config.retention_bytes,
@@ -135,8 +142,8 @@ void apply_total_retention(Services& services, Partition& partition) {
   // A local segment that is uploaded in part does not count, so that no byte counts twice.
   for (auto at = local.lower_bound(segments.uploaded_end(history)); at != local.end(); ++at)
     input.local_bytes_not_uploaded += at->second->size();
-  raise_log_start(services, partition, catalog::retained_start(segments, history, input),
-                  "the remote segments before it have expired");
+  return raise_log_start(services, partition, catalog::retained_start(segments, history, input),
+                         "the remote segments before it have expired");
 }
 
 void record_log_start(Services& services, const Partition& leader) {
@@ -159,13 +166,6 @@ int64_t count_missing_offsets(const Services& services, const Partition& partiti
     offset = next ? next->end_offset : end;
   }
   return missing;
-}
-
-void move_log_start_to_known_segments(Services& services, Partition& partition) {
-  const log::Log& log = *partition.log();
-  const auto first = services.segments_of(partition.id()).next_from(history_of(log), log.log_start_offset());
-  raise_log_start(services, partition, first ? first->segment->start_offset : log.segments().start_offset(),
-                  "no earlier remote segment is known");
 }
 
 }  // namespace castellan::tier

@@ -4,7 +4,8 @@
 // Where a tiered log starts. The start moves only for a recorded reason: retention, DeleteRecords, or a record in the
 // catalog. It never moves because remote segments are merely unknown.
 //
-// The catalog must have all committed records. Reactor 0. An error of the disk can take the partition offline.
+// The catalog must have all committed records. Reactor 0. A function fails if an error of the disk has taken the
+// partition offline.
 
 #pragma once
 
@@ -13,24 +14,21 @@
 namespace castellan::tier {
 
 // Brings the log start and the leader epochs of the remote prefix into agreement with the catalog, after a lost or
-// outdated checkpoint or a leader change. It returns false while the epochs are being downloaded.
-bool reconcile_log_start(Services& services, Partition& partition);
+// outdated checkpoint or a leader change. It also fails while the epochs are being downloaded.
+Result<void> reconcile_log_start(Services& services, Partition& partition);
 
 // A replica that has copied a compacted log lacks epochs, or dates them late. Remote segments of its own history can
 // then seem to be of another one. It takes the epochs of a later valid segment if they make more segments valid.
 // The first call only begins the download. It looks at all remote segments.
-void adopt_uploaded_epochs(Services& services, Partition& partition);
+Result<void> adopt_uploaded_epochs(Services& services, Partition& partition);
 
 // For a leader: retention.ms and retention.bytes over both tiers.
-void apply_total_retention(Services& services, Partition& partition);
+Result<void> apply_total_retention(Services& services, Partition& partition);
 
 // For a leader whose log starts inside a remote segment. No deletion records such a start, so it repeats a record.
 void record_log_start(Services& services, const Partition& leader);
 
 // The offsets between the log start and the local start that no remote segment has.
 int64_t count_missing_offsets(const Services& services, const Partition& partition);
-
-// For the planted fault retention_before_catalog_loaded.
-void move_log_start_to_known_segments(Services& services, Partition& partition);
 
 }  // namespace castellan::tier

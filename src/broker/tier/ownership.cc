@@ -41,6 +41,7 @@ Uuid Ownership::on_upload() {
 }
 
 void Ownership::confirm_removal(io::Done<> done) {
+  CHECK(confirmed_at_.has_value() == is_owner());
   if (confirmed_at_ &&
       context_.now().monotonic - *confirmed_at_ < std::min<Duration>(task_interval(), owner_confirmation_time))
     return done({});
@@ -49,7 +50,7 @@ void Ownership::confirm_removal(io::Done<> done) {
 }
 
 void Ownership::check() {
-  if (services_.is_stopped || std::exchange(is_checking_, true)) return;
+  if (std::exchange(is_checking_, true)) return;
   if (const auto timer = std::exchange(next_check_, std::nullopt)) context_.deadlines.cancel(*timer);
   if (std::exchange(id_, catalog_id()) != catalog_id()) {
     lineage_ = id_.value;
@@ -77,7 +78,6 @@ void Ownership::on_read(const Result<objects::Owner>& owner) {
 void Ownership::compare(const objects::Owner& owner, MonotonicTime began, const Step& if_own) {
   constexpr std::chrono::seconds max_wait{5};
   constexpr std::chrono::milliseconds poll_interval{100};
-  if (services_.is_stopped) return;
   if (!owner.successor.value.is_zero()) {
     return refuse(Standing::replaced, fmt::format("the cluster with the owner id {} has taken it over. {}",
                                                   owner.successor, take_over_advice));
@@ -85,7 +85,7 @@ void Ownership::compare(const objects::Owner& owner, MonotonicTime began, const 
   const auto again = [=, this] { compare(owner, began, if_own); };
   const auto wait = [&] {
     const MonotonicTime now = context_.now().monotonic;
-    if (now - began < max_wait) context_.deadlines.add(now + poll_interval, again);
+    if (now - began < max_wait) services_.after(poll_interval, again);
     return now - began < max_wait;
   };
   if (owner.position.offset > context_.image().last_offset.value) {
@@ -128,6 +128,7 @@ void Ownership::accept(const objects::Owner& owner) {
 }
 
 void Ownership::write(const Step& then) {
+  CHECK(is_checking_, "the owner object is written outside a check");
   const auto on_position = [this, then](const Result<objects::MetadataPosition>& position) {
     if (!position) return postpone(position.error());
     compared_ = *position;
@@ -178,9 +179,10 @@ void Ownership::set_standing(Standing standing) {
 }
 
 void Ownership::end_check(Duration pause) {
+  CHECK(is_checking_, "a check of the owner object ends twice");
   is_checking_ = false;
   if (!removals_.empty() || catalog_id() != id_) return check();
-  next_check_ = context_.deadlines.add(context_.now().monotonic + pause, [this] { check(); });
+  next_check_ = services_.after(pause, [this] { check(); });
 }
 
 }  // namespace castellan::tier

@@ -37,7 +37,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
       : services(shared),
         peers(brokers),
         id(follower.id()),
-        own_log(follower.log_id()),
+        scope(shared.scope_of(follower)),
         own_end(follower.log()->log_end_offset()),
         topic(follower.topic()),
         leader(follower.leader()),
@@ -92,15 +92,15 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
     asked.topic = topic;
     asked.partitions.push_back(
         {.partition = id.index, .current_leader_epoch = leader_epoch, .leader_epoch = segment->epochs.back().epoch});
-    peers.ask<wire::OffsetForLeaderEpochResponse>(
-        leader, request, [self = shared_from_this(), segment, reason = std::move(reason)](const auto& response) {
-          const auto end = only_partition_of(response);
-          if (!end) return self->finish(unexpected(end.error()));
-          const bool is_leaders =
-              end->leader_epoch == segment->epochs.back().epoch && end->end_offset >= segment->end_offset;
-          if (is_leaders) self->download(segment);
-          else self->try_next(reason);
-        });
+    const auto on_response = [self = shared_from_this(), segment, reason = std::move(reason)](const auto& response) {
+      const auto end = only_partition_of(response);
+      if (!end) return self->finish(unexpected(end.error()));
+      const bool is_leaders =
+          end->leader_epoch == segment->epochs.back().epoch && end->end_offset >= segment->end_offset;
+      if (is_leaders) self->download(segment);
+      else self->try_next(reason);
+    };
+    peers.ask<wire::OffsetForLeaderEpochResponse>(leader, request, services.completions.bind(on_response));
   }
 
   // It waits for this segment. After the follower's backoff, the leader's local start may be in the next one.
@@ -135,7 +135,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   }
 
   Partition* unchanged_follower() const {
-    Partition* same = services.partitions.still_with(own_log);
+    Partition* same = scope.find();
     return same && same->leader_epoch() == leader_epoch && same->log()->log_end_offset() == own_end ? same : nullptr;
   }
 
@@ -202,7 +202,7 @@ struct PrefixSearch : std::enable_shared_from_this<PrefixSearch> {
   Services& services;
   coordinator::Peers& peers;
   TopicIdPartition id;
-  store::LogId own_log;
+  LogScope scope;
   int64_t own_end;
   std::string topic;
   NodeId leader;

@@ -67,7 +67,8 @@ RemoteLogManager::RemoteLogManager(Surroundings surroundings, std::shared_ptr<Se
 }
 
 void RemoteLogManager::start() {
-  is_started_ = true;
+  if (phase_ == Phase::stopped) return;
+  phase_ = Phase::running;
   metadata_.start();
   ownership_.on_image();
   run_pass();
@@ -76,13 +77,14 @@ void RemoteLogManager::start() {
 
 void RemoteLogManager::on_image() {
   reads_.set_max_bytes_per_second(context_.server().values.integer("remote.log.manager.fetch.max.bytes.per.second"));
-  if (!is_started_) return;
+  if (phase_ != Phase::running) return;
   metadata_.on_image();
   ownership_.on_image();
 }
 
 void RemoteLogManager::stop() {
-  services_.is_stopped = true;
+  phase_ = Phase::stopped;
+  services_.completions.stop();
   metadata_.stop();
   verifier_.stop();
   writer_.stop();
@@ -130,6 +132,7 @@ void RemoteLogManager::forget(const TopicIdPartition& id) {
 }
 
 void RemoteLogManager::on_flushed(const Partition& partition) {
+  check_reactor_0(partition);
   const auto found = replicas_.find(partition.id());
   if (found == replicas_.end() || partition.offline()) return;
   const log::Log& log = *partition.log();
@@ -138,6 +141,7 @@ void RemoteLogManager::on_flushed(const Partition& partition) {
 }
 
 void RemoteLogManager::on_log_changed(const Partition& partition) {
+  check_reactor_0(partition);
   if (replicas_.contains(partition.id())) visit_after(partition.id(), {});
 }
 
@@ -146,7 +150,6 @@ void RemoteLogManager::on_disk_full() {
 }
 
 void RemoteLogManager::run_pass() {
-  if (services_.is_stopped) return;
   for (auto& [id, replica] : replicas_) {
     replica.is_in_pass = true;
     replica.reports_stall = true;
@@ -168,7 +171,7 @@ void RemoteLogManager::run_pass() {
   // A visit learns only that records have arrived since the last one.
   if (const auto lag = context_.server().milliseconds("castellan.remote.upload.lag.max.ms"); lag.count() >= 0)
     interval = std::min<Duration>(interval, std::max(lag / 4, std::chrono::milliseconds(100)));
-  context_.deadlines.add(context_.now().monotonic + interval, [this] { run_pass(); });
+  services_.after(interval, [this] { run_pass(); });
 }
 
 void RemoteLogManager::visit_after(const TopicIdPartition& id, Duration delay) {
@@ -177,31 +180,32 @@ void RemoteLogManager::visit_after(const TopicIdPartition& id, Duration delay) {
   if (!is_new && known->second <= time) return;
   visits_.erase({std::exchange(known->second, time), id});
   visits_.emplace(time, id);
-  if (!is_started_ || (visit_timer_ && visit_timer_->first <= time)) return;
+  if (phase_ == Phase::created || (visit_timer_ && visit_timer_->first <= time)) return;
   if (visit_timer_) context_.deadlines.cancel(*visit_timer_);
-  visit_timer_ = context_.deadlines.add(time, [this] { context_.loop.post([this] { run_visits(); }); });
+  visit_timer_ = context_.deadlines.add(time, [this] { services_.post([this] { run_visits(); }); });
 }
 
 // Each visit keeps its partition locked until the handler returns, so one handler makes only a few.
 void RemoteLogManager::run_visits() {
   constexpr int max_visits_at_once = 16;
+  CHECK(visits_.size() == visit_times_.size(), "a partition is scheduled twice");
   const MonotonicTime now = context_.now().monotonic;
-  for (int count = 0; !services_.is_stopped && !visits_.empty() && visits_.begin()->first <= now; ++count) {
-    if (count == max_visits_at_once) return context_.loop.post([this] { run_visits(); });
+  for (int count = 0; !visits_.empty() && visits_.begin()->first <= now; ++count) {
+    if (count == max_visits_at_once) return services_.post([this] { run_visits(); });
     const TopicIdPartition id = visits_.extract(visits_.begin()).value().second;
     visit_times_.erase(id);
     visit(id);
   }
   if (const auto timer = std::exchange(visit_timer_, std::nullopt)) context_.deadlines.cancel(*timer);
-  if (visits_.empty() || services_.is_stopped) return;
-  visit_timer_ =
-      context_.deadlines.add(visits_.begin()->first, [this] { context_.loop.post([this] { run_visits(); }); });
+  if (visits_.empty()) return;
+  visit_timer_ = context_.deadlines.add(visits_.begin()->first, [this] { services_.post([this] { run_visits(); }); });
 }
 
 // It does not wait for a partition whose write has stalled on another reactor.
 Partition* RemoteLogManager::online(const TopicIdPartition& id) {
   store::ReplicaManager& partitions = services_.partitions;
-  Partition* partition = services_.is_stopped || !partitions.table().find(id) ? nullptr : partitions.unstalled_from(id);
+  Partition* partition =
+      phase_ == Phase::stopped || !partitions.table().find(id) ? nullptr : partitions.unstalled_from(id);
   return partition != nullptr && partition->id() == id && !partition->offline() ? partition : nullptr;
 }
 
@@ -238,6 +242,7 @@ Result<store::UploadProgress> RemoteLogManager::upload_progress(Partition& parti
 void RemoteLogManager::on_prefix_request(Partition& leader) {
   constexpr std::chrono::minutes pause_between_series{1};
   constexpr std::chrono::minutes max_verification_pause{5};
+  check_reactor_0(leader);
   const auto replica = replicas_.find(leader.id());
   if (replica == replicas_.end()) return;
   const MonotonicTime now = context_.now().monotonic;

@@ -63,6 +63,7 @@ class RemoteLogManager final : public store::RemoteTier {
   void find_prefix(Partition& follower, int64_t leader_log_start, io::Done<log::RemotePrefix> done) override;
 
  private:
+  enum class Phase : uint8_t { created, running, stopped };
   // A series of requests from followers that want to restart behind a remote segment.
   struct PrefixRequests {
     MonotonicTime last;
@@ -94,9 +95,12 @@ class RemoteLogManager final : public store::RemoteTier {
   void visit(const TopicIdPartition& id);
   // False while the catalog may lack records of earlier leaders.
   bool catch_up(Partition& partition, Replica& replica);
-  void visit_replica(Partition& partition, Replica& replica, int64_t expired_end);
-  void visit_leader(Partition& partition, Replica& replica);
-  void visit_follower(Partition& partition, Replica& replica, int64_t expired_end);
+  // These four fail if the log has gone offline, or if the visit must wait for a download. A full disk is no failure,
+  // because the later steps free space.
+  Result<void> visit_replica(Partition& partition, Replica& replica, int64_t expired_end);
+  Result<void> visit_leader(Partition& partition, Replica& replica);
+  Result<void> visit_follower(Partition& partition, Replica& replica, int64_t expired_end);
+  Result<void> roll(Partition& partition);
   void report_stall(Partition& partition, Replica& replica, int64_t expired_end);
   Stall stall_of(Partition& partition, const Replica& replica) const;
   void forget(const TopicIdPartition& id);
@@ -104,7 +108,6 @@ class RemoteLogManager final : public store::RemoteTier {
   int64_t track_upload_lag(Partition& partition, Replica& replica);
   void note_levels(const Partition& partition, const Replica& replica, std::span<const SegmentPtr> garbage);
   void store_log_start(Partition& partition);
-  void roll(Partition& partition);
   Partition* online(const TopicIdPartition& id);
   Partition* uploader(const TopicIdPartition& id);
 
@@ -133,7 +136,7 @@ class RemoteLogManager final : public store::RemoteTier {
   std::map<TopicIdPartition, MonotonicTime> visit_times_;
   std::set<std::pair<MonotonicTime, TopicIdPartition>> visits_;
   std::optional<Deadlines::Id> visit_timer_;
-  bool is_started_ = false;
+  Phase phase_ = Phase::created;
 };
 
 }  // namespace castellan::tier

@@ -20,7 +20,6 @@ class SnapshotRebuild : public std::enable_shared_from_this<SnapshotRebuild> {
 
   // It searches backwards from `offset`.
   void find_snapshot(int64_t offset) {
-    if (services_.is_stopped) return;
     if (offset <= history_.log_start) return replay(history_.log_start);
     const catalog::History before{epochs_, history_.log_start, offset, &bad_copies_};
     const auto source = services_.segments_of(id_).holding(before, offset - 1);
@@ -44,22 +43,18 @@ class SnapshotRebuild : public std::enable_shared_from_this<SnapshotRebuild> {
     return fail(ErrorCode::RESOURCE_NOT_FOUND, "no readable remote segment has offset {}", offset);
   }
 
-  void post(Step step, int64_t offset) {
-    services_.context.loop.post(std::bind_front(step, shared_from_this(), offset));
-  }
+  void post(Step step, int64_t offset) { services_.post(std::bind_front(step, shared_from_this(), offset)); }
 
   // Each turn of the loop replays one piece, which a download has just put into the page cache.
   void replay(int64_t offset) {
     constexpr uint32_t piece_bytes = 256 << 10;
     constexpr std::chrono::milliseconds poll_interval{10};
-    if (services_.is_stopped) return;
     if (offset >= history_.log_end) return done_(producers_.encode_snapshot());
     const auto source = services_.segments_of(id_).holding(history_, offset);
     if (!source) return done_(missing(offset));
     const auto read = services_.reader.read(source->segment, offset, piece_bytes, source->end_offset, true, nullptr);
     if (!read && read.error().code == ErrorCode::OPERATION_NOT_ATTEMPTED) {
-      services_.context.deadlines.add(services_.context.now().monotonic + poll_interval,
-                                      std::bind_front(&SnapshotRebuild::replay, shared_from_this(), offset));
+      services_.after(poll_interval, std::bind_front(&SnapshotRebuild::replay, shared_from_this(), offset));
       return;
     }
     if (!read) return on_error(source->segment, read.error(), &SnapshotRebuild::replay, offset);
@@ -98,7 +93,7 @@ class SnapshotRebuild : public std::enable_shared_from_this<SnapshotRebuild> {
 
 void rebuild_remote_snapshot(Services& services, const Partition& partition, int64_t offset, io::Done<Bytes> done) {
   const auto rebuild = std::make_shared<SnapshotRebuild>(services, partition, offset, std::move(done));
-  services.context.loop.post([rebuild, offset] { rebuild->find_snapshot(offset); });
+  services.post([rebuild, offset] { rebuild->find_snapshot(offset); });
 }
 
 }  // namespace castellan::tier

@@ -13,13 +13,13 @@ SegmentUpload::SegmentUpload(Services& services, Slots& transfers, const Partiti
                              Listener listener)
     : services_(services),
       transfers_(transfers),
-      log_(partition.log_id()),
+      scope_(services.scope_of(partition)),
       options_(std::move(options)),
       listener_(std::move(listener)),
       segment_{.topic = partition.topic(), .partition = partition.id(), .id = services.context.prng.uuid()} {}
 
 Partition* SegmentUpload::partition() const {
-  Partition* same = services_.is_stopped || *cancelled_ ? nullptr : services_.partitions.still_with(log_);
+  Partition* same = *cancelled_ ? nullptr : scope_.find();
   if (!same || stage_ == Stage::describing) return same;
   return segment_.end_offset > same->log()->log_start_offset() ? same : nullptr;
 }
@@ -117,7 +117,7 @@ void SegmentUpload::on_written(Result<std::optional<Bytes>> custom_metadata) {
 }
 
 void SegmentUpload::finish() {
-  if (services_.is_stopped) return;
+  CHECK(stage_ == Stage::finishing && !is_trial(), "segment {} finishes without its own objects", segment_.id);
   services_.publish(segment_, SegmentState::copy_finished,
                     std::bind_front(&SegmentUpload::on_finished, shared_from_this()));
 }
@@ -128,7 +128,7 @@ void SegmentUpload::on_finished(const Result<void>& published) {
   if (!published && !services_.find(segment_, SegmentState::copy_finished)) {
     context.lines.warn(fmt::format("{}: {}", segment_.topic, published.error().message));
     const Duration pause = context.server().milliseconds("remote.log.manager.task.retry.backoff.ms");
-    context.deadlines.add(context.now().monotonic + pause, std::bind_front(&SegmentUpload::finish, shared_from_this()));
+    services_.after(pause, std::bind_front(&SegmentUpload::finish, shared_from_this()));
     return;
   }
   logging::server.info("{}-{}: offsets {} to {} are uploaded as remote segment {}", segment_.topic,
@@ -140,7 +140,7 @@ void SegmentUpload::on_finished(const Result<void>& published) {
 // Apache Kafka finds a segment by the last start at or below an offset. An upload that fills a gap therefore hides the
 // rest of a segment that it overlaps, until that segment's record is repeated.
 void SegmentUpload::repeat_overlapping() {
-  const Partition* replica = services_.partitions.still_with(log_);
+  const Partition* replica = scope_.find();
   if (!replica) return;
   const auto next =
       services_.segments_of(replica->id()).holding(services_.trusted_history(*replica), segment_.end_offset);
@@ -181,7 +181,7 @@ void SegmentUpload::end(Outcome outcome) {
 void SegmentUpload::enter(Stage stage) {
   CHECK(stage > stage_, "the upload of segment {} repeats stage {}", segment_.id, std::to_underlying(stage));
   if (std::exchange(stage_, stage) == Stage::writing) transfers_.release();
-  if (!services_.is_stopped) listener_(*this);
+  listener_(*this);
 }
 
 }  // namespace castellan::tier

@@ -70,7 +70,7 @@ class SegmentUpload : public std::enable_shared_from_this<SegmentUpload> {
 
   Services& services_;
   Slots& transfers_;
-  const store::LogId log_;
+  const LogScope scope_;
   const Options options_;
   const Listener listener_;
   const std::shared_ptr<std::atomic<bool>> cancelled_ = std::make_shared<std::atomic<bool>>(false);

@@ -5,6 +5,12 @@
 
 namespace castellan::tier {
 
+void Services::post(std::function<void()> task) const { context.loop.post(completions.bind(std::move(task))); }
+
+Deadlines::Id Services::after(Duration delay, std::function<void()> task) const {
+  return context.deadlines.add(context.now().monotonic + delay, completions.bind(std::move(task)));
+}
+
 catalog::History Services::trusted_history(const Partition& partition) const {
   catalog::History history = history_of(*partition.log());
   if (const auto found = distrusted.find(partition.id()); found != distrusted.end()) history.excluded = &found->second;
@@ -38,10 +44,10 @@ void Services::publish(catalog::RemoteSegment segment, SegmentState state, io::D
 void Services::read_snapshot(const Partition& partition, log::SnapshotTask task,
                              io::Done<log::SnapshotTask::Snapshot> done) const {
   context.workers_for(partition.directory(), store::DiskWork::background_sync)
-      .run([this, &loop = context.loop, task = std::move(task), lease = partition.lease_folder(),
-            done = std::move(done)]() mutable {
-        loop.post([this, snapshot = task.run(), lease = std::move(lease), done = std::move(done)]() mutable {
-          if (!is_stopped) done(std::move(snapshot));
+      .run([&loop = context.loop, task = std::move(task), lease = partition.lease_folder(),
+            done = completions.bind(std::move(done))]() mutable {
+        loop.post([snapshot = task.run(), lease = std::move(lease), done = std::move(done)]() mutable {
+          done(std::move(snapshot));
         });
       });
 }
@@ -49,11 +55,9 @@ void Services::read_snapshot(const Partition& partition, log::SnapshotTask task,
 void Services::download_indexes(const SegmentPtr& segment,
                                 const io::Done<std::shared_ptr<const objects::SegmentIndexes>>& done) const {
   constexpr std::chrono::milliseconds poll_interval{10};
-  if (is_stopped) return;
   auto indexes = reader.indexes(segment);
   if (indexes || indexes.error().code != ErrorCode::OPERATION_NOT_ATTEMPTED) return done(std::move(indexes));
-  context.deadlines.add(context.now().monotonic + poll_interval,
-                        [this, segment, done] { download_indexes(segment, done); });
+  after(poll_interval, [this, segment, done] { download_indexes(segment, done); });
 }
 
 }  // namespace castellan::tier

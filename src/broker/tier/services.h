@@ -7,6 +7,7 @@
 
 #pragma once
 
+#include "broker/tier/log_scope.h"
 #include "broker/tier/metadata_topic.h"
 #include "broker/tier/metrics.h"
 #include "broker/tier/verifier.h"
@@ -48,7 +49,12 @@ struct Services {
   std::map<TopicIdPartition, std::set<Uuid>> distrusted;
   // While it returns false, this broker changes nothing in the bucket and deletes no uploaded local segment.
   std::function<bool()> owns_bucket = [] { return true; };
-  bool is_stopped = false;
+  io::Completions completions{context.loop, context.workers};
+
+  // Neither runs its task after the stop.
+  void post(std::function<void()> task) const;
+  Deadlines::Id after(Duration delay, std::function<void()> task) const;
+  LogScope scope_of(const Partition& partition) const { return {completions, partitions, partition}; }
 
   const catalog::PartitionCatalog& segments_of(const TopicIdPartition& id) const { return metadata.catalog().of(id); }
   // The history without the distrusted segments.

@@ -86,6 +86,7 @@ void TopicDescriptions::send_next() {
 }
 
 void TopicDescriptions::on_response(TopicId id, const Result<void>& result) {
+  CHECK(!queue_.empty() && queue_.front() == id, "no request for topic {} is in flight", id);
   queue_.pop_front();
   if (!queue_.empty()) send_next();
   const auto found = topics_.find(id);

@@ -49,16 +49,20 @@ void Uploads::cancel(const TopicIdPartition& id) {
   if (attempt && !running_.contains(id)) delete_attempt(*attempt);
 }
 
-void Uploads::start(Partition& partition, int64_t overdue_from) {
+Result<void> Uploads::start(Partition& partition, int64_t overdue_from) {
   const TopicIdPartition& id = partition.id();
   Replica& replica = replicas_[id];
   replica.next.overdue_from = overdue_from;
-  if (is_busy(id) || services_.first_pending_upload(partition) >= partition.log()->segments().active_offset()) return;
-  if (const MonotonicTime now = services_.context.now().monotonic; now < replica.retry_at)
-    return services_.visit_after(id, replica.retry_at - now);
+  if (is_busy(id) || services_.first_pending_upload(partition) >= partition.log()->segments().active_offset())
+    return {};
+  if (const MonotonicTime now = services_.context.now().monotonic; now < replica.retry_at) {
+    services_.visit_after(id, replica.retry_at - now);
+    return {};
+  }
   replica.is_waiting = true;
   waiting_.push_back(id);
   start_waiting();
+  return expect_online(partition);
 }
 
 int64_t Uploads::max_transfers() const {
@@ -67,7 +71,7 @@ int64_t Uploads::max_transfers() const {
 
 // Uploads that wait for a metadata partition count only against the others that need the same one.
 void Uploads::start_waiting() {
-  if (waiting_.empty() || services_.is_stopped) return;
+  if (waiting_.empty()) return;
   const int64_t limit = max_transfers();
   int64_t active = 0;
   std::map<int32_t, int64_t> publishing;
@@ -82,7 +86,7 @@ void Uploads::start_waiting() {
     waiting_.erase(std::ranges::find(waiting_, id));
     replicas_.at(id).is_waiting = false;
     if (Partition* partition = services_.owns_bucket() ? uploader_(id) : nullptr) begin(*partition);
-    else services_.context.loop.post([this] { start_waiting(); });
+    else services_.post([this] { start_waiting(); });
   }
 }
 
@@ -94,7 +98,7 @@ bool Uploads::exceeds_quota() {
   const int64_t quota = context.server().values.integer("remote.log.manager.copy.max.bytes.per.second");
   if (rate_.per_second(now) <= static_cast<double>(quota)) return false;
   awaits_quota_ = true;
-  context.deadlines.add(now + poll_interval, [this] {
+  services_.after(poll_interval, [this] {
     awaits_quota_ = false;
     start_waiting();
   });
@@ -105,8 +109,8 @@ void Uploads::begin(Partition& partition) {
   SegmentUpload::Options& options = replicas_.at(partition.id()).next;
   if (options.failed_attempt)
     options.failed_attempt = services_.find(*options.failed_attempt, SegmentState::copy_started);
-  const auto upload = std::make_shared<SegmentUpload>(services_, transfers_, partition, options,
-                                                      std::bind_front(&Uploads::on_stage, this));
+  const auto upload = std::make_shared<SegmentUpload>(
+      services_, transfers_, partition, options, services_.completions.bind(std::bind_front(&Uploads::on_stage, this)));
   const bool is_only = running_.emplace(partition.id(), upload).second;
   CHECK(is_only, "{} has two uploads", partition.name());
   upload->start();
@@ -119,14 +123,16 @@ void Uploads::on_stage(const SegmentUpload& upload) {
   } else if (upload.stage() == SegmentUpload::Stage::ended) {
     on_ended(upload);
   }
-  if (!waiting_.empty()) services_.context.loop.post([this] { start_waiting(); });
+  if (!waiting_.empty()) services_.post([this] { start_waiting(); });
 }
 
 void Uploads::on_ended(const SegmentUpload& upload) {
   using enum SegmentUpload::Outcome;
   constexpr std::chrono::hours max_pause_after_deletion{1};
   const catalog::RemoteSegment& segment = upload.segment();
-  running_.erase(segment.partition);
+  const size_t erased = running_.erase(segment.partition);
+  CHECK(erased == 1, "the upload of segment {} ends twice", segment.id);
+  CHECK(!is_busy(segment.partition), "an upload was queued beside that of segment {}", segment.id);
   if (upload.outcome() == not_due) return;
   services_.visit_after(segment.partition, {});
   Replica removed;

@@ -27,7 +27,8 @@ class Uploads {
 
   // Begins the partition's next upload if one is due, or queues the partition.
   // Segments that begin at or below `overdue_from` are uploaded whatever the copy lag is.
-  void start(Partition& partition, int64_t overdue_from);
+  // It fails only if the partition has gone offline.
+  Result<void> start(Partition& partition, int64_t overdue_from);
   // An upload that has not reached its last stage ends soon.
   void cancel(const TopicIdPartition& id);
   std::optional<Uuid> running(const TopicIdPartition& id) const;

@@ -12,9 +12,9 @@
 
 #include "broker/tier/slots.h"
 #include "remote/catalog/catalog.h"
-#include "remote/objects/completions.h"
 #include "remote/objects/writer.h"
 #include "replica/manager/context.h"
+#include "system/io/completions.h"
 
 namespace castellan::tier {
 
@@ -50,7 +50,7 @@ class Verifier {
   Slots slots_{[] { return max_running; }};
   std::map<Key, Failures> failures_;  // in a row, while the store worked
   std::set<Key> replacements_;
-  objects::Completions completions_{objects_.loop, objects_.workers};
+  io::Completions completions_{objects_.loop, objects_.workers};
 };
 
 }  // namespace castellan::tier

@@ -98,7 +98,9 @@ void RemoteLogManager::visit(const TopicIdPartition& id) {
           context_.lines.complain(fmt::format("local retention of {}: {}", same->name(), expired_end->error().message));
         Replica& replica = replicas_.at(id);
         if (std::exchange(replica.reports_stall, false)) report_stall(*same, replica, expired_end->value_or(-1));
-        if (catch_up(*same, replica)) visit_replica(*same, replica, expired_end->value_or(-1));
+        if (!catch_up(*same, replica)) return;
+        if (store::awaits_archive(*same)) return empty_leaders_.visit(*same);
+        if (!visit_replica(*same, replica, expired_end->value_or(-1))) visit_after(id, visit_retry_interval);
       });
 }
 
@@ -121,30 +123,29 @@ bool RemoteLogManager::catch_up(Partition& partition, Replica& replica) {
     visit_after(id, {});
   });
   if (planted(Fault::retention_before_catalog_loaded) && partition.leads())
-    move_log_start_to_known_segments(services_, partition);
+    std::ignore = reconcile_log_start(services_, partition);
   return false;
 }
 
-void RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int64_t expired_end) {
-  if (store::awaits_archive(partition)) return empty_leaders_.visit(partition);
+Result<void> RemoteLogManager::visit_replica(Partition& partition, Replica& replica, int64_t expired_end) {
+  CHECK(replica.catalog == Replica::Catalog::current && replica.term == term_of(partition),
+        "{} is visited with an outdated catalog", partition.name());
   const bool is_in_pass = replica.is_in_pass;
   log::Log& log = *partition.log();
   replica.flushed_segment = log.segments().holding(log.recovery_point())->first;
-  if (!reconcile_log_start(services_, partition)) return visit_after(partition.id(), visit_retry_interval);
-  if (is_in_pass) adopt_uploaded_epochs(services_, partition);
-  if (!partition.offline()) first_snapshots_.check(partition);
-  if (partition.offline()) return;
-  if (partition.leads()) visit_leader(partition, replica);
-  else visit_follower(partition, replica, expired_end);
+  TRY_VOID(reconcile_log_start(services_, partition));
+  if (is_in_pass) TRY_VOID(adopt_uploaded_epochs(services_, partition));
+  TRY_VOID(first_snapshots_.check(partition));
+  auto visited = partition.leads() ? visit_leader(partition, replica) : visit_follower(partition, replica, expired_end);
   replica.is_in_pass = false;
-  if (partition.offline()) return;
+  if (!visited) return visited;
   // Otherwise a limit of 0 would roll the log after each append.
-  if (is_in_pass && expired_end == log.log_end_offset()) roll(partition);
-  if (!partition.offline() && !first_snapshots_.obstacle(partition.id()))
-    local_retention_.start(partition, expired_end);
+  if (is_in_pass && expired_end == log.log_end_offset()) TRY_VOID(roll(partition));
+  if (!first_snapshots_.obstacle(partition.id())) local_retention_.start(partition, expired_end);
+  return {};
 }
 
-void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
+Result<void> RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   const TopicIdPartition id = partition.id();
   const config::RemoteLogConfig config = partition.config().remote;
   const catalog::PartitionCatalog& segments = services_.segments_of(id);
@@ -154,8 +155,7 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   if (replica.is_in_pass) forget_irreplaceable_distrust(services_, partition);
   // Each record of the catalog brings a visit, so what looks at all remote segments waits for the pass.
   if (may_delete && config.is_enabled && replica.is_in_pass && !ownership_.is_second_cluster())
-    apply_total_retention(services_, partition);
-  if (partition.offline()) return;
+    TRY_VOID(apply_total_retention(services_, partition));
   const bool deletes_all = !config.is_enabled && config.deletes_on_disable;
   const catalog::History history = services_.trusted_history(partition);
   std::vector<SegmentPtr> garbage;
@@ -167,15 +167,16 @@ void RemoteLogManager::visit_leader(Partition& partition, Replica& replica) {
   if (config.copies()) {
     const int64_t needed = replica.prefix_requests ? replica.prefix_requests->needed_segment : -1;
     const int64_t overdue_from = std::max(track_upload_lag(partition, replica), needed);
-    if (overdue_from == partition.log()->segments().active_offset()) roll(partition);
-    if (!partition.offline()) uploads_.start(partition, overdue_from);
+    if (overdue_from == partition.log()->segments().active_offset()) TRY_VOID(roll(partition));
+    TRY_VOID(uploads_.start(partition, overdue_from));
   } else {
     replica.first_appends.clear();
   }
-  if (!partition.offline() && replica.is_in_pass) note_levels(partition, replica, garbage);
+  if (replica.is_in_pass) note_levels(partition, replica, garbage);
+  return {};
 }
 
-void RemoteLogManager::visit_follower(Partition& partition, Replica& replica, int64_t expired_end) {
+Result<void> RemoteLogManager::visit_follower(Partition& partition, Replica& replica, int64_t expired_end) {
   constexpr int passes_for_the_leader = 2;
   const TopicIdPartition id = partition.id();
   const log::SegmentSet& local = partition.log()->segments();
@@ -185,15 +186,17 @@ void RemoteLogManager::visit_follower(Partition& partition, Replica& replica, in
   const int64_t pending = services_.first_pending_upload(partition);
   // The leader replaces a bad copy only if it still has those records, and if its own deletion is due.
   const bool needs_copy = pending < expired_end && services_.lacks_copy(partition);
-  if (needs_copy && replica.passes_without_copy >= passes_for_the_leader) uploads_.start(partition, INT64_MAX);
-  if (!replica.is_in_pass) return;
+  if (needs_copy && replica.passes_without_copy >= passes_for_the_leader)
+    TRY_VOID(uploads_.start(partition, INT64_MAX));
+  if (!replica.is_in_pass) return {};
   if (needs_copy) ++replica.passes_without_copy;
   else if (!local_retention_.is_running(id)) replica.passes_without_copy = 0;
   // The failure may have been a bad download, so a follower that has no other copy verifies it again.
   if (!uploads_.is_busy(id) && pending < local.end_of(local.begin())) services_.distrusted.erase(id);
   // The leader rolls by that bound. One long segment here would span thousands of its uploads.
   const bool bounds_lag = context_.server().milliseconds("castellan.remote.upload.lag.max.ms").count() >= 0;
-  if (bounds_lag && pending > std::max(local.active_offset(), local.start_offset())) roll(partition);
+  if (bounds_lag && pending > std::max(local.active_offset(), local.start_offset())) TRY_VOID(roll(partition));
+  return {};
 }
 
 int64_t RemoteLogManager::track_upload_lag(Partition& partition, Replica& replica) {
@@ -245,14 +248,16 @@ void RemoteLogManager::store_log_start(Partition& partition) {
     services_.partitions.store_log_start(partition, [](const Result<void>& /*stored*/) {});
 }
 
-void RemoteLogManager::roll(Partition& partition) {
+Result<void> RemoteLogManager::roll(Partition& partition) {
   log::Log& log = *partition.log();
-  if (log.segments().active().size() == 0 || log.has_unsynced_change()) return;
+  if (log.segments().active().size() == 0 || log.has_unsynced_change()) return {};
   if (const auto rolled = log.roll(context_.now().wall); !rolled) {
     context_.lines.complain(fmt::format("{} cannot begin a new segment: {}", partition.name(), rolled.error().message));
-    return services_.partitions.on_storage_error(partition, rolled.error());
+    services_.partitions.on_storage_error(partition, rolled.error());
+  } else {
+    services_.partitions.flusher().flush(partition);
   }
-  services_.partitions.flusher().flush(partition);
+  return expect_online(partition);
 }
 
 Partition* RemoteLogManager::uploader(const TopicIdPartition& id) {

@@ -196,7 +196,7 @@ constexpr std::array faults = std::to_array<PlantedFault>({
     {balancer_waits_for_dead_broker, "balancer-waits-for-dead-broker", "A dead receiver stays in its reassignment."},
     {local_deletion_at_copy_started, "local-deletion-at-copy-started", "A local segment is deleted when its upload has started."},
     {remote_epochs_unchecked, "remote-epochs-unchecked", "A remote segment counts for a log whatever its leader epochs are."},
-    {retention_before_catalog_loaded, "retention-before-catalog-loaded", "A leader moves its log start to the first remote segment that it knows, before it has read all metadata."},
+    {retention_before_catalog_loaded, "retention-before-catalog-loaded", "A leader that has not read all metadata, and knows no remote segment, moves its log start to its local start."},
     {restart_without_producer_snapshot, "restart-without-producer-snapshot", "A replica that starts from the remote tier ignores the producer snapshot."},
     {local_deletion_unverified, "local-deletion-unverified", "A local segment is deleted without a look at its objects."},
     {lost_folder_stays_eligible, "lost-folder-stays-eligible", "A broker that starts without the folder of a replica registers as after a clean shutdown."},

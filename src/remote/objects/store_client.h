@@ -8,9 +8,9 @@
 
 #pragma once
 
-#include "remote/objects/completions.h"
 #include "remote/objects/format/cluster_objects.h"
 #include "remote/objects/format/stored_segment.h"
+#include "system/io/completions.h"
 
 namespace castellan::objects {
 
@@ -37,7 +37,7 @@ class StoreClient {
 
   const std::shared_ptr<const Settings>& settings() const { return settings_; }
   const std::string& prefix() const { return settings_->key_prefix; }
-  const Completions& completions() const { return completions_; }
+  const io::Completions& completions() const { return completions_; }
   void stop() { completions_.stop(); }
 
   // A download can be damaged on its way, so only repeated damage is reported.
@@ -66,7 +66,7 @@ class StoreClient {
  private:
   io::ObjectStore& store_;
   std::shared_ptr<const Settings> settings_;
-  Completions completions_;
+  io::Completions completions_;
 };
 
 }  // namespace castellan::objects

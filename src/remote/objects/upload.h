@@ -14,10 +14,10 @@
 
 #include <deque>
 
-#include "remote/objects/completions.h"
 #include "remote/objects/format/segment_encoder.h"
 #include "remote/objects/part_buffers.h"
 #include "remote/objects/surroundings.h"
+#include "system/io/completions.h"
 
 namespace castellan::objects {
 
@@ -70,7 +70,7 @@ class Upload {
   int parts_in_flight_ = 0;
   std::array<uint64_t, 3> sizes_{};  // of the three objects
   std::optional<Deadlines::Id> pause_;
-  Completions completions_;
+  io::Completions completions_;
 };
 
 }  // namespace castellan::objects

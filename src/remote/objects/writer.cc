@@ -73,7 +73,7 @@ struct Writer::State {
   MonotonicTime paid_until;
   PartBuffers buffers;
   std::list<std::unique_ptr<Upload>> uploads;
-  Completions completions;
+  io::Completions completions;
 };
 
 Writer::Writer(Surroundings surroundings) : state_(std::make_unique<State>(std::move(surroundings))) {}

@@ -8,8 +8,8 @@
 #include <mutex>
 
 #include "remote/catalog/remote_segment.h"
-#include "remote/objects/completions.h"
 #include "remote/objects/surroundings.h"
+#include "system/io/completions.h"
 
 namespace castellan::objects {
 
@@ -43,7 +43,7 @@ struct ReadContext {
   std::mutex mutex;
   // A download for that partition has ended. It is called under the mutex.
   std::function<void(const TopicIdPartition&)> progress;
-  Completions completions;
+  io::Completions completions;
 };
 
 }  // namespace castellan::objects

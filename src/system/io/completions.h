@@ -1,21 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Brings the results of the store and of the workers to the loop, and drops them after stop(). So a handler may use the
-// object that owns this one. Any thread.
+// Brings the results of other threads to the loop, and drops callbacks after stop() or its own end. So a handler may
+// use the object that owns this one, and tests no stop flag.
+//
+//   deadlines.add(due, completions_.bind([this] { retry(); }));
+//   store.head(key, completions_.on_loop<uint64_t>([this](Result<uint64_t> size) { ... }));
+//
+// Any thread. The loop outlives the callbacks.
 
 #pragma once
 
 #include <atomic>
+#include <memory>
 
 #include "system/io/loop.h"
 #include "system/io/object_store.h"
 
-namespace castellan::objects {
+namespace castellan::io {
 
 class Completions {
  public:
-  Completions(io::Loop& loop, io::Workers& workers) : gate_(std::make_shared<Gate>(loop)), workers_(workers) {}
+  Completions(Loop& loop, Workers& workers) : gate_(std::make_shared<Gate>(loop)), workers_(workers) {}
   Completions(const Completions&) = delete;
   Completions& operator=(const Completions&) = delete;
   ~Completions() { stop(); }
@@ -25,9 +31,17 @@ class Completions {
 
   void post(std::function<void()> handler) const { pass(gate_, std::move(handler)); }
 
-  // A callback for the store.
+  // Returns a callback for the loop's thread, which calls `handler` at once.
+  template <class Handler>
+  auto bind(Handler handler) const {
+    return [gate = gate_, handler = std::move(handler)]<class... Args>(Args&&... args) {
+      if (!gate->is_stopped) handler(std::forward<Args>(args)...);
+    };
+  }
+
+  // Returns a callback for any thread, which posts `handler`.
   template <class T = void>
-  io::Done<T> on_loop(std::type_identity_t<io::Done<T>> handler) const {
+  Done<T> on_loop(std::type_identity_t<Done<T>> handler) const {
     return
         [gate = gate_, handler = std::move(handler)](Result<T> result) { deliver(gate, handler, std::move(result)); };
   }
@@ -42,8 +56,8 @@ class Completions {
 
  private:
   struct Gate {
-    explicit Gate(io::Loop& owner) : loop(owner) {}
-    io::Loop& loop;
+    explicit Gate(Loop& owner) : loop(owner) {}
+    Loop& loop;
     std::atomic<bool> is_stopped = false;
   };
 
@@ -61,7 +75,7 @@ class Completions {
   }
 
   std::shared_ptr<Gate> gate_;
-  io::Workers& workers_;
+  Workers& workers_;
 };
 
-}  // namespace castellan::objects
+}  // namespace castellan::io
