@@ -24,13 +24,29 @@ uint64_t seeds_max() {
   return given ? std::strtoull(given, nullptr, 10) : 10000;
 }
 
-// The one that found it when its page was written.
-uint64_t seed_on_page(const PlantedFault& fault) {
-  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/internals/planted-faults.md");
-  for (std::string line; std::getline(file, line);) {
-    if (line.starts_with(fmt::format("| {} | ", fault.name))) return std::strtoull(line.c_str() + line.rfind(" | ") + 3, nullptr, 10);
+constexpr const char* seeds_path = CASTELLAN_SOURCE_DIR "/src/sim/planted_fault_seeds.txt";
+
+std::vector<std::string> seed_lines() {
+  std::ifstream file(seeds_path);
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(file, line);) lines.push_back(line);
+  return lines;
+}
+
+std::string name_in(const std::string& line) { return line.substr(0, line.find(' ')); }
+
+uint64_t recorded_seed(const PlantedFault& fault) {
+  for (const std::string& line : seed_lines()) {
+    if (name_in(line) == fault.name) return std::strtoull(line.c_str() + fault.name.size(), nullptr, 10);
   }
   return 1;
+}
+
+void record_seed(const PlantedFault& fault, uint64_t seed, std::string_view checker) {
+  std::string text;
+  for (const std::string& line : seed_lines())
+    text += name_in(line) == fault.name ? fmt::format("{:<36} {:>5}  {}\n", fault.name, seed, checker) : line + "\n";
+  EXPECT_TRUE(std::ofstream(seeds_path) << text << std::flush) << "cannot write " << seeds_path;
 }
 
 // A run of the whole cluster is expensive. So the search skips the seeds whose plan lacks what the fault needs.
@@ -84,36 +100,37 @@ class PlantedFaultFound : public testing::TestWithParam<PlantedFault> {};
 
 TEST_P(PlantedFaultFound, by_a_seed_that_is_clean_without_it) {
   const Profile profile = GetParam().of_tiered_storage() ? Profile::tiered : GetParam().of_balancer() ? Profile::balance : GetParam().of_cluster() ? Profile::cluster : GetParam().of_transactions() ? Profile::transactions : GetParam().of_replicas() ? Profile::replicas : Profile::brief;
-  // The other faults need no changes of levels, and keep the seeds on their page without them.
+  // The other faults need no changes of levels, and keep their recorded seeds without them.
   const bool of_levels = GetParam().fault >= Fault::downgrade_keeps_credentials && GetParam().fault <= Fault::downgrade_keeps_segments;
   const Troubles without = Troubles().set(static_cast<size_t>(Trouble::levels), !of_levels);
   // Likewise only the faults of several reactors need them.
   const size_t reactors = GetParam().fault >= Fault::waiter_registered_late && GetParam().of_cluster() ? 3 : 1;
   for (uint64_t turn = 0; turn <= seeds_max(); ++turn) {
     // That one first: it spares the search until a change of the protocol gives the seeds other runs.
-    const uint64_t seed = turn > 0 ? turn : std::min(seed_on_page(GetParam()), seeds_max());
+    const uint64_t seed = turn > 0 ? turn : std::min(recorded_seed(GetParam()), seeds_max());
     if (turn > 0 && !may_find(GetParam().fault, seed)) continue;
     const auto violation = [&] {
       const ScopedFault fault(GetParam().fault);
       return run_seed({.seed = seed, .profile = profile, .without = without, .reactors = reactors}).violation;
     }();
     if (!violation || run_seed({.seed = seed, .profile = profile, .without = without, .reactors = reactors}).violation) continue;
-    if (turn > 0) fmt::print("{}: the seed in doc/internals/planted-faults.md is outdated; the search has found {}\n", GetParam().name, seed);
+    if (std::getenv("RECORD")) record_seed(GetParam(), seed, violation->checker);
+    else if (turn > 0) fmt::print("{}: the recorded seed is outdated; RECORD=1 replaces it with {}\n", GetParam().name, seed);
     fmt::print("{}: seed {}: {}: {}\n", GetParam().name, seed, violation->checker, violation->what);
     return;
   }
   FAIL() << GetParam().name << ": not found within " << seeds_max() << " seeds. " << GetParam().sentence;
 }
 
-TEST(PlantedFaults, are_all_on_their_page) {
-  std::ifstream file(CASTELLAN_SOURCE_DIR "/doc/internals/planted-faults.md");
-  std::set<std::string> rows, expected;
-  for (std::string line; std::getline(file, line);) {
-    if (!line.starts_with("| ") || std::isupper(static_cast<unsigned char>(line[2]))) continue;  // a heading, or another table
-    rows.emplace(line, 0, line.find(" | ", line.find(" | ") + 1));  // without what found it
+TEST(PlantedFaults, each_has_one_recorded_seed) {
+  std::multiset<std::string> names, expected;
+  for (const std::string& line : seed_lines()) {
+    if (!line.empty() && !line.starts_with('#')) names.insert(name_in(line));
   }
-  for (const PlantedFault& fault : planted_faults()) expected.insert(fmt::format("| {} | {}", fault.name, fault.sentence));
-  EXPECT_EQ(rows, expected);
+  for (const PlantedFault& fault : planted_faults()) {
+    if (!fault.of_leadership()) expected.emplace(fault.name);
+  }
+  EXPECT_EQ(names, expected);
 }
 
 INSTANTIATE_TEST_SUITE_P(Simulator, PlantedFaultFound, testing::ValuesIn(planted_faults().begin(), std::ranges::find_if(planted_faults(), &PlantedFault::of_leadership)), [](const auto& info) {
