@@ -30,7 +30,7 @@ std::vector<std::string> assignors_in(const config::Values& values, config::List
              (given.starts_with("org.apache.kafka.") && upper_case(given).contains("." + upper_case(name)));
     });
     if (known != built_in.end()) names.push_back(*known);
-    else logging::server.warn("{}: {} is left out, since classes of Java cannot be loaded", key, given);
+    else logging::server.warn("{}: {} is ignored, because Java classes cannot be loaded", key, given);
   }
   return names.empty() ? built_in : names;
 }

@@ -113,7 +113,8 @@ void Runtime::take_slice(int32_t index, const Result<Bytes>& slice) {
       return retry();
     }
     logging::server.error(
-        "what {} holds is not served: {}. Another replica takes over if one is in sync and intact; without "
+        "the coordinator state in {} is unavailable: {}. Another replica takes over if one is in sync and intact; "
+        "without "
         "one, see `castellan salvage`",
         partition->name(), taken.error().message);
     partitions_.suspect_damage(*partition);

@@ -83,7 +83,7 @@ void MarkerSender::on_response(Delivery delivery, const Errors& errors) {
     if (delivery.failures < marker_failures_before_warning ||
         !std::has_single_bit(static_cast<unsigned>(delivery.failures)))
       continue;
-    context_.lines.complain(fmt::format("the transaction of {} cannot end until {}-{} takes its marker: {}",
+    context_.lines.complain(fmt::format("the transaction of {} cannot end until {}-{} accepts its marker: {}",
                                         delivery.id, partition.topic, partition.index, error_name(error)));
   }
   if (!written.partitions.empty()) listener_.on_written(delivery.shard, std::move(written));

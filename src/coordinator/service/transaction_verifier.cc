@@ -84,23 +84,23 @@ void TransactionVerifier::verify(Claim claim, Done done) {
   begin({std::move(claim), std::move(done), until});
 }
 
-void TransactionVerifier::begin(Question question) {
-  question.asked.clear();
-  question.guards.clear();
+void TransactionVerifier::begin(PendingVerification verification) {
+  verification.asked.clear();
+  verification.guards.clear();
   int32_t marker_epoch = -1;
-  for (const auto& [id, sequence] : question.claim.first_sequences) {
+  for (const auto& [id, sequence] : verification.claim.first_sequences) {
     const Partition* partition = partitions_.hosted(id);
-    if (own_verdict(partition, question.claim.producer)) continue;
-    question.guards[id] = guard(*partition, question.claim.producer, sequence);
-    question.asked.insert({partition->topic(), id.index});
-    if (const auto* known = partition->log()->producers().find(question.claim.producer.id))
+    if (own_verdict(partition, verification.claim.producer)) continue;
+    verification.guards[id] = guard(*partition, verification.claim.producer, sequence);
+    verification.asked.insert({partition->topic(), id.index});
+    if (const auto* known = partition->log()->producers().find(verification.claim.producer.id))
       marker_epoch = std::max(marker_epoch, known->coordinator_epoch);
   }
   const NodeId coordinator =
-      find_coordinator(context_, transactions_.partition_for(question.claim.id), question.claim, marker_epoch);
-  if (question.asked.empty() || coordinator == no_node)
-    return finish(std::move(question), {.of_others = ErrorCode::COORDINATOR_NOT_AVAILABLE});
-  outbox_.add(coordinator, std::move(question));
+      find_coordinator(context_, transactions_.partition_for(verification.claim.id), verification.claim, marker_epoch);
+  if (verification.asked.empty() || coordinator == no_node)
+    return finish(std::move(verification), {.of_others = ErrorCode::COORDINATOR_NOT_AVAILABLE});
+  outbox_.add(coordinator, std::move(verification));
 }
 
 const TransactionVerifier::Guard& TransactionVerifier::guard(const Partition& partition, transaction::Producer producer,
@@ -123,18 +123,19 @@ const TransactionVerifier::Guard& TransactionVerifier::guard(const Partition& pa
   return guard;
 }
 
-void TransactionVerifier::ask(NodeId broker, std::vector<Question> questions) {
+void TransactionVerifier::ask(NodeId broker, std::vector<PendingVerification> verifications) {
   using Request = wire::AddPartitionsToTxnRequest;
   using Response = wire::AddPartitionsToTxnResponse;
   Request request;
-  for (const Question& question : questions) {
-    request.transactions.push_back({.transactional_id = question.claim.id,
-                                    .producer_id = question.claim.producer.id,
-                                    .producer_epoch = question.claim.producer.epoch,
-                                    .verify_only = !question.claim.adds,
-                                    .topics = transaction::by_topic<Request::AddPartitionsToTxnTopic>(question.asked)});
+  for (const PendingVerification& verification : verifications) {
+    request.transactions.push_back(
+        {.transactional_id = verification.claim.id,
+         .producer_id = verification.claim.producer.id,
+         .producer_epoch = verification.claim.producer.epoch,
+         .verify_only = !verification.claim.adds,
+         .topics = transaction::by_topic<Request::AddPartitionsToTxnTopic>(verification.asked)});
   }
-  auto handle_response = [this, broker, questions = std::move(questions)](Result<Response> given) mutable {
+  auto handle_response = [this, broker, verifications = std::move(verifications)](Result<Response> given) mutable {
     outbox_.on_response(broker);
     const Response response = std::move(given).value_or(Response{});
     std::map<std::string, Verdict> by_id;
@@ -143,40 +144,43 @@ void TransactionVerifier::ask(NodeId broker, std::vector<Question> questions) {
         for (const auto& partition : topic.results_by_partition)
           by_id[result.transactional_id].errors[{topic.name, partition.partition_index}] =
               static_cast<ErrorCode>(partition.partition_error_code);
-    for (Question& question : questions) {
-      Verdict& verdict = by_id[question.key()];
+    for (PendingVerification& verification : verifications) {
+      Verdict& verdict = by_id[verification.key()];
       if (response.error_code != 0) verdict = {.of_others = static_cast<ErrorCode>(response.error_code)};
       if (planted(Fault::silence_verifies)) verdict.of_others = ErrorCode::NONE;
-      finish(std::move(question), verdict);
+      finish(std::move(verification), verdict);
     }
   };
   peers_.ask<Response>(broker, std::move(request), std::move(handle_response));
 }
 
-void TransactionVerifier::finish(Question question, const Verdict& verdict) {
+void TransactionVerifier::finish(PendingVerification verification, const Verdict& verdict) {
   Verdicts verdicts;
   bool too_early = false;
-  for (const auto& [id, sequence] : question.claim.first_sequences) {
-    const ErrorCode error = judge(question, id, verdict);
+  for (const auto& [id, sequence] : verification.claim.first_sequences) {
+    const ErrorCode error = judge(verification, id, verdict);
     if (error != ErrorCode::NONE) verdicts[id] = error;
     too_early |= error == ErrorCode::CONCURRENT_TRANSACTIONS;
   }
-  if (const auto now = context_.now().monotonic; too_early && question.claim.adds && now < question.repeated_until) {
-    context_.deadlines.add(now + context_.server().milliseconds("add.partitions.to.txn.retry.backoff.ms"),
-                           [this, question = std::move(question)]() mutable { begin(std::move(question)); });
+  if (const auto now = context_.now().monotonic;
+      too_early && verification.claim.adds && now < verification.repeated_until) {
+    context_.deadlines.add(
+        now + context_.server().milliseconds("add.partitions.to.txn.retry.backoff.ms"),
+        [this, verification = std::move(verification)]() mutable { begin(std::move(verification)); });
     return;
   }
   failures_.add(verdicts.size());
-  question.done(verdicts);
+  verification.done(verdicts);
 }
 
-ErrorCode TransactionVerifier::judge(const Question& question, const TopicIdPartition& id, const Verdict& verdict) {
-  const Claim& claim = question.claim;
+ErrorCode TransactionVerifier::judge(const PendingVerification& verification, const TopicIdPartition& id,
+                                     const Verdict& verdict) {
+  const Claim& claim = verification.claim;
   const Partition* partition = partitions_.hosted(id);
   if (const auto own = own_verdict(partition, claim.producer)) return *own;
   // It was open, or led by another, when the others were asked about. The next attempt asks.
-  const auto then = question.guards.find(id);
-  if (then == question.guards.end()) return ErrorCode::CONCURRENT_TRANSACTIONS;
+  const auto then = verification.guards.find(id);
+  if (then == verification.guards.end()) return ErrorCode::CONCURRENT_TRANSACTIONS;
   if (then->second.leader_epoch != partition->leader_epoch()) return ErrorCode::NOT_LEADER_OR_FOLLOWER;
   const auto said = verdict.errors.find({partition->topic(), id.index});
   if (const auto error = said == verdict.errors.end() ? verdict.of_others : said->second; error != ErrorCode::NONE)

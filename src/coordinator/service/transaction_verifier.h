@@ -48,7 +48,7 @@ class TransactionVerifier {
   TransactionVerifier(store::Context& context, store::ReplicaManager& partitions, Peers& peers,
                       const Runtime& transactions, metrics::Registry& registry);
 
-  // The transaction has records in that log already: more need no question.
+  // The transaction has records in that log already: more need no verification.
   static bool is_open(const store::Partition& partition, transaction::Producer producer);
   // `done` is called once, now or later. Its verdicts hold only until it returns.
   void verify(Claim claim, Done done);
@@ -56,7 +56,7 @@ class TransactionVerifier {
   void on_marker(const TopicIdPartition& partition, transaction::Producer producer, int8_t version);
 
  private:
-  // From the first question of a producer on a partition until its marker.
+  // From the first verification of a producer on a partition until its marker.
   struct Guard {
     uint64_t serial = 0;
     int32_t leader_epoch = -1;
@@ -64,7 +64,7 @@ class TransactionVerifier {
     int32_t lowest_sequence = 0;
     MonotonicTime used;
   };
-  struct Question {
+  struct PendingVerification {
     Claim claim;
     Done done;
     MonotonicTime repeated_until;
@@ -78,18 +78,18 @@ class TransactionVerifier {
     ErrorCode of_others = ErrorCode::NETWORK_EXCEPTION;
   };
 
-  void begin(Question question);
+  void begin(PendingVerification verification);
   const Guard& guard(const store::Partition& partition, transaction::Producer producer, int32_t sequence);
-  void ask(NodeId broker, std::vector<Question> questions);
-  void finish(Question question, const Verdict& verdict);
-  ErrorCode judge(const Question& question, const TopicIdPartition& id, const Verdict& verdict);
+  void ask(NodeId broker, std::vector<PendingVerification> verifications);
+  void finish(PendingVerification verification, const Verdict& verdict);
+  ErrorCode judge(const PendingVerification& verification, const TopicIdPartition& id, const Verdict& verdict);
 
   store::Context& context_;
   store::ReplicaManager& partitions_;
   Peers& peers_;
   const Runtime& transactions_;
   metrics::Counter& failures_;
-  Outbox<Question> outbox_;
+  Outbox<PendingVerification> outbox_;
   std::map<std::pair<int64_t, TopicIdPartition>, Guard> guards_;
   size_t guards_before_sweep_ = 0;
   uint64_t last_serial_ = 0;

@@ -113,7 +113,7 @@ bool Transactions::perform_actions() {
         ask(std::move(request));
       });
     } else {
-      logging::server.info("the transaction of {} is aborted: its transaction.timeout.ms is over",
+      logging::server.info("the transaction of {} is aborted: its transaction.timeout.ms has expired",
                            std::get<transaction::TimedOut>(action).id);
     }
   }
