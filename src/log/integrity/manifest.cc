@@ -80,7 +80,7 @@ Result<void> Manifest::load(std::span<const io::DirectoryEntry> names) {
   auto content = found.size() == 1 ? decode_manifest(bytes)
                                    : fail(ErrorCode::CORRUPT_MESSAGE, "the folder has {} manifests", found.size());
   if (!content) {
-    folder_.notice(Notice::Level::warning, fmt::format("{} is ignored: {}. The segments are taken as they are",
+    folder_.notice(Notice::Level::warning, fmt::format("{} is ignored: {}. The segments are accepted without it",
                                                        path(found.front()), content.error().message));
     for (const int64_t offset : found) TRY_VOID(folder_.files().remove(path(offset)));
     return {};

@@ -73,7 +73,7 @@ Result<void> Recovery::walk_tail() {
   TRY(const auto trusted, trusted_index_end(segment));
   if (!trusted) {
     log_.folder.notice(Notice::Level::warning,
-                       fmt::format("the indexes of {} make no sense and are rebuilt", segment.path()));
+                       fmt::format("the indexes of {} are invalid and are rebuilt", segment.path()));
     TRY_VOID(segment.begin_rebuild());
   }
   const OffsetIndex::Entry indexed = trusted.value_or(OffsetIndex::Entry{last->first - 1, 0});

@@ -53,7 +53,7 @@ class KeyMaterialTest(SecuredNodeTest):
 
     def test_files_of_a_provider_are_followed_and_a_missing_one_changes_nothing(self):
         (self.folder / "static-key").unlink()
-        self.logged("listener STATIC keeps its keystore")
+        self.logged("listener STATIC keeps its previous keystore")
         self.assertEqual(self.shown("STATIC"), self.server.der)
         renewed, other = self.ca.issue("renewed", "/CN=localhost"), secure.Authority(self.folder, "other")
         (self.folder / "trusted").write_text(other.chain)

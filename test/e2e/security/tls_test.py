@@ -112,7 +112,7 @@ class TlsTest(SecuredNodeTest):
     def test_a_changed_file_is_served_unless_it_is_bad(self):
         with secure.connect(self.ports["WATCHED"], self.ca) as old:
             shutil.copy(self.alice.pem, self.watched)
-            self.logged("listener WATCHED keeps its keystore")
+            self.logged("listener WATCHED keeps its previous keystore")
             self.assertEqual(self.shown("WATCHED"), self.server.der)
             renewed = self.ca.issue("renewed", "/CN=localhost")
             renewed.pem.replace(self.watched)

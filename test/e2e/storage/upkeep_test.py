@@ -45,7 +45,7 @@ SCRATCH = {
     "both": {"cleanup.policy": "compact,delete", "retention.ms": "300"},
     "trimmed": {"retention.ms": "300", "flush.messages": "20"},
 }
-ALARMS = ("is offline", "is not compacted", "compaction of", "retention of", "is damaged", "stays where it is")
+ALARMS = ("is offline", "is not compacted", "compaction of", "retention of", "is damaged", "is not moved")
 LATE_OPENS = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>

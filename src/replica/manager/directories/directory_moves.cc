@@ -107,7 +107,7 @@ void DirectoryMoves::on_step_failed(const Move& move, Step step, const Error& er
 void DirectoryMoves::restart(const Move& move, const Error& error) {
   Partition& partition = *partitions_.hosted(move.id);
   const std::string directory = move.directory;
-  logging::server.info("{}: its move begins again: {}", partition.name(), error.message);
+  logging::server.info("{}: its move restarts: {}", partition.name(), error.message);
   end(partition.id());
   if (const ErrorCode code = begin(partition, directory); code != ErrorCode::NONE)
     fail_move(partition.id(), {code, fmt::format("{} takes no new copy ({})", directory, error_name(code))});
@@ -188,7 +188,7 @@ void DirectoryMoves::fail_move(TopicIdPartition id, const Error& error) {
   if (partition && !partition->offline() && error.code == ErrorCode::CORRUPT_MESSAGE)
     partitions_.suspect_damage(*partition);
   context_.lines.complain(
-      fmt::format("{} stays where it is: {}", partition ? partition->name() : "a partition", error.message));
+      fmt::format("{} is not moved: {}", partition ? partition->name() : "a partition", error.message));
   end(id);
 }
 

@@ -138,7 +138,7 @@ Result<void> LogManager::prepare_to_open(const Partition& partition, Directory& 
       if (const auto synced = log::sync_partition_folder(files, folder); !synced)
         logging::server.warn("{}", synced.error().message);
     });
-    logging::server.warn("{}/{} is {}; written anew with topic id {} of the metadata", folder,
+    logging::server.warn("{}/{} is {}; rewritten with topic id {} of the metadata", folder,
                          log::partition_metadata_name, topic_id ? "missing" : "not readable", partition.id().topic);
   }
   // Made, but a crash came before its first record: what checkpoints say is of an earlier one of that name.

@@ -49,7 +49,7 @@ std::string_view variable_or_empty(const char* name) {
 void set_levels_from_environment() {
   if (const auto level = variable_or_empty("KAFKA_LOG4J_ROOT_LOGLEVEL"); !level.empty()) {
     if (const auto set = broker::set_logger_level(logging::root.name(), upper_case(std::string(level))); !set)
-      logging::server.warn("KAFKA_LOG4J_ROOT_LOGLEVEL is left out: {}", set.error().message);
+      logging::server.warn("KAFKA_LOG4J_ROOT_LOGLEVEL is ignored: {}", set.error().message);
   }
   for (const std::string& entry : config::split_list(variable_or_empty("KAFKA_LOG4J_LOGGERS"))) {
     const auto parts = words::split(entry, '=', 2);

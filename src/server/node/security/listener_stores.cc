@@ -57,8 +57,7 @@ tls::Renewal::Source store_source(const config::ServerConfig& server, const conf
 void log_store_change(const std::string& listener, const Result<void>& taken) {
   if (taken) logging::server.info("listener {}: new connections use its new keystore and truststore", listener);
   else
-    logging::server.warn("listener {} keeps its keystore and truststore as they were: {}", listener,
-                         taken.error().message);
+    logging::server.warn("listener {} keeps its previous keystore and truststore: {}", listener, taken.error().message);
 }
 
 }  // namespace castellan::node
