@@ -51,7 +51,7 @@ struct JsonNode {
   enum class Kind : uint8_t { null, boolean, number, string, array, object };
 
   Kind kind = Kind::null;
-  std::string name;  // set for a member set for an object
+  std::string name;  // It is the key, if the parent is an object.
   std::string text;  // a string's content, or the JSON of another value
   std::vector<JsonNode> children;
 

@@ -74,7 +74,7 @@ Result<std::vector<std::string>> command_of_class(std::span<const std::string> g
   if (found == std::end(main_classes))
     return mistake("kafka-run-class.sh: there is no JVM here to run '{}'; castellan --help lists the tools",
                    java_class);
-  if (background && found->tool != "server") return mistake("kafka-run-class.sh: -daemon goes with kafka.Kafka only");
+  if (background && found->tool != "server") return mistake("kafka-run-class.sh: -daemon applies only to kafka.Kafka");
   std::vector<std::string> command{std::string(found->tool)};
   if (background) command.emplace_back("-daemon");
   for (const std::string& argument : given.subspan(at + 1)) command.push_back(argument);

@@ -36,7 +36,7 @@ Result<log::SalvageReport> salvage_folder(const std::string& given, bool apply, 
   const auto name = log::parse_folder_name(io::base_name(folder));
   if (!name || name->kind != log::FolderKind::live || !files.is_directory(folder) ||
       !files.exists(io::join(io::parent(folder), log::meta_properties_name))) {
-    return fail(ErrorCode::INVALID_REQUEST, "{} is no partition's folder; name one like LOG_DIR/TOPIC-0", given);
+    return fail(ErrorCode::INVALID_REQUEST, "{} is not a partition's folder; name one like LOG_DIR/TOPIC-0", given);
   }
   if (name->partition.topic == "__cluster_metadata") {
     return fail(ErrorCode::INVALID_REQUEST,
@@ -64,13 +64,13 @@ int run_salvage(std::span<const std::string> arguments, Environment& environment
     for (const log::DamagedRange& range : report->damage) {
       environment.out << range.text() << "\n";
       if (apply)
-        environment.out << fmt::format("  Given up. The bytes are kept in {}.\n", log::damaged_bytes_path(range));
+        environment.out << fmt::format("  Discarded. The bytes are kept in {}.\n", log::damaged_bytes_path(range));
     }
     for (const log::UnknownOutcome& outcome : report->unknown_outcomes) environment.out << outcome.text() << "\n";
     damage_left |= !apply && !report->damage.empty();
   }
   if (!damage_left) return 0;
-  return end_with(1, "Nothing was given up. If no other replica has these offsets, run again with --yes.\n",
+  return end_with(1, "Nothing was discarded. If no other replica has these offsets, run again with --yes.\n",
                   environment);
 }
 

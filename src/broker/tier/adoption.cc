@@ -141,7 +141,7 @@ void Adoption::on_found(const Partition& leader, const Result<Segments>& found) 
   if (!leader.leads() || !services_.metadata.is_loaded(id)) return;
   if (!found) {
     context.lines.complain(
-        fmt::format("{} cannot take its missing offsets from the bucket: {}", leader.name(), found.error().message));
+        fmt::format("{} cannot recover its missing offsets from the bucket: {}", leader.name(), found.error().message));
     if (found.error().code == ErrorCode::KAFKA_STORAGE_ERROR) return;
   }
   const auto adopted = std::make_shared<Segments>(gap_fillers(leader, found.value_or(Segments())));

@@ -12,7 +12,7 @@ namespace {
 
 void report_postponed_deletion(Services& services, const catalog::RemoteSegment& segment, const Error& reason) {
   services.metrics.add(segment.topic, Count::delete_errors);
-  services.context.lines.warn(fmt::format("{}-{}: a remote segment is deleted later: {}", segment.topic,
+  services.context.lines.warn(fmt::format("{}-{}: remote segment deletion failed, retrying: {}", segment.topic,
                                           segment.partition.index, reason.message));
 }
 

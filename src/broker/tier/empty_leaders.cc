@@ -84,7 +84,7 @@ Result<void> EmptyLeaders::advance(Partition& leader, Wait& wait) {
   if (wait.needs_archive) return found ? unexpected(found->error()) : Result<void>();
   if (!has_timed_out(leader, wait.store_deadline)) return {};
   logging::server.warn("{} continues without a search of the bucket: {}", leader.name(),
-                       found ? found->error().message : "it has not succeeded in time");
+                       found ? found->error().message : "the search timed out");
   wait.archive_end = 0;
   return serve(leader);
 }

@@ -163,7 +163,7 @@ void Ownership::refuse_foreign(const objects::Owner& owner) {
 
 void Ownership::postpone(const Error& error) {
   const std::string line = fmt::format(
-      "the owner object {} is checked later: {}{}", objects::owner_key(client_.prefix(), id_), error.message,
+      "cannot check the owner object {}, retrying: {}{}", objects::owner_key(client_.prefix(), id_), error.message,
       error.code == ErrorCode::CORRUPT_MESSAGE ? ". `castellan restore take-over` replaces a damaged object" : "");
   if (error.code != ErrorCode::OPERATION_NOT_ATTEMPTED) context_.lines.warn(line);
   for (const auto& done : std::exchange(removals_, {})) done(fail(ErrorCode::KAFKA_STORAGE_ERROR, "{}", line));

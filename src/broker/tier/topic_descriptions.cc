@@ -94,7 +94,7 @@ void TopicDescriptions::on_response(TopicId id, const Result<void>& result) {
   found->second.request = result ? Topic::Request::none : Topic::Request::failed;
   if (result) return enqueue_if_due(id, found->second);
   found->second.stored.reset();
-  context_.lines.warn(fmt::format("the description of topic {} in the remote storage is updated later: {}", id,
+  context_.lines.warn(fmt::format("cannot update the description of topic {} in the remote storage, retrying: {}", id,
                                   result.error().message));
 }
 

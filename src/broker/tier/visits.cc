@@ -252,7 +252,7 @@ Result<void> RemoteLogManager::roll(Partition& partition) {
   log::Log& log = *partition.log();
   if (log.segments().active().size() == 0 || log.has_unsynced_change()) return {};
   if (const auto rolled = log.roll(context_.now().wall); !rolled) {
-    context_.lines.complain(fmt::format("{} cannot begin a new segment: {}", partition.name(), rolled.error().message));
+    context_.lines.complain(fmt::format("{} cannot roll a new segment: {}", partition.name(), rolled.error().message));
     services_.partitions.on_storage_error(partition, rolled.error());
   } else {
     services_.partitions.flusher().flush(partition);

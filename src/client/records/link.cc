@@ -18,7 +18,7 @@ constexpr int16_t greeting_version = 3;
 constexpr size_t greeting_size_max = 1 << 16;
 constexpr size_t pieces_max = 256;
 constexpr std::string_view not_kafka =
-    "what it sends is not Kafka's protocol; is this a broker's port, and is security.protocol right?";
+    "its response is not Kafka's protocol; is this a broker's port, and is security.protocol right?";
 
 }  // namespace
 
@@ -85,7 +85,8 @@ void Link::learn_versions() {
   });
 }
 
-void Link::ask_message(const wire::MessageInfo& info, const void* request, const Asking& how, OnReply on_reply) {
+void Link::ask_message(const wire::MessageInfo& info, const void* request, const RequestOptions& how,
+                       OnReply on_reply) {
   if (const auto version = versions_.latest_usable_version(info.key, how.versions))
     return send(info, request, *version, how, std::move(on_reply));
   network_.end(
@@ -94,7 +95,7 @@ void Link::ask_message(const wire::MessageInfo& info, const void* request, const
                    address_text(to_.host, to_.port), wire::find_api(info.key)->name, how.versions.first)});
 }
 
-void Link::send(const wire::MessageInfo& info, const void* request, int16_t version, const Asking& how,
+void Link::send(const wire::MessageInfo& info, const void* request, int16_t version, const RequestOptions& how,
                 OnReply on_reply) {
   const wire::ApiInfo& api = *wire::find_api(info.key);
   const auto id = static_cast<int32_t>(++requests_ & 0x3fffffff);
@@ -120,13 +121,13 @@ void Link::after_waiting(short events) {
   if (events != 0) wants_write_ = false;
   if (state_ == State::connecting || state_ == State::shaking_hands) {
     if (events == 0 && network_.now() >= setup_deadline_)
-      break_off(ErrorCode::NETWORK_EXCEPTION, "no answer within socket.connection.setup.timeout.ms");
+      break_off(ErrorCode::NETWORK_EXCEPTION, "no response within socket.connection.setup.timeout.ms");
     else if (state_ == State::connecting) dial();
     else if (events != 0) shake_hands();
   } else if ((events & ~POLLOUT) != 0) {
     read();
   } else if (events == 0 && !calls_.empty() && network_.now() >= calls_.front().deadline) {
-    break_off(ErrorCode::REQUEST_TIMED_OUT, "no answer within request.timeout.ms");
+    break_off(ErrorCode::REQUEST_TIMED_OUT, "no response within request.timeout.ms");
   }
 }
 

@@ -47,7 +47,7 @@ struct Reply {
   }
 };
 
-struct Asking {
+struct RequestOptions {
   wire::VersionRange versions;   // that can carry the request; a broker with none of them ends the client
   Milliseconds max_wait{};       // for how long the broker may hold it, beside request.timeout.ms
   bool expects_response = true;  // false: the reply comes, without a message, when the request has left
@@ -67,7 +67,7 @@ class Link {
   int64_t failures() const { return failures_; }
   size_t in_flight() const { return calls_.size(); }
   template <class Request>
-  void ask(const Request& request, const Asking& how, OnReply on_reply) {
+  void ask(const Request& request, const RequestOptions& how, OnReply on_reply) {
     ask_message(Request::info(), &request, how, std::move(on_reply));
   }
   // The broker has asked for a pause (KIP-219).
@@ -89,8 +89,9 @@ class Link {
     OnReply on_reply;
   };
 
-  void ask_message(const wire::MessageInfo& info, const void* request, const Asking& how, OnReply on_reply);
-  void send(const wire::MessageInfo& info, const void* request, int16_t version, const Asking& how, OnReply on_reply);
+  void ask_message(const wire::MessageInfo& info, const void* request, const RequestOptions& how, OnReply on_reply);
+  void send(const wire::MessageInfo& info, const void* request, int16_t version, const RequestOptions& how,
+            OnReply on_reply);
   void connect();
   void dial();
   void shake_hands();

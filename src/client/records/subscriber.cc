@@ -96,7 +96,7 @@ void Subscriber::close(Milliseconds timeout) {
     begin_settling(true);
     if (!work_until(timeout, [this] { return settled(); }) && has_unsettled_records()) {
       network_.warn("Group " + settings_.group_id +
-                    " could not be told what has been read: it will get the last records again");
+                    " could not commit its offsets, so it will get the last records again");
     }
   }
   lose_all();

@@ -79,7 +79,7 @@ Result<bool> is_confirmed(Invocation& run, const AclResource& filter, const AclR
               filter.text());
   std::string input;
   for (int c = std::getchar(); c != '\n' && c != EOF; c = std::getchar()) input += static_cast<char>(c);
-  if (input.empty() && std::feof(stdin)) return mistake("there is nobody to answer; --force does not ask");
+  if (input.empty() && std::feof(stdin)) return mistake("no confirmation was read; --force skips it");
   return input == "y" || input == "Y";
 }
 
@@ -216,7 +216,7 @@ AdminTool acls_tool() {
           .flags = flags,
           .controllers = true,
           .looking = {"list"},
-          .what_stays = "Rules that were added or removed until now stay so; --list shows them.",
+          .what_stays = "Completed ACL changes are not undone; --list shows them.",
           .check = check_acls,
           .act = act_on_acls,
           .report = report_acls};

@@ -184,7 +184,7 @@ AdminTool configs_tool() {
           .flags = flags,
           .controllers = true,
           .looking = {"describe"},
-          .what_stays = "The change is made wholly or not at all; --describe shows which.",
+          .what_stays = "The change is atomic; --describe shows whether it was applied.",
           .check = check_configs,
           .act = act_on_configs,
           .report = report_configs};

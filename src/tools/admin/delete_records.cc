@@ -46,7 +46,7 @@ AdminTool delete_records_tool() {
           .purpose = "Permanently deletes the records before an offset.",
           .flags = flags,
           .what_stays =
-              "What is deleted stays deleted; kafka-get-offsets --time earliest shows where the partitions begin.",
+              "Completed deletions are not undone; kafka-get-offsets --time earliest shows where the partitions begin.",
           .check = [](Invocation& run) { return run.given.require({"bootstrap-server", "offset-json-file"}); },
           .act = delete_listed_records};
 }

@@ -47,7 +47,7 @@ Result<void> describe_log_dirs(Invocation& run) {
   run.print("Querying brokers for log directories information\n");
   Json brokers = Json::array();
   for (const int32_t id : hash_order(ids, ids.size())) {
-    run.progress.show(fmt::format("Asking broker {}", id));
+    run.progress.show(fmt::format("Querying broker {}", id));
     TRY(const auto response, run.admin().ask<wire::DescribeLogDirsResponse>(
                                  "describeLogDirs", Route::node(id), wire::DescribeLogDirsRequest{std::nullopt}));
     TRY_VOID(outcome(response.error_code));

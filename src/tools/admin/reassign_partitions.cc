@@ -172,7 +172,7 @@ Result<void> execute_plan(Invocation& run) {
 }
 
 Result<void> verify_plan(Invocation& run) {
-  on_interrupt_say("Reassignments go on; throttles that are left are cleared by the next --verify.");
+  on_interrupt_say("Reassignments continue; the next --verify clears the remaining throttles.");
   TRY(const Plan plan, Plan::read(run.value("reassignment-json-file")));
   TRY(const Reassignments running, list_reassignments(run.admin()));
   until_plan_known(run.admin(), plan, &running);  // the controller is ahead of the brokers
@@ -330,20 +330,19 @@ AdminTool reassign_partitions_tool() {
        .help = "How long to wait for moves between log directories to start. Default: 10000."},
       {.name = "disallow-replication-factor-change", .help = "Refuses a plan that changes the number of replicas."},
   };
-  return {
-      .program = "kafka-reassign-partitions",
-      .purpose = "Moves replicas between brokers and between log directories.",
-      .flags = flags,
-      .controllers = true,
-      .looking = {"list", "generate", "verify"},
-      .what_stays = "Reassignments that were started go on, and throttles that were set stay; see --list and --verify.",
-      .check = check_reassignment,
-      .act = [](Invocation& run) { return reassign_action(run).act(run); },
-      .report =
-          [](Invocation& run, const Error& error) {
-            run.print("{}\n", error.code == plain_refusal ? error.message : "Error: " + run.explained(error));
-            return 1;
-          }};
+  return {.program = "kafka-reassign-partitions",
+          .purpose = "Moves replicas between brokers and between log directories.",
+          .flags = flags,
+          .controllers = true,
+          .looking = {"list", "generate", "verify"},
+          .what_stays = "Started reassignments continue, and their throttles remain; see --list and --verify.",
+          .check = check_reassignment,
+          .act = [](Invocation& run) { return reassign_action(run).act(run); },
+          .report =
+              [](Invocation& run, const Error& error) {
+                run.print("{}\n", error.code == plain_refusal ? error.message : "Error: " + run.explained(error));
+                return 1;
+              }};
 }
 
 }  // namespace castellan::cli::admin

@@ -220,7 +220,7 @@ AdminTool topics_tool() {
           .purpose = "Creates, lists, describes and deletes topics, and adds partitions.",
           .flags = flags,
           .looking = {"list", "describe"},
-          .what_stays = "A request that was sent may still be carried out; --describe shows the topics as they are.",
+          .what_stays = "A request that was sent may still take effect; --describe shows the current topics.",
           .check = check_topics,
           .act = act_on_topics,
           .report = [](Invocation& run, const Error& error) { return report_while_executing("topic", run, error); }};

@@ -244,7 +244,7 @@ Result<void> act_on_transactions(Invocation& run, std::string_view command) {
   if (command == "describe") return print_transaction(run);
   if (command == "describe-producers") return print_producers(run);
   if (command == "find-hanging") return find_hanging(run);
-  on_interrupt_say("If the request was sent, the transaction is aborted all the same.");
+  on_interrupt_say("If the request was sent, the transaction is still aborted.");
   if (command == "abort") return abort_named(run);
   const auto done = fence_producer(run.admin(), run.value("transactionalId"));
   return done ? done

@@ -26,7 +26,7 @@ CommandLine doctor_command_line() {
             {"--config", "-c", Kind::value, false, 0,
              "The node's server.properties. The option's name can be omitted."},
             {"--override", "", Kind::repeated, false, 0, "A KEY=VALUE that replaces the file's, as for the server."},
-            {"--offline", "", Kind::flag, false, 1, "Resolves no name, tests no port and contacts no peer."},
+            {"--offline", "", Kind::flag, false, 1, "Skips name lookups, port checks and connections to other nodes."},
             {"--bootstrap-server", "", Kind::value, false, 1, "The HOST:PORT list of a running cluster's brokers."},
             {"--bootstrap-controller", "", Kind::value, false, 1, "The HOST:PORT list of its controllers."},
             {"--command-config", "", Kind::value, false, 0, "Client properties for the connection to that cluster."},

@@ -26,7 +26,7 @@ inline constexpr Flag shift_by_flag{.name = "shift-by",
 inline constexpr Flag by_duration_flag{.name = "by-duration",
                                        .value = "PnDTnHnMnS",
                                        .help = "Resets to the offsets of this long ago, such as PT1H for one hour."};
-inline constexpr const char* groups_stay = "Groups that were changed until now stay so; --describe shows them.";
+inline constexpr const char* groups_stay = "Completed changes to groups are not undone; --describe shows them.";
 
 // Takes --timeout too. `needs_mode`: a reset must say --dry-run or --execute.
 Result<void> check_group_options(Invocation& run, bool needs_mode);

@@ -204,7 +204,7 @@ AdminTool streams_application_reset_tool() {
               "topics.\nOutput topics are kept. Also delete the application's state.dir, or its results will be wrong.",
           .flags = flags,
           .looking = {"dry-run"},
-          .what_stays = "Offsets that are moved and topics that are deleted stay so; --dry-run shows what is left.",
+          .what_stays = "Completed offset resets and topic deletions are not undone; --dry-run shows what is left.",
           .check = check_application_reset,
           .act = reset_application,
           .report = [](Invocation& run, const Error& error) {

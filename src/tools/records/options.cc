@@ -74,7 +74,7 @@ Result<void> check_addresses(const FlagValues& given, FlagName flag) {
 
 Result<void> refuse_transactions(const ConfigMap& properties) {
   if (properties.contains("transactional.id"))
-    return mistake("transactional.id is set, but this tool makes no transactions: remove it");
+    return mistake("transactional.id is set, but this tool does not use transactions: remove it");
   return {};
 }
 

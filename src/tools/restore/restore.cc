@@ -35,7 +35,7 @@ CommandLine restore_command_line() {
   const Option yes =
       option("--yes", Kind::flag, false, "Writes the partitions. Without this option they are only listed.");
   const Option excluded = option("--exclude-topics", Kind::repeated, false,
-                                 "Leaves out these topics, separated by commas: NAME, or NAME-ID as in the bucket.");
+                                 "Excludes these topics, separated by commas: NAME, or NAME-ID as in the bucket.");
   const Option history = option("--history", Kind::repeated, false,
                                 "Chooses among a partition's histories: TOPIC-PARTITION:NUMBER as listed, or newest.");
   return {
@@ -220,7 +220,7 @@ Result<std::string> restore_controller(const Parsed& parsed, const StoppedNode& 
   const std::string& path = parsed.positionals.front();
   TRY(const std::string text, read_input(path, environment.files));
   const auto plan = parse_plan(text);
-  if (!plan) return fail(plan.error().code, "{} is no plan of `restore cluster`: {}", path, plan.error().message);
+  if (!plan) return fail(plan.error().code, "{} is not a plan from `restore cluster`: {}", path, plan.error().message);
   if (plan->cluster_id != node.cluster_id) {
     return fail(ErrorCode::INCONSISTENT_CLUSTER_ID, "{} is for the cluster {}, but this node is formatted for {}", path,
                 plan->cluster_id, node.cluster_id);

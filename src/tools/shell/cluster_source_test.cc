@@ -260,7 +260,7 @@ TEST(MetadataShellArguments, at_offset_and_diff_work_on_a_log_segment) {
   EXPECT_TRUE(run({"--at-offset", "4", "ls"}).contains("begins at offset 5"));
   EXPECT_TRUE(run({"--at-offset", "8", "ls"}).contains("ends before offset 8"));
   EXPECT_TRUE(run({"watch"}).contains("a file does not change"));
-  EXPECT_TRUE(run({"--at-offset", "6", "watch"}).contains("does not go with --at-offset"));
+  EXPECT_TRUE(run({"--at-offset", "6", "watch"}).contains("cannot be used with --at-offset"));
 }
 
 TEST(MetadataShellArguments, that_contradict_each_other_are_refused) {

@@ -60,7 +60,7 @@ class FileSource final : public MetadataSource {
     }
     if (is_snapshot) replay.end_snapshot();
     if (const size_t skipped = replay.take_skipped(); skipped > 0) {
-      warnings_ << fmt::format("{} records of {} change what came before it, or cannot be read: they are passed over\n",
+      warnings_ << fmt::format("{} records of {} are skipped: they depend on earlier files, or cannot be read\n",
                                skipped, path_);
     }
     return replay.image();

@@ -62,7 +62,8 @@ Result<ShellArguments> parse_shell_arguments(std::span<const std::string> given)
   if (arguments.snapshot.empty() == arguments.controllers.empty())
     return mistake("give either a file (--snapshot) or a cluster (--controllers or --bootstrap-controller)");
   if (!arguments.snapshot.empty() && !arguments.config.empty())
-    return mistake("{} is for the connection to a cluster, and does not go with --snapshot", values["--config"].first);
+    return mistake("{} is for the connection to a cluster, and cannot be used with --snapshot",
+                   values["--config"].first);
   if (const auto offset = values.find("--at-offset"); offset != values.end()) {
     TRY(arguments.at_offset, parse_metadata_offset("--at-offset", offset->second.second));
   }

@@ -67,7 +67,7 @@ Result<void> ShellSession::diff(std::span<const std::string> arguments) {
 }
 
 Result<void> ShellSession::watch(std::span<const std::string> paths) {
-  if (options_.at_offset) return mistake("watch follows the present metadata, so it does not go with --at-offset");
+  if (options_.at_offset) return mistake("watch follows the current metadata, so it cannot be used with --at-offset");
   const auto patterns = absolute(paths);
   TRY(image::ImagePtr shown, source_.latest());
   if (source_.changes())

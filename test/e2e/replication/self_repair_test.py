@@ -118,7 +118,7 @@ class OnlyReplica(unittest.TestCase):
         node.start()
         wait_until(lambda: [committed(group) for group in "abc"] == [[7], [], [7]], 20, node.log_tail)
         for wrong, reason in (
-            (node.data, "no partition's folder"),
+            (node.data, "not a partition's folder"),
             (node.data / "__cluster_metadata-0", "metadata log"),
         ):
             self.assertIn(reason, self.salvage(wrong).stderr)

@@ -269,7 +269,7 @@ class Restores(unittest.TestCase):
             ("is for the cluster x", json.dumps({**plan, "clusterId": "x"})),
             ("occurs twice", json.dumps({**plan, "topics": plan["topics"] * 2})),
             ("7d", self.plan.read_text().replace('"retention.ms":"-1"', '"retention.ms":"7d"')),
-            ("is no plan", self.plan.read_text()[:-9]),
+            ("is not a plan", self.plan.read_text()[:-9]),
         ):
             other.write_text(text)
             refused(words, "controller", other)

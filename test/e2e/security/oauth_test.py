@@ -165,7 +165,7 @@ class OAuthTest(SecuredNodeTest):
     def test_withdrawn_keys_count_no_more_and_a_broken_key_set_changes_nothing(self):
         token, whole = self.token(login="alice"), self.filed.read_text()
         self.filed.write_text('{"error": "busy"}')
-        self.logged("the issuer's keys stay as they were")
+        self.logged("cannot refresh the issuer's keys, keeping the old ones")
         self.assertEqual(self.owner(token, "LENIENT"), "alice")
         self.filed.write_text('{"keys": []}')
         self.logged("every token is refused")

@@ -237,7 +237,7 @@ class OneNode(unittest.TestCase):
         ):
             for port, file, words in (
                 (web.server_address[1], "plain", "not Kafka's protocol"),
-                (silent.server_address[1], "impatient", "no answer within request.timeout.ms"),
+                (silent.server_address[1], "impatient", "no response within request.timeout.ms"),
                 (closed.server_address[1], "plain", "Connection refused"),
                 (self.node.controller_port, "plain", "a controller's listener"),
                 (self.node.port, "missing", "missing: No such file"),

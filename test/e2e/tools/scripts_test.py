@@ -73,7 +73,7 @@ class Classes(unittest.TestCase):
         for line, words in (
             ("com.example.Main", "no JVM here to run 'com.example.Main'"),
             ("-name", "name a class"),
-            ("-daemon kafka.tools.StorageTool", "-daemon goes with"),
+            ("-daemon kafka.tools.StorageTool", "-daemon applies only to"),
             ("kafka.tools.StorageTool random-uuid > /dev/full", "could not be written"),
         ):
             self.assertRegex(script(f"kafka-run-class.sh {line}", code=1), rf"^.*{words}.*\n$")

@@ -51,7 +51,9 @@ class IssuerKeys {
     if (wished) next_wish_ = now + spared;
     if (!wished && now < due_ && stamp() == stamp_) return {};
     const auto loaded = load({}, {});
-    if (!loaded) return fail(loaded.error().code, "the issuer's keys stay as they were: {}", loaded.error().message);
+    if (!loaded)
+      return fail(loaded.error().code, "cannot refresh the issuer's keys, keeping the old ones: {}",
+                  loaded.error().message);
     return {};
   }
 

@@ -136,7 +136,7 @@ TEST_F(OAuthAcceptor, the_first_message_follows_rfc_7628) {
 TEST_F(OAuthAcceptor, a_broken_key_file_keeps_the_keys_and_a_new_one_replaces_them) {
   const auto acceptor = open().value();
   directory.write("keys", "busy");
-  EXPECT_TRUE(java_compat::fails_with(acceptor.keep_up(), ErrorCode::INVALID_CONFIG, "keys stay as they were"));
+  EXPECT_TRUE(java_compat::fails_with(acceptor.keep_up(), ErrorCode::INVALID_CONFIG, "keys, keeping the old ones"));
   EXPECT_EQ(java_compat::outcome(log_in(acceptor, token())), "User:ann");
   publish(std::string(40, 'n'));
   EXPECT_TRUE(acceptor.keep_up());
