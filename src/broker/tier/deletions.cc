@@ -12,7 +12,7 @@ namespace {
 
 void report_postponed_deletion(Services& services, const catalog::RemoteSegment& segment, const Error& reason) {
   services.metrics.add(segment.topic, Count::delete_errors);
-  services.context.lines.warn(fmt::format("{}-{}: a remote segment is deleted later: {}", segment.topic,
+  services.context.lines.warn(fmt::format("{}-{}: remote segment deletion failed, retrying: {}", segment.topic,
                                           segment.partition.index, reason.message));
 }
 
@@ -102,6 +102,8 @@ void Deletions::verify_replacement(Deletion& deletion) {
 }
 
 void Deletions::remove_objects(const SegmentPtr& segment, SegmentState state_before) {
+  CHECK(segment->state == SegmentState::delete_started, "segment {} is removed before its deletion is recorded",
+        segment->id);
   const auto on_removed = [this, segment](const Result<void>& removed) {
     removals_.release();
     if (!removed) return on_ended(segment, removed);
