@@ -47,6 +47,8 @@ class PartitionMutex {
 
   // For the holder: it is not reactor 0.
   bool held_elsewhere() const { return held_elsewhere_; }
+  // Only the holder gets a reliable result, so this serves CHECKs alone.
+  bool is_held() const { return held_elsewhere_ || depth_ > 0; }
 
   bool claimed = false;  // by reactor 0 until the end of its handler
   bool skipped = false;  // by reactor 0's periodic work, and not claimed since
