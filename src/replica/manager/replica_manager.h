@@ -4,6 +4,7 @@
 // Every partition that the metadata gives this broker. It follows the image:
 // what is new is opened or made, what is gone is deleted, what changed its leader or epoch is notified.
 // Each replica's condition is a partition::Replica, whose actions are carried out here. LogManager has the folders.
+// The classes of lifecycle/ apply an image, open and reopen logs, and let replicas resign.
 //
 //   partitions.directories().open();               // reads the folders, opens nothing yet
 //   partitions.on_image(before, after);            // the first one opens the existing logs
@@ -19,15 +20,13 @@
 
 #pragma once
 
-#include <deque>
-#include <set>
+#include <atomic>
+#include <thread>
 
-#include "replica/manager/directories/directory_assignments.h"
 #include "replica/manager/directories/log_manager.h"
 #include "replica/manager/maintenance/due_partitions.h"
 #include "replica/manager/maintenance/flusher.h"
 #include "replica/manager/partitions/partition_table.h"
-#include "replica/manager/recovery/log_recovery.h"
 #include "replica/manager/remote_tier.h"
 #include "replica/manager/replica_listener.h"
 
@@ -39,11 +38,17 @@ struct Topic;
 namespace castellan::store {
 
 struct Context;
+class ImageApplier;
+class LogOpener;
+class LogReopener;
+class ReplicaUpdates;
+class Resignations;
 using ImagePtr = std::shared_ptr<const image::Image>;
 
 class ReplicaManager {
  public:
   ReplicaManager(Context& context, ReplicaListener& listener, size_t reactors);
+  ~ReplicaManager();
 
   LogManager& logs() { return logs_; }
   LogDirectories& directories() { return logs_.directories(); }
@@ -55,14 +60,14 @@ class ReplicaManager {
 
   // `before` is null for the first image. What takes long is done in pieces, with turns of the loop between them;
   // `done` is called when all is as `after` says. Not to be called again before that.
-  void on_image(ImagePtr before, ImagePtr after, std::function<void()> done);
+  void on_image(const ImagePtr& before, ImagePtr after, std::function<void()> done);
   // Settings of the broker or of topics have changed: every partition's rules are computed again.
   void on_settings_changed();
 
   // True once, when all logs are open: the controller takes a replica for whole that has lost records since the clean
   // stop. The broker must not be unfenced under its registration.
-  bool take_eligible_in_error() { return std::exchange(eligible_in_error_, false); }
-  bool has_pending_assignments() const { return assignments_.is_pending(); }
+  bool take_eligible_in_error();
+  bool has_pending_assignments() const;
 
   struct Found {
     Partition* partition = nullptr;
@@ -70,15 +75,15 @@ class ReplicaManager {
   };
   Found find(std::string_view topic, int32_t index);
   Found find(TopicId topic, int32_t index);
-  Partition* hosted(const TopicIdPartition& id) { return table_.claim(id); }
+  Partition* hosted(const TopicIdPartition& id) { return own_table().claim(id); }
   // For periodic work, which skips a partition whose write has stalled: the first one from `id` on or null, and all.
-  Partition* unstalled_from(const TopicIdPartition& id) { return table_.claim_unstalled_from(id); }
-  std::vector<Partition*> unstalled() { return table_.claim_unstalled(); }
+  Partition* unstalled_from(const TopicIdPartition& id) { return own_table().claim_unstalled_from(id); }
+  std::vector<Partition*> unstalled() { return own_table().claim_unstalled(); }
   // For work that comes back from another thread: null when that log is no longer served, and its outcome means
   // nothing.
   Partition* still_with(const LogId& log);
   // This holds up the other reactors until the handler has returned.
-  const PartitionTable::Map& all() { return table_.claim_all(); }
+  const PartitionTable::Map& all() { return own_table().claim_all(); }
   const PartitionTable& table() const { return table_; }
   // Any reactor: `work` runs later on reactor 0, unless the partition is gone or offline by then.
   void post(const Partition& partition, std::function<void(Partition&)> work);
@@ -154,7 +159,7 @@ class ReplicaManager {
                        Checkpoints::Wait wait = Checkpoints::Wait::two_attempts);
   // Takes it offline, with all that it holds. Not for a lack of space or descriptors: then it frees what it can.
   void fail_directory(LogDirectories::Directory& directory, const Error& error);
-  // The same whatever the error is.
+  // Takes the directory offline, even for a full disk.
   void give_directory_up(LogDirectories::Directory& directory, const Error& error);
 
   // The partition lies in another directory now, with the same records; the old folder goes. The caller holds its
@@ -162,10 +167,7 @@ class ReplicaManager {
   Result<void> replace_log(Partition& partition, std::unique_ptr<log::Log>& log, LogDirectories::Directory& directory);
 
   // Before close: no log is opened or flushed any more.
-  void stop() {
-    recovery_.stop();
-    flusher_.stop();
-  }
+  void stop();
   // Syncs and closes every log; the clean shutdown is recorded where all went well.
   void close(int64_t broker_epoch);
 
@@ -174,100 +176,63 @@ class ReplicaManager {
   // A reader has met bad bytes that the log does not know of: all of it is checked again.
   void suspect_damage(Partition& partition);
 
+  // --- rules. A violation stops the process.
+  void check_reactor_0() const;
+  // A reactor holds the partition's lock.
+  void check_locked(const Partition& partition) const;
+  // This is reactor 0, and it holds the partition's lock.
+  void check_claimed(const Partition& partition) const;
+  // They hold after each change of a replica's metadata or phase.
+  void check_invariants(const Partition& partition);
+
+  // --- for the classes of lifecycle/
+  LogOpener& opener() { return *opener_; }
+  LogReopener& reopener() { return *reopener_; }
+  Resignations& resignations() { return *resignations_; }
+  // Adds the epoch to the log of a leader that does not know it yet.
+  void start_leader_epoch(Partition& partition);
+  // The log has lost its end. The records that are appended there next are not yet synced, committed or compacted.
+  void lower_checkpoints(Partition& partition);
+  // The replica fetches nothing until these Checkpoints::File bits are written.
+  void store_before_fetching(Partition& partition, unsigned files);
+  // Notifies the listener that the replica is about to lose its log.
+  void stop_serving(Partition& partition);
+  // The replica does not come back by itself.
+  void take_offline(Partition& partition, std::string reason);
+  void make_room_if_full();
+  void start_write_behind();
+
  private:
+  PartitionTable& own_table() {
+    check_reactor_0();
+    return table_;
+  }
   // After an append: starts the write-back and the flushes that are due.
   void write_out(Partition& partition);
   // False when one was not closed cleanly.
   bool close_logs(std::span<Partition*> partitions);
   void visit_in_slices(std::function<Partition*(const TopicIdPartition& from)> next,
                        std::function<void(Partition&)> visit, std::function<void()> done, TopicIdPartition from = {});
-  void work_on();
-  void resume_work();
-  void purge_before_creating(const std::vector<log::TopicPartition>& names);
-  void remove(const TopicIdPartition& id);
-  // old: the partition was in the metadata before this process came up, so its records may lie somewhere.
-  void update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old);
-  void open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  log::OpenOptions open_options(const LogDirectories::Directory& directory, const Partition& partition,
-                                const image::Partition& metadata) const;
-  Result<void> try_open_or_create(Partition& partition, const image::Partition& metadata, bool old);
-  Result<void> open(Partition& partition, LogDirectories::Directory& directory, const image::Partition& metadata);
-  // In `first`, or in another directory if that one fails.
-  Result<void> create(Partition& partition, LogDirectories::Directory& first);
-  void place(Partition& partition, LogDirectories::Directory& directory);
-  void serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory);
-  void apply_metadata(Partition& partition, const image::Partition& metadata);
-  // Where it leads, and its log does not know the epoch yet.
-  void start_leader_epoch(Partition& partition);
-  // The log has lost its end. The records that are appended there next are not yet synced, committed or compacted.
-  void lower_checkpoints(Partition& partition);
   // The entry that the next write of the checkpoint stores, or 0.
   int64_t checkpoint_log_start(const Partition& partition);
   Result<void> prepare_append(Partition& partition);
-  void store_before_fetching(Partition& partition, unsigned files);
-  void on_brokers_changed();
-  void apply_config(Partition& partition);
-  void stop_serving(Partition& partition);
-  void take_offline(Partition& partition, std::string reason);
-
-  // --- replica_manager_recovery.cc
-  void take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step);
-  void recover(Partition& partition, const std::string& reason);
-  // After take_offline_to_reopen, unless the log is being truncated. Its files may have been removed while it was open.
-  static void expect_same_end(Partition& partition);
-  // The reopened log lacks records. Returns whether it may serve as a follower.
-  bool on_end_lost(Partition& partition, const log::Log& log);
-  void on_open_failed(Partition& partition, const Error& error);
-  bool on_reopened(Partition& partition, std::unique_ptr<log::Log> log);
-  // It has a log again, and the metadata was applied while it had none.
-  void resume_serving(Partition& partition);
-
-  // --- replica_manager_offline.cc
-  bool can_resign() const;
-  void wait_for_space(Partition& partition);
-  partition::ReplicaView view_of(const Partition& partition) const;
-  // update_resignation, by the health as it is.
-  void decide_resignation(Partition& partition);
-  void make_room_if_full();
-  void start_write_behind();
-  // Until the directory has caught up.
-  void watch_slow_directory(const std::string& path);
-  void offer_what_is_left(Partition& partition);
-  void refuse(Partition& partition, std::string reason);
-  // It is offline: the controller is to let another replica lead.
-  void step_back(Partition& partition);
-  void report(Partition& partition, DirectoryId directory);
-  // Offsets that were on disk at the last stop, and are not.
-  void note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end);
-  // As soon as that is so. True when it has a log now.
-  bool make_lost_folder(Partition& partition, const image::Partition& metadata);
-  // By its topic's settings.
-  std::optional<std::string> why_not_served(const Partition& partition) const;
 
   Context& context_;
   ReplicaListener& listener_;
+  const bool has_several_reactors_;
+  std::atomic<std::thread::id> reactor_0_;  // It is set from the first image until close, while partitions exist.
   RemoteTier* remote_tier_ = nullptr;
   LogManager logs_;
-  DirectoryAssignments assignments_;
   Flusher flusher_;
-  LogRecovery recovery_;
   PartitionTable table_;
   DuePartitions due_{table_};
+  std::unique_ptr<Resignations> resignations_;
+  std::unique_ptr<LogOpener> opener_;
+  std::unique_ptr<LogReopener> reopener_;
+  std::unique_ptr<ReplicaUpdates> updates_;
+  std::unique_ptr<ImageApplier> applier_;
   std::vector<std::unique_ptr<log::Log>> retired_logs_;
-  // What is left to do until all is as the image says, each of it short, and whom to notify then.
-  std::deque<std::function<void()>> work_;
-  std::function<void()> work_done_;
-  std::function<bool()> work_waits_for_;  // the next piece does not begin before this holds
-  bool work_paused_ = false;
-  std::set<std::string> slow_directories_;  // that are watched
   uint64_t last_checkpoint_ticket_ = 0;
-  bool all_opened_ = false;  // those that the first image gave
-  bool eligible_in_error_ = false;
-  // The last result of apply_config, which the topic's next partition uses again.
-  struct {
-    std::tuple<TopicId, Offset, config::ServerConfigPtr> source;
-    config::TopicConfig config;
-  } last_config_;
 };
 
 }  // namespace castellan::store

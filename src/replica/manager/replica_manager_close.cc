@@ -6,6 +6,8 @@
 #include <spdlog/spdlog.h>
 
 #include "replica/manager/context.h"
+#include "replica/manager/lifecycle/image_applier.h"
+#include "replica/manager/lifecycle/log_opener.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/file_system_sync.h"
 #include "system/io/write_behind_files.h"
@@ -79,12 +81,13 @@ bool ReplicaManager::close_logs(std::span<Partition*> partitions) {
 
 void ReplicaManager::close(int64_t broker_epoch) {
   if (context_.write_behind) context_.write_behind->stop();
+  bool eligible_in_error = take_eligible_in_error();
   // The next process cannot see that a replica has lost records, because its checkpoints were lowered.
-  for (const auto& [id, partition] : all()) eligible_in_error_ |= partition->replica().is_incomplete();
+  for (const auto& [id, partition] : all()) eligible_in_error |= partition->replica().is_incomplete();
   for (auto& directory : directories().all()) {
     if (!directory->online()) continue;
     // A stop before all logs are open leaves some that nobody has looked at since the last one, which may have been a crash.
-    bool clean = all_opened_ || directory->state->clean_shutdown();
+    bool clean = opener_->has_started() || directory->state->clean_shutdown();
     std::vector<Partition*> open;
     for (const auto& [id, partition] : all()) {
       if (partition->directory() == directory->path && partition->log()) open.push_back(partition.get());
@@ -96,10 +99,9 @@ void ReplicaManager::close(int64_t broker_epoch) {
       clean &= close_logs(std::span(open).subspan(first, std::min(closed_together, open.size() - first)));
     }
     for (Partition* partition : open) note_offsets(*partition);
-    logs_.close(*directory, clean ? std::optional(eligible_in_error_ ? -1 : broker_epoch) : std::nullopt);
+    logs_.close(*directory, clean ? std::optional(eligible_in_error ? -1 : broker_epoch) : std::nullopt);
   }
-  work_.clear();
-  work_done_ = nullptr;
+  applier_->cancel();
   while (table_.size() > 0) {
     const auto closed = table_.remove(all().begin()->second->id(), false);
     due_.remove(closed->id());
@@ -107,6 +109,7 @@ void ReplicaManager::close(int64_t broker_epoch) {
     closed->set_offline(Replica::Removed{}, "the broker has stopped");
     closed->set_reopening(nullptr);
   }
+  reactor_0_ = std::thread::id();
 }
 
 }  // namespace castellan::store

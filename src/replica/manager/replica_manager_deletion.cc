@@ -5,6 +5,7 @@
 // start.
 
 #include "replica/manager/context.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/recovery/loss_mark.h"
 #include "replica/manager/replica_manager.h"
 
@@ -20,6 +21,7 @@ int64_t entry_of(const log::OffsetsByPartition& entries, const Partition& partit
 }  // namespace
 
 void ReplicaManager::collect_removals(Partition& partition) {
+  check_claimed(partition);
   for (auto& path : partition.log()->folder().take_kept_files()) logs_.kept_records().add(std::move(path));
   for (auto& removal : partition.log()->folder().take_removals()) {
     logs_.remove_later(*directories().by_path(partition.directory()), std::move(removal.paths),
@@ -29,6 +31,7 @@ void ReplicaManager::collect_removals(Partition& partition) {
 
 Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<log::Log>& log,
                                          LogDirectories::Directory& directory) {
+  check_claimed(partition);
   const auto bytes = static_cast<int64_t>(log->segments().bytes());
   TRY_VOID(logs_.delete_folder(partition, *directories().by_path(partition.directory()), bytes));
   logs_.sync_renamed();
@@ -38,7 +41,7 @@ Result<void> ReplicaManager::replace_log(Partition& partition, std::unique_ptr<l
   partition.raise_stored_log_start(checkpoint_log_start(partition));  // The move has stored it.
   flusher_.limit_high_watermark(partition);
   collect_removals(partition);
-  report(partition, directory.id);
+  resignations_->report(partition, directory.id);
   start_leader_epoch(partition);  // the copy knows only the epochs of its batches
   if (partition.offline()) return {};
   act(partition, partition.state().on_log_end(context_.now().monotonic, partition.log()->log_end_offset()));
@@ -54,6 +57,7 @@ int64_t ReplicaManager::checkpoint_log_start(const Partition& partition) {
 }
 
 void ReplicaManager::store_log_start(Partition& partition, Checkpoints::Stored stored, Checkpoints::Wait wait) {
+  check_claimed(partition);
   auto& directory = *directories().by_path(partition.directory());
   directory.state->log_starts[partition.topic_partition()] = partition.log()->log_start_offset();
   const auto then = [this, id = partition.log_id(), stored = std::move(stored)](const Result<void>& result) {

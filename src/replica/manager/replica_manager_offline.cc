@@ -1,21 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Replicas that cannot serve. The heartbeats report a failed directory. Where a replica is offline, or has
-// lost records, in a directory that is well, the controller sees a healthy broker and would let it lead: the partition
-// would stand still, or the other replicas would truncate their logs to fit. So it is notified, in the two ways that
-// every controller understands:
-//
-//   offline                    the replica's directory is reported as lost (KIP-858): it is not elected
-//   full disk, damage          the same, until it is well again (replica/state/replica.h)
-//   eligible, and lacks some   the broker registers again, as after a crash (KIP-966): it is not eligible any more
+// What an error of the disk does to a replica and to its log directory.
 
-#include "common/logging/logger.h"
-#include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/partitions/eligibility_of.h"
+#include "replica/manager/lifecycle/log_reopener.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/replica_manager.h"
 #include "system/io/change_queue.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
@@ -27,18 +20,20 @@ constexpr std::chrono::seconds full_disk_memory{10};
 }  // namespace
 
 void ReplicaManager::on_storage_error(Partition& partition, const Error& error) {
+  check_claimed(partition);
   auto* directory = directories().by_path(partition.directory());
   if (!directory || !directory->online()) return;
   // Somebody has removed or shortened one file, and the disk is well. An open compares the files with the manifest.
   if (io::is_not_found(error) && context_.files.exists(io::join(directory->path, log::meta_properties_name))) {
-    if (partition.log()) recover(partition, error.message);
+    if (partition.log()) reopener_->recover(partition, error.message);
     return;
   }
   fail_directory(*directory, error);
-  if (partition.log() && partition.log()->failed()) recover(partition, partition.log()->failed()->message);
+  if (partition.log() && partition.log()->failed()) reopener_->recover(partition, partition.log()->failed()->message);
 }
 
 void ReplicaManager::on_append_error(Partition& partition, const Error& error) {
+  check_locked(partition);
   if (partition.mutex.held_elsewhere()) {
     return post(partition, [this, error, log = partition.log_id()](Partition& same) {
       if (still_with(log)) on_append_error(same, error);
@@ -47,15 +42,16 @@ void ReplicaManager::on_append_error(Partition& partition, const Error& error) {
   auto* directory = directories().by_path(partition.directory());
   if (io::is_no_space(error) && directory && directory->online()) {
     // Below metadata.version 3.7-IV2 the replicas in sync can take over only when this broker gives the directory up.
-    if (!can_resign() && partition.leads() && partition.state().isr().size() > 1)
+    if (!resignations_->are_supported() && partition.leads() && partition.state().isr().size() > 1)
       return give_directory_up(*directory, error);
     partition.step(Replica::WriteRefused{});
   }
   on_storage_error(partition, error);
-  decide_resignation(partition);
+  resignations_->decide(partition);
 }
 
 void ReplicaManager::fail_directory(LogDirectories::Directory& directory, const Error& error) {
+  check_reactor_0();
   if (!directory.online()) return;
   if (io::is_delayed(error)) return context_.lines.warn(error.message);
   if (io::is_too_many_open_files(error)) {  // what failed is asked for again
@@ -88,6 +84,7 @@ void ReplicaManager::stop_serving(Partition& partition) {
 }
 
 void ReplicaManager::take_offline(Partition& partition, std::string reason) {
+  check_claimed(partition);
   stop_serving(partition);
   if (retired_logs_.empty()) context_.loop.post([this] { retired_logs_.clear(); });
   // The caller may still be inside a function of the log.
@@ -110,55 +107,14 @@ void ReplicaManager::give_directory_up(LogDirectories::Directory& directory, con
   listener_.on_directory_failed(directory.path);
 }
 
-void ReplicaManager::refuse(Partition& partition, std::string reason) {
-  partition.set_reopening(nullptr);
-  logging::server.error("{} is offline: {}", partition.name(), reason);
-  context_.metrics.metadata_errors.add();
-  partition.set_offline(Replica::Refused{}, std::move(reason));
-  step_back(partition);
-}
-
-void ReplicaManager::step_back(Partition& partition) {
-  const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
-  // A single replica stays the leader, and returns the error to its clients.
-  if (!metadata || metadata->replicas().size() < 2) return;
-  // The heartbeats report an offline directory.
-  const auto* directory = directories().by_id(metadata->directory_of(context_.node_id));
-  if (!directory || directory->online()) report(partition, directory_lost);
-}
-
-void ReplicaManager::report(Partition& partition, DirectoryId directory) {
-  if (directory.value.is_zero() || !can_resign()) return;
-  assignments_.report(partition.id(), directory);
-  partition.step(
-      Replica::Reported{context_.now().monotonic, partition.metadata().partition_epoch(), directory == directory_lost});
-}
-
-void ReplicaManager::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from,
-                               int64_t end) {
-  if (from >= end || metadata.replicas().size() < 2) return;
-  logging::server.error(
-      "{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
-      partition.name(), from, end - 1);
-  eligible_in_error_ |= eligibility_of(context_.node_id, metadata).counts_as_complete();
-}
-
-bool ReplicaManager::make_lost_folder(Partition& partition, const image::Partition& metadata) {
-  if (!is_folder_due(eligibility_of(context_.node_id, metadata), partition.replica().folder())) return false;
-  partition.step(Replica::FolderMissing{Replica::Folder::recreated});
-  open_or_create(partition, metadata, true);
-  if (partition.offline()) return false;
-  // Also where the metadata names this directory: the report of the loss may be on its way.
-  report(partition, directories().by_path(partition.directory())->id);
-  return true;
-}
-
-std::optional<std::string> ReplicaManager::why_not_served(const Partition& partition) const {
-  if (remote_tier_ || !partition.config().remote.is_enabled) return std::nullopt;
-  return fmt::format(
-      "topic {} has remote.storage.enable=true, and this broker has no tiered storage. Set "
-      "remote.log.storage.system.enable=true and restart this node, or reassign the topic to other brokers",
-      partition.topic());
+void ReplicaManager::start_write_behind() {
+  const auto on_shortage = [this](const std::string& path, const Error& error) {
+    context_.loop.post([this, path, error] { fail_directory(*directories().by_path(path), error); });
+  };
+  const auto on_behind = [this](const std::string& path) {
+    context_.loop.post([this, path] { resignations_->on_directory_behind(path); });
+  };
+  context_.write_behind->start({on_shortage, on_behind});
 }
 
 }  // namespace castellan::store

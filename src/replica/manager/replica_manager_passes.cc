@@ -38,6 +38,7 @@ void ReplicaManager::for_each_in_slices(std::function<void(Partition&)> visit, s
 }
 
 void ReplicaManager::for_each_due(Periodic task, std::function<bool(Partition&)> visit, std::function<void()> done) {
+  check_reactor_0();
   due_.collect_changes();
   visit_in_slices([this, task](const TopicIdPartition& from) { return due_.next(task, from); },
                   [this, task, visit = std::move(visit)](Partition& partition) {
@@ -47,6 +48,7 @@ void ReplicaManager::for_each_due(Periodic task, std::function<bool(Partition&)>
 }
 
 std::vector<Partition*> ReplicaManager::unstalled(Periodic task) {
+  check_reactor_0();
   due_.collect_changes();
   std::vector<Partition*> due;
   for (auto* next = due_.next(task, {}); next; next = due_.next(task, successor_of(*next))) due.push_back(next);

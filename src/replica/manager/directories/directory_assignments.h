@@ -4,7 +4,7 @@
 // Tells the controller in which directory a replica really lies, where the metadata does not say so (KIP-858):
 // gathered for a moment, sent together, tried again until the controller has taken it.
 //
-// Owner: ReplicaManager. One loop.
+// Owner: Resignations. One loop.
 
 #pragma once
 

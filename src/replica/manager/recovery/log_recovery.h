@@ -5,10 +5,10 @@
 // offline: the recovery after a crash or after a failed change or sync, a long truncation, the end of a repair. An
 // attempt that fails is repeated with backoff.
 //
-//   partitions.take_offline_to_reopen(partition, reason, Replica::Cause::failure, step);
-//   ... later, on the loop: on_opened(partition, log, reopening)
+//   recovery.start(partition);
+//   ... later, on the loop: on_opened(partition, log)
 //
-// Owner: ReplicaManager. One loop; a Reopening belongs to the worker while it is `running`.
+// Owner: LogReopener. One loop; a Reopening belongs to the worker while it is `running`.
 
 #pragma once
 

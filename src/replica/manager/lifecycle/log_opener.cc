@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Which folder is whose: partitions are opened where they lie, and made where they are new.
+#include "replica/manager/lifecycle/log_opener.h"
 
+#include "common/base/check.h"
 #include "common/logging/logger.h"
-#include "metadata/image/image.h"
 #include "replica/manager/context.h"
+#include "replica/manager/lifecycle/log_reopener.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "replica/manager/partitions/eligibility_of.h"
 #include "replica/manager/recovery/loss_mark.h"
-#include "replica/manager/replica_manager.h"
 
 namespace castellan::store {
 
@@ -22,8 +23,8 @@ bool is_relied_on(NodeId self, const image::Partition& metadata) {
 
 }  // namespace
 
-log::OpenOptions ReplicaManager::open_options(const LogDirectories::Directory& directory, const Partition& partition,
-                                              const image::Partition& metadata) const {
+log::OpenOptions LogOpener::open_options(const LogDirectories::Directory& directory, const Partition& partition,
+                                         const image::Partition& metadata) const {
   auto options = directory.state->open_options(partition.topic_partition(), context_.now().wall);
   // Only with no other replica: what a follower lacks at its end it fetches, and a gap there would part it from its
   // leader.
@@ -35,14 +36,16 @@ log::OpenOptions ReplicaManager::open_options(const LogDirectories::Directory& d
   return options;
 }
 
-void ReplicaManager::place(Partition& partition, LogDirectories::Directory& directory) {
+void LogOpener::place(Partition& partition, LogDirectories::Directory& directory) {
   if (partition.directory() == directory.path) return;
-  if (auto* before = directories().by_path(partition.directory())) --before->partitions;
+  if (auto* before = logs_.directories().by_path(partition.directory())) --before->partitions;
   ++directory.partitions;
   partition.set_directory(directory.path);
 }
 
-void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
+void LogOpener::serve(Partition& partition, std::unique_ptr<log::Log> log, LogDirectories::Directory& directory) {
+  partitions_.check_claimed(partition);
+  CHECK(partition.offline(), "{} has a log already", partition.name());
   place(partition, directory);
   const auto synced = directory.state->recovery_points.find(partition.topic_partition());
   const bool lacks_synced = partition.log_id().number == 0 && synced != directory.state->recovery_points.end() &&
@@ -55,18 +58,18 @@ void ReplicaManager::serve(Partition& partition, std::unique_ptr<log::Log> log, 
   else if (partition.log()->lost_end() > 0) store_lost_end(context_, partition);
   else if (lacks_synced || partition.replica().is_incomplete())
     mark_folder(context_, partition, Replica::Folder::shortened);
-  collect_removals(partition);
-  note_damage(partition);
-  lower_checkpoints(partition);
+  partitions_.collect_removals(partition);
+  partitions_.note_damage(partition);
+  partitions_.lower_checkpoints(partition);
   if (directory.state->needs_purge(partition.topic_partition()))
     logs_.checkpoints().store(directory.path, Checkpoints::purge);
   const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
   if (metadata && metadata->directory_of(context_.node_id) != directory.id && !partition.replica().has_resigned())
-    report(partition, directory.id);
+    partitions_.resignations().report(partition, directory.id);
 }
 
-Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Directory& directory,
-                                  const image::Partition& metadata) {
+Result<void> LogOpener::open(Partition& partition, LogDirectories::Directory& directory,
+                             const image::Partition& metadata) {
   place(partition, directory);
   TRY_VOID(logs_.prepare_to_open(partition, directory));
   const auto options = open_options(directory, partition, metadata);
@@ -78,14 +81,14 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
   if (const auto marked = read_loss_mark(context_, folder)) partition.step(Replica::FolderMissing{*marked});
   if (is_relied_on(context_.node_id, metadata)) {
     // A running broker does not register again, so a replica that has lost records must resign.
-    if (all_opened_) partition.reopening()->expected_end = options.recovery_point;
+    if (has_started()) partition.reopening()->expected_end = options.recovery_point;
     // Somebody has copied the folder here. After a resignation, the controller cannot see the change of directory.
     eligible_in_error_ |= metadata.directory_of(context_.node_id) == directory_lost && !options.had_records &&
                           !directory.state->recovery_points.contains(partition.topic_partition());
   }
   std::unique_ptr<log::Log> opened;
   if (options.clean_shutdown) {
-    TRY(opened, open_folder(*partition.reopening(), context_.files, folder, log_config_of(partition)));
+    TRY(opened, open_folder(*partition.reopening(), context_.files, folder, partitions_.log_config_of(partition)));
     note_loss(partition, metadata, opened->log_end_offset(), options.recovery_point);
     if (!opened->segments().lacks_indexes() && opened->log_end_offset() >= partition.reopening()->expected_end) {
       serve(partition, std::move(opened), directory);
@@ -97,41 +100,41 @@ Result<void> ReplicaManager::open(Partition& partition, LogDirectories::Director
     partition.reopening()->step = [](Reopening& /*reopening*/) { return true; };  // every recovery rebuilds indexes
   }
   partition.set_offline(Replica::OpenPostponed{}, "its log is being recovered");
-  recovery_.start(partition);
+  partitions_.reopener().recovery().start(partition);
   return {};
 }
 
-Result<void> ReplicaManager::create(Partition& partition, LogDirectories::Directory& first) {
+Result<void> LogOpener::create(Partition& partition, LogDirectories::Directory& first) {
   std::vector<LogDirectories::Directory*> candidates = {&first};
-  for (const auto& other : directories().all()) {
-    if (other.get() != &first && !directories().is_cordoned(*other)) candidates.push_back(other.get());
+  for (const auto& other : logs_.directories().all()) {
+    if (other.get() != &first && !logs_.directories().is_cordoned(*other)) candidates.push_back(other.get());
   }
   Error last;
   for (auto* directory : candidates) {
     if (!directory->online()) continue;
-    auto made = logs_.create_log(partition, *directory, log_config_of(partition));
+    auto made = logs_.create_log(partition, *directory, partitions_.log_config_of(partition));
     if (made) {
       serve(partition, std::move(*made), *directory);
       return {};
     }
     last = made.error();
     const bool removed = logs_.remove_new_folder(partition, *directory);
-    fail_directory(*directory, last);
+    partitions_.fail_directory(*directory, last);
     if (!removed && directory->online()) break;  // the next attempt opens it
   }
   return unexpected(std::move(last));
 }
 
-void ReplicaManager::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+void LogOpener::open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
   const auto opened = try_open_or_create(partition, metadata, old);
   if (opened) return;
   if (!partition.reopening()) partition.set_reopening(std::make_shared<Reopening>());
   partition.reopening()->old = old;
-  on_open_failed(partition, opened.error());
+  partitions_.reopener().on_open_failed(partition, opened.error());
 }
 
 // An error is worth another attempt. What is refused stays offline.
-Result<void> ReplicaManager::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
+Result<void> LogOpener::try_open_or_create(Partition& partition, const image::Partition& metadata, bool old) {
   const auto name = partition.topic_partition();
   const auto refused = [&](std::string reason) {
     refuse(partition, std::move(reason));
@@ -148,13 +151,13 @@ Result<void> ReplicaManager::try_open_or_create(Partition& partition, const imag
     eligible_in_error_ |= missing.registers_as_crashed;
   };
   // The folder has gone since a failed attempt to open it. Only a new registration ends its replica's eligibility.
-  const bool needs_restart = all_opened_ && old && partition.replica().folder() == Replica::Folder::present &&
+  const bool needs_restart = has_started() && old && partition.replica().folder() == Replica::Folder::present &&
                              is_relied_on(context_.node_id, metadata);
-  for (auto& directory : directories().all()) {
+  for (auto& directory : logs_.directories().all()) {
     if (!directory->online()) continue;
     const bool made = directory->state->made(partition.id().topic, partition.index());
     // Only the checkpoints record a folder that Apache Kafka made, by its name.
-    if (!all_opened_ && (made || eligibility.counts_as_complete()))
+    if (!has_started() && (made || eligibility.counts_as_complete()))
       note_loss(partition, metadata, 0, open_options(*directory, partition, metadata).recovery_point);
     const auto missing = decide_missing_folder(eligibility, made || needs_restart);
     if (missing.outcome != Replica::Folder::lost) continue;
@@ -172,15 +175,48 @@ Result<void> ReplicaManager::try_open_or_create(Partition& partition, const imag
   place(partition, *directory);
   partition.set_reopening(nullptr);
   partition.set_offline(Replica::Refused{}, "it has no folder, and gets one when the partition has a leader");
-  if (assigned != directory->id) report(partition, directory->id);
+  if (assigned != directory->id) partitions_.resignations().report(partition, directory->id);
   return {};
 }
 
-Result<void> ReplicaManager::seal(Partition& partition) {
-  if (partition.replica().is_sealed()) return {};
-  TRY_VOID(logs_.seal_folder(partition));
-  partition.step(Replica::Sealed{});
-  return {};
+void LogOpener::refuse(Partition& partition, std::string reason) {
+  partition.set_reopening(nullptr);
+  logging::server.error("{} is offline: {}", partition.name(), reason);
+  context_.metrics.metadata_errors.add();
+  partition.set_offline(Replica::Refused{}, std::move(reason));
+  partitions_.resignations().report_offline(partition);
+}
+
+void LogOpener::note_loss(const Partition& partition, const image::Partition& metadata, int64_t from, int64_t end) {
+  if (from >= end || metadata.replicas().size() < 2) return;
+  logging::server.error(
+      "{}: the records from offset {} to {} are gone here; they are copied again when another replica leads",
+      partition.name(), from, end - 1);
+  eligible_in_error_ |= eligibility_of(context_.node_id, metadata).counts_as_complete();
+}
+
+bool LogOpener::make_lost_folder(Partition& partition, const image::Partition& metadata) {
+  if (!is_folder_due(eligibility_of(context_.node_id, metadata), partition.replica().folder())) return false;
+  partition.step(Replica::FolderMissing{Replica::Folder::recreated});
+  open_or_create(partition, metadata, true);
+  if (partition.offline()) return false;
+  // Also where the metadata names this directory: the report of the loss may be on its way.
+  partitions_.resignations().report(partition, logs_.directories().by_path(partition.directory())->id);
+  return true;
+}
+
+std::optional<std::string> LogOpener::why_not_served(const Partition& partition) const {
+  if (partitions_.remote_tier() || !partition.config().remote.is_enabled) return std::nullopt;
+  return fmt::format(
+      "topic {} has remote.storage.enable=true, and this broker has no tiered storage. Set "
+      "remote.log.storage.system.enable=true and restart this node, or reassign the topic to other brokers",
+      partition.topic());
+}
+
+void LogOpener::finish_start() {
+  CHECK(phase_ == Phase::starting);
+  logs_.forget_departed([this](const TopicIdPartition& id) { return partitions_.hosted(id); });
+  phase_ = Phase::running;
 }
 
 }  // namespace castellan::store

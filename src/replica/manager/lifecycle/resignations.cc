@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// Carries out what partition::Replica decides about resigning (doc/operations/recovery.md).
+#include "replica/manager/lifecycle/resignations.h"
 
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
-#include "metadata/image/image.h"
 #include "replica/manager/context.h"
-#include "replica/manager/replica_manager.h"
+#include "system/io/write_behind_files.h"
 
 namespace castellan::store {
 
 namespace {
 
 constexpr std::chrono::milliseconds space_poll_interval{500};
+constexpr std::chrono::seconds hang_check_interval{1};
 // A replica that has all records and has only resigned takes the leadership back long before this.
 constexpr std::chrono::seconds wait_for_complete_replica{10};
 // A follower that cannot be repaired for the moment is worth more in the ISR than outside.
@@ -21,11 +21,11 @@ constexpr int max_repairs_postponed = 3;
 
 }  // namespace
 
-bool ReplicaManager::can_resign() const {
+bool Resignations::are_supported() const {
   return context_.image().features.version_or_minimum().directory_assignment_supported();
 }
 
-partition::ReplicaView ReplicaManager::view_of(const Partition& partition) const {
+partition::ReplicaView Resignations::view_of(const Partition& partition) const {
   const image::Partition& metadata = partition.metadata();
   const auto is_lost = [&](NodeId replica) { return metadata.directory_of(replica) == directory_lost; };
   partition::ReplicaView view{.now = context_.now().monotonic,
@@ -37,7 +37,7 @@ partition::ReplicaView ReplicaManager::view_of(const Partition& partition) const
                               .is_lost = is_lost(context_.node_id),
                               .all_are_lost = std::ranges::all_of(metadata.replicas(), is_lost),
                               .unclean_election = partition.config().unclean_leader_election_enable,
-                              .disk_hangs = directories().hangs(partition.directory())};
+                              .disk_hangs = logs_.directories().hangs(partition.directory())};
   const RepairProgress& repairs = partition.repairs();
   if (planted(Fault::damaged_replica_leads)) return view;
   if (view.leader != view.self && repairs.repairs_postponed >= max_repairs_postponed) return view;
@@ -47,18 +47,20 @@ partition::ReplicaView ReplicaManager::view_of(const Partition& partition) const
   return view;
 }
 
-void ReplicaManager::update_resignation(Partition& partition) {
+void Resignations::update(Partition& partition) {
   // A leader may get no further append that would show that its disk has space again.
   const Replica& replica = partition.replica();
   if (replica.cannot_write() && !replica.has_resigned() && !partition.offline() && partition.leads() &&
-      !partition.has_flush_failed() && directories().has_space(*directories().by_path(partition.directory())))
+      !partition.has_flush_failed() &&
+      logs_.directories().has_space(*logs_.directories().by_path(partition.directory())))
     partition.step(Replica::WritePossible{});
-  decide_resignation(partition);
+  decide(partition);
 }
 
-void ReplicaManager::decide_resignation(Partition& partition) {
+void Resignations::decide(Partition& partition) {
+  partitions_.check_claimed(partition);
   using Resign = partition::ReplicaActions::Resign;
-  if (!can_resign()) return;
+  if (!are_supported()) return;
   const partition::ReplicaActions actions = partition.step(Replica::Review{view_of(partition)});
   if (partition.config().unclean_leader_election_enable) {
     if (actions.all_are_lost) offer_what_is_left(partition);
@@ -74,30 +76,31 @@ void ReplicaManager::decide_resignation(Partition& partition) {
     context_.metrics.resignations.add();
   }
   // Any read of the log can find damage. Only noted damage starts a repair, and a review when it is gone.
-  if (actions.resign == Resign::until_repaired) note_damage(partition);
+  if (actions.resign == Resign::until_repaired) partitions_.note_damage(partition);
   if (actions.resign) report(partition, directory_lost);
   if (actions.review_at) {
     context_.deadlines.add(*actions.review_at, [this, id = partition.log_id()] {
-      if (auto* same = still_with(id)) update_resignation(*same);
+      if (auto* same = partitions_.still_with(id)) update(*same);
     });
   }
   if (actions.rejoin) {
     logging::server.info("{} may join the ISR again", partition.name());
-    report(partition, directories().by_path(partition.directory())->id);
+    report(partition, logs_.directories().by_path(partition.directory())->id);
   }
 }
 
-void ReplicaManager::on_caught_up(Partition& partition, bool has_appended) {
+void Resignations::on_caught_up(Partition& partition, bool has_appended) {
   if (partition.replica().is_healthy()) return;
   // An empty response proves nothing. Where all disks are full, the replicas would take turns at leading and failing.
-  const bool can_write = has_appended || directories().has_space(*directories().by_path(partition.directory()));
+  const bool can_write =
+      has_appended || logs_.directories().has_space(*logs_.directories().by_path(partition.directory()));
   if (partition.step(Replica::CaughtUp{can_write}).poll_space) wait_for_space(partition);
-  update_resignation(partition);
+  update(partition);
 }
 
-void ReplicaManager::wait_for_space(Partition& partition) {
+void Resignations::wait_for_space(Partition& partition) {
   context_.deadlines.add(context_.now().monotonic + space_poll_interval, [this, id = partition.id()] {
-    auto* idle = hosted(id);
+    auto* idle = partitions_.hosted(id);
     if (!idle) return;
     idle->step(Replica::SpacePollDue{});
     if (!idle->offline() && !idle->replica().is_incomplete()) on_caught_up(*idle, false);
@@ -105,15 +108,60 @@ void ReplicaManager::wait_for_space(Partition& partition) {
 }
 
 // Every replica has resigned, and this one lacks acknowledged records. Another may have them and only be offline.
-void ReplicaManager::offer_what_is_left(Partition& partition) {
+void Resignations::offer_what_is_left(Partition& partition) {
   const auto offer = [this, id = partition.log_id(), leader_epoch = partition.leader_epoch()] {
-    auto* same = still_with(id);
+    auto* same = partitions_.still_with(id);
     if (!same || same->leader_epoch() != leader_epoch || !same->replica().is_incomplete()) return;
     same->step(Replica::LossAccepted{});
     logging::server.error("{}: no replica has all records; this one offers to lead with what it has", same->name());
-    update_resignation(*same);
+    update(*same);
   };
   context_.deadlines.add(context_.now().monotonic + wait_for_complete_replica, offer);
+}
+
+void Resignations::on_directory_behind(const std::string& path) {
+  if (slow_directories_.insert(path).second) watch_slow_directory(path);
+}
+
+void Resignations::watch_slow_directory(const std::string& path) {
+  context_.deadlines.add(context_.now().monotonic + hang_check_interval, [this, path] {
+    if (!logs_.directories().by_path(path)->online()) return;
+    const auto delay = std::chrono::floor<std::chrono::seconds>(context_.write_behind->delay(path));
+    if (delay.count() > 0)
+      context_.lines.warn(fmt::format("log directory {} is slow: a change has waited {} s", path, delay.count()));
+    const bool hangs = logs_.directories().hangs(path);
+    if (logs_.directories().is_behind(path)) watch_slow_directory(path);
+    else slow_directories_.erase(path);
+    for (Partition* partition : partitions_.unstalled()) {
+      if (partition->directory() == path && (hangs || partition->replica().has_resigned())) update(*partition);
+    }
+  });
+}
+
+void Resignations::report_offline(Partition& partition) {
+  const auto* metadata = context_.image().topics.partition({partition.id().topic, partition.index()});
+  // A single replica stays the leader, and returns the error to its clients.
+  if (!metadata || metadata->replicas().size() < 2) return;
+  // The heartbeats report an offline directory.
+  const auto* directory = logs_.directories().by_id(metadata->directory_of(context_.node_id));
+  if (!directory || directory->online()) report(partition, directory_lost);
+}
+
+void Resignations::report(Partition& partition, DirectoryId directory) {
+  partitions_.check_claimed(partition);
+  if (directory.value.is_zero() || !are_supported()) return;
+  assignments_.report(partition.id(), directory);
+  partition.step(
+      Replica::Reported{context_.now().monotonic, partition.metadata().partition_epoch(), directory == directory_lost});
+}
+
+void Resignations::report_all() {
+  for (const auto& [id, partition] : partitions_.all()) {
+    if (!partition->offline()) report(*partition, logs_.directories().by_path(partition->directory())->id);
+    else if (partition->replica().reopening_cause().value_or(Replica::Cause::broken) == Replica::Cause::broken)
+      report_offline(*partition);
+    update(*partition);
+  }
 }
 
 }  // namespace castellan::store

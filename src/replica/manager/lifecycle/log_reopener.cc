@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Castellan authors
 
-// How a partition goes offline for a while, and how it is served again (replica/manager/recovery/log_recovery.h).
+#include "replica/manager/lifecycle/log_reopener.h"
 
+#include "common/base/check.h"
 #include "common/base/planted_fault.h"
 #include "common/logging/logger.h"
 #include "log/integrity/repair.h"
 #include "replica/manager/context.h"
-#include "replica/manager/replica_manager.h"
+#include "replica/manager/lifecycle/log_opener.h"
+#include "replica/manager/lifecycle/resignations.h"
 #include "system/io/change_queue.h"
 
 namespace castellan::store {
@@ -38,40 +40,54 @@ void fail_step(Reopening& reopening, const Error& error) {
 
 }  // namespace
 
-void ReplicaManager::take_offline_to_reopen(Partition& partition, std::string reason, Replica::Cause cause,
-                                            Reopening::Step step) {
-  collect_removals(partition);
+LogReopener::LogReopener(Context& context, ReplicaManager& partitions, ReplicaListener& listener,
+                         std::function<void()> on_attempt_ended)
+    : context_(context),
+      partitions_(partitions),
+      logs_(partitions.logs()),
+      listener_(listener),
+      recovery_(context, partitions) {
+  recovery_.on_opened = [this](Partition& partition, auto log) { return on_reopened(partition, std::move(log)); };
+  recovery_.on_failed = [this](Partition& partition, const Error& error) { on_open_failed(partition, error); };
+  recovery_.on_ended = std::move(on_attempt_ended);
+}
+
+void LogReopener::begin(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step) {
+  partitions_.check_claimed(partition);
+  CHECK(!partition.offline(), "{} has no log to reopen", partition.name());
+  partitions_.collect_removals(partition);
   auto reopening = std::make_shared<Reopening>();
   reopening->step = std::move(step);
-  stop_serving(partition);
+  partitions_.stop_serving(partition);
   reopening->log = partition.set_offline(Replica::Closed{cause}, std::move(reason));
   // Should the broker stop now, its checkpoint claims no more than the log does.
-  auto& state = *directories().by_path(partition.directory())->state;
+  auto& state = *logs_.directories().by_path(partition.directory())->state;
   const int64_t recovery_point = reopening->log->recovery_point();
   // A truncation may have lowered it before it failed. Nothing else would notice that the file is higher.
   if (std::exchange(state.recovery_points[partition.topic_partition()], recovery_point) > recovery_point)
-    store_before_fetching(partition, Checkpoints::recovery_points);
+    partitions_.store_before_fetching(partition, Checkpoints::recovery_points);
   partition.set_reopening(std::move(reopening));
-  update_resignation(partition);
+  partitions_.check_invariants(partition);
+  partitions_.resignations().update(partition);
   // The caller may still be inside a function of the log.
   context_.loop.post([this, id = partition.id(), weak = std::weak_ptr(partition.reopening())] {
-    auto* offline = hosted(id);
+    auto* offline = partitions_.hosted(id);
     if (offline && offline->reopening() && offline->reopening() == weak.lock()) recovery_.start(*offline);
   });
 }
 
-void ReplicaManager::expect_same_end(Partition& partition) {
+void LogReopener::expect_same_end(Partition& partition) {
   Reopening& reopening = *partition.reopening();
   reopening.expected_end = reopening.log->log_end_offset();
   reopening.options.only_replica = partition.metadata().replicas().size() <= 1;
   if (reopening.options.only_replica) reopening.options.known_end = reopening.expected_end;
 }
 
-void ReplicaManager::recover(Partition& partition, const std::string& reason) {
+void LogReopener::recover(Partition& partition, const std::string& reason) {
   const bool may_be_truncated = partition.log()->failed() && !partition.leads();
   context_.lines.complain(fmt::format("{} is offline until its log is recovered: {}", partition.name(), reason));
   const bool soon_again = partition.replica().has_just_recovered(context_.now().monotonic);
-  take_offline_to_reopen(partition, reason, Replica::Cause::failure, nullptr);
+  begin(partition, reason, Replica::Cause::failure, nullptr);
   if (!may_be_truncated) expect_same_end(partition);
   if (!soon_again && !planted(Fault::offline_log_not_reopened)) return;
   // A disk that fails every sync must not keep a thread busy with recoveries.
@@ -79,7 +95,8 @@ void ReplicaManager::recover(Partition& partition, const std::string& reason) {
   partition.reopening()->look_again = [this](Partition& offline) { recovery_.retry_later(offline); };
 }
 
-Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
+Result<void> LogReopener::truncate(Partition& partition, int64_t offset) {
+  partitions_.check_claimed(partition);
   log::Log& log = *partition.log();
   const log::TruncationCost cost = log.truncation_cost(offset);
   const WallTime now = context_.now().wall;
@@ -87,7 +104,7 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
   if (cost == log::TruncationCost::low ||
       (cost == log::TruncationCost::long_replay && partition.replica().is_moving())) {
     auto truncated = truncate_with_epochs(log, offset, now);
-    if (truncated) after_truncation(partition);
+    if (truncated) partitions_.after_truncation(partition);
     if (truncated || !io::is_delayed(truncated.error())) return truncated;
   }
   // On a full disk, a truncation of committed records can end before `offset`.
@@ -98,12 +115,12 @@ Result<void> ReplicaManager::truncate(Partition& partition, int64_t offset) {
     if (!truncated && !reopening.cancelled) fail_step(reopening, truncated.error());
     return truncated && !reopening.log->cleaner().is_swapping();  // an open completes the swap
   };
-  take_offline_to_reopen(partition, "its log is being truncated", Replica::Cause::planned, step);
+  begin(partition, "its log is being truncated", Replica::Cause::planned, step);
   if (is_counted_on) partition.reopening()->expected_end = offset;
   return {};
 }
 
-void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
+void LogReopener::install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task) {
   std::vector<log::DamagedRange> elsewhere = partition.log()->integrity().damaged_ranges();
   std::erase_if(elsewhere, [&](const log::DamagedRange& range) { return task->replaces(range); });
   const auto install = [task, elsewhere](Reopening& reopening) {
@@ -115,12 +132,11 @@ void ReplicaManager::install_repair(Partition& partition, std::shared_ptr<log::R
     std::ranges::stable_sort(known, {}, &log::DamagedRange::first_offset);
     return false;
   };
-  take_offline_to_reopen(partition, "a repaired segment is taking the place of a damaged one", Replica::Cause::planned,
-                         install);
+  begin(partition, "a repaired segment is taking the place of a damaged one", Replica::Cause::planned, install);
   expect_same_end(partition);
 }
 
-void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePrefix prefix) {
+void LogReopener::install_remote_prefix(Partition& partition, log::RemotePrefix prefix) {
   const auto install = [prefix = std::move(prefix)](Reopening& reopening) {
     const log::LogFolder& folder = reopening.log->folder();
     reopening.log->let_go();
@@ -128,55 +144,56 @@ void ReplicaManager::install_remote_prefix(Partition& partition, log::RemotePref
     if (!installed) fail_step(reopening, installed.error());
     return false;
   };
-  take_offline_to_reopen(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
+  begin(partition, "its log restarts behind the remote tier", Replica::Cause::planned, install);
 }
 
-void ReplicaManager::rescan(Partition& partition) {
+void LogReopener::rescan(Partition& partition) {
   logging::server.info("{}: the producer states are rebuilt without the damaged segment", partition.name());
   auto damage = partition.log()->integrity().damaged_ranges();
-  take_offline_to_reopen(partition, "its producer states are being rebuilt", Replica::Cause::planned, nullptr);
+  begin(partition, "its producer states are being rebuilt", Replica::Cause::planned, nullptr);
   partition.reopening()->options.known_damage = std::move(damage);
   expect_same_end(partition);
 }
 
-void ReplicaManager::on_open_failed(Partition& partition, const Error& error) {
+void LogReopener::on_open_failed(Partition& partition, const Error& error) {
   const auto cause = io::is_shortage(error) ? Replica::Cause::failure : Replica::Cause::broken;
   const auto before = partition.replica().reopening_cause();
   partition.set_offline(Replica::OpenPostponed{cause}, error.message);
-  auto* directory = directories().by_path(partition.directory());
-  if (cause == Replica::Cause::failure && directory) fail_directory(*directory, error);
+  auto* directory = logs_.directories().by_path(partition.directory());
+  if (cause == Replica::Cause::failure && directory) partitions_.fail_directory(*directory, error);
   if (cause != before) {
     logging::server.error("{} is offline until it can be opened: {}", partition.name(), error.message);
     context_.metrics.metadata_errors.add();
   }
-  if (cause == Replica::Cause::failure) update_resignation(partition);
-  else if (cause != before) step_back(partition);
+  if (cause == Replica::Cause::failure) partitions_.resignations().update(partition);
+  else if (cause != before) partitions_.resignations().report_offline(partition);
   if (!partition.reopening()->log) {
     // From the beginning, since the operator may have moved or corrected the folder by then.
     partition.reopening()->look_again = [this](Partition& offline) {
       const image::Partition metadata = offline.metadata();
-      open_or_create(offline, metadata, offline.reopening()->old);
+      partitions_.opener().open_or_create(offline, metadata, offline.reopening()->old);
       if (!offline.offline()) resume_serving(offline);
     };
   }
   recovery_.retry_later(partition);
+  partitions_.check_invariants(partition);
 }
 
-bool ReplicaManager::on_end_lost(Partition& partition, const log::Log& log) {
+bool LogReopener::on_end_lost(Partition& partition, const log::Log& log) {
   const log::Log* before = partition.reopening()->log.get();
   const bool sync_failed = before != nullptr && before->folder().sync_failed();
   const Error lost{ErrorCode::KAFKA_STORAGE_ERROR,
                    fmt::format("{} has lost the offsets from {} on{}", partition.name(), log.log_end_offset(),
                                sync_failed ? " in a failed sync" : "")};
-  if (!can_resign()) {
-    give_directory_up(*directories().by_path(partition.directory()), lost);
+  if (!partitions_.resignations().are_supported()) {
+    partitions_.give_directory_up(*logs_.directories().by_path(partition.directory()), lost);
     return false;
   }
   context_.lines.complain(lost.message + "; they are fetched from another replica");
   partition.step(Replica::RecordsLost{});
   if (partition.leads()) {
     partition.set_offline(Replica::OpenPostponed{Replica::Cause::failure}, lost.message);
-    update_resignation(partition);
+    partitions_.resignations().update(partition);
     return false;
   }
   // With flush.messages=1 it has acknowledged only what was on disk, and so may lead again like any other replica.
@@ -187,10 +204,10 @@ bool ReplicaManager::on_end_lost(Partition& partition, const log::Log& log) {
   return true;
 }
 
-bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
-  auto* directory = directories().by_path(partition.directory());
+bool LogReopener::on_reopened(Partition& partition, std::unique_ptr<log::Log> log) {
+  auto* directory = logs_.directories().by_path(partition.directory());
   Reopening& reopening = *partition.reopening();
-  if (!directory->online() || why_not_served(partition) || reopening.step) return false;
+  if (!directory->online() || partitions_.opener().why_not_served(partition) || reopening.step) return false;
   const bool sync_failed = reopening.log && reopening.log->folder().sync_failed();
   if (log->log_end_offset() < (sync_failed ? reopening.log->log_end_offset() : reopening.expected_end)) {
     if (!on_end_lost(partition, *log)) {
@@ -201,28 +218,29 @@ bool ReplicaManager::on_reopened(Partition& partition, std::unique_ptr<log::Log>
     partition.step(Replica::LossAccepted{});  // it is the last in sync, and has gone on behind what it lost
   }
   if (reopening.log) partition.repairs().damage_noted = reopening.options.known_damage.size();
-  log->set_config(log_config_of(partition));
-  serve(partition, std::move(log), *directory);
+  log->set_config(partitions_.log_config_of(partition));
+  partitions_.opener().serve(partition, std::move(log), *directory);
   resume_serving(partition);
   return true;
 }
 
-void ReplicaManager::resume_serving(Partition& partition) {
+void LogReopener::resume_serving(Partition& partition) {
   const Now now = context_.now();
   log::Log& log = *partition.log();
   // What flush.messages asks for may not be on disk: it is not committed before it is.
   (void)partition.state().reopen(now.monotonic, log.high_watermark(), log.high_watermark());
-  flusher_.flush_if_due(partition);
-  if (log.has_unsynced_change()) flusher_.flush(partition);
-  act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));
-  start_leader_epoch(partition);
+  partitions_.flusher().flush_if_due(partition);
+  if (log.has_unsynced_change()) partitions_.flusher().flush(partition);
+  partitions_.act(partition, partition.state().reopen(now.monotonic, log.log_end_offset(), log.high_watermark()));
+  partitions_.start_leader_epoch(partition);
   if (partition.offline()) return;
   if (partition.is_internal() && partition.leads()) listener_.on_leadership(partition, true);
   listener_.on_new_leader(partition);
   if (!partition.offline()) listener_.on_unverified(partition);
   if (!partition.offline()) listener_.on_online(partition);
-  update_resignation(partition);
+  partitions_.resignations().update(partition);
   partition.waiting.look();
+  partitions_.check_invariants(partition);
 }
 
 }  // namespace castellan::store

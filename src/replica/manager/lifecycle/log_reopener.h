@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Takes a replica offline for work that reads whole segments, and serves it again afterwards.
+//
+//   serving --begin--> reopening --LogRecovery, on a worker--> on_reopened --> serving
+//                          ^                                        |
+//                          +---- after a backoff ---- on_open_failed, or a log that must not serve yet
+//
+// The phase is that of partition::Replica. The progress of the attempts is the partition's Reopening.
+//
+// Owner: ReplicaManager. Reactor 0. An attempt that fails is logged and repeated.
+
+#pragma once
+
+#include "replica/manager/recovery/log_recovery.h"
+#include "replica/manager/replica_manager.h"
+
+namespace castellan::store {
+
+class LogReopener {
+ public:
+  // `on_attempt_ended` is called after each attempt on a worker, whatever its result.
+  LogReopener(Context& context, ReplicaManager& partitions, ReplicaListener& listener,
+              std::function<void()> on_attempt_ended);
+
+  LogRecovery& recovery() { return recovery_; }
+
+  // Opens a failed log again from its files.
+  void recover(Partition& partition, const std::string& reason);
+  // ReplicaManager describes these four.
+  Result<void> truncate(Partition& partition, int64_t offset);
+  void install_repair(Partition& partition, std::shared_ptr<log::RepairTask> task);
+  void install_remote_prefix(Partition& partition, log::RemotePrefix prefix);
+  void rescan(Partition& partition);
+
+  // Schedules the next attempt. The partition has a Reopening.
+  void on_open_failed(Partition& partition, const Error& error);
+  // The partition has a log again, and the metadata was applied while it had none.
+  void resume_serving(Partition& partition);
+
+ private:
+  void begin(Partition& partition, std::string reason, Replica::Cause cause, Reopening::Step step);
+  // It follows begin, unless the log is being truncated. The log's files may have been removed while it was open.
+  static void expect_same_end(Partition& partition);
+  // The reopened log lacks records. Returns whether it may serve as a follower.
+  bool on_end_lost(Partition& partition, const log::Log& log);
+  // Returns whether the partition has taken the log.
+  bool on_reopened(Partition& partition, std::unique_ptr<log::Log> log);
+
+  Context& context_;
+  ReplicaManager& partitions_;
+  LogManager& logs_;
+  ReplicaListener& listener_;
+  LogRecovery recovery_;
+};
+
+}  // namespace castellan::store

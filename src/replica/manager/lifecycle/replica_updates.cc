@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+#include "replica/manager/lifecycle/replica_updates.h"
+
+#include "common/base/check.h"
+#include "common/config/stored_value.h"
+#include "common/config/throttled_replicas.h"
+#include "common/logging/logger.h"
+#include "replica/manager/context.h"
+#include "replica/manager/lifecycle/log_opener.h"
+#include "replica/manager/lifecycle/log_reopener.h"
+#include "replica/manager/lifecycle/resignations.h"
+#include "replica/manager/recovery/archive_wait.h"
+#include "replica/manager/recovery/loss_mark.h"
+#include "replica/manager/topic_names.h"
+
+namespace castellan::store {
+
+namespace {
+
+// Remote segments are found only by the records of __remote_log_metadata, and local segments are deleted on their
+// strength. So they must survive a power failure, and a default of the broker must not expire them.
+void protect_catalog(config::TopicConfig& config, const config::ConfigMap& settings) {
+  config.flush_messages = 1;
+  if (!settings.contains("retention.ms")) config.retention_ms = -1;
+  if (!settings.contains("retention.bytes")) config.retention_bytes = -1;
+}
+
+}  // namespace
+
+void ReplicaUpdates::apply_config(Partition& partition) {
+  const auto& server = context_.server();
+  const auto& settings = context_.image().configs.of_topic(partition.topic());
+  if (std::tuple source{partition.id().topic, context_.image().last_offset, context_.settings};
+      source != last_config_.source) {
+    last_config_ = {std::move(source), config::topic_config(server, settings)};
+    // Their readers do not use the remote tier, and Apache Kafka ignores the setting for them too.
+    if (partition.is_internal() || partition.topic() == remote_log_metadata_topic) last_config_.config.remote = {};
+    // The controller cannot check a broker's default. The cleaner would drop the markers of remote transactions.
+    if (last_config_.config.remote.is_enabled) last_config_.config.compact = false;
+    if (partition.topic() == remote_log_metadata_topic) protect_catalog(last_config_.config, settings);
+    if (last_config_.config != partition.config()) {
+      for (const std::string& warning : config::topic_setting_warnings(settings))
+        logging::server.warn("topic {}: {}. Change or delete it with kafka-configs.sh", partition.topic(), warning);
+    }
+  }
+  const auto traits = [&config = partition.config(), &partition] {
+    return std::tuple(config.compact, partition.syncs_appends(), config.remote.is_enabled, config.remote.copies(),
+                      config.remote.deletes_on_disable);
+  };
+  const auto traits_before = traits();
+  if (partition.config().remote.is_enabled && !last_config_.config.remote.is_enabled)
+    partition.set_tiering_disabled_at(context_.now().monotonic);
+  partition.set_config(last_config_.config, server.values.integer("producer.id.expiration.ms"));
+  if (traits() != traits_before) {
+    partition.waiting.look();  // compaction may be due
+    listener_.on_reconfigured(partition);
+  }
+  const auto throttled = [&](config::TopicKey<> key) {
+    const auto found = settings.find(key);
+    return found != settings.end() && config::names_replica(found->second, partition.index(), context_.node_id);
+  };
+  partition.set_throttled(throttled("leader.replication.throttled.replicas"),
+                          throttled("follower.replication.throttled.replicas"));
+  if (auto reason = partition.offline() ? std::nullopt : partitions_.opener().why_not_served(partition)) {
+    logging::server.error("{} is offline: {}", partition.name(), *reason);
+    partitions_.flusher().flush(partition);
+    partitions_.take_offline(partition, std::move(*reason));
+    return partitions_.resignations().report_offline(partition);
+  }
+  // min.insync.replicas may be another one.
+  if (partition.leads())
+    partitions_.act(partition,
+                    partition.set_metadata(context_.now().monotonic, partition.metadata(), context_.image().cluster));
+}
+
+void ReplicaUpdates::update(const image::Topic& topic, int32_t index, const image::Partition& metadata, bool old) {
+  const TopicIdPartition id{topic.id, index};
+  Partition* slot = partitions_.hosted(id);
+  const bool fresh = !slot;
+  if (fresh) {
+    auto made = std::make_shared<Partition>(id, topic.name, context_.node_id,
+                                            context_.server().milliseconds("replica.lag.time.max.ms"),
+                                            context_.metrics.of_topic(topic.id));
+    slot = &table_.add(std::move(made));
+    due_.add(*slot);
+    apply_config(*slot);
+    partitions_.opener().open_or_create(*slot, metadata, old);
+  }
+  // The metadata may be older than the state that the leader and the controller have agreed on since.
+  if (!fresh && metadata.partition_epoch() < slot->state().partition_epoch()) return;
+  const bool rebuilt = !fresh && partitions_.opener().make_lost_folder(*slot, metadata);
+  if (metadata.leader() != no_node && image::contains(metadata.isr(), context_.node_id) && !slot->offline() &&
+      !slot->replica().is_incomplete() && !begin_archive_wait(context_, *slot, metadata)) {
+    mark_in_sync(context_, *slot);
+  }
+  // The controller elects when it learns of a directory, but from its earlier state. So the report is sent twice.
+  const auto assigned = metadata.directory_of(context_.node_id);
+  // Images can be skipped, and with them the state in which the directory was lost.
+  const bool may_have_been_lost =
+      slot->metadata().directory_of(context_.node_id) == directory_lost ||
+      (metadata.partition_epoch() > slot->metadata().partition_epoch() + 1 && !slot->replica().has_resigned() &&
+       logs_.directories().by_id(assigned) == logs_.directories().by_path(slot->directory()));
+  if (!fresh && !slot->offline() && metadata.leader() == no_node && assigned != directory_lost && may_have_been_lost)
+    partitions_.resignations().report(*slot, assigned);
+  apply_metadata(*slot, metadata);
+  if (rebuilt) partitions_.reopener().resume_serving(*slot);
+  partitions_.check_invariants(*slot);
+}
+
+void ReplicaUpdates::apply_metadata(Partition& partition, const image::Partition& metadata) {
+  const bool led = partition.leads();
+  const int32_t epoch_before = partition.leader_epoch();
+  const NodeId leader_before = partition.leader();
+  std::erase_if(partition.repairs().repair_tried, [this](const auto& tried) {
+    const auto* broker = context_.image().cluster.broker(tried.first);
+    return !broker || broker->epoch.value != tried.second.broker_epoch;
+  });
+  auto effects = partition.set_metadata(context_.now().monotonic, metadata, context_.image().cluster);
+  const bool leads = partition.leads();
+  const bool new_epoch = epoch_before != partition.leader_epoch();
+  if (new_epoch) {
+    partition.repairs().follower_ends.clear();
+    partition.repairs().shared_gaps.clear();
+    // The new leader may have refused a gap only because it waited for a third replica.
+    if (partition.may_have_gap() && !partition.log()->integrity().was_compacted())
+      partition.repairs().repair_tried.erase(partition.leader());
+  }
+  partitions_.start_leader_epoch(partition);
+  partitions_.act(partition, std::move(effects));
+  if (partition.is_internal() && (led != leads || (leads && new_epoch))) listener_.on_leadership(partition, leads);
+  if (new_epoch || leader_before != partition.leader()) listener_.on_new_leader(partition);
+  partitions_.resignations().update(partition);
+  partition.waiting.look();
+}
+
+void ReplicaUpdates::on_brokers_changed() {
+  for (const auto& [id, partition] : partitions_.all()) {
+    if (!partition->leads() || partition->metadata().replicas().size() < 2) continue;
+    partitions_.act(*partition,
+                    partition->set_metadata(context_.now().monotonic, partition->metadata(), context_.image().cluster));
+  }
+}
+
+void ReplicaUpdates::remove(const TopicIdPartition& id) {
+  const auto partition = table_.remove(id, !context_.image().topics.topic(id.topic));
+  if (!partition) return;
+  CHECK(!partition->reopening() || !partition->reopening()->running, "a worker is opening {}", partition->name());
+  due_.remove(id);
+  partitions_.resignations().forget(id);
+  const bool led = partition->leads();
+  partition->retire(context_.now().monotonic);
+  listener_.on_removed(id);
+  if (led && partition->is_internal()) listener_.on_leadership(*partition, false);
+  partition->waiting.look();
+  const int64_t bytes = partition->offline() ? 0 : static_cast<int64_t>(partition->log()->segments().bytes());
+  const bool was_offline = partition->set_offline(Replica::Removed{}, "it is deleted") == nullptr;
+  partition->set_reopening(nullptr);
+  // A replica that has missed an election may have records that its successors lack. The metadata log tells.
+  // An offline replica knows the latest epoch, but its log has not followed that leader.
+  const image::Partition* now = context_.image().topics.partition({id.topic, id.index});
+  const image::Partition& known = partition->metadata();
+  const bool may_have_missed_election = now &&
+                                        (was_offline || now->leader_epoch().value > known.leader_epoch().value + 1) &&
+                                        !image::contains(known.adding(), context_.node_id);
+  if (may_have_missed_election) logs_.set_folder_aside(*partition);
+  else logs_.delete_folders(*partition, was_offline, bytes);
+}
+
+}  // namespace castellan::store

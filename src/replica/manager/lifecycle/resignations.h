@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// Castellan authors
+
+// Notifies the controller of replicas that must not lead, and of their return (doc/operations/recovery.md).
+//
+// The heartbeats report only a failed directory. If one replica is offline, damaged or unable to write, the controller
+// sees a healthy broker and would let it lead. So that replica reports its directory as lost (KIP-858), and later the
+// real one again. partition::Replica decides when, and keeps the state of each replica.
+//
+// Owner: ReplicaManager. Reactor 0. A report is repeated until the controller has accepted it.
+
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "replica/manager/directories/directory_assignments.h"
+#include "replica/manager/replica_manager.h"
+
+namespace castellan::store {
+
+class Resignations {
+ public:
+  Resignations(Context& context, ReplicaManager& partitions)
+      : context_(context), partitions_(partitions), logs_(partitions.logs()), assignments_(context) {}
+
+  // Resignations need metadata.version 3.7-IV2.
+  bool are_supported() const;
+  bool has_pending_reports() const { return assignments_.is_pending(); }
+
+  // Checks whether a leader's disk has space again, and then decides.
+  void update(Partition& partition);
+  // Lets the replica resign or rejoin, by its recorded health.
+  void decide(Partition& partition);
+  void on_caught_up(Partition& partition, bool has_appended);
+  // Watches the directory until its deferred changes are written. The heartbeats continue while a disk hangs.
+  void on_directory_behind(const std::string& path);
+
+  // Reports where the replica lies, or directory_lost.
+  void report(Partition& partition, DirectoryId directory);
+  // Asks the controller to elect another replica in place of this offline one.
+  void report_offline(Partition& partition);
+  // Reports each replica, when the metadata begins to record directories.
+  void report_all();
+  void forget(const TopicIdPartition& id) { assignments_.forget(id); }
+
+ private:
+  partition::ReplicaView view_of(const Partition& partition) const;
+  void wait_for_space(Partition& partition);
+  void offer_what_is_left(Partition& partition);
+  void watch_slow_directory(const std::string& path);
+
+  Context& context_;
+  ReplicaManager& partitions_;
+  LogManager& logs_;
+  DirectoryAssignments assignments_;
+  std::set<std::string> slow_directories_;  // Invariant: each one that is online has exactly one timer.
+};
+
+}  // namespace castellan::store
