@@ -12,6 +12,7 @@
 namespace castellan::store {
 
 void ReplicaManager::act(Partition& partition, partition::Effects effects) {
+  check_locked(partition);
   if (effects.high_watermark_moved && partition.log()) {
     partition.log()->set_high_watermark(partition.state().high_watermark());
     if (partition.is_internal()) listener_.on_committed(partition);
@@ -29,6 +30,7 @@ void ReplicaManager::act(Partition& partition, partition::Effects effects) {
 }
 
 Result<void> ReplicaManager::prepare_append(Partition& partition) {
+  check_locked(partition);
   if (!partition.replica().awaits_recovery_point()) return seal(partition);
   // After a crash, the scan would begin at the old recovery point, and could miss the start of this leader epoch.
   if (const auto& failure = logs_.checkpoints().failure(partition.directory())) return unexpected(*failure);
