@@ -42,10 +42,17 @@ std::string Segment::path_of(std::string_view suffix) const { return io::join(di
 
 Result<std::shared_ptr<Segment>> Segment::open(io::FileSystem& files, std::string directory, int64_t base_offset, bool create, int64_t now_ms,
                                                std::string extra_suffix) {
-  std::shared_ptr<Segment> segment(new Segment(files, std::move(directory), base_offset, std::move(extra_suffix), now_ms));
+  TRY(auto segment, open_and_hold(files, std::move(directory), base_offset, create, now_ms, std::move(extra_suffix)));
   // Closed again until it is read or written: of old segments, and of partitions that nobody uses, there may be more than a process may have open.
-  TRY(const auto file, files.open(segment->path_, create ? io::OpenMode::create : io::OpenMode::read_write));
-  TRY(segment->size_, file->size());
+  segment->let_go();
+  return segment;
+}
+
+Result<std::shared_ptr<Segment>> Segment::open_and_hold(io::FileSystem& files, std::string directory, int64_t base_offset, bool create, int64_t now_ms,
+                                                        std::string extra_suffix) {
+  std::shared_ptr<Segment> segment(new Segment(files, std::move(directory), base_offset, std::move(extra_suffix), now_ms));
+  TRY(segment->file_, files.open(segment->path_, create ? io::OpenMode::create : io::OpenMode::read_write));
+  TRY(segment->size_, segment->file_->size());
   segment->taken_ = segment->size_;
   segment->forget_verified();
   if (segment->size_ == 0) segment->digest_ = 0;

@@ -54,6 +54,9 @@ class Segment {
   // The file must exist (or `create`). Its size is looked up, nothing else is read. `extra_suffix`: ".cleaned" while it is being made.
   static Result<std::shared_ptr<Segment>> open(io::FileSystem& files, std::string directory, int64_t base_offset, bool create, int64_t now_ms,
                                                std::string extra_suffix = {});
+  // Like open, for a caller that reads the segment next: its file stays open until let_go.
+  static Result<std::shared_ptr<Segment>> open_and_hold(io::FileSystem& files, std::string directory, int64_t base_offset, bool create, int64_t now_ms,
+                                                        std::string extra_suffix = {});
 
   int64_t base_offset() const { return base_offset_; }
   uint64_t size() const { return size_; }
