@@ -64,6 +64,9 @@ void Replication::follow(Partition& partition) {
   const TopicIdPartition id = partition.id();
   if (stopped_ || partition.offline() || partition.leads() || partition.leader() == no_node) return;
   const bool in_isr = image::contains(partition.metadata().isr(), context_.node_id);
+  // A stopping broker cannot join the ISR again, and its fetches would delay the leaders that have just taken over.
+  const auto* own = context_.image().cluster.broker(context_.node_id);
+  if (!in_isr && own && own->in_controlled_shutdown) return;
   if (planted(Fault::repair_truncates_first) && !partition.damage().empty() && !in_isr) {
     if (!partitions_.truncate(partition, partition.damage().front().first_offset)) return;
     partitions_.update_resignation(partition);
