@@ -21,11 +21,14 @@ class EpochFile {
   explicit EpochFile(LogFolder& folder) : folder_(folder) {}
 
   const LeaderEpochCache& cache() const { return cache_; }
-  bool is_unwritten() const { return is_unwritten_; }
+  bool is_unwritten() const { return stored_ != Stored::all; }
 
   // After an error of these two the cache is unchanged.
   Result<void> assign(int32_t epoch, int64_t start_offset);
   Result<void> forget_from(int64_t offset);
+  // Takes the latest epoch back if it has no records and the file has never had it. The next open would not know it
+  // either. It stays if no other epoch shows how old the log is.
+  void withdraw_unused(int64_t end_offset);
   // For a truncation at either end. The metadata log syncs the file.
   Result<void> keep_between(int64_t start_offset, int64_t end_offset);
   // `is_written`: the file has these epochs already.
@@ -36,16 +39,19 @@ class EpochFile {
   // Does not sync. A lack of space or descriptors leaves the write to the next flush.
   Result<void> write_if_possible();
   Result<void> add_to(FolderSync& sync);
-  void mark_unwritten() { is_unwritten_ = true; }
-  void mark_written() { is_unwritten_ = false; }
+  void mark_unwritten() { stored_ = Stored::unknown; }
+  void mark_written() { stored_ = Stored::all; }
 
  private:
+  // It says which epochs of the cache the file has.
+  enum class Stored : uint8_t { all, all_but_latest, unknown };
+
   Result<void> change(LeaderEpochCache changed);
   Result<void> write(const LeaderEpochCache& epochs, bool sync);
 
   LogFolder& folder_;
   LeaderEpochCache cache_;
-  bool is_unwritten_ = false;
+  Stored stored_ = Stored::all;
   bool is_unsynced_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include "replica/manager/lifecycle/replica_updates.h"
 
 #include "common/base/check.h"
+#include "common/base/planted_fault.h"
 #include "common/config/stored_value.h"
 #include "common/config/throttled_replicas.h"
 #include "common/logging/logger.h"
@@ -127,6 +128,10 @@ void ReplicaUpdates::apply_metadata(Partition& partition, const image::Partition
     if (partition.may_have_gap() && !partition.log()->integrity().was_compacted())
       partition.repairs().repair_tried.erase(partition.leader());
   }
+  // The new leader does not know an epoch without records. It would cost a round trip, a truncation and a sync.
+  if (led && !leads && partition.leader() != no_node && !partition.offline() &&
+      !planted(Fault::replica_epochs_survive_cut))
+    partition.log()->epoch_file().withdraw_unused(partition.log()->log_end_offset());
   partitions_.start_leader_epoch(partition);
   partitions_.act(partition, std::move(effects));
   if (partition.is_internal() && (led != leads || (leads && new_epoch))) listener_.on_leadership(partition, leads);
