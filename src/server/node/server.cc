@@ -10,6 +10,7 @@
 #include "common/base/address_text.h"
 #include "common/base/crash.h"
 #include "metadata/image/image.h"
+#include "replica/manager/replica_manager.h"
 #include "server/node/logging/server_log.h"
 #include "server/node/observability/readiness.h"
 #include "server/node/stop_signals.h"
@@ -22,6 +23,15 @@ namespace {
 constexpr std::chrono::milliseconds drain_patience{500};
 // A broker that does not serve by then waits for its controllers or its disks, and nobody knows how long.
 constexpr std::chrono::seconds start_patience{5};
+// Opening so many logs takes longer than a client needs to try another broker.
+constexpr size_t folders_of_slow_start = 1000;
+
+// Returns how long a client that connects during the start may wait, before it is refused.
+Duration patience_for(store::LogDirectories& directories) {
+  size_t folders = 0;
+  for (const auto& directory : directories.all()) folders += directory->online() ? directory->state->folders().size() : 0;
+  return folders < folders_of_slow_start ? Duration(start_patience) : Duration{};
+}
 
 // Starts something on another thread and waits until it has called `done`. The promise is shared: that thread may still be
 // inside set_value when the wait is over.
@@ -86,7 +96,7 @@ void Server::start() {
   reader_ = std::make_unique<quorum::ImageReader>([this] { reactor_.post([this] { on_news(); }); });
   metadata_->add_reader(reader_.get());
   reactor_.post([this] {
-    for (auto& listener : broker_listeners_) listener->turn_away_after(start_patience);
+    for (auto& listener : broker_listeners_) listener->turn_away_after(patience_for(broker_->partitions().directories()));
     broker_->start([this] { dynamic_listeners_->start([this] { announce(); }); }, [this](const std::string& reason) { fail_with(reason); });
   });
 }

@@ -180,6 +180,18 @@ class Refusals(unittest.TestCase):
         node = self.node(properties={"no.such.key": "1"})
         self.assertIn("no.such.key", node.log_text())
 
+    def test_a_starting_broker_with_many_replicas_lets_no_client_wait(self):
+        node = self.enterContext(Node(start=False))
+        own = f"PLAINTEXT://{node.bootstrap}"
+        node.properties.update({"process.roles": "broker", "listeners": own, "advertised.listeners": own})
+        subprocess.run(node.format_command()[:-1], check=True, capture_output=True)
+        for index in range(1000):
+            (node.data / f"t-{index}").mkdir()
+        node.start(wait=False)
+        wait_until(lambda: "open to everybody" in node.log_text(), 30, "its port is bound")
+        with self.assertRaises(ConnectionError), node.connect(timeout=4) as waiting:
+            waiting.api_versions()
+
     def test_a_broker_refuses_clients_until_it_finds_a_controller_and_keeps_its_port(self):
         controller, node = self.enterContext(Node(start=False)), self.enterContext(Node(start=False))
         own = f"PLAINTEXT://{node.bootstrap}"
