@@ -94,6 +94,15 @@ TEST(Reactors, an_ordinary_produce_and_fetch_need_nothing_of_reactor_0) {
   EXPECT_TRUE(test.loop.tasks.empty());
 }
 
+TEST(Reactors, a_use_of_a_partition_without_its_lock_or_on_the_wrong_reactor_stops_the_process) {
+  TwoReactors test;
+  store::ReplicaManager& partitions = test.broker->partitions();
+  store::Partition& unlocked = *partitions.table().find({test.topic, 0});
+  EXPECT_DEATH(partitions.act(unlocked, {}), "t-0 is not locked");
+  EXPECT_DEATH((unlocked.mutex.lock(false), partitions.rescan(unlocked)), "locked by another reactor");
+  EXPECT_DEATH(std::thread([&] { partitions.all(); }).join(), "not reactor 0");
+}
+
 wire::MetadataRequest metadata_of(const std::string& topic, bool allows_creation) {
   wire::MetadataRequest request{.allow_auto_topic_creation = allows_creation};
   request.topics.emplace().push_back({.name = topic});
