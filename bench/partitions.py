@@ -178,10 +178,12 @@ def restart(cluster: Cluster, node: Node, size: int) -> None:
         raise AssertionError(f"node {node.properties['node.id']} has exited with {code}:\n{node.log_tail()}")
     stopped = time.monotonic()
     node.start(timeout=900)
+    start_cpu_seconds = node.cpu_seconds()
     wait_until(lambda: is_in_each_isr(cluster, node, size), 900, "all ISRs are whole", interval=0.2 + size / 50_000)
     print(
         f"  node {node.properties['node.id']}: stopped in {stopped - begun:.1f} s, served after "
-        f"{node.seconds_to_ready:.1f} s, in each ISR after {time.monotonic() - stopped:.1f} s",
+        f"{node.seconds_to_ready:.1f} s ({start_cpu_seconds:.1f} CPU s), "
+        f"in each ISR after {time.monotonic() - stopped:.1f} s ({node.cpu_seconds():.1f} CPU s)",
         flush=True,
     )
 
